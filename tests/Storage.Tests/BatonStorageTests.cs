@@ -3,13 +3,15 @@ using Azure.Storage.Blobs.Models;
 
 namespace Baton.Storage.Tests;
 
-public sealed class BatonStorageTests(AzuriteStorageFixture azurite) : IClassFixture<AzuriteStorageFixture>
+public sealed class BatonStorageTests
 {
     private const string Secret = "bm90IGEga2V5IGJ1dCBzZWNyZXQ=";
 
     [Fact]
+    [RealTime("Azurite")]
     public async Task A_connection_string_opens_tables_and_blobs()
     {
+        var azurite = await AzuriteStorageFixture.StartAsync();
         var storage = azurite.Open();
         var container = storage.Blobs.GetBlobContainerClient($"c{Guid.NewGuid():N}");
 
@@ -21,8 +23,10 @@ public sealed class BatonStorageTests(AzuriteStorageFixture azurite) : IClassFix
     }
 
     [Fact]
+    [RealTime("Azurite")]
     public async Task An_emulator_that_is_called_localhost_takes_every_write()
     {
+        var azurite = await AzuriteStorageFixture.StartAsync();
         var named = azurite.ConnectionString.Replace("127.0.0.1", "localhost", StringComparison.Ordinal);
         var table = BatonStorage.Open(new StorageOptions { ConnectionString = named }).Tables.GetTableClient($"t{Guid.NewGuid():N}");
         await table.CreateIfNotExistsAsync();
@@ -66,7 +70,7 @@ public sealed class BatonStorageTests(AzuriteStorageFixture azurite) : IClassFix
     [InlineData(10_001)]
     public void A_bound_of_connections_that_makes_no_sense_is_named(int connections)
     {
-        var message = Message(new StorageOptions { ConnectionString = azurite.ConnectionString, MaxConnections = connections });
+        var message = Message(new StorageOptions { ConnectionString = $"AccountName=a;AccountKey={Secret}", MaxConnections = connections });
 
         Assert.Contains("Storage:MaxConnections", message, StringComparison.Ordinal);
         Assert.Contains("1 to 10000", message, StringComparison.Ordinal);

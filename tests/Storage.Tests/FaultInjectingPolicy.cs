@@ -25,6 +25,9 @@ public sealed class FaultInjectingPolicy : HttpPipelinePolicy
     private int _until;
     private int _seen;
 
+    /// <summary>Runs before each call is counted.</summary>
+    public Func<Request, Task> Before { get; set; } = _ => Task.CompletedTask;
+
     /// <summary>Every call so far: method and path.</summary>
     public IReadOnlyList<string> Calls
     {
@@ -64,6 +67,7 @@ public sealed class FaultInjectingPolicy : HttpPipelinePolicy
 
     public override async ValueTask ProcessAsync(HttpMessage message, ReadOnlyMemory<HttpPipelinePolicy> pipeline)
     {
+        await Before(message.Request);
         var loss = Next(message.Request);
         if (loss == Loss.BeforeSending)
         {

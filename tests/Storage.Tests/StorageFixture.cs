@@ -1,3 +1,4 @@
+using Azure.Core;
 using Azure.Data.Tables;
 using Azure.Storage.Blobs;
 using Baton.DevHost.Azurite;
@@ -22,7 +23,21 @@ public class StorageFixture : IAsyncLifetime
     public Task DisposeAsync() => _accounts.DisposeAsync();
 
     public BatonStorage Open(Action<TableClientOptions>? tables = null, Action<BlobClientOptions>? blobs = null) =>
-        BatonStorage.Open(new StorageOptions { ConnectionString = ConnectionString }, tables, blobs);
+        BatonStorage.Open(new StorageOptions { ConnectionString = ConnectionString }, Connect + tables, Connect + blobs);
+
+    /// <summary>The SDK's timer is real, and a slow machine would let it fire.</summary>
+    public static void DisableTimeout(ClientOptions client) => client.Retry.NetworkTimeout = Timeout.InfiniteTimeSpan;
+
+    /// <summary>Lets a client reach the account.</summary>
+    public void Connect(ClientOptions client)
+    {
+        TestMachine.Connect(client);
+        DisableTimeout(client);
+        if (TestMachine.Time is VirtualProcess)
+        {
+            client.Transport = ModelAccounts.TransportTo(ConnectionString)!;
+        }
+    }
 
     /// <summary>Creates the logs' containers and table, once.</summary>
     public Task PrepareLogsAsync() => _prepared ??= new AzureWalStorage(Open()).PrepareAsync(CancellationToken.None);
@@ -40,6 +55,14 @@ public class StorageFixture : IAsyncLifetime
 public sealed class AzuriteStorageFixture : StorageFixture
 {
     public AzuriteAccount Account { get; } = AzuriteFixture.NewAzuriteAccount();
+
+    /// <summary>For a real-time test in a class whose other tests must not wait for Azurite.</summary>
+    public static async Task<AzuriteStorageFixture> StartAsync()
+    {
+        var fixture = new AzuriteStorageFixture();
+        await fixture.InitializeAsync();
+        return fixture;
+    }
 
     public override async Task InitializeAsync()
     {

@@ -18,9 +18,9 @@ public sealed class WitnessAccessTests
     [InlineData("http://third.blob.example/witness/pair")]
     public void The_identity_is_used_only_in_the_domain_of_the_own_account(string uri)
     {
-        Assert.NotNull(WithIdentity.OpenWitness("https://third.blob.example/witness/pair", signature: null, TimeProvider.System));
+        Assert.NotNull(WithIdentity.OpenWitness("https://third.blob.example/witness/pair", signature: null, TestMachine.Time));
 
-        var refusal = Assert.Throws<ApiException>(() => WithIdentity.OpenWitness(uri, signature: null, TimeProvider.System));
+        var refusal = Assert.Throws<ApiException>(() => WithIdentity.OpenWitness(uri, signature: null, TestMachine.Time));
 
         Assert.Contains("needs a shared access signature", refusal.Message, StringComparison.Ordinal);
     }

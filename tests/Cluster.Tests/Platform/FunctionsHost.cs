@@ -38,7 +38,7 @@ internal sealed class FunctionsHost : IEngineWorker
     {
         (_network, _hub) = (network, network.Spawn($"{region}-hub"));
         _storage = network.Processes.Single(process => process.Host == $"{region}-storage");
-        _engine = new InProcessEngine(this, App) { Timers = Timers.OnTime };
+        _engine = new InProcessEngine(this, App);
         foreach (var (function, trigger) in Queues)
         {
             queues.Triggers[trigger.QueueName!] = body => TriggerAsync(function, body, QueueService.LockDuration);

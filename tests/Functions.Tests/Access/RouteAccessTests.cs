@@ -71,6 +71,7 @@ public sealed class RouteAccessTests(ModelAccounts storage) : IClassFixture<Mode
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [RealTime("The Service Bus client's own sockets and timers")]
     public async Task Each_credential_opens_its_own_routes_and_no_response_shows_a_secret(bool requireNodeSecret)
     {
         await using var broker = ServiceBusBroker.Start(new ServiceBusBrokerOptions());

@@ -153,7 +153,7 @@ public sealed class BroadcastTests(ModelAccounts storage) : IClassFixture<ModelA
     public async Task An_id_that_was_heard_of_is_never_given_out_again()
     {
         await using var plane = await StartAsync();
-        var ahead = (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + 60_000) * 1024;
+        var ahead = (TestMachine.Time.GetUtcNow().ToUnixTimeMilliseconds() + 60_000) * 1024;
         await plane.AddIncompleteAsync(ahead, []);
 
         Assert.True(await plane.Broadcasts.AllocateIdAsync(default) > ahead);

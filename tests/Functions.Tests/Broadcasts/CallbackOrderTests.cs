@@ -90,8 +90,9 @@ public sealed class CallbackOrderTests(ModelAccounts storage) : IClassFixture<Mo
         await using var plane = await StartAsync();
         for (var id = 1; id <= 101; id++)
         {
-            var givenUp = BroadcastRules.Create(id, Scenes.Drop, DateTimeOffset.UtcNow);
-            await plane.Broadcasts.AddAsync(BroadcastRules.Ack(givenUp, id, Control, new BroadcastAck(id, id, id), Scenes.Drop, DateTimeOffset.UtcNow), default);
+            var givenUp = BroadcastRules.Create(id, Scenes.Drop, plane.Time.GetUtcNow());
+            await plane.Broadcasts.AddAsync(
+                BroadcastRules.Ack(givenUp, id, Control, new BroadcastAck(id, id, id), Scenes.Drop, plane.Time.GetUtcNow()), default);
         }
 
         await ResumeDeliveredAsync(plane, 200);
@@ -106,8 +107,8 @@ public sealed class CallbackOrderTests(ModelAccounts storage) : IClassFixture<Mo
     {
         await using var plane = await StartAsync();
         var givenUp = new BroadcastMessage(BroadcastMessage.AlterReplicateConfigKind, [Control, "ch2"], ResourceLocks.ExclusiveCluster, AlterReplicateConfig: new AlterReplicateConfig(Clusters.AToB));
-        await plane.Broadcasts.AddAsync(BroadcastRules.Create(9, givenUp, DateTimeOffset.UtcNow), default);
-        await plane.Broadcasts.AddAsync(BroadcastRules.Create(10, givenUp, DateTimeOffset.UtcNow), default);
+        await plane.Broadcasts.AddAsync(BroadcastRules.Create(9, givenUp, plane.Time.GetUtcNow()), default);
+        await plane.Broadcasts.AddAsync(BroadcastRules.Create(10, givenUp, plane.Time.GetUtcNow()), default);
         await plane.Broadcasts.AckAsync(9, Control, new BroadcastAck(5, 5, 5), givenUp, null, default);
 
         var answer = await plane.UpdateAckedAsync(Clusters.BToA);
@@ -122,11 +123,15 @@ public sealed class CallbackOrderTests(ModelAccounts storage) : IClassFixture<Mo
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoChannelsAsync();
+
+        // The tombstones' dates show the order of the callbacks only if a write takes time.
+        plane.Storage.Before = _ => Task.Delay(TimeSpan.FromMilliseconds(1), plane.Time);
         return plane;
     }
 
     private static Task SaysAsync(ControlPlane plane, string operationId, string detail) =>
-        Until.TrueAsync(async () => (await plane.Operations.ReadStepsAsync(operationId, default)).Any(s => s.Detail == detail));
+        Eventually.HoldsAsync(
+            async () => (await plane.Operations.ReadStepsAsync(operationId, default)).Any(s => s.Detail == detail), detail);
 
     private static Task<DeliveryProgress> DeliverAsync(ControlPlane plane, long id) =>
         plane.RunAsync<DeliverBroadcast, DeliveryProgress>(f => f.RunAsync(new BroadcastDelivery(BroadcastViews.OperationId(id), id), default));
@@ -136,7 +141,7 @@ public sealed class CallbackOrderTests(ModelAccounts storage) : IClassFixture<Mo
     {
         var drop = Scenes.Drop;
         var acks = drop.VChannels.ToDictionary(vchannel => vchannel, _ => new BroadcastAck(500, 500, 500), StringComparer.Ordinal);
-        await plane.Broadcasts.AddAsync(new BroadcastTask(id, drop, BroadcastState.Pending, acks, DateTimeOffset.UtcNow), default);
+        await plane.Broadcasts.AddAsync(new BroadcastTask(id, drop, BroadcastState.Pending, acks, plane.Time.GetUtcNow()), default);
         var request = new CreateBroadcastRequest(drop.Kind, drop.VChannels, drop.Payload, drop.ResourceKeys, id);
         Assert.Equal(202, (await plane.CallAsync<BroadcastCreate>((f, r) => f.RunAsync(r, plane.Engine, default), request)).Status);
     }

@@ -22,7 +22,7 @@ public sealed class TombstoneTests(ModelAccounts storage) : IClassFixture<ModelA
         await SweepAsync(plane);
         Assert.Equal(3, (await plane.Broadcasts.ListAsync(null, 10, default)).Count);
 
-        plane.Time.Advance(TimeSpan.FromDays(1) + TimeSpan.FromMinutes(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(1) + TimeSpan.FromMinutes(1));
         await SweepAsync(plane);
 
         Assert.Equal(12, Assert.Single(await plane.Broadcasts.ListAsync(null, 10, default)).BroadcastId);
@@ -38,7 +38,7 @@ public sealed class TombstoneTests(ModelAccounts storage) : IClassFixture<ModelA
         await SweepAsync(plane);
         Assert.Equal(3, (await plane.Broadcasts.ListAsync(null, 10, default)).Count);
 
-        plane.Time.Advance(TombstoneOptions.LeastAge);
+        await TestMachine.AdvanceAsync(TombstoneOptions.LeastAge);
         await SweepAsync(plane);
 
         Assert.Equal(12, Assert.Single(await plane.Broadcasts.ListAsync(null, 10, default)).BroadcastId);
@@ -50,7 +50,7 @@ public sealed class TombstoneTests(ModelAccounts storage) : IClassFixture<ModelA
     {
         await using var plane = await StartAsync();
         await EndAsync(plane, 10);
-        plane.Time.Advance(TimeSpan.FromDays(2));
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(2));
         await SweepAsync(plane);
 
         var again = await AckAsync(plane, 10, "ch1_v1", 5);
@@ -68,7 +68,7 @@ public sealed class TombstoneTests(ModelAccounts storage) : IClassFixture<ModelA
     {
         await using var plane = await StartAsync();
         await EndAsync(plane, 10);
-        plane.Time.Advance(TimeSpan.FromDays(2));
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(2));
         var gate = new TaskCompletionSource();
         var reached = new TaskCompletionSource();
         var reads = 0;
@@ -107,7 +107,7 @@ public sealed class TombstoneTests(ModelAccounts storage) : IClassFixture<ModelA
     {
         await using var plane = await StartAsync();
         await EndAsync(plane, [.. Enumerable.Range(10, TombstoneStore.MaxBatch + 10).Select(i => (long)i)]);
-        plane.Time.Advance(TimeSpan.FromDays(2));
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(2));
 
         await Task.WhenAll(SweepAsync(plane), SweepAsync(plane));
         await SweepAsync(plane);
@@ -126,7 +126,7 @@ public sealed class TombstoneTests(ModelAccounts storage) : IClassFixture<ModelA
         await AckAsync(plane, 77, "ch2_v2", 5);
         await CreateAsync(plane, request);
         await ForcedPromotionTests.FinishedAsync(plane, "broadcast-77");
-        plane.Time.Advance(TimeSpan.FromDays(2));
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(2));
         await SweepAsync(plane);
 
         var answer = await CreateAsync(plane, request);

@@ -9,6 +9,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Edge.Connections;
+using Baton.Edge.Hosting;
 using Baton.Edge.Queues;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.Compat;
@@ -44,21 +45,21 @@ internal sealed record Answer(int Status, string Body)
 /// The control plane of cluster "b" in the test's process: the app's own composition on a model account, with a model of the
 /// engine and no node. A second one on the same account is the same cluster after a restart.
 /// </summary>
+/// <remarks>A call of a function returns when no code can run, so what it started in the background has had its effects.</remarks>
 internal sealed class ControlPlane : IAsyncDisposable
 {
     public const string ClusterId = "b";
     public const string Secret = "control-secret-of-the-tests";
 
     private static readonly IReadOnlyList<Type> FunctionClasses = [.. WorkerSetup.FunctionClasses.Where(t => !t.IsAbstract)];
+    private static int _started;
 
     private readonly ServiceProvider _services;
-    private readonly ShiftedTime? _time;
 
-    private ControlPlane(string account, ServiceProvider services, ShiftedTime? time, CallCounter storage)
+    private ControlPlane(string account, ServiceProvider services, CallCounter storage)
     {
         Account = account;
         _services = services;
-        _time = time;
         Storage = storage;
         Engine = new InProcessEngine(new EngineWorker(services), typeof(Composition).Assembly);
     }
@@ -67,21 +68,16 @@ internal sealed class ControlPlane : IAsyncDisposable
 
     public InProcessEngine Engine { get; }
 
-    public ShiftedTime Time => _time ?? throw new InvalidOperationException("This one was started at a time of the test's own.");
+    public TimeProvider Time => Get<TimeProvider>();
 
     /// <summary>Counts calls to the table service.</summary>
     public CallCounter Storage { get; }
 
     public static Task<ControlPlane> StartAsync(string account, params (string Name, string Value)[] settings) =>
-        StartAsync(account, new ShiftedTime(), retriesAtOnce: false, settings);
+        StartAtAsync(account, TestMachine.Time, settings);
 
-    /// <summary>One that goes by <paramref name="time"/>, and whose storage client does not pause for long between attempts.</summary>
-    public static Task<ControlPlane> StartAtAsync(
-        string account, TimeProvider time, params (string Name, string Value)[] settings) =>
-        StartAsync(account, time, retriesAtOnce: true, settings);
-
-    private static async Task<ControlPlane> StartAsync(
-        string account, TimeProvider time, bool retriesAtOnce, (string Name, string Value)[] settings)
+    /// <summary>One that goes by <paramref name="time"/>.</summary>
+    public static async Task<ControlPlane> StartAtAsync(string account, TimeProvider time, params (string Name, string Value)[] settings)
     {
         var configuration = new ConfigurationBuilder()
             .AddInMemoryCollection(
@@ -91,22 +87,19 @@ internal sealed class ControlPlane : IAsyncDisposable
                 new("Storage:ConnectionString", account),
                 new(
                     "ServiceBusConnection",
-                    "Endpoint=sb://127.0.0.1:1;SharedAccessKeyName=none;SharedAccessKey=none;UseDevelopmentEmulator=true"),
-
-                // A busy machine must not end a request that a test holds in flight.
-                new("Failover:OpenTimeoutMs", "10000"),
+                    $"Endpoint=sb://{ClosedPort.Address.Authority};SharedAccessKeyName=n;SharedAccessKey=k;UseDevelopmentEmulator=true"),
             ])
             .AddInMemoryCollection(settings.Select(s => new KeyValuePair<string, string?>(s.Name, s.Value)))
             .Build();
         var storage = new CallCounter();
         var services = new ServiceCollection();
         services.AddLogging(l => l.ClearProviders());
-        services.AddCapabilities(configuration);
+        services.AddCapabilities(configuration).AddKeyedSingleton(MachineTime.Key, time).AddSingleton<Random>(new SeededRandom());
         services.AddSingleton<IHostApplicationLifetime, ApplicationLifetime>();
         services.Replace(ServiceDescriptor.Singleton(time));
         services.Replace(ServiceDescriptor.Singleton<IMessageQueues>(new SentMessages()));
         var network = new NodeNetwork();
-        services.AddSingleton(network);
+        services.AddSingleton(network).AddSingleton<ITransport>(network);
         services.Replace(ServiceDescriptor.Singleton(s => new HttpClient(
             new JoiningNodes(network.InFrontOf(s.GetRequiredService<Connector>().CreateHandler(NodeClient.Connections))))
         {
@@ -116,26 +109,31 @@ internal sealed class ControlPlane : IAsyncDisposable
             new StorageOptions { ConnectionString = account },
             o =>
             {
-                o.Transport = ModelAccounts.TransportTo(account) ?? o.Transport;
                 o.AddPolicy(storage, HttpPipelinePosition.PerRetry);
                 if (time is StorageTime heard)
                 {
                     o.AddPolicy(heard.Listener, HttpPipelinePosition.PerRetry);
                 }
-
-                o.Retry.MaxDelay = retriesAtOnce ? TimeSpan.FromMilliseconds(1) : o.Retry.MaxDelay;
-
-                // A real node repeats a join or a heartbeat that timed out. A test's does not, and a busy machine may take seconds.
-                o.Retry.NetworkTimeout = TimeSpan.FromSeconds(30);
-            })));
+            },
+            setup: client => Connect(client, account))));
         foreach (var type in FunctionClasses)
         {
             services.TryAddScoped(type);
         }
 
-        var provider = services.BuildServiceProvider(new ServiceProviderOptions { ValidateOnBuild = true, ValidateScopes = true });
+        // The registrations are the same in every test, and validating them costs more than most tests.
+        var isFirst = Interlocked.Increment(ref _started) == 1;
+        var provider = services.BuildServiceProvider(new ServiceProviderOptions { ValidateOnBuild = isFirst, ValidateScopes = true });
         await provider.GetRequiredService<ControlPlaneTables>().StartAsync(CancellationToken.None);
-        return new ControlPlane(account, provider, time as ShiftedTime, storage);
+        return new ControlPlane(account, provider, storage);
+    }
+
+    /// <summary>Lets a client of the SDK reach the account. A test repeats no call that a slow machine has let time out.</summary>
+    public static void Connect(ClientOptions client, string account)
+    {
+        TestMachine.Connect(client);
+        client.Transport = ModelAccounts.TransportTo(account) ?? client.Transport;
+        client.Retry.NetworkTimeout = Timeout.InfiniteTimeSpan;
     }
 
     public T Get<T>()
@@ -262,6 +260,7 @@ internal sealed class ControlPlane : IAsyncDisposable
         }
 
         await result.ExecuteAsync(context);
+        await SettleAsync();
         return new Answer(context.Response.StatusCode, System.Text.Encoding.UTF8.GetString(answer.ToArray()));
     }
 
@@ -270,7 +269,9 @@ internal sealed class ControlPlane : IAsyncDisposable
         where TFunction : notnull
     {
         await using var scope = _services.CreateAsyncScope();
-        return await call(scope.ServiceProvider.GetRequiredService<TFunction>());
+        var result = await call(scope.ServiceProvider.GetRequiredService<TFunction>());
+        await SettleAsync();
+        return result;
     }
 
     /// <summary><c>PUT /api/replicate-configuration</c>.</summary>
@@ -278,13 +279,36 @@ internal sealed class ControlPlane : IAsyncDisposable
         CallAsync<ReplicateConfigurationUpdate>((f, r) => f.RunAsync(r, Engine, default), new UpdateReplicateConfigurationRequest(configuration, force, waitMs, dryRun));
 
     /// <summary>One run of the operation sweep.</summary>
-    public Task SweepAsync() => Get<OperationSweep>().RunAsync(Engine, default);
+    public async Task SweepAsync()
+    {
+        await Get<OperationSweep>().RunAsync(Engine, default);
+        await SettleAsync();
+    }
+
+    /// <summary>Refuses the first insert into the operations' table that finds such a state. The task completes then.</summary>
+    public Task RefuseOperationInsertAsync(Func<ClusterState, bool> when)
+    {
+        const string Insert = "POST Operations";
+        var (refused, isDue) = (new TaskCompletionSource(), false);
+        Storage.Before = async call =>
+        {
+            if (call == Insert && when(await StateAsync()))
+            {
+                isDue = true;
+            }
+        };
+        Storage.Refuse = call => call == Insert && isDue && refused.TrySetResult() ? 400 : null;
+        return refused.Task;
+    }
 
     public async ValueTask DisposeAsync()
     {
         await Engine.DisposeAsync();
         await _services.DisposeAsync();
     }
+
+    // Unlike UntilIdleAsync, it also works in the few tests that run in real time.
+    private static Task SettleAsync() => TestMachine.UntilNextPollAsync(TimeSpan.Zero);
 }
 
 /// <summary>Configurations of the tests: a has ch1 and ch2 as x1 and x2.</summary>

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Edge.Connections;
 
 namespace Baton.Functions.Tests.Doubles;
 
@@ -15,8 +17,11 @@ internal sealed record NodeRequest(string NodeId, string Path, string Body)
 /// The network to nodes that are only rows of the cluster state. Nothing listens there: a request is recorded, and then refused or lost.
 /// A test that needs a node's response belongs in Cluster.Tests.
 /// </summary>
-internal sealed class NodeNetwork
+internal sealed class NodeNetwork : ITransport
 {
+    /// <summary>A host that drops packets: no connection to it completes.</summary>
+    public const string BlackHole = "black-hole.test";
+
     private const string Domain = ".invalid";
 
     private readonly ConcurrentQueue<NodeRequest> _requests = new();
@@ -54,6 +59,10 @@ internal sealed class NodeNetwork
 
     /// <summary>Requests to any other address go on to <paramref name="connections"/>.</summary>
     public HttpMessageHandler InFrontOf(HttpMessageHandler connections) => new Handler(this, connections);
+
+    public ValueTask<Stream> ConnectAsync(DnsEndPoint endpoint, CancellationToken cancellationToken) => endpoint.Host == BlackHole
+        ? new(new TaskCompletionSource<Stream>().Task.WaitAsync(cancellationToken))
+        : TestMachine.Transport.ConnectAsync(endpoint, cancellationToken);
 
     private sealed class Handler(NodeNetwork network, HttpMessageHandler connections) : DelegatingHandler(connections)
     {

@@ -53,17 +53,3 @@ internal static class Scenes
     public static Task<Answer> CallReportAsync(this ControlPlane plane, string channel, string target, CdcReport report) =>
         plane.CallAsync<CdcReportReceive>((f, r) => f.RunAsync(r, default), report, ("channel", channel), ("targetCluster", target));
 }
-
-/// <summary>Waits for a condition, bounded.</summary>
-internal static class Until
-{
-    public static async Task TrueAsync(Func<Task<bool>> condition)
-    {
-        var deadline = DateTime.UtcNow.AddSeconds(60);
-        while (!await condition())
-        {
-            Assert.True(DateTime.UtcNow < deadline, "The condition did not come true within 60 s.");
-            await Task.Delay(10);
-        }
-    }
-}

@@ -54,10 +54,10 @@ public sealed class AccessTokenTests : IDisposable
         using var tables = Tables();
 
         var starting = tables.StartAsync(default);
-        await Until.TrueAsync(() => Task.FromResult(_log.Of<ControlPlaneTables>().Count > 0 || tables.ExecuteTask!.IsCompleted));
+        await Eventually.HoldsAsync(() => _log.Of<ControlPlaneTables>().Count > 0, "the failure is logged");
         _identity.Failures = 0;
         await starting;
-        await tables.ExecuteTask!.WaitAsync(TimeSpan.FromSeconds(120));
+        await tables.ExecuteTask!.WaitAsync(TimeSpan.FromSeconds(120), TestMachine.Time);
 
         Assert.Contains(Cause, _log.Of<ControlPlaneTables>()[0], StringComparison.Ordinal);
         Assert.InRange(_account.Requests, 8, int.MaxValue);
@@ -77,7 +77,7 @@ public sealed class AccessTokenTests : IDisposable
     public async Task The_log_retries_token_failures_and_names_them_when_it_gives_up()
     {
         var options = new WalOptions { MaxAttempts = 3, RetryDelayMs = 1 };
-        var store = new WalStore(Open(), options, TimeProvider.System, NullLoggerFactory.Instance);
+        var store = new WalStore(Open(), options, TestMachine.Time, NullLoggerFactory.Instance);
 
         _identity.Failures = int.MaxValue;
         var failure = await Assert.ThrowsAsync<WalFaultedException>(() => store.ReadManifestAsync("ch", default));
@@ -101,19 +101,16 @@ public sealed class AccessTokenTests : IDisposable
     [Fact]
     public async Task An_idle_instance_keeps_the_token_and_the_connection_of_the_fast_path_ready()
     {
-        var time = new ObservedTime();
         using var tables = Tables();
         var states = States(tables);
-        using var keepAlive = new StorageKeepAlive(states, time, _logs.CreateLogger<StorageKeepAlive>());
+        using var keepAlive = new StorageKeepAlive(states, TestMachine.Time, _logs.CreateLogger<StorageKeepAlive>());
         _identity.Failures = 1;
         await keepAlive.StartAsync(default);
 
-        for (var i = 0; i < 3; i++)
-        {
-            time.Advance(await time.NextWaitAsync());
-        }
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(89_999));
+        Assert.Equal(1, _account.Requests);
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(1));
 
-        Assert.Equal(TimeSpan.FromSeconds(30), await time.NextWaitAsync());
         Assert.Equal(2, _account.Requests);
         Assert.Contains(Cause, Assert.Single(_log.Of<StorageKeepAlive>()), StringComparison.Ordinal);
 
@@ -146,16 +143,16 @@ public sealed class AccessTokenTests : IDisposable
         new(
         tables,
         ClusterOptions.From(Settings()),
-        new ConditionalWrite(TimeProvider.System, Random.Shared),
+        new ConditionalWrite(TestMachine.Time, new SeededRandom()),
         new KnownNames(),
         NullLogger<ClusterStateStore>.Instance);
 
-    private ControlPlaneTables Tables() => new(Open(), TimeProvider.System, Random.Shared, _logs.CreateLogger<ControlPlaneTables>());
+    private ControlPlaneTables Tables() => new(Open(), TestMachine.Time, new SeededRandom(), _logs.CreateLogger<ControlPlaneTables>());
 
     private BatonStorage Open(bool retryTokenFailures = true) => BatonStorage.Open(
         new StorageOptions { BlobServiceUri = new("https://acct.blob.invalid"), TableServiceUri = new("https://acct.table.invalid") },
-        tables => (tables.Transport, tables.Retry.Delay) = (new HttpClientTransport(_account), TimeSpan.FromMilliseconds(1)),
-        blobs => blobs.Transport = new HttpClientTransport(_account),
+        tables => (tables.Transport, tables.Retry.Delay) = (new HttpClientTransport(_account), TimeSpan.Zero),
+        blobs => (blobs.Transport, blobs.Retry.Delay) = (new HttpClientTransport(_account), TimeSpan.Zero),
         _identity,
         retryTokenFailures);
 
@@ -172,7 +169,7 @@ public sealed class AccessTokenTests : IDisposable
         public bool IsUnavailable { get; set; }
 
         public override AccessToken GetToken(TokenRequestContext requestContext, CancellationToken cancellationToken) =>
-            Interlocked.Decrement(ref _failures) < 0 ? new AccessToken("fake", DateTimeOffset.UtcNow.AddHours(1))
+            Interlocked.Decrement(ref _failures) < 0 ? new AccessToken("fake", DateTimeOffset.MaxValue)
             : IsUnavailable ? throw new CredentialUnavailableException("the identity endpoint\nis down")
             : throw new AuthenticationFailedException("the identity endpoint is down");
 

@@ -158,7 +158,7 @@ public sealed class CannotLeadTests(ModelAccounts storage) : IClassFixture<Model
     private static UrgentFailoverMessage CannotLead(string nodeId, string channel, long term) => CannotLead(nodeId, new ChannelAtTerm(channel, term));
 
     private static UrgentFailoverMessage CannotLead(string nodeId, params ChannelAtTerm[] leaderships) =>
-        new("cannot-lead", nodeId, "the storage refuses", DateTimeOffset.UtcNow, 1, nodeId, leaderships);
+        new("cannot-lead", nodeId, "the storage refuses", TestMachine.Time.GetUtcNow(), 1, nodeId, leaderships);
 
     private async Task<ControlPlane> StartAsync()
     {

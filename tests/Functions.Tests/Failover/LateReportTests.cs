@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Detection;
 using Baton.Functions.Tests.Doubles;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Functions.Tests.Failover;
 
@@ -11,14 +10,12 @@ namespace Baton.Functions.Tests.Failover;
 /// </summary>
 public sealed class LateReportTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
-    private readonly FakeTimeProvider _time = new();
-
     [Fact]
     public async Task A_fresh_report_costs_one_read_and_one_write_though_the_node_has_beaten_since()
     {
         await using var plane = await StartAsync();
         var report = Report();
-        Advance(1_499);
+        await AdvanceAsync(1_499);
         await BeatAsync(plane);
         plane.ClearCalls();
 
@@ -34,9 +31,9 @@ public sealed class LateReportTests(ModelAccounts storage) : IClassFixture<Model
         await using var plane = await StartAsync();
         var before = await plane.StateAsync();
         var report = Report();
-        Advance(1_000);
+        await AdvanceAsync(1_000);
         await BeatAsync(plane);
-        Advance(500);
+        await AdvanceAsync(500);
         plane.ClearCalls();
 
         var outputs = await plane.HandleAsync(report);
@@ -51,7 +48,7 @@ public sealed class LateReportTests(ModelAccounts storage) : IClassFixture<Model
     {
         await using var plane = await StartAsync();
         var report = Report();
-        Advance(60_000);
+        await AdvanceAsync(60_000);
 
         await plane.HandleAsync(report);
 
@@ -65,9 +62,9 @@ public sealed class LateReportTests(ModelAccounts storage) : IClassFixture<Model
     {
         await using var plane = await StartAsync();
         var report = Report();
-        Advance(1_000);
+        await AdvanceAsync(1_000);
         await BeatAsync(plane);
-        Advance(silenceMs);
+        await AdvanceAsync(silenceMs);
 
         await plane.HandleAsync(report);
 
@@ -79,7 +76,7 @@ public sealed class LateReportTests(ModelAccounts storage) : IClassFixture<Model
     {
         await using var plane = await StartAsync();
         var report = Report();
-        Advance(2_000);
+        await AdvanceAsync(2_000);
         await BeatAsync(plane);
         plane.ClearCalls();
         plane.Storage.Refuse = call => call == "GET Nodes" ? 503 : null;
@@ -96,7 +93,7 @@ public sealed class LateReportTests(ModelAccounts storage) : IClassFixture<Model
         await using var plane = await StartAsync();
         var report = Report();
         await plane.HandleAsync(report);
-        Advance(2_000);
+        await AdvanceAsync(2_000);
 
         // A beat that was under way while the node was moved away from.
         await plane.Get<Functions.Nodes.HeartbeatStore>().WriteAsync("n1", [], default);
@@ -112,7 +109,7 @@ public sealed class LateReportTests(ModelAccounts storage) : IClassFixture<Model
     {
         await using var plane = await StartAsync();
         var report = Report() with { ObservedBy = observer };
-        Advance(60_000);
+        await AdvanceAsync(60_000);
         await BeatAsync(plane);
         plane.ClearCalls();
 
@@ -121,19 +118,19 @@ public sealed class LateReportTests(ModelAccounts storage) : IClassFixture<Model
         Assert.Equal(["GET ClusterState", "PUT ClusterState"], plane.Storage.Calls);
     }
 
-    private UrgentFailoverMessage Report() =>
-        new("silent-1-0", "n1", "no heartbeat for 3000 ms", _time.GetUtcNow(), 1, FailureDetector.HeartbeatReporter);
+    private static UrgentFailoverMessage Report() =>
+        new("silent-1-0", "n1", "no heartbeat for 3000 ms", TestMachine.Time.GetUtcNow(), 1, FailureDetector.HeartbeatReporter);
 
-    private void Advance(int milliseconds) => _time.Advance(TimeSpan.FromMilliseconds(milliseconds));
+    private static Task AdvanceAsync(int milliseconds) => TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(milliseconds));
 
     private static async Task BeatAsync(ControlPlane plane) => Assert.Equal(200, (await plane.BeatAsync("n1", 1)).Status);
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), _time);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoChannelsAsync();
         Assert.Equal("n1", (await plane.StateAsync()).Channels["ch1"].Leader);
-        Advance(3_000);
+        await AdvanceAsync(3_000);
         return plane;
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
@@ -6,12 +5,11 @@ using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Reconcile;
 using Baton.Functions.Timeline;
-using Xunit.Abstractions;
 
 namespace Baton.Functions.Tests.Failover;
 
 /// <summary>A failover of ten thousand channels costs as many calls as one of one.</summary>
-public sealed class ManyChannelsTests(ModelAccounts storage, ITestOutputHelper output) : IClassFixture<ModelAccounts>
+public sealed class ManyChannelsTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private const int Channels = 10_000;
 
@@ -24,9 +22,7 @@ public sealed class ManyChannelsTests(ModelAccounts storage, ITestOutputHelper o
     {
         await using var plane = await StartAsync(channels);
 
-        var began = Stopwatch.GetTimestamp();
         var outputs = await plane.HandleAsync(UrgentQueue.Report("n1"));
-        output.WriteLine($"failover of {channels} channels: {Stopwatch.GetElapsedTime(began).TotalMilliseconds:0} ms in all");
 
         Assert.Equal(["GET ClusterState", "PUT ClusterState"], plane.Storage.Calls);
         var state = await plane.StateAsync();
@@ -39,10 +35,6 @@ public sealed class ManyChannelsTests(ModelAccounts storage, ITestOutputHelper o
         Assert.All(told, t => Assert.Equal((t.NodeId, t.Term), (state.Channels[t.Channel].Leader, state.Channels[t.Channel].Term)));
         Assert.InRange(told.Count(t => t.NodeId == "n2"), (channels / 2) - 1, (channels / 2) + 1);
         Assert.InRange(Encoding.UTF8.GetByteCount(outputs.Reconcile!), 1, 2_000);
-        foreach (var step in UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover!.Steps)
-        {
-            output.WriteLine($"  {step.Name}: {step.ElapsedMs} ms");
-        }
     }
 
     [Fact]
@@ -84,7 +76,7 @@ public sealed class ManyChannelsTests(ModelAccounts storage, ITestOutputHelper o
         var deferred = plane.Sent.In(QueueNames.Routine)[^1];
 
         await (opens ? plane.SendHeartbeatsAsync() : Task.CompletedTask);
-        plane.Time.Advance(opens ? TimeSpan.Zero : OpeningLeaders.LongestDelay);
+        await TestMachine.AdvanceAsync(opens ? TimeSpan.Zero : OpeningLeaders.LongestDelay);
         await plane.AskAsync(deferred);
         await plane.PassIsOverAsync();
         Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Failover);
@@ -107,7 +99,7 @@ public sealed class ManyChannelsTests(ModelAccounts storage, ITestOutputHelper o
     public async Task After_a_restart_of_the_whole_cluster_the_joins_place_the_leaders_by_the_policy(string policy, int ledByEach)
     {
         await using var plane = await StartAsync(30, ("Failover:HeartbeatTimeoutMs", "600000"), ("Placement:LeaderPolicy", policy));
-        plane.Time.Advance(TimeSpan.FromHours(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromHours(1));
 
         foreach (var nodeId in Nodes)
         {

@@ -6,6 +6,7 @@ using Baton.Storage;
 namespace Baton.Functions.Tests.Failover;
 
 /// <summary>The table client of heartbeats and failovers.</summary>
+[RealTime("The storage client's own pools of sockets")]
 public sealed class OwnConnectionsTests
 {
     [Fact]
@@ -21,7 +22,7 @@ public sealed class OwnConnectionsTests
                 MaxConnections = 1,
             },
             tables => tables.Retry.NetworkTimeout = Timeout.InfiniteTimeSpan);
-        using var over = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var over = new CancellationTokenSource(TimeSpan.FromMinutes(2), TestMachine.Time);
 
         var bulk = ReadAsync(storage.Tables);
         using var held = await service.AcceptSocketAsync(over.Token);

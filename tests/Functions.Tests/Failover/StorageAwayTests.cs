@@ -1,15 +1,13 @@
-using System.Diagnostics;
 using Baton.Core.Cluster;
 using Baton.Core.Detection;
 using Baton.Functions.Failover;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
-using Xunit.Abstractions;
 
 namespace Baton.Functions.Tests.Failover;
 
 /// <summary>Failovers while the storage throttles, hangs or loses answers.</summary>
-public sealed class StorageAwayTests(ModelAccounts storage, ITestOutputHelper output) : IClassFixture<ModelAccounts>
+public sealed class StorageAwayTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Theory]
     [InlineData(503, 55)]
@@ -27,13 +25,12 @@ public sealed class StorageAwayTests(ModelAccounts storage, ITestOutputHelper ou
                 return null;
             }
 
-            back = Stopwatch.GetTimestamp();
+            back = TestMachine.Time.GetTimestamp();
             return status;
         };
 
-        var began = Stopwatch.GetTimestamp();
+        var began = TestMachine.Time.GetTimestamp();
         var outputs = await plane.HandleAsync(UrgentQueue.Report("n1"));
-        output.WriteLine($"{status}: away for {Stopwatch.GetElapsedTime(began, back).TotalMilliseconds:0} ms, done {Stopwatch.GetElapsedTime(back).TotalMilliseconds:0} ms after the last refusal");
 
         Assert.Equal("n2", (await plane.StateAsync()).Channels["ch1"].Leader);
         Assert.Single(plane.Network.RequestsTo("n2"));
@@ -41,7 +38,7 @@ public sealed class StorageAwayTests(ModelAccounts storage, ITestOutputHelper ou
         Assert.Equal(["Queue", "Wait", "Read", "Plan", "Write", "Open"], steps.Select(s => s.Name), StringComparer.Ordinal);
 
         // In pauses that stay short, one delivery outlasts seconds of it.
-        Assert.True(attempts < 55 || Stopwatch.GetElapsedTime(began, back) > TimeSpan.FromSeconds(2));
+        Assert.True(attempts < 55 || TestMachine.Time.GetElapsedTime(began, back) > TimeSpan.FromSeconds(2));
     }
 
     [Fact]
@@ -75,22 +72,18 @@ public sealed class StorageAwayTests(ModelAccounts storage, ITestOutputHelper ou
     [Fact]
     public async Task TRAP6_An_outage_that_outlasts_one_delivery_fails_it_and_a_later_delivery_acts()
     {
-        var time = new ObservedTime();
-        await using var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), time);
+        var began = TestMachine.Time.GetUtcNow();
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoChannelsAsync();
         plane.Storage.Refuse = call => call.EndsWith("ClusterState", StringComparison.Ordinal) ? 503 : null;
 
         var handling = plane.HandleAsync(UrgentQueue.Report("n1"));
-        while (await Task.WhenAny(handling, time.NextWaitAsync()) is Task<TimeSpan> wait)
-        {
-            time.Advance(await wait);
-        }
 
         await Assert.ThrowsAnyAsync<Exception>(() => handling);
         plane.Storage.Refuse = _ => null;
         await plane.HandleAsync(UrgentQueue.Report("n1"));
 
-        Assert.True(time.GetUtcNow() - time.Start >= NodeFailover.StorageRetryTime);
+        Assert.True(plane.Time.GetUtcNow() - began >= NodeFailover.StorageRetryTime);
         Assert.Equal("n2", (await plane.StateAsync()).Channels["ch1"].Leader);
     }
 
@@ -104,7 +97,7 @@ public sealed class StorageAwayTests(ModelAccounts storage, ITestOutputHelper ou
 
         await stopping.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => handling.WaitAsync(TimeSpan.FromSeconds(120)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => handling.AtOnceAsync());
     }
 
     [Theory]

@@ -5,7 +5,6 @@ using Baton.Core.Detection;
 using Baton.Functions.Failover;
 using Baton.Functions.Tests.Doubles;
 using Microsoft.Azure.Functions.Worker;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Functions.Tests.Failover;
 
@@ -22,7 +21,7 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         plane.ClearCalls();
         plane.Network.Delay = NodeNetwork.Forever;
 
-        await plane.HandleAsync(UrgentQueue.Report("n1")).WaitAsync(TimeSpan.FromSeconds(120));
+        await plane.HandleAsync(UrgentQueue.Report("n1")).WaitAsync(TimeSpan.FromMilliseconds(51), plane.Time);
 
         Assert.Equal("n2", (await plane.StateAsync()).Channels["ch1"].Leader);
         Assert.Empty(plane.Network.RequestsTo("n1"));
@@ -45,11 +44,10 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     [Fact]
     public async Task TRAP3_The_write_waits_for_no_batch_and_no_timer()
     {
-        // At a time that stands still, whatever waits would wait for ever.
-        await using var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), new FakeTimeProvider());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoChannelsAsync();
 
-        await plane.HandleAsync(UrgentQueue.Report("n1")).WaitAsync(TimeSpan.FromSeconds(120));
+        await plane.HandleAsync(UrgentQueue.Report("n1")).AtOnceAsync();
 
         Assert.Equal("n2", (await plane.StateAsync()).Channels["ch1"].Leader);
     }
@@ -83,7 +81,7 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         }
 
         Assert.Equal(1, failures);
-        plane.Time.Advance(FailoverOptions.Default.SuspicionCooldown);
+        await TestMachine.AdvanceAsync(FailoverOptions.Default.SuspicionCooldown);
         await plane.HandleAsync(UrgentQueue.Report("n1"));
         Assert.True((await plane.StateAsync()).Nodes["n1"].Failed);
     }
@@ -127,11 +125,11 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
             if (call == "PUT ClusterState")
             {
                 reading.TrySetResult();
-                await Task.Delay(Timeout.InfiniteTimeSpan, death.Token);
+                await Task.Delay(Timeout.InfiniteTimeSpan, TestMachine.Time, death.Token);
             }
         };
         var held = dying.HandleAsync(UrgentQueue.Report("n1"), death.Token);
-        await reading.Task.WaitAsync(TimeSpan.FromSeconds(120));
+        await reading.Task.AtOnceAsync();
 
         await plane.HandleAsync(UrgentQueue.Report("n1") with { EventId = "event-2", ObservedBy = FailureDetector.HeartbeatReporter });
         var acted = await plane.StateAsync();

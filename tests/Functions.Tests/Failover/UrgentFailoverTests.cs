@@ -78,7 +78,9 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
     [InlineData("""{"eventId":"fast-clock","nodeId":"n1","reason":"it burns","observedAt":"2027-01-15T08:00:01Z"}""", 0)]
     public async Task The_queue_time_counts_from_the_observation_and_is_zero_without_one(string report, long queuedMs)
     {
-        await using var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), ShiftedTime.Frozen());
+        var clock = TestMachine.NewProcess();
+        clock.Skew = new DateTimeOffset(2027, 1, 15, 8, 0, 0, TimeSpan.Zero) - clock.GetUtcNow();
+        await using var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), clock);
         await plane.WithTwoChannelsAsync();
 
         var outputs = await plane.HandleAsync(Encoding.UTF8.GetBytes(report));
@@ -142,7 +144,7 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
         await using var plane = await StartAsync(("Failover:OpenTimeoutMs", "50"));
         plane.Network.Delay = NodeNetwork.Forever;
 
-        var outputs = await plane.HandleAsync(UrgentQueue.Report("n1")).WaitAsync(TimeSpan.FromSeconds(120));
+        var outputs = await plane.HandleAsync(UrgentQueue.Report("n1")).WaitAsync(TimeSpan.FromMilliseconds(51), plane.Time);
 
         Assert.Equal("n2", (await plane.StateAsync()).Channels["ch1"].Leader);
         var open = UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover!.Steps.Single(s => s.Name == "Open");

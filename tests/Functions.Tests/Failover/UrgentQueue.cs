@@ -9,7 +9,7 @@ namespace Baton.Functions.Tests.Failover;
 internal static class UrgentQueue
 {
     /// <summary>A report of somebody who could not reach a node.</summary>
-    public static UrgentFailoverMessage Report(string nodeId) => new("event-1", nodeId, "connection refused", DateTimeOffset.UtcNow);
+    public static UrgentFailoverMessage Report(string nodeId) => new("event-1", nodeId, "connection refused", TestMachine.Time.GetUtcNow());
 
     /// <summary>One delivery.</summary>
     public static Task<Handled> HandleAsync(

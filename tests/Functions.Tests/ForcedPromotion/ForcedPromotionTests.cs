@@ -23,7 +23,7 @@ public sealed class ForcedPromotionTests(ModelAccounts storage) : IClassFixture<
         using var caller = new CancellationTokenSource();
         var request = new UpdateReplicateConfigurationRequest(Clusters.BAlone, ForceUpdate: true, WaitMs: 60_000);
         var call = plane.CallAsync<Functions.ReplicateConfiguration.ReplicateConfigurationUpdate>((f, r) => f.RunAsync(r, plane.Engine, caller.Token), request);
-        await Until.TrueAsync(() => Task.FromResult(plane.Engine.InstanceIds.Count == 1));
+        await Eventually.HoldsAsync(() => plane.Engine.InstanceIds.Count == 1, "the promotion has started");
 
         await caller.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
@@ -64,7 +64,9 @@ public sealed class ForcedPromotionTests(ModelAccounts storage) : IClassFixture<
 
         var accepted = await plane.UpdateAsync(Clusters.BAlone, force: true, waitMs: 0);
         var id = accepted.Read<OperationAccepted>().OperationId;
-        await Until.TrueAsync(async () => (await plane.Operations.ReadStepsAsync(id, default)).Any(s => s.Detail == "waiting for somebody-else"));
+        await Eventually.HoldsAsync(
+            async () => (await plane.Operations.ReadStepsAsync(id, default)).Any(s => s.Detail == "waiting for somebody-else"),
+            "it waits for the lock");
         await plane.PutInForceAsync(Clusters.BToA);
         await plane.Get<LockStore>().ReleaseAsync("somebody-else", default);
 
@@ -118,7 +120,7 @@ public sealed class ForcedPromotionTests(ModelAccounts storage) : IClassFixture<
         Assert.Equal(OperationStatus.Failed, (await FinishedAsync(plane, id)).Status);
         await plane.PutInForceAsync(Clusters.AToB);
 
-        var work = new PromotionWork(id, $"{id}-1", DateTimeOffset.UtcNow);
+        var work = new PromotionWork(id, $"{id}-1", TestMachine.Time.GetUtcNow());
         var late = await plane.RunAsync<PromoteChannels, PromotionRound>(f => f.RunAsync(work, default));
 
         Assert.Equal(PromotionRound.Ended, late);

@@ -30,15 +30,13 @@ public sealed class HookDeliveryTests(ModelAccounts storage) : IClassFixture<Mod
         Assert.Empty(receiver.Received);
 
         await plane.TurnAsync();
+        var sentAt = plane.Time.GetUtcNow();
         await plane.TurnAsync();
         await plane.FiveMinutesLaterAsync();
 
         var hook = Assert.Single(receiver.Received);
         Assert.True(hook.IsSignedWith(HookReceiver.Secret));
-        Assert.InRange(
-            DateTimeOffset.FromUnixTimeSeconds(long.Parse(hook.Timestamp, CultureInfo.InvariantCulture)),
-            DateTimeOffset.UtcNow.AddMinutes(-5),
-            DateTimeOffset.UtcNow.AddMinutes(5));
+        Assert.Equal(sentAt.ToUnixTimeSeconds(), long.Parse(hook.Timestamp, CultureInfo.InvariantCulture));
         Assert.Equal(("cluster.standalone", hook.Id), (hook.Type, hook.Json.GetProperty("id").GetString()));
         var data = hook.Data;
         Assert.Equal(
@@ -190,7 +188,8 @@ public sealed class HookDeliveryTests(ModelAccounts storage) : IClassFixture<Mod
         {
             await http.Response.WriteAsync("so far");
             await http.Response.Body.FlushAsync();
-            await Task.Delay(Timeout.Infinite, http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(Timeout.InfiniteTimeSpan, TestMachine.Time, http.RequestAborted)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         });
         await using var plane = await FollowingAsync(receiver);
 

@@ -25,15 +25,15 @@ internal static class HookScene
     public static async Task TurnAsync(this ControlPlane plane)
     {
         var (text, delay) = plane.Wakes()[^1];
-        plane.Time.Advance(delay);
+        await TestMachine.AdvanceAsync(delay);
         await plane.AskAsync(text);
     }
 
     /// <summary>The timer, five minutes later.</summary>
-    public static Task FiveMinutesLaterAsync(this ControlPlane plane)
+    public static async Task FiveMinutesLaterAsync(this ControlPlane plane)
     {
-        plane.Time.Advance(TimeSpan.FromMinutes(5));
-        return plane.BackstopAsync();
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(5));
+        await plane.BackstopAsync();
     }
 
     /// <summary>The time until the next try, as the queue is told it.</summary>

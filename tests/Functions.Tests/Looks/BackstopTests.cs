@@ -37,7 +37,8 @@ public sealed class BackstopTests(ModelAccounts storage) : IClassFixture<ModelAc
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.JoinNodesAsync("n1");
         var now = plane.Time.GetUtcNow();
-        plane.Time.Advance(new DateTimeOffset(now.Date, TimeSpan.Zero).AddHours(now.Hour + 2).AddSeconds(secondsAfterTheHour) - now);
+        await TestMachine.AdvanceAsync(
+            new DateTimeOffset(now.Date, TimeSpan.Zero).AddHours(now.Hour + 2).AddSeconds(secondsAfterTheHour) - now);
         plane.Storage.Clear();
         return plane;
     }

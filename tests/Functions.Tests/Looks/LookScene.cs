@@ -19,7 +19,7 @@ internal static class LookScene
     public static async Task NextLookAsync(this ControlPlane plane)
     {
         var (text, delay) = plane.Looks()[^1];
-        plane.Time.Advance(delay);
+        await TestMachine.AdvanceAsync(delay);
         await plane.AskAsync(text);
     }
 

@@ -52,9 +52,9 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     {
         await using var plane = await StartAsync();
         await AskAsync(plane);
-        plane.Time.Advance(LookChain.Pace - TimeSpan.FromMilliseconds(1));
+        await TestMachine.AdvanceAsync(LookChain.Pace - TimeSpan.FromMilliseconds(1));
         await AskAsync(plane);
-        plane.Time.Advance(TimeSpan.FromMilliseconds(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(1));
 
         // It finds nothing, and what was asked for last is still to be written.
         await DeliverAsync(plane, plane.Looks()[0]);
@@ -89,11 +89,11 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     {
         await using var plane = await StartAsync();
         await BeginAsync(plane);
-        plane.Time.Advance(LookChain.Pace + LookChain.Grace - TimeSpan.FromSeconds(1));
+        await TestMachine.AdvanceAsync(LookChain.Pace + LookChain.Grace - TimeSpan.FromSeconds(1));
         await AskAsync(plane);
         Assert.Single(plane.Looks());
 
-        plane.Time.Advance(TimeSpan.FromSeconds(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(1_001));
         await AskAsync(plane);
         Assert.Equal(2, plane.Looks().Count);
 
@@ -108,7 +108,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     {
         await using var plane = await StartAsync();
         await BeginAsync(plane);
-        plane.Time.Advance(TimeSpan.FromMinutes(5));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(5));
 
         await plane.RunAsync<Backstop, bool>(async f =>
         {
@@ -132,7 +132,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         {
             // Each message that there is, twice.
             var due = plane.Looks().Skip(i == 0 ? 0 : plane.Looks().Count - 1).ToList();
-            plane.Time.Advance(LookChain.Pace);
+            await TestMachine.AdvanceAsync(LookChain.Pace);
             var deliveries = due.Concat(due).Select(m => (Func<Task>)(() => DeliverAsync(plane, m))).ToList();
             if (atOnce)
             {
@@ -149,7 +149,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
 
         // Whatever was sent besides ends where it arrives.
         var sent = plane.Looks();
-        plane.Time.Advance(LookChain.Pace);
+        await TestMachine.AdvanceAsync(LookChain.Pace);
         foreach (var message in sent)
         {
             await DeliverAsync(plane, message);
@@ -169,7 +169,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         Assert.Equal([LookChain.Pace, TimeSpan.Zero], plane.Looks().Select(l => l.Delay));
 
         await DeliverAsync(plane, plane.Looks()[1]);
-        plane.Time.Advance(LookChain.Pace);
+        await TestMachine.AdvanceAsync(LookChain.Pace);
         await DeliverAsync(plane, plane.Looks()[0]);
         Assert.Equal(3, plane.Looks().Count);
         await DeliverAsync(plane, plane.Looks()[2]);
@@ -181,7 +181,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     {
         await using var plane = await StartAsync();
         await BeginAsync(plane);
-        plane.Time.Advance(LookChain.Pace);
+        await TestMachine.AdvanceAsync(LookChain.Pace);
         var asked = false;
         plane.Storage.Before = async call =>
         {
@@ -209,7 +209,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         // The queue does not know that it was carried out.
         await DeliverAsync(plane, plane.Looks()[0]);
         Assert.Equal(3, plane.Looks().Count);
-        plane.Time.Advance(LookChain.Pace);
+        await TestMachine.AdvanceAsync(LookChain.Pace);
         await DeliverAsync(plane, plane.Looks()[1]);
         Assert.Equal(3, plane.Looks().Count);
         await DeliverAsync(plane, plane.Looks()[2]);
@@ -273,7 +273,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         Assert.NotNull(await plane.Operations.ReadHeadAsync("op", default));
         Assert.Empty(plane.Looks());
         held.SetResult();
-        await Until.TrueAsync(() => Task.FromResult(plane.Looks().Count == 1));
+        await Eventually.HoldsAsync(() => plane.Looks().Count == 1, "the message is sent");
     }
 
     [Fact]
@@ -282,7 +282,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         await using var plane = await StartAsync();
         await BeginAsync(plane);
         plane.Storage.Refuse = call => call == "GET BroadcastTasks" ? 403 : null;
-        plane.Time.Advance(LookChain.Pace);
+        await TestMachine.AdvanceAsync(LookChain.Pace);
         await plane.Operations.FinishAsync(new OperationEnd("op", "op-1"), default);
         plane.Storage.Clear();
 
@@ -330,7 +330,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
 
         await plane.NextLookAsync();
 
-        await Until.TrueAsync(() => Task.FromResult(plane.Network.RequestsTo("n2", "/channels/ch2/control").Count > 0));
+        await Eventually.HoldsAsync(() => plane.Network.RequestsTo("n2", "/channels/ch2/control").Count > 0, "the broadcast is sent");
         var message = (await plane.BroadcastAsync(77)).Message;
         foreach (var vchannel in message.VChannels)
         {
@@ -369,7 +369,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     private static async Task LookWithoutRowAsync(ControlPlane plane)
     {
         await BeginAsync(plane);
-        plane.Time.Advance(LookChain.Pace);
+        await TestMachine.AdvanceAsync(LookChain.Pace);
         plane.Storage.Refuse = call => plane.Looks().Count == 2 && call == "PUT Operations" ? 400 : null;
         await DeliverAsync(plane, plane.Looks()[0]);
         plane.Storage.Refuse = _ => null;

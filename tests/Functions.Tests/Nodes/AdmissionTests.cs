@@ -41,16 +41,13 @@ public sealed class AdmissionTests(ModelAccounts storage) : IClassFixture<ModelA
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         plane.Network.Delay = NodeNetwork.Forever;
-        plane.Time.Stop();
         var lost = Enumerable.Range(0, 30).Select(i => plane.ApplyAsync($"lost-{i}", Elsewhere, "a")).ToList();
 
-        // The clock stands still: whoever waited for another would wait for ever.
-        await plane.JoinNodesAsync("n1", "n2");
+        await plane.JoinNodesAsync("n1", "n2").AtOnceAsync();
 
         Assert.DoesNotContain(lost, l => l.IsCompleted);
-        await Until.TrueAsync(() => Task.FromResult(plane.Time.Stopped.Waiting >= lost.Count));
-        plane.Time.Advance(NodeAdmission.CallTimeout);
-        Assert.All(await Task.WhenAll(lost).WaitAsync(TimeSpan.FromSeconds(120)), a => Assert.Equal(503, a.Status));
+        await TestMachine.AdvanceAsync(NodeAdmission.CallTimeout);
+        Assert.All(await Task.WhenAll(lost).AtOnceAsync(), a => Assert.Equal(503, a.Status));
     }
 
     /// <summary>As where the first is frozen, or a container is back with a new address and the old one swallows everything.</summary>
@@ -58,18 +55,17 @@ public sealed class AdmissionTests(ModelAccounts storage) : IClassFixture<ModelA
     public async Task Where_the_first_process_does_not_respond_its_heartbeats_decide()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        plane.Time.Stop();
         await plane.JoinProcessAsync("n1", "a");
         plane.Network.Delay = NodeNetwork.Forever;
 
         var asked = plane.JoinAsync("n1", Elsewhere, "b");
 
-        await Until.TrueAsync(() => Task.FromResult(plane.Network.RequestsTo("n1", "/health").Count == 1));
-        plane.Time.Advance(NodeAdmission.CallTimeout);
-        Assert.Equal(503, (await asked).Status);
+        await Eventually.HoldsAsync(() => plane.Network.RequestsTo("n1", "/health").Count == 1, "the first process is called");
+        await TestMachine.AdvanceAsync(NodeAdmission.CallTimeout);
+        Assert.Equal(503, (await asked.AtOnceAsync()).Status);
         Assert.Contains("Failover:HeartbeatTimeoutMs", (await asked).Problem.Detail, StringComparison.Ordinal);
 
-        plane.Time.Advance(TimeSpan.FromSeconds(3));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(3));
         Assert.Equal(200, (await plane.JoinAsync("n1", Elsewhere, "b")).Status);
         Assert.True((await plane.BeatAsync("n1", 1)).Read<HeartbeatResponse>().MustRejoin);
     }
@@ -91,7 +87,7 @@ public sealed class AdmissionTests(ModelAccounts storage) : IClassFixture<ModelA
         };
 
         var asked = Task.WhenAll(plane.JoinProcessAsync("n1", "a"), plane.JoinAsync("n1", Elsewhere, "b"));
-        var answers = await asked.WaitAsync(TimeSpan.FromSeconds(120));
+        var answers = await asked;
 
         Assert.Equal([200, 503], answers.Select(r => r.Status).Order());
         Assert.Equal(1, (await plane.StateAsync()).Nodes["n1"].Incarnation);

@@ -9,7 +9,6 @@ public sealed class CircuitStoreTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task Of_two_instances_that_find_a_half_open_circuit_one_gets_the_call()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        plane.Time.Stop();
         var circuits = plane.Get<CircuitStore>();
         var opened = plane.Time.GetUtcNow();
         await circuits.UpdateAsync("n1", c => c.Failed(opened).Failed(opened).Failed(opened), default);
@@ -33,8 +32,7 @@ public sealed class CircuitStoreTests(ModelAccounts storage) : IClassFixture<Mod
             return both.Task;
         };
         var halfOpen = opened + TimeSpan.FromSeconds(5);
-        var answers = await Task.WhenAll(circuits.TryBeginAsync("n1", halfOpen, default), circuits.TryBeginAsync("n1", halfOpen, default))
-            .WaitAsync(TimeSpan.FromSeconds(120));
+        var answers = await Task.WhenAll(circuits.TryBeginAsync("n1", halfOpen, default), circuits.TryBeginAsync("n1", halfOpen, default));
 
         Assert.Single(answers, a => a is not null);
         read.Dispose();

@@ -11,8 +11,6 @@ public sealed class HttpHeartbeatMonitorTests(ModelAccounts storage) : IClassFix
 {
     private static readonly TimeSpan HalfASecond = TimeSpan.FromMilliseconds(500);
 
-    private readonly ShiftedTime _time = ShiftedTime.Frozen(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-
     [Fact]
     public async Task A_node_that_falls_silent_is_reported_within_half_a_second_after_the_timeout_and_again_every_second()
     {
@@ -53,8 +51,8 @@ public sealed class HttpHeartbeatMonitorTests(ModelAccounts storage) : IClassFix
     {
         await using var before = await StartAsync("n1", "n2");
         await BeatsAsync(before, 4, "n1", "n2");
-        _time.Pass(TimeSpan.FromMinutes(1));
-        await using var after = await ControlPlane.StartAtAsync(before.Account, _time);
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(1));
+        await using var after = await ControlPlane.StartAsync(before.Account);
 
         await BeatsAsync(after, 6, "n1");
         Assert.Empty(after.Reported());
@@ -72,7 +70,7 @@ public sealed class HttpHeartbeatMonitorTests(ModelAccounts storage) : IClassFix
         plane.Storage.Refuse = _ => 503;
         for (var i = 0; i < beatsLost; i++)
         {
-            _time.Pass(HalfASecond);
+            await TestMachine.AdvanceAsync(HalfASecond);
             await Assert.ThrowsAnyAsync<Exception>(() => plane.BeatAsync("n1", 1));
         }
 
@@ -115,18 +113,16 @@ public sealed class HttpHeartbeatMonitorTests(ModelAccounts storage) : IClassFix
 
     private async Task<ControlPlane> StartAsync(params string[] nodeIds)
     {
-        // The machine has been up for a while.
-        _time.Skip(TimeSpan.FromDays(1));
-        var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), _time);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.JoinNodesAsync(nodeIds);
         return plane;
     }
 
-    private async Task BeatsAsync(ControlPlane plane, int times, params string[] nodeIds)
+    private static async Task BeatsAsync(ControlPlane plane, int times, params string[] nodeIds)
     {
         for (var i = 0; i < times; i++)
         {
-            _time.Pass(HalfASecond);
+            await TestMachine.AdvanceAsync(HalfASecond);
             foreach (var nodeId in nodeIds)
             {
                 Assert.Equal(200, (await plane.BeatAsync(nodeId, 1)).Status);

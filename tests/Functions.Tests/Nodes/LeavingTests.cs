@@ -103,7 +103,7 @@ public sealed class LeavingTests(ModelAccounts storage) : IClassFixture<ModelAcc
         await using var plane = await StartAsync(("Failover:OpenTimeoutMs", "50"));
         plane.Network.Delay = NodeNetwork.Forever;
 
-        var (answer, _) = await LeaveAsync(plane, 1, [new("ch1", 1, "leader", 0, 0)]).WaitAsync(TimeSpan.FromSeconds(120));
+        var (answer, _) = await LeaveAsync(plane, 1, [new("ch1", 1, "leader", 0, 0)]).WaitAsync(TimeSpan.FromMilliseconds(51), plane.Time);
 
         Assert.Equal(["ch1"], answer.TakenOver!);
     }

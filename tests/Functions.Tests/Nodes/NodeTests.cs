@@ -48,6 +48,7 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         await plane.JoinNodesAsync("n1");
         var before = await plane.StateAsync();
         var heard = (await plane.Get<HeartbeatStore>().ReadAllAsync(default))["n1"];
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(1));
         plane.Storage.Before = call => call == "GET ReplicateConfig" ? throw new InvalidDataException("damaged") : Task.CompletedTask;
 
         var answer = await BeatAsync(plane, "n1", 1);
@@ -136,7 +137,7 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         var waiting = Enumerable.Range(0, 5).Select(_ => RouteAsync(plane, $"?since={version}&waitMs=60000")).ToList();
         var none = await RouteAsync(plane, $"?since={version}&waitMs=30");
         await plane.AddChannelAsync("ch3");
-        var answers = await Task.WhenAll(waiting).WaitAsync(TimeSpan.FromSeconds(60));
+        var answers = await Task.WhenAll(waiting).AtOnceAsync();
         var past = await RouteAsync(plane, $"?since={version - 1}&waitMs=60000");
 
         Assert.Equal(304, none.Status);
@@ -171,12 +172,10 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         Assert.Equal(304, (await RouteAsync(plane, $"?since={version}&waitMs=30")).Status);
 
         // The loop may be in its last round; after that it is still.
-        await Until.TrueAsync(async () =>
-        {
-            plane.Storage.Clear();
-            await Task.Delay(200);
-            return plane.Storage.Calls.Count == 0;
-        });
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(200));
+        plane.Storage.Clear();
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(1));
+        Assert.Empty(plane.Storage.Calls);
     }
 
     [Fact]

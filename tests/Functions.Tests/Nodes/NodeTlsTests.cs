@@ -18,7 +18,6 @@ public sealed class NodeTlsTests(ModelAccounts storage) : IClassFixture<ModelAcc
         await using var node = await NodeAsync(certificate);
         await using var plane = await ControlPlane.StartAsync(
             storage.NewAccount(), ("Tls:Ca", await File.ReadAllTextAsync(certificate.RootFile)), ("Tls:ServerName", NodeName));
-        plane.Time.Stop();
         await plane.JoinAsync("n1", new UriBuilder(node.Address) { Scheme = "http" }.Uri, "before");
 
         var response = await plane.ApplyAsync("n1", node.Address, "after");
@@ -33,7 +32,6 @@ public sealed class NodeTlsTests(ModelAccounts storage) : IClassFixture<ModelAcc
         using var certificate = new NewCertificate(NodeName);
         await using var node = await NodeAsync(certificate);
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        plane.Time.Stop();
 
         var response = await plane.ApplyAsync("n1", node.Address, "after");
         var call = await Assert.ThrowsAsync<NodeCallException>(() => plane.Get<NodeClient>().StatusAsync(node.Address, "ch1", default));
@@ -47,15 +45,13 @@ public sealed class NodeTlsTests(ModelAccounts storage) : IClassFixture<ModelAcc
     [Fact]
     public async Task A_host_that_drops_packets_is_unreachable_after_the_connect_timeout()
     {
-        using var hole = await FullBacklog.StartAsync();
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        plane.Time.Stop();
-        var address = new UriBuilder(hole.Endpoint) { Scheme = "https" }.Uri;
+        var began = plane.Time.GetTimestamp();
 
-        var status = plane.Get<NodeClient>().StatusAsync(address, "ch1", default);
-        await Until.TrueAsync(() => Task.FromResult(plane.Time.Stopped.AdvanceToNextTimer(NodeClient.ConnectTimeout)));
+        var status = plane.Get<NodeClient>().StatusAsync(new Uri($"https://{NodeNetwork.BlackHole}/"), "ch1", default);
 
-        var call = await Assert.ThrowsAsync<NodeCallException>(() => status.WaitAsync(TimeSpan.FromSeconds(60)));
+        var call = await Assert.ThrowsAsync<NodeCallException>(() => status);
+        Assert.Equal(NodeClient.ConnectTimeout, plane.Time.GetElapsedTime(began));
         Assert.Equal(NodeCallFailure.Unreachable, call.Failure);
     }
 

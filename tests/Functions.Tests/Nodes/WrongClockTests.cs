@@ -16,13 +16,13 @@ public sealed class WrongClockTests(ModelAccounts storage) : IClassFixture<Model
     public async Task Neither_is_a_living_node_taken_for_silent_nor_a_dead_one_for_living(int hours)
     {
         await using var right = await ControlPlane.StartAsync(storage.NewAccount());
-        var clock = new ShiftedTime();
-        clock.Set(TimeSpan.FromHours(hours));
+        var clock = TestMachine.NewProcess();
+        clock.Skew = TimeSpan.FromHours(hours);
         await using var wrong = await ControlPlane.StartAtAsync(right.Account, new StorageTime(clock));
         await right.JoinNodesAsync("dead");
         await right.JoinNodesAsync("n1");
         await wrong.JoinNodesAsync("n2");
-        var deadSince = DateTimeOffset.UtcNow.AddHours(-Math.Abs(hours));
+        var deadSince = TestMachine.Time.GetUtcNow().AddHours(-Math.Abs(hours));
         await NodeRow.WriteAsync(right.Get<ControlPlaneTables>().Nodes, "dead", new(deadSince, []), default);
 
         foreach (var plane in (ControlPlane[])[right, wrong])

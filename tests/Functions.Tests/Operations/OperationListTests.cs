@@ -81,7 +81,7 @@ public sealed class OperationListTests(ModelAccounts storage) : IClassFixture<Mo
 
     private static async Task BeginAsync(ControlPlane plane, string id)
     {
-        plane.Time.Advance(TimeSpan.FromSeconds(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(1));
         await plane.Operations.RequestAsync(id, "Broadcast", new BroadcastInput(id, 1), OperationStarter.UnlessSucceeded, default);
     }
 

@@ -51,7 +51,7 @@ public sealed class OperationTests(ModelAccounts storage) : IClassFixture<ModelA
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.Operations.RecordStepAsync("op", 1, "Append", "0 of 2", default);
         var first = Assert.Single(await plane.Operations.ReadStepsAsync("op", default));
-        plane.Time.Advance(TimeSpan.FromMinutes(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(1));
 
         await plane.Operations.RecordStepAsync("op", 1, "Append", "1 of 2", default);
         await plane.Operations.RecordStepAsync("op", 1, "Append", null, default);
@@ -109,7 +109,7 @@ public sealed class OperationTests(ModelAccounts storage) : IClassFixture<ModelA
         await plane.SweepAsync();
         Assert.Empty(plane.Engine.InstanceIds);
 
-        plane.Time.Advance(OperationSweep.StartGrace);
+        await TestMachine.AdvanceAsync(OperationSweep.StartGrace);
         await Task.WhenAll(plane.SweepAsync(), plane.SweepAsync());
         Assert.Equal(["op-2"], plane.Engine.InstanceIds);
         await plane.Engine.EndOfAsync("op-2");
@@ -121,13 +121,13 @@ public sealed class OperationTests(ModelAccounts storage) : IClassFixture<ModelA
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var hold = await StandStillAsync(plane);
-        plane.Time.Advance(OperationSweep.FirstSilence / 2);
+        await TestMachine.AdvanceAsync(OperationSweep.FirstSilence / 2);
 
         await plane.SweepAsync();
         Assert.Equal((OperationStatus.Running, 1), await StandAsync(plane));
         hold.SetResult();
         await plane.Engine.EndOfAsync("op-1");
-        plane.Time.Advance(OperationSweep.LongestSilence);
+        await TestMachine.AdvanceAsync(OperationSweep.LongestSilence);
         await plane.SweepAsync();
 
         Assert.Equal((OperationStatus.Succeeded, 1), await StandAsync(plane));
@@ -140,7 +140,7 @@ public sealed class OperationTests(ModelAccounts storage) : IClassFixture<ModelA
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var hold = await StandStillAsync(plane);
-        plane.Time.Advance(OperationSweep.FirstSilence);
+        await TestMachine.AdvanceAsync(OperationSweep.FirstSilence);
 
         await plane.SweepAsync();
         await plane.Engine.EndOfAsync("op-2");
@@ -159,16 +159,16 @@ public sealed class OperationTests(ModelAccounts storage) : IClassFixture<ModelA
         plane.Engine.BeforeActivity = _ =>
         {
             stands.TrySetResult();
-            return Task.Delay(Timeout.Infinite);
+            return Task.Delay(Timeout.InfiniteTimeSpan, TestMachine.Time);
         };
-        plane.Time.Advance(OperationSweep.FirstSilence);
+        await TestMachine.AdvanceAsync(OperationSweep.FirstSilence);
         await plane.SweepAsync();
         await stands.Task;
 
-        plane.Time.Advance(OperationSweep.FirstSilence * 1.5);
+        await TestMachine.AdvanceAsync(OperationSweep.FirstSilence * 1.5);
         await plane.SweepAsync();
         Assert.Equal((OperationStatus.Running, 2), await StandAsync(plane));
-        plane.Time.Advance(OperationSweep.FirstSilence);
+        await TestMachine.AdvanceAsync(OperationSweep.FirstSilence);
         await plane.SweepAsync();
         Assert.Equal((OperationStatus.Running, 3), await StandAsync(plane));
     }
@@ -182,7 +182,7 @@ public sealed class OperationTests(ModelAccounts storage) : IClassFixture<ModelA
         for (var sweep = 0; sweep < OperationSweep.MaxAttempts; sweep++)
         {
             Assert.Equal((OperationStatus.Running, sweep + 1), await StandAsync(plane));
-            plane.Time.Advance(OperationSweep.StartGrace);
+            await TestMachine.AdvanceAsync(OperationSweep.StartGrace);
 
             // Broadcast 1 does not exist: every attempt that is started fails.
             await plane.SweepAsync();

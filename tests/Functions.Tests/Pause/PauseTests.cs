@@ -18,6 +18,7 @@ public sealed class PauseTests(ModelAccounts storage) : IClassFixture<ModelAccou
     {
         await using var plane = await StartAsync();
         await plane.HandleAsync(Silent(plane));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(1));
         plane.ClearCalls();
 
         await plane.HandleAsync(Silent(plane));
@@ -96,7 +97,7 @@ public sealed class PauseTests(ModelAccounts storage) : IClassFixture<ModelAccou
     public async Task A_report_after_its_end_counts_though_nobody_has_noticed_the_end()
     {
         await using var plane = await StartAsync();
-        plane.Time.Advance(TimeSpan.FromHours(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromHours(1));
 
         await plane.HandleAsync(Silent(plane));
 
@@ -158,7 +159,7 @@ public sealed class PauseTests(ModelAccounts storage) : IClassFixture<ModelAccou
         await plane.WithTwoChannelsAsync();
         Assert.Equal("n1", (await plane.StateAsync()).Channels["ch1"].Leader);
         Assert.Equal(200, (await plane.SendAsync("PUT pause", Hour, (BatonHeaders.By, "anna"), (BatonHeaders.Reason, "upgrade"))).Status);
-        plane.Time.Advance(TimeSpan.FromSeconds(10));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(10));
         return plane;
     }
 

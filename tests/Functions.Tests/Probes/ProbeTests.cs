@@ -94,7 +94,7 @@ public sealed class ProbeTests(ModelAccounts storage) : IClassFixture<ModelAccou
 
         Assert.Distinct(concurrent);
         Assert.Equal(ProbeStart.KeptOrchestrations, _http.Engine.InstanceIds.Count);
-        Assert.Single(_http.Get<ControlPlaneTables>().Operations.QueryAsync<TableEntity>().ToBlockingEnumerable());
+        Assert.Single(await _http.Get<ControlPlaneTables>().Operations.QueryAsync<TableEntity>().ToListAsync());
     }
 
     [Fact]
@@ -110,6 +110,7 @@ public sealed class ProbeTests(ModelAccounts storage) : IClassFixture<ModelAccou
     }
 
     [Fact, Needs(Tool.Shell)]
+    [RealTime("The check is a shell script")]
     public async Task The_deployment_check_fails_with_exactly_the_part_that_does_not_run()
     {
         await using var host = await HookHost.StartAsync();

@@ -94,12 +94,11 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
     public async Task A_crash_between_new_leaders_and_their_note_moves_no_more_than_was_left()
     {
         await using var plane = await StartAsync();
-        var lost = false;
-        plane.Storage.Refuse = call => call == "POST Operations" && !lost && plane.States.ReadAsync(default).Result.State.Channels.Values.Any(c => c.Leader == "n3") && (lost = true) ? 400 : null;
+        var refused = plane.RefuseOperationInsertAsync(state => state.Channels.Values.Any(c => c.Leader == "n3"));
 
         Assert.Equal(OperationStatus.Succeeded, (await RebalanceAsync(plane)).Status);
 
-        Assert.True(lost);
+        Assert.True(refused.IsCompleted);
         Assert.Equal(8, (await plane.StateAsync()).Channels.Values.Sum(c => c.Term));
     }
 
@@ -205,15 +204,13 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
     public async Task Copies_that_never_come_in_sync_are_waited_for_ten_minutes_and_then_taken_back()
     {
         await using var plane = await StartAsync();
-        plane.Engine.Timers = Timers.WhenIdle;
-        plane.Engine.BeforeActivity = _ =>
-        {
-            // By the test's clock, so that fewer looks fill the ten minutes.
-            plane.Time.Advance(TimeSpan.FromSeconds(7));
-            return plane.SendHeartbeatsAsync();
-        };
+        plane.Engine.BeforeActivity = _ => plane.SendHeartbeatsAsync();
 
-        var operation = await RebalanceAsync(plane);
+        Assert.Equal(202, (await AskAsync(plane)).Status);
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(9));
+        Assert.True((await HeadAsync(plane)).Running);
+        await UntilFinishedAsync(plane);
+        var operation = (await plane.Operations.ReadAsync("rebalance", default))!;
 
         Assert.Equal((OperationStatus.Failed, "Unavailable"), (operation.Status, operation.Error!.Code));
         Assert.Contains("No replica caught up on its target node for 10 min", operation.Error.Detail, StringComparison.Ordinal);
@@ -235,7 +232,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
             await plane.Operations.NextAttemptAsync(head, "of the test", default);
         }
 
-        plane.Time.Advance(OperationSweep.StartGrace);
+        await TestMachine.AdvanceAsync(OperationSweep.StartGrace);
         await plane.SweepAsync();
 
         Assert.Equal(OperationStatus.Failed, (await HeadAsync(plane)).Status);
@@ -247,7 +244,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
     {
         await using var plane = await StartAsync(settings: [("Placement:RebalanceDelayMs", "60000")]);
         await WatchMembersAsync(plane);
-        plane.Time.Advance(TimeSpan.FromSeconds(59));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(59));
         await plane.SendHeartbeatsAsync();
         await WatchMembersAsync(plane);
         Assert.Null(await plane.Operations.ReadHeadAsync("rebalance", default));
@@ -255,11 +252,11 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         // A node that restarts puts it off.
         Assert.Equal(200, (await plane.JoinAsync("n3", NodeNetwork.EndpointOf("n3"), "again")).Status);
         await WatchMembersAsync(plane);
-        plane.Time.Advance(TimeSpan.FromSeconds(59));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(59));
         await plane.SendHeartbeatsAsync();
         await WatchMembersAsync(plane);
         Assert.Null(await plane.Operations.ReadHeadAsync("rebalance", default));
-        plane.Time.Advance(TimeSpan.FromSeconds(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(1));
         await plane.SendHeartbeatsAsync();
         await WatchMembersAsync(plane);
         await UntilFinishedAsync(plane);
@@ -270,7 +267,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         await plane.States.UpdateAsync(s => Core.Cluster.Switchover.Move(s, channel, s.Channels[channel].Replicas[0].NodeId).State, default);
         await using var other = await ControlPlane.StartAsync(plane.Account, ("Placement:LeaderPolicy", "Spread"));
         await WatchMembersAsync(other);
-        other.Time.Advance(TimeSpan.FromMinutes(11));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(11));
         await WatchMembersAsync(other);
         Assert.Equal(1, (await HeadAsync(plane)).Requests);
         Assert.Equal(1, (await HeadAsync(plane)).Attempt);
@@ -295,11 +292,11 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         await using var plane = await StartAsync();
         await plane.ChangeChannelsAsync(c => c with { Replicas = [.. c.Replicas.Select(r => r with { State = ReplicaProgress.CatchingUp })] });
         await WatchMembersAsync(plane);
-        plane.Time.Advance(TimeSpan.FromMinutes(9));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(9));
         await WatchMembersAsync(plane);
         Assert.Null(await plane.Operations.ReadHeadAsync("rebalance", default));
 
-        plane.Time.Advance(TimeSpan.FromMinutes(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(1));
         await WatchMembersAsync(plane);
         Assert.NotNull(await plane.Operations.ReadHeadAsync("rebalance", default));
     }
@@ -309,7 +306,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
     {
         await using var plane = await StartAsync(settings: [("Placement:AutoRebalance", "false")]);
         await WatchMembersAsync(plane);
-        plane.Time.Advance(TimeSpan.FromMinutes(11));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(11));
         await WatchMembersAsync(plane);
 
         Assert.Null(await plane.Operations.ReadHeadAsync("rebalance", default));
@@ -321,14 +318,14 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         await using var plane = await StartAsync();
         await plane.SendAsync("PUT pause", """{"forMs":3600000}""");
         await WatchMembersAsync(plane);
-        plane.Time.Advance(TimeSpan.FromMinutes(30));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(30));
         await plane.SendHeartbeatsAsync();
         var rest = await WatchMembersAsync(plane);
         Assert.Null(await plane.Operations.ReadHeadAsync("rebalance", default));
 
         foreach (var wait in new[] { rest!.Value, TimeSpan.FromMinutes(1) })
         {
-            plane.Time.Advance(wait);
+            await TestMachine.AdvanceAsync(wait);
             await plane.SendHeartbeatsAsync();
             await WatchMembersAsync(plane);
         }
@@ -378,7 +375,11 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
 
     private static async Task<OperationHead> HeadAsync(ControlPlane plane) => (await plane.Operations.ReadHeadAsync("rebalance", default))!;
 
-    private static Task UntilFinishedAsync(ControlPlane plane) => Until.TrueAsync(async () => !(await HeadAsync(plane)).Running);
+    private static async Task UntilFinishedAsync(ControlPlane plane)
+    {
+        await plane.Engine.EndOfAsync((await HeadAsync(plane)).InstanceId);
+        Assert.False((await HeadAsync(plane)).Running);
+    }
 
     private static async Task<Operation> RebalanceAsync(ControlPlane plane)
     {

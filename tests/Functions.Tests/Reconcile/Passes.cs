@@ -11,7 +11,8 @@ namespace Baton.Functions.Tests.Reconcile;
 /// <summary>Passes of reconciliation, asked for and looked at.</summary>
 internal static class Passes
 {
-    public static string Message() => JsonSerializer.Serialize(new RoutineReconcileMessage(Guid.NewGuid().ToString("N"), "test", DateTimeOffset.UtcNow), BatonJson.Options);
+    public static string Message() => JsonSerializer.Serialize(
+        new RoutineReconcileMessage(Guid.NewGuid().ToString("N"), "test", TestMachine.Time.GetUtcNow()), BatonJson.Options);
 
     public static Task<RoutineReconcileOutputs> AskAsync(this ControlPlane plane, string? body = null) =>
         plane.RunAsync<RoutineReconcile, RoutineReconcileOutputs>(f => f.RunAsync(Encoding.UTF8.GetBytes(body ?? Message()), plane.Engine, default));
@@ -28,9 +29,7 @@ internal static class Passes
 
     public static async Task<IReadOnlyList<TimelineEntry>> PassesAsync(this ControlPlane plane) => [.. (await plane.TimelineAsync()).Where(e => e.Kind == TimelineKinds.Reconciled)];
 
-    public static Task PassIsOverAsync(this ControlPlane plane, Action? meanwhile = null) => Until.TrueAsync(async () =>
-    {
-        meanwhile?.Invoke();
-        return await plane.Operations.ReadAsync(RoutineReconcile.OperationId, default) is { Status: not OperationStatus.Running };
-    });
+    public static Task PassIsOverAsync(this ControlPlane plane) => Eventually.HoldsAsync(
+        async () => await plane.Operations.ReadAsync(RoutineReconcile.OperationId, default) is { Status: not OperationStatus.Running },
+        "the pass is over");
 }

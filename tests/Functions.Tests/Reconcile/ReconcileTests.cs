@@ -20,7 +20,7 @@ public sealed class ReconcileTests(ModelAccounts storage) : IClassFixture<ModelA
         await using var plane = await StartAsync();
         await plane.JoinNodesAsync("n3");
         await plane.States.UpdateAsync(s => s with { Version = s.Version + 1, Nodes = Nodes(s, ("n2", n => n with { Failed = true }), ("n3", n => n with { RemovedAt = plane.Time.GetUtcNow() })) }, default);
-        plane.Time.Advance(TimeSpan.FromSeconds(700));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(700));
         plane.ClearCalls();
 
         var pass = await plane.PassAsync();
@@ -37,7 +37,7 @@ public sealed class ReconcileTests(ModelAccounts storage) : IClassFixture<ModelA
         var circuits = plane.Get<CircuitStore>();
         await beats.WriteAsync("gone", [], default);
         await circuits.UpdateAsync("gone", c => c.Failed(plane.Time.GetUtcNow()), default);
-        plane.Time.Advance(ReplicaSets.RemovedRowsStayFor + TimeSpan.FromMinutes(1));
+        await TestMachine.AdvanceAsync(ReplicaSets.RemovedRowsStayFor + TimeSpan.FromMinutes(1));
         await beats.WriteAsync("joining", [], default);
 
         await plane.PassAsync();
@@ -82,7 +82,7 @@ public sealed class ReconcileTests(ModelAccounts storage) : IClassFixture<ModelA
         plane.Engine.BeforeActivity = name => name == nameof(ReportReconcile) ? hold.Task : Task.CompletedTask;
 
         await plane.AskAsync();
-        await Until.TrueAsync(() => Task.FromResult(plane.Engine.Runs(nameof(ReconcileNodes)) == 1));
+        await Eventually.HoldsAsync(() => plane.Engine.Runs(nameof(ReconcileNodes)) == 1, "the pass is running");
         await plane.AskAsync();
         await plane.AskAsync();
         hold.SetResult();
@@ -90,7 +90,7 @@ public sealed class ReconcileTests(ModelAccounts storage) : IClassFixture<ModelA
         Assert.Equal(2, plane.Engine.Runs(nameof(PlanReconcile)));
 
         await plane.AskAsync();
-        await Until.TrueAsync(() => Task.FromResult(plane.Engine.Runs(nameof(PlanReconcile)) == 3));
+        await Eventually.HoldsAsync(() => plane.Engine.Runs(nameof(PlanReconcile)) == 3, "a third pass runs");
         Assert.Equal(OperationStatus.Succeeded, (await ForcedPromotionTests.FinishedAsync(plane, RoutineReconcile.OperationId)).Status);
     }
 
@@ -109,11 +109,12 @@ public sealed class ReconcileTests(ModelAccounts storage) : IClassFixture<ModelA
     }
 
     internal static Task<UrgentFailoverOutputs> FailAsync(ControlPlane plane, string nodeId) => plane.RunAsync<UrgentFailover, UrgentFailoverOutputs>(f => f.RunAsync(
-        JsonSerializer.SerializeToUtf8Bytes(new UrgentFailoverMessage(Guid.NewGuid().ToString("N"), nodeId, "test", DateTimeOffset.UtcNow), BatonJson.Options),
+        JsonSerializer.SerializeToUtf8Bytes(
+            new UrgentFailoverMessage(Guid.NewGuid().ToString("N"), nodeId, "test", plane.Time.GetUtcNow()), BatonJson.Options),
         plane.Engine,
         default));
 
-    // Silent after ten minutes: none of these tests is about silence, whatever the machine is busy with.
+    // Silent after ten minutes: none of these tests is about silence.
     private async Task<ControlPlane> StartAsync()
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount(), ("Failover:HeartbeatTimeoutMs", "600000"));

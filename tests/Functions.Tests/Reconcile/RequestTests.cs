@@ -19,10 +19,10 @@ public sealed class RequestTests(ModelAccounts storage) : IClassFixture<ModelAcc
         // The pass itself does not get to its plan, so that nothing is served meanwhile.
         plane.Engine.BeforeActivity = _ => new TaskCompletionSource().Task;
         var first = plane.AskAsync();
-        await counting.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        await counting.Task.AtOnceAsync();
         var others = Enumerable.Range(0, 500).Select(_ => plane.AskAsync()).ToList();
         go.SetResult();
-        await Task.WhenAll([first, .. others]).WaitAsync(TimeSpan.FromSeconds(120));
+        await Task.WhenAll([first, .. others]);
 
         Assert.Equal(2, (await plane.Operations.ReadHeadAsync(RoutineReconcile.OperationId, default))!.Requests);
         Assert.Single(plane.Engine.InstanceIds);
@@ -50,12 +50,12 @@ public sealed class RequestTests(ModelAccounts storage) : IClassFixture<ModelAcc
         plane.Storage.Before = call => call.EndsWith("Operations", StringComparison.Ordinal) ? stuck.Task : Task.CompletedTask;
         var routine = Enumerable.Range(0, 500).Select(_ => plane.AskAsync()).ToList();
 
-        await ReconcileTests.FailAsync(plane, "n1").WaitAsync(TimeSpan.FromSeconds(120));
+        await ReconcileTests.FailAsync(plane, "n1").AtOnceAsync();
 
         Assert.All((await plane.StateAsync()).Channels.Values, c => Assert.Equal("n2", c.Leader));
         Assert.All(routine, r => Assert.False(r.IsCompleted));
         stuck.SetResult();
-        await Task.WhenAll(routine).WaitAsync(TimeSpan.FromSeconds(120));
+        await Task.WhenAll(routine);
     }
 
     [Theory]

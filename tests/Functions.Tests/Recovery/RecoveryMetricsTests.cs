@@ -100,7 +100,7 @@ public sealed class RecoveryMetricsTests
         new Dictionary<string, SessionKind> { [Replica.ReplicaId] = kind },
         new RecoveryBudget(MaxDuration: 1_000));
 
-    // Measurements are taken where they are made: what other tests count at the same time is on other threads.
+    // The meter is static. Measurements are taken where they are made, so those of this thread are the test's own.
     private static List<string> Counted(ReplicaRegistry registry, Action<ReplicaRegistry> change)
     {
         var here = Environment.CurrentManagedThreadId;

@@ -27,7 +27,7 @@ internal static class RecoveryScene
     public static async Task<ControlPlane> StartRecoveriesAsync(
         this ModelAccounts storage, string[] channels, int replicas, params (string Name, string Value)[] settings)
     {
-        // The test sends the heartbeats, and a busy machine must not make them old.
+        // The test sends the heartbeats, and the waits of a recovery must not make them old.
         var plane = await ControlPlane.StartAsync(storage.NewAccount(), [("Failover:HeartbeatTimeoutMs", "600000"), .. settings]);
         plane.Engine.BeforeActivity = _ => new TaskCompletionSource().Task;
         string[] followers = [.. Enumerable.Range(2, replicas).Select(number => $"n{number}")];

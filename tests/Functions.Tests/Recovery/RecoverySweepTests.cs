@@ -20,7 +20,7 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
         await ChangeNodeAsync(plane, "n3", n => n with { Failed = true });
         await ChangeNodeAsync(plane, "n4", n => n with { Draining = true });
         await ChangeNodeAsync(plane, "n5", n => n with { RemovedAt = plane.Time.GetUtcNow() });
-        plane.Time.Advance(LongerThanHeartbeatTimeout);
+        await TestMachine.AdvanceAsync(LongerThanHeartbeatTimeout);
         await plane.ReportLsnsAsync(silent: "n7");
         await plane.Get<HeartbeatStore>().WriteAsync("n6", [], default);
 
@@ -92,7 +92,7 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
     {
         await using var plane = await storage.StartRecoveriesAsync();
         await plane.ChangeChannelsAsync(c => c with { Replicas = [] });
-        plane.Time.Advance(LongerThanHeartbeatTimeout);
+        await TestMachine.AdvanceAsync(LongerThanHeartbeatTimeout);
         await plane.ReportLsnsAsync(silent: "n2");
 
         Assert.Equal(LookChain.Pace, await plane.SweepRecoveriesAsync());
@@ -187,7 +187,6 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
     public async Task A_failed_session_is_repeated_after_a_backoff_and_one_of_another_kind_follows_at_once()
     {
         await using var plane = await storage.StartRecoveriesAsync();
-        plane.Time.Stop();
         await plane.SweepRecoveriesAsync();
         for (var failures = 0; failures < 2; failures++)
         {
@@ -197,7 +196,7 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
 
         Assert.Equal(["kind=bootstrap", "kind=catchup"], await KindsAsync(plane));
 
-        plane.Time.Advance(TimeSpan.FromSeconds(10));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(10));
         await plane.SweepRecoveriesAsync();
         await plane.ChangeSenderAsync(RecoveryScene.Replica, s => new SenderStep(s.ReleaseRetention()));
         await plane.SweepRecoveriesAsync();
@@ -218,7 +217,7 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
         Assert.Contains("ch1", await plane.Get<RecoveryStore>().ListRowsAsync(default));
 
         // Past the run's backoff.
-        plane.Time.Advance(TimeSpan.FromSeconds(6));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(6));
         await plane.RunSliceAsync();
         await plane.SweepRecoveriesAsync();
 

@@ -51,7 +51,7 @@ public sealed class UnrunSessionTests(ModelAccounts storage) : IClassFixture<Mod
         var input = new RecoverySessionInput(RecoverySessionInput.IdOf(RecoveryScene.Replica), RecoveryScene.Replica);
         await plane.Operations.RequestAsync(input.OperationId, RecoverySessionOrchestration.Name, input, OperationStarter.Always, default);
         plane.Engine.BeforeActivity = name => name == nameof(RunRecoveries) ? new TaskCompletionSource().Task : Task.CompletedTask;
-        plane.Time.Advance(OperationSweep.StartGrace);
+        await TestMachine.AdvanceAsync(OperationSweep.StartGrace);
 
         await plane.SweepAsync();
         await plane.Engine.EndOfAsync($"{input.OperationId}-2");

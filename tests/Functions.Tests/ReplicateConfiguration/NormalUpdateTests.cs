@@ -65,7 +65,8 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.AsSecondaryAsync();
         var waiting = (await plane.UpdateAsync(Clusters.AToBAndC, waitMs: 0)).Read<OperationAccepted>().OperationId;
-        await Until.TrueAsync(async () => (await plane.Operations.ReadStepsAsync(waiting, default)).Any(s => s.Name == "WaitForArrival"));
+        await Eventually.HoldsAsync(
+            async () => (await plane.Operations.ReadStepsAsync(waiting, default)).Any(s => s.Name == "WaitForArrival"), "the update waits");
 
         var forced = await plane.PromoteAckedAsync();
 
@@ -100,7 +101,7 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
         var bothAsked = new TaskCompletionSource();
         plane.Engine.BeforeActivity = name => name == nameof(CompletePromotion) ? bothAsked.Task : Task.CompletedTask;
         var forced = plane.PromoteAckedAsync();
-        await Until.TrueAsync(async () => (await plane.LocksAsync()).Count > 0);
+        await Eventually.HoldsAsync(async () => (await plane.LocksAsync()).Count > 0, "the promotion has its lock");
         var late = (await plane.UpdateAsync(Clusters.AToBAndC, waitMs: 0)).Read<OperationAccepted>().OperationId;
         bothAsked.SetResult();
 
@@ -118,7 +119,7 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
         var asked = new TaskCompletionSource();
         plane.Engine.BeforeActivity = name => name == "FinishOperation" ? asked.Task : Task.CompletedTask;
         await ArriveAsync(plane, 500, Clusters.AToBAndC, tick: 1_000);
-        await Until.TrueAsync(async () => (await plane.BroadcastAsync(500)).State == BroadcastState.Tombstone);
+        await Eventually.HoldsAsync(async () => (await plane.BroadcastAsync(500)).State == BroadcastState.Tombstone, "it is a tombstone");
 
         var answer = await plane.UpdateAsync(Clusters.AToBAndC, waitMs: 60_000);
         asked.SetResult();

@@ -50,7 +50,7 @@ public sealed class ChangedBodyTests(ModelAccounts storage) : IClassFixture<Mode
             {"nodeId":"n1","channel":"ch1","newLeader":"n2","acknowledged":100,"longestGapMs":400,"errors":0,"lost":0,"doubled":0,
               "misplaced":0,"restored":true}
             """,
-        ["PUT switchover"] = $$"""{"to":"a","at":"{{DateTimeOffset.UtcNow.AddDays(30):yyyy-MM-dd'T'HH:mm:ss'Z'}}"}""",
+        ["PUT switchover"] = $$"""{"to":"a","at":"{{VirtualClock.Start.AddDays(30):yyyy-MM-dd'T'HH:mm:ss'Z'}}"}""",
         ["POST cdc-tasks/ch1/a/report"] = """
             {"broadcastId":TASK,"ended":false,
               "departure":{"by":"a","broadcastId":5,"from":{"clusterId":"b","channel":"ch1","lsn":3,"timeTick":4}},

@@ -19,11 +19,9 @@ public sealed class OrderTests(ModelAccounts storage) : IClassFixture<ModelAccou
             (BatonHeaders.By, "UTF-8''J%C3%BCrgen"),
             (BatonHeaders.Reason, "n1 is <b>hot</b>"));
         var id = move.Read<OperationAccepted>().OperationId;
-        await Until.TrueAsync(async () =>
-        {
-            await plane.SendHeartbeatsAsync();
-            return (await OperationAsync(plane, id)).Status == OperationStatus.Succeeded;
-        });
+        await plane.SendHeartbeatsAsync();
+        await plane.Engine.EndOfAsync($"{id}-1");
+        Assert.Equal(OperationStatus.Succeeded, (await OperationAsync(plane, id)).Status);
 
         var operation = await OperationAsync(plane, id);
         var moved = Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Moved);

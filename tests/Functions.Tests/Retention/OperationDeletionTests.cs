@@ -125,7 +125,7 @@ public sealed class OperationDeletionTests(ModelAccounts storage) : IClassFixtur
         await plane.Get<OlderOperations>().PlaceAllAsync(default);
         await plane.AddFinishedAsync(Id);
         await plane.Operations.ListRunningAsync(default);
-        plane.PassDays(31);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(31));
         return plane;
     }
 }

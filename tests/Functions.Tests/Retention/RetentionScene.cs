@@ -12,13 +12,6 @@ namespace Baton.Functions.Tests.Retention;
 /// <summary>History to expire, and what is left of it.</summary>
 internal static class RetentionScene
 {
-    /// <summary>Stops the clock too, so that no sweep times out on a slow machine.</summary>
-    public static void PassDays(this ControlPlane plane, double days)
-    {
-        plane.Time.Stop();
-        plane.Time.Advance(TimeSpan.FromDays(days));
-    }
-
     public static Task ExpireAsync(this ControlPlane plane) => plane.Get<RetentionSweep>().RunAsync(plane.Engine, default);
 
     /// <summary>Requests an operation and starts no orchestration. Its input is <paramref name="mark"/>.</summary>

@@ -34,13 +34,13 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
         await MoveAsync(plane, "n1");
         await FinishAsync(plane, "reconcile");
 
-        plane.PassDays(29.9);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(29.9));
         await plane.BackstopAsync();
         Assert.Equal(200, (await plane.SendAsync($"GET operations/{id}")).Status);
         Assert.Contains(await plane.TimelineAsync(), e => e.OperationId == id);
         Assert.Contains($"{id}-1", plane.Engine.InstanceIds);
 
-        plane.PassDays(0.2);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(0.2));
         await plane.BackstopAsync();
         var gone = await plane.SendAsync($"GET operations/{id}");
         Assert.Equal(404, gone.Status);
@@ -66,7 +66,7 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
         await AddEntryAsync(plane, "entry");
         await AddRecoveryEntryAsync(plane, "n1");
 
-        plane.PassDays(age);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(age));
         await plane.ExpireAsync();
 
         var left = expires ? 0 : 1;
@@ -89,19 +89,19 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
         await AddRecoveryEntryAsync(plane, "n2");
         var rows = await plane.RowsOfAsync(id);
 
-        plane.PassDays(400);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(400));
         await plane.ExpireAsync();
         Assert.Equal(rows, await plane.RowsOfAsync(id));
         Assert.Equal("own", Assert.Single(await plane.TimelineAsync()).Id);
         Assert.Equal("n1", Assert.Single(await RecoveryLogAsync(plane)).Replica);
 
         await FinishAsync(plane, id);
-        plane.PassDays(29);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(29));
         await plane.ExpireAsync();
         Assert.NotNull(await plane.Operations.ReadAsync(id, default));
         Assert.Single(plane.Engine.InstanceIds);
 
-        plane.PassDays(2);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(2));
         await plane.ExpireAsync();
         Assert.Empty(await plane.RowsOfAsync(id));
         Assert.Empty(plane.Engine.InstanceIds);
@@ -116,12 +116,12 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
         await plane.Operations.KeepNoteAsync("rebalance", "rebalance-1", "old", default);
         await plane.AddInstanceAsync("rebalance-1");
         await AddEntryAsync(plane, "first run", "rebalance");
-        plane.PassDays(1);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(1));
         await plane.BeginAsync("rebalance");
         await plane.Operations.KeepNoteAsync("rebalance", "plan-2-0", "current", default);
         await AddEntryAsync(plane, "second run", "rebalance");
 
-        plane.PassDays(31);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(31));
         await plane.ExpireAsync();
 
         Assert.Equal(["rebalance/input", "rebalance/note-plan-2-0"], await plane.RowsOfAsync("rebalance/"));
@@ -136,7 +136,7 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
         await plane.JoinNodesAsync("n1");
         await plane.AddFinishedAsync("rebalance");
 
-        plane.PassDays(31);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(31));
         await plane.BackstopAsync();
 
         Assert.Equal(["rebalance/members"], await plane.RowsOfAsync("rebalance"));
@@ -150,14 +150,14 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
         var id = await AddPromotionAsync(plane);
         var before = await plane.SendAsync($"GET operations/{id}");
 
-        plane.PassDays(400);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(400));
         await plane.ExpireAsync();
         Assert.Equal(before, await plane.SendAsync($"GET operations/{id}"));
         Assert.Equal(id, (await plane.UpdateAsync(Clusters.BAlone, force: true)).Read<UpdateReplicateConfigurationResponse>().OperationId);
         Assert.Contains(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.PromotionFinished);
 
         await plane.PutInForceAsync(Clusters.BToA);
-        plane.PassDays(1);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(1));
         await plane.ExpireAsync();
         Assert.Empty(await plane.RowsOfAsync(id));
         Assert.Empty(await plane.TimelineAsync());
@@ -194,7 +194,7 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
             },
             default);
 
-        plane.PassDays(400);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(400));
         await plane.ExpireAsync();
 
         var left = (await plane.SendAsync("GET operations")).Read<List<Operation>>().Select(o => o.Id);
@@ -209,7 +209,7 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
         await plane.SendAsync("POST broadcasts", Broadcast);
         await plane.Broadcasts.AckAsync(77, "ch1_v1", new BroadcastAck(5, 5, 5), (await plane.BroadcastAsync(77)).Message, null, default);
         await plane.Engine.EndOfAsync("broadcast-77-1");
-        plane.PassDays(31);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(31));
         await plane.ExpireAsync();
         Assert.Empty(await plane.RowsOfAsync("broadcast-77"));
         plane.Network.Clear();
@@ -228,10 +228,10 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
         var schedule = plane.Get<SwitchoverSchedule>();
         await schedule.KeepAsync("c", plane.Time.GetUtcNow().AddDays(5), default);
         await schedule.CancelAsync(default);
-        plane.PassDays(1);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(1));
         var scheduled = await schedule.KeepAsync("a", plane.Time.GetUtcNow().AddDays(90), default);
 
-        plane.PassDays(60);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(60));
         await plane.ExpireAsync();
 
         Assert.Equal(scheduled, await schedule.ReadAsync(default));
@@ -250,11 +250,11 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
             [ended, ended with { Channel = "ch2", Departure = departure }, ended with { Channel = "ch3", State = CdcTaskState.Running }],
             default);
 
-        plane.PassDays(29);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(29));
         await plane.ExpireAsync();
         Assert.Equal(3, (await tasks.ListAsync(default)).Count);
 
-        plane.PassDays(2);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(2));
         await plane.ExpireAsync();
         Assert.Equal(["ch2", "ch3"], (await tasks.ListAsync(default)).Select(t => t.Task.Channel), StringComparer.Ordinal);
     }
@@ -281,7 +281,7 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
             ["FinishedAt"] = at,
         });
 
-        plane.PassDays(31);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(31));
         await plane.BackstopAsync();
 
         Assert.Empty(await plane.RowsOfAsync("old"));
@@ -296,7 +296,7 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
         await Task.WhenAll(entries.Select(i => log.WriteAsync([new RecoveryEntry(at, i, "ch1", "n1", 1, "event", "")], default)));
         await Task.WhenAll(Enumerable.Range(0, RetentionSweep.MaxItems + 2).Select(i => plane.AddInstanceAsync($"instance{i}")));
 
-        plane.PassDays(31);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(31));
         await plane.ExpireAsync();
         Assert.Equal((3, 2), ((await RecoveryLogAsync(plane)).Count, plane.Engine.InstanceIds.Count));
         await plane.ExpireAsync();
@@ -305,14 +305,14 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
         for (var run = 1; run < 12; run++)
         {
             plane.Storage.Clear();
-            plane.Time.Advance(TimeSpan.FromMinutes(5));
+            await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(5));
             await plane.ExpireAsync();
             Assert.Equal(["GET Operations"], plane.Storage.Calls);
         }
 
         Assert.Equal(2, plane.Engine.Queries);
         plane.Storage.Clear();
-        plane.Time.Advance(TimeSpan.FromMinutes(5));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(5));
         await plane.ExpireAsync();
         Assert.Equal(3, plane.Engine.Queries);
         Assert.Equal(13, plane.Storage.Calls.Count);
@@ -330,7 +330,7 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
         await AddEntryAsync(plane, "entry");
         plane.Engine.BeforePurge = id => _ = id == "a-1" ? throw new IOException("The task hub is down.") : id;
 
-        plane.PassDays(31);
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(31));
         await plane.BackstopAsync();
 
         Assert.Contains(logged.Of<RetentionSweep>(), l => l.StartsWith("Failed to delete orchestration a-1", StringComparison.Ordinal));

@@ -5,6 +5,7 @@ using Baton.Node;
 
 namespace Baton.Functions.Tests.Settings;
 
+[RealTime("A child process")]
 public sealed class KeyVaultReferenceTests
 {
     private const string Reference = "@Microsoft.KeyVault(VaultName=kv-baton;SecretName=cluster-secret)";
@@ -28,7 +29,7 @@ public sealed class KeyVaultReferenceTests
         await using var app = ChildProcess.Start(
             new ChildProcessStart(program, "dotnet", [assembly], Environment: environment, OnErrorLine: errors.Enqueue));
 
-        await app.WaitForExitAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(2));
+        await app.WaitForExitAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(2), TestMachine.Time);
 
         Assert.Equal(2, app.ExitCode);
         Assert.Equal(settings.Select(name => $"{name} is an unresolved Key Vault reference"), errors.Select(line => line.Split(": ")[0]));

@@ -4,6 +4,7 @@ using Baton.DevHost.Processes;
 namespace Baton.Functions.Tests.Settings;
 
 /// <summary>What whoever starts the control plane's process sees of a wrong setting.</summary>
+[RealTime("A child process")]
 public sealed class WrongSettingProcessTests
 {
     [Fact]
@@ -22,7 +23,7 @@ public sealed class WrongSettingProcessTests
             },
             OnErrorLine: errors.Enqueue));
 
-        await app.WaitForExitAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(2));
+        await app.WaitForExitAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(2), TestMachine.Time);
 
         Assert.Equal(2, app.ExitCode);
         Assert.Equal(["Failover:HeartbeatTimeoutMs is \"3s\": use whole milliseconds from 200 to 600000."], errors);

@@ -12,7 +12,7 @@ public sealed class StatusTests(ModelAccounts storage) : IClassFixture<ModelAcco
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoChannelsAsync();
         await plane.Get<TimelineStore>().AddAsync(
-            new TimelineEntry("one", TimelineKinds.Failover, DateTimeOffset.UtcNow, "What happened."), CancellationToken.None);
+            new TimelineEntry("one", TimelineKinds.Failover, plane.Time.GetUtcNow(), "What happened."), CancellationToken.None);
 
         var answer = await plane.SendAsync("GET status/cluster");
 

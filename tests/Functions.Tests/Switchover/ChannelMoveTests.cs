@@ -91,13 +91,12 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
     public async Task A_crash_between_the_state_and_its_note_moves_nothing_twice()
     {
         await using var plane = await StartAsync();
-        var lost = false;
-        plane.Storage.Refuse = call => call == "POST Operations" && plane.States.ReadAsync(default).Result.State.Channels["ch1"].Leader == "n2" && !lost && (lost = true) ? 400 : null;
+        var refused = plane.RefuseOperationInsertAsync(state => state.Channels["ch1"].Leader == "n2");
 
         var id = (await AskAsync(plane, "ch1", "n2")).Read<OperationAccepted>().OperationId;
         await ForcedPromotionTests.FinishedAsync(plane, id);
 
-        Assert.True(lost);
+        Assert.True(refused.IsCompleted);
         Assert.Equal(("n2", 2L), ((await plane.StateAsync()).Channels["ch1"].Leader, (await plane.StateAsync()).Channels["ch1"].Term));
         Assert.Single(plane.Network.OpenHintsTo("n2"));
     }
@@ -144,13 +143,12 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
     public async Task A_control_plane_that_was_away_for_hours_while_it_waited_for_a_new_leader_goes_on_waiting()
     {
         await using var plane = await StartAsync();
-        plane.Engine.Timers = Timers.WhenIdle;
         var looks = 0;
         plane.Engine.BeforeActivity = async name =>
         {
             if (name == nameof(ConfirmMoved) && ++looks == 2)
             {
-                plane.Time.Advance(TimeSpan.FromHours(2));
+                await TestMachine.AdvanceAsync(TimeSpan.FromHours(2));
             }
             else if (looks == 4)
             {
@@ -193,7 +191,7 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
                 await plane.States.UpdateAsync(s => Core.Cluster.Switchover.Drain(s, "n2").State, default);
                 break;
             default:
-                plane.Time.Advance(TimeSpan.FromSeconds(3));
+                await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(3));
                 break;
         }
 
@@ -206,13 +204,8 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
     public async Task A_slow_read_of_the_heartbeats_does_not_count_as_silence_of_the_target()
     {
         await using var plane = await StartAsync();
-        plane.Time.Stop();
         await plane.SendHeartbeatsAsync();
-        plane.Storage.Before = _ =>
-        {
-            plane.Time.Advance(TimeSpan.FromSeconds(10));
-            return Task.CompletedTask;
-        };
+        plane.Storage.Before = _ => TestMachine.AdvanceAsync(TimeSpan.FromSeconds(10));
 
         Assert.Null(await plane.RunAsync<SwitchoverTarget, ApiError?>(target => target.CheckAsync("n2", default)));
     }
@@ -247,6 +240,7 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
         var answer = await AskAsync(plane, channel, to);
         Assert.Equal(202, answer.Status);
         var id = answer.Read<OperationAccepted>().OperationId;
+        await plane.Engine.EndOfAsync($"{id}-1");
         await ForcedPromotionTests.FinishedAsync(plane, id);
         return (await plane.Operations.ReadAsync(id, default))!;
     }

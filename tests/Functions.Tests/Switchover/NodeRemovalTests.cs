@@ -119,12 +119,11 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
     {
         await using var plane = await StartAsync();
         await plane.SendHeartbeatsAsync();
-        var lost = false;
-        plane.Storage.Refuse = call => call == "POST Operations" && plane.States.ReadAsync(default).Result.State.Nodes["n1"].Draining && !lost && (lost = true) ? 400 : null;
+        var refused = plane.RefuseOperationInsertAsync(state => state.Nodes["n1"].Draining);
 
         var operation = await RemoveAsync(plane);
 
-        Assert.True(lost);
+        Assert.True(refused.IsCompleted);
         Assert.Equal(OperationStatus.Succeeded, operation.Status);
         Assert.Contains("2 of 2 channels", operation.Steps.Single(s => s.Name == "Confirm").Detail, StringComparison.Ordinal);
         Assert.Equal(2, (await plane.StateAsync()).Channels["ch1"].Term);
@@ -191,7 +190,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
             othersFirst = name == nameof(RemoveMember);
             return ConfirmAsync(plane, name);
         };
-        plane.Time.Advance(OperationSweep.StartGrace);
+        await TestMachine.AdvanceAsync(OperationSweep.StartGrace);
         await plane.SweepAsync();
         await plane.Engine.EndOfAsync($"{id}-{OperationSweep.MaxAttempts}");
 
@@ -263,20 +262,13 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
     public async Task Where_the_copies_do_not_come_in_sync_it_fails_after_ten_minutes_and_the_node_is_a_member_as_before()
     {
         await using var plane = await StartWithCopiesAsync();
-        plane.Engine.Timers = Timers.WhenIdle;
-        plane.Engine.BeforeActivity = name =>
-        {
-            if (name != nameof(AwaitReplicas))
-            {
-                return ConfirmAsync(plane, name);
-            }
+        plane.Engine.BeforeActivity = name => name == nameof(AwaitReplicas) ? plane.SendHeartbeatsAsync() : ConfirmAsync(plane, name);
 
-            // By the test's clock, so that fewer looks fill the ten minutes.
-            plane.Time.Advance(TimeSpan.FromSeconds(3));
-            return plane.SendHeartbeatsAsync();
-        };
-
-        var operation = await RemoveAsync(plane);
+        var id = (await AskAsync(plane, "n1")).Read<OperationAccepted>().OperationId;
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(9));
+        Assert.True((await HeadAsync(plane, id)).Running);
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(2));
+        var operation = (await plane.Operations.ReadAsync(id, default))!;
 
         Assert.Equal((OperationStatus.Failed, "Unavailable"), (operation.Status, operation.Error!.Code));
         Assert.Contains("ch1; ch2", operation.Error.Detail, StringComparison.Ordinal);

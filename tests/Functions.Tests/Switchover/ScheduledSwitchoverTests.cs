@@ -17,10 +17,10 @@ public sealed class ScheduledSwitchoverTests(ModelAccounts storage) : IClassFixt
         await ScheduleAsync(plane, TimeSpan.FromHours(1));
 
         Assert.Null(await LookAsync(plane));
-        plane.Time.Advance(TimeSpan.FromMinutes(55));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(55));
         Assert.InRange((await LookAsync(plane))!.Value.TotalSeconds, 1, 300);
         Assert.Empty(plane.Engine.InstanceIds);
-        plane.Time.Advance(TimeSpan.FromMinutes(5));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(5));
         await BeatAsync(plane, CdcPhase.Shipping);
         Assert.Null(await LookAsync(plane));
 
@@ -37,7 +37,7 @@ public sealed class ScheduledSwitchoverTests(ModelAccounts storage) : IClassFixt
     {
         await using var plane = await StartAsync();
         await ScheduleAsync(plane, TimeSpan.FromHours(1));
-        plane.Time.Advance(TimeSpan.FromMinutes(60 + minutesLate));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(60 + minutesLate));
         await BeatAsync(plane, phase);
 
         await LookAsync(plane);

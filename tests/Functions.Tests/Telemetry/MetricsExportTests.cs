@@ -24,6 +24,7 @@ namespace Baton.Functions.Tests.Telemetry;
 public sealed partial class MetricsExportTests
 {
     [Fact]
+    [RealTime("The exporter's thread")]
     public async Task What_was_counted_is_sent_at_the_stop_at_the_latest()
     {
         var received = new ConcurrentQueue<(string Path, string Body)>();

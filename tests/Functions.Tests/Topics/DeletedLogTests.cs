@@ -19,11 +19,11 @@ public sealed class DeletedLogTests(ModelAccounts storage) : IClassFixture<Model
         await using var plane = await StartAsync(("Wal:RetainDeletedMs", "3600000"));
         await DeleteAsync(plane, "orders-0");
         await SweepAsync(plane);
-        plane.Time.Advance(TimeSpan.FromMinutes(59));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(59));
         await SweepAsync(plane);
         Assert.Equal(Channels, await LogsAsync(plane));
 
-        plane.Time.Advance(TimeSpan.FromMinutes(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(1));
         await SweepAsync(plane);
 
         Assert.Equal(["orders-1"], await LogsAsync(plane));

@@ -61,10 +61,11 @@ public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<Mo
         var configured = await plane.UpdateAsync(Clusters.BAlone, dryRun: true);
         var named = await plane.UpdateAsync(new Core.Replication.ReplicateConfiguration([Clusters.B with { PChannels = [MetadataChannel.Name, "ch1", "ch2"] }]), dryRun: true);
         var moved = await plane.CallAsync<ChannelMove>((f, r) => f.RunAsync(r, plane.Engine, default), new MoveChannelRequest("n2"), ("name", MetadataChannel.Name));
-        await Until.TrueAsync(async () => (await plane.StateAsync()).Channels[MetadataChannel.Name] is { Leader: "n2", Term: 2 });
+        await Eventually.HoldsAsync(
+            async () => (await plane.StateAsync()).Channels[MetadataChannel.Name] is { Leader: "n2", Term: 2 }, "the metadata has moved");
 
         Assert.Equal((400, 200, 400, 202), (created.Status, configured.Status, named.Status, moved.Status));
-        await Until.TrueAsync(() => Task.FromResult(plane.Network.OpenHintsTo("n2").Count > 0));
+        await Eventually.HoldsAsync(() => plane.Network.OpenHintsTo("n2").Count > 0, "n2 is told");
         Assert.Equal([new ChannelAtTerm(MetadataChannel.Name, 2)], plane.Network.OpenHintsTo("n2")[0]);
     }
 

@@ -7,8 +7,7 @@ using Baton.Functions.Tests.ReplicateConfiguration;
 namespace Baton.Functions.Tests.Witness;
 
 /// <summary>Cluster b is the primary of a.</summary>
-public sealed class PrimaryWitnessTests(ModelAccounts storage, AzuriteFixture azurite)
-    : IClassFixture<ModelAccounts>, IClassFixture<AzuriteFixture>
+public sealed class PrimaryWitnessTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task Without_the_witness_operators_need_the_override()
@@ -41,9 +40,11 @@ public sealed class PrimaryWitnessTests(ModelAccounts storage, AzuriteFixture az
     }
 
     [Fact]
+    [RealTime("Azurite: the model checks no signature")]
     public async Task A_signature_that_cannot_write_is_rejected_and_none_is_shown()
     {
-        // The model checks no signature.
+        var azurite = new AzuriteFixture();
+        await azurite.InitializeAsync();
         await using var scene = await WitnessScene.PrimaryAsync(azurite.NewAccount());
 
         var readOnly = await scene.UpdateAsync(new(scene.FromB with { Witness = scene.Signed(BlobSasPermissions.Read) }));

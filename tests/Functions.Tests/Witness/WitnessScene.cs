@@ -74,7 +74,7 @@ internal sealed class WitnessScene : IAsyncDisposable
     }
 
     public WitnessConfiguration Signed(BlobSasPermissions permissions) =>
-        new(_blob.Uri.AbsoluteUri) { Token = _blob.GenerateSasUri(permissions, DateTimeOffset.UtcNow.AddDays(1)).Query.TrimStart('?') };
+        new(_blob.Uri.AbsoluteUri) { Token = _blob.GenerateSasUri(permissions, Plane.Time.GetUtcNow().AddDays(1)).Query.TrimStart('?') };
 
     public async Task<WitnessRecord> RecordAsync() =>
         (await _blob.DownloadContentAsync()).Value.Content.ToObjectFromJson<WitnessRecord>(BatonJson.Options)!;
@@ -96,9 +96,11 @@ internal sealed class WitnessScene : IAsyncDisposable
 
     private static async Task<WitnessScene> StartAsync(string account)
     {
-        var container = new BlobContainerClient(account, "witness");
+        var options = new BlobClientOptions();
+        ControlPlane.Connect(options, account);
+        var container = new BlobContainerClient(account, "witness", options);
         await container.CreateAsync();
-        var scene = new WitnessScene(await ControlPlane.StartAtAsync(account, new ShiftedTime()), container);
+        var scene = new WitnessScene(await ControlPlane.StartAsync(account), container);
         await scene.Plane.WithTwoChannelsAsync();
         return scene;
     }

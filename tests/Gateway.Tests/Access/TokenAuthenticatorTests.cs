@@ -13,13 +13,12 @@ using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Tests.Access;
 
-/// <summary>Which tokens are valid, and how the issuer's keys are followed. Only the test moves the clock.</summary>
+/// <summary>Which tokens are valid, and how the issuer's keys are followed.</summary>
 public sealed class TokenAuthenticatorTests : IAsyncLifetime
 {
     private const string Tenant = "9a1c2b3d-4e5f-4a6b-8c7d-0e1f2a3b4c5d";
     private const string V1 = $"https://sts.windows.net/{Tenant}/", V2 = $"https://login.microsoftonline.com/{Tenant}/v2.0";
 
-    private readonly ObservedTime _time = new();
     private TestIssuer _issuer = null!;
     private ServiceProvider? _services;
 
@@ -28,7 +27,6 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _issuer = await TestIssuer.StartAsync();
-        _issuer.Time = _time;
         Configure();
     }
 
@@ -46,10 +44,10 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
         var identity = await AuthenticateAsync(token);
 
         Assert.Equal((new Principal(PrincipalKind.Token, "oid:app"), false), (identity.Principal, identity.IsSuperuser));
-        Assert.Equal(_time.GetUtcNow().ToUnixTimeSeconds() + 60, identity.ExpiresAt?.ToUnixTimeSeconds());
+        Assert.Equal(TestMachine.Time.GetUtcNow().ToUnixTimeSeconds() + 60, identity.ExpiresAt?.ToUnixTimeSeconds());
         Assert.True((await AuthenticateAsync(_issuer.AdminToken())).IsSuperuser);
         Assert.False((await AuthenticateAsync(_issuer.Token($"role:{TestIssuer.AdminRole}"))).IsSuperuser);
-        _time.Advance(TimeSpan.FromSeconds(60));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(60));
         await FailsAsync(token, "expired");
     }
 
@@ -198,8 +196,8 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
         await AuthenticateAsync(_issuer.Token("app"));
         _issuer.Published = ["second"];
         await AuthenticateAsync(old);
-        _time.Advance(IssuerKeys.RefreshInterval);
-        await Eventually.HoldsAsync(() => Keys.Current.Count == 1, "the keys are refreshed");
+        await TestMachine.AdvanceAsync(IssuerKeys.RefreshInterval);
+        Assert.Single(Keys.Current);
 
         await FailsAsync(old, "key of the issuer");
     }
@@ -213,7 +211,7 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
         await Task.WhenAll(Enumerable.Range(0, 20).Select(UnknownAsync));
         await UnknownAsync(20);
         Assert.Equal(2, _issuer.Fetches);
-        _time.Advance(IssuerKeys.DemandInterval);
+        await TestMachine.AdvanceAsync(IssuerKeys.DemandInterval);
         await UnknownAsync(21);
         Assert.Equal(3, _issuer.Fetches);
     }
@@ -242,13 +240,7 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
         await FailsAsync(_issuer.Token("app"), "signing key is unknown", ApiErrorCode.Unavailable);
 
         _issuer.Fault = null;
-        await Eventually.HoldsAsync(
-            () =>
-            {
-                _time.Advance(TimeSpan.FromMilliseconds(100));
-                return Keys.Current.Count == 1;
-            },
-            "a retry has fetched the keys");
+        await Eventually.HoldsAsync(() => Keys.Current.Count == 1, "a retry has fetched the keys");
 
         await AuthenticateAsync(_issuer.Token("app"));
     }
@@ -279,7 +271,7 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
         var configuration = new ConfigurationBuilder().AddInMemoryCollection().Build();
         _issuer.Settings.Concat(settings).ToList().ForEach(s => configuration[s.Key] = s.Value);
         var services = new ServiceCollection().AddLogging().AddSingleton<IConfiguration>(configuration);
-        services.AddSingleton<TimeProvider>(_time).AddSingleton(TlsTrust.Public).AddOidc();
+        services.AddTestMachine().AddSingleton(TestMachine.Time).AddSingleton(TlsTrust.Public).AddOidc();
         services.AddMachine();
         _services?.Dispose();
         _services = services.BuildServiceProvider();
@@ -288,10 +280,7 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
     private async Task StartAsync()
     {
         await _services!.GetRequiredService<IHostedService>().StartAsync(default);
-        while (await _time.NextWaitAsync() != IssuerKeys.RefreshInterval)
-        {
-            // The fetch's timeout comes first.
-        }
+        await TestMachine.UntilIdleAsync();
     }
 
     private Task<Identity> AuthenticateAsync(string token) =>

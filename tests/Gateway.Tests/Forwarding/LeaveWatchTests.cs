@@ -49,5 +49,5 @@ public sealed class LeaveWatchTests
     }
 
     private static Destination At(long term) =>
-        new(new RouteEntry(new Uri("http://127.0.0.1:1/"), "node-1", term), TimeProvider.System, Random.Shared);
+        new(new RouteEntry(new Uri("http://127.0.0.1:1/"), "node-1", term), TestMachine.Time, new SeededRandom());
 }

@@ -56,16 +56,11 @@ public sealed class RejectionTests
     public async Task After_the_hold_time_the_503_names_the_leader_also_to_requests_that_had_no_attempt()
     {
         await using var gateway = await StartAsync();
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                using var response = await gateway.AppendAsync("ch");
-                Assert.Equal(TimeSpan.FromSeconds(1), response.Headers.RetryAfter?.Delta);
-                var problem = await Task.FromResult(response).ProblemAsync(ApiErrorCode.Unavailable);
-                Assert.Contains("Gateway:HoldMs", problem.Detail, StringComparison.Ordinal);
-                return problem.Detail.Contains("no connection to node node-1", StringComparison.Ordinal);
-            },
-            "an append had the time to be refused");
+        using var response = await gateway.AppendAsync("ch");
+        Assert.Equal(TimeSpan.FromSeconds(1), response.Headers.RetryAfter?.Delta);
+        var first = await Task.FromResult(response).ProblemAsync(ApiErrorCode.Unavailable);
+        Assert.Contains("Gateway:HoldMs", first.Detail, StringComparison.Ordinal);
+        Assert.Contains("no connection to node node-1", first.Detail, StringComparison.Ordinal);
 
         // More than the backoff lets through in that time.
         var others = Enumerable.Range(0, 100).Select(_ => gateway.AppendAsync("ch").ProblemAsync(ApiErrorCode.Unavailable)).ToArray();

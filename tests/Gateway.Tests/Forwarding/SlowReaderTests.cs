@@ -11,6 +11,7 @@ using Microsoft.Extensions.Logging;
 namespace Baton.Gateway.Tests.Forwarding;
 
 /// <summary>Who asks for an answer and does not take it.</summary>
+[RealTime("A socket's buffers, and Kestrel's own timer")]
 public sealed class SlowReaderTests
 {
     [Fact]

@@ -10,7 +10,7 @@ public sealed class StoppingTests
     public void Who_is_woken_by_the_stop_sees_when_it_began()
     {
         var lifetime = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
-        var stopping = new Stopping(lifetime, TimeProvider.System);
+        var stopping = new Stopping(lifetime, TestMachine.Time);
         long? seen = null;
         using var woken = stopping.Token.Register(() => seen = stopping.Since);
 

@@ -64,7 +64,7 @@ internal sealed class GatewayProcess : IAsyncDisposable
     /// <summary>Its exit code, when it has ended by itself.</summary>
     public async Task<int> ExitCodeAsync()
     {
-        await _process.WaitForExitAsync(CancellationToken.None).WaitAsync(Patience);
+        await _process.WaitForExitAsync(CancellationToken.None).WaitAsync(Patience, TestMachine.Time);
         return _process.ExitCode;
     }
 

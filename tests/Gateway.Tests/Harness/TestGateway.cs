@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Baton.Gateway.Tests.Harness;
 
-/// <summary>A whole gateway in this process: real Kestrel on a free port, and no peers.</summary>
+/// <summary>A whole gateway in this process: real Kestrel on the test's machine, and no peers.</summary>
 internal sealed class TestGateway : IAsyncDisposable
 {
     public const string ClientSecret = "client-secret-of-the-test";
@@ -39,7 +39,10 @@ internal sealed class TestGateway : IAsyncDisposable
     public RouteTable Routes => Services.GetRequiredService<RouteTable>();
 
     /// <summary>Starts one without peers: its control plane refuses connections. It has no route, unless the test gives it one.</summary>
-    public static async Task<TestGateway> StartAsync(params (string Key, string Value)[] settings)
+    public static Task<TestGateway> StartAsync(params (string Key, string Value)[] settings) => StartAtAsync(TestMachine.Time, settings);
+
+    /// <summary>The same on a clock of its own.</summary>
+    public static async Task<TestGateway> StartAtAsync(TimeProvider time, params (string Key, string Value)[] settings)
     {
         var values = Good();
         foreach (var (key, value) in settings)
@@ -51,6 +54,7 @@ internal sealed class TestGateway : IAsyncDisposable
         {
             builder.Logging.ClearProviders();
             builder.Configuration.AddInMemoryCollection(values);
+            builder.Services.AddTestMachine(time).AddSingleton<Random>(new SeededRandom());
         });
         await app.StartAsync();
         return new TestGateway(app);
@@ -115,7 +119,7 @@ internal sealed class TestGateway : IAsyncDisposable
 
     private HttpClient NewClient(string? secret)
     {
-        var client = new HttpClient(new SocketsHttpHandler { UseCookies = false }) { BaseAddress = Address, Timeout = TimeSpan.FromMinutes(2) };
+        var client = TestMachine.NewClient(Address);
         client.DefaultRequestHeaders.Authorization = secret is null ? null : new AuthenticationHeaderValue("Bearer", secret);
         return client;
     }

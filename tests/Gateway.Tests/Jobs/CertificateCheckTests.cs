@@ -4,7 +4,6 @@ using Baton.Core.Status;
 using Baton.Edge.Jobs;
 using Baton.Gateway.Status;
 using Baton.Gateway.Tests.Harness;
-using Baton.Gateway.Tests.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Gateway.Tests.Jobs;
@@ -43,8 +42,9 @@ public sealed class CertificateCheckTests
         await Eventually.HoldsAsync(() => jobs["certificate-reload"].Health.IsFailing, "the reload fails");
     }
 
-    private static Task<TestGateway> StartAsync(NewCertificate certificate) =>
-        TestGateway.StartAsync(("Kafka:Port", "0"), ("Kafka:CertificateFile", certificate.File), ("Kafka:KeyFile", certificate.KeyFile));
+    private static Task<TestGateway> StartAsync(NewCertificate certificate) => TestGateway.StartAtAsync(
+        NewCertificate.NewClock(),
+        ("Kafka:Port", "0"), ("Kafka:CertificateFile", certificate.File), ("Kafka:KeyFile", certificate.KeyFile));
 
     // Without peers, the job that follows the route fails too.
     private static async Task<List<ServiceProblem>> ProblemsAsync(TestGateway gateway)

@@ -12,7 +12,6 @@ public sealed class JobRunnerTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    private readonly ObservedTime _time = new();
     private readonly LogLines _log = new();
     private readonly RunningJobs _running = new();
     private ILoggerFactory? _loggers;
@@ -44,8 +43,9 @@ public sealed class JobRunnerTests : IDisposable
     {
         await StartAsync(Counting with { Interval = 7 * Second, DelaysFirstRun = delaysFirstRun });
 
-        Assert.Equal((7 * Second, runsAtStart), (await _time.NextWaitAsync(), _runs));
-        Assert.Equal((7 * Second, runsAtStart + 1), (await PassAsync(7 * Second), _runs));
+        Assert.Equal(runsAtStart, _runs);
+        await AssertNextRunInAsync(7 * Second);
+        await AssertNextRunInAsync(7 * Second);
     }
 
     [Fact]
@@ -64,7 +64,8 @@ public sealed class JobRunnerTests : IDisposable
 
         await StartAsync(job with { Interval = 60 * Second, Signals = () => [signal.Task] });
 
-        Assert.Equal((60 * Second, 2), (await _time.NextWaitAsync(), _runs));
+        Assert.Equal(2, _runs);
+        await AssertNextRunInAsync(60 * Second);
     }
 
     [Fact]
@@ -73,16 +74,17 @@ public sealed class JobRunnerTests : IDisposable
         _failure = new IOException("The disk is full.\nRequestId: 1");
         await StartAsync(Counting with { Interval = 60 * Second, Backoff = new ExponentialBackoff(4_000, 8_000, Jitter: 0) });
 
-        Assert.Equal(4 * Second, await _time.NextWaitAsync());
-        Assert.Equal(8 * Second, await PassAsync(4 * Second));
-        await PassAsync(8 * Second);
+        await AssertNextRunInAsync(4 * Second);
+        await AssertNextRunInAsync(8 * Second);
         Assert.Null(Problem);
-        await PassAsync(8 * Second);
-        await PassAsync(8 * Second);
+        await AssertNextRunInAsync(8 * Second);
+        await AssertNextRunInAsync(8 * Second);
         Assert.Equal("The disk is full", Problem);
 
         _failure = null;
-        Assert.Equal((60 * Second, null), (await PassAsync(8 * Second), Problem));
+        await AssertNextRunInAsync(8 * Second);
+        Assert.Null(Problem);
+        await AssertNextRunInAsync(60 * Second);
         Assert.Equal(
             ["failed, retrying: The disk is full", "is failing: The disk is full. Fix it.", "is no longer failing"],
             Lines.Select(line => line["Job test ".Length..]));
@@ -94,8 +96,7 @@ public sealed class JobRunnerTests : IDisposable
         _failure = new InvalidOperationException("secret");
         await StartAsync(Counting with { Interval = Second, Grace = TimeSpan.Zero });
 
-        await _time.NextWaitAsync();
-        await PassAsync(Second);
+        await Eventually.HoldsAsync(() => _runs > 1, "it is retried");
 
         Assert.Equal((2, "an unexpected InvalidOperationException; the log has the details"), (_runs, Problem));
         Assert.Single(Lines);
@@ -106,14 +107,15 @@ public sealed class JobRunnerTests : IDisposable
     {
         var job = new Job("test", "Fix it.", run =>
         {
+            Interlocked.Increment(ref _runs);
             run.BackOff("the primary is away");
             return Task.CompletedTask;
         });
         await StartAsync(job with { Backoff = new ExponentialBackoff(20_000, 80_000, Jitter: 0) });
 
-        await _time.NextWaitAsync();
-
-        Assert.Equal((40 * Second, null), (await PassAsync(20 * Second), Problem));
+        await AssertNextRunInAsync(20 * Second);
+        await AssertNextRunInAsync(40 * Second);
+        Assert.Null(Problem);
     }
 
     [Fact]
@@ -146,11 +148,11 @@ public sealed class JobRunnerTests : IDisposable
         }));
 
         await isIdle.Task;
-        _time.Advance(TimeSpan.FromHours(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromHours(1));
         Assert.Null(Problem);
         work.SetResult();
         await isWorking.Task;
-        _time.Advance(120 * Second);
+        await TestMachine.AdvanceAsync(120 * Second);
         Assert.Equal("it has made no progress for over 120 s", Problem);
         done.SetResult();
         await Eventually.HoldsAsync(() => Problem is null, "it has succeeded");
@@ -162,11 +164,10 @@ public sealed class JobRunnerTests : IDisposable
         var (term, next) = (new TaskCompletionSource(), new TaskCompletionSource());
         var job = new Job("test", "Fix it.", run => Interlocked.Increment(ref _runs) == 1
             ? throw new IOException("refused")
-            : Task.Delay(Timeout.InfiniteTimeSpan, run.Token));
+            : Task.Delay(Timeout.InfiniteTimeSpan, TestMachine.Time, run.Token));
         JobScope Scope() => !term.Task.IsCompleted ? new(IsActive: true, term.Task) : JobScope.After(next.Task);
         await StartAsync(job with { Scope = Scope, Grace = TimeSpan.Zero });
 
-        _time.Advance(await _time.NextWaitAsync());
         await Eventually.HoldsAsync(() => _runs == 2, "it is retried");
         Assert.Equal("refused", Problem);
         term.SetResult();
@@ -215,10 +216,11 @@ public sealed class JobRunnerTests : IDisposable
         using var timeout = new CancellationTokenSource();
 
         var stopping = _runner!.StopAsync(timeout.Token);
+        await TestMachine.UntilIdleAsync();
         Assert.False(stopping.IsCompleted);
         await timeout.CancelAsync();
 
-        await stopping.WaitAsync(TimeSpan.FromMinutes(1));
+        await stopping.AtOnceAsync();
     }
 
     [Fact]
@@ -236,18 +238,22 @@ public sealed class JobRunnerTests : IDisposable
         Assert.Equal("route", services.GetRequiredService<RunningJobs>().Loops.First().Job.Name);
     }
 
-    private Task StartAsync(params Job[] jobs)
+    private async Task StartAsync(params Job[] jobs)
     {
         _loggers = LoggerFactory.Create(logging => logging.AddProvider(_log));
-        _runner = new JobRunner([new TestJobs(jobs)], _running, _time, new Random(1), _loggers.CreateLogger<JobRunner>());
-        return _runner.StartAsync(default);
+        _runner = new JobRunner([new TestJobs(jobs)], _running, TestMachine.Time, new Random(1), _loggers.CreateLogger<JobRunner>());
+        await _runner.StartAsync(default);
+        await TestMachine.UntilIdleAsync();
     }
 
-    /// <summary>Advances the clock, and returns the wait that follows the next run.</summary>
-    private Task<TimeSpan> PassAsync(TimeSpan time)
+    /// <summary>Lets the time pass. The job must run at its end, and not before.</summary>
+    private async Task AssertNextRunInAsync(TimeSpan time)
     {
-        _time.Advance(time);
-        return _time.NextWaitAsync();
+        var (before, last) = (_runs, TimeSpan.FromMilliseconds(1));
+        await TestMachine.AdvanceAsync(time - last);
+        Assert.Equal(before, _runs);
+        await TestMachine.AdvanceAsync(last);
+        Assert.Equal(before + 1, _runs);
     }
 }
 

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Security;
-using System.Net.Sockets;
 using Baton.Edge.Tls;
 using Baton.Gateway.Tests.Harness;
 using Baton.Kafka.Messages;
@@ -51,7 +50,7 @@ public sealed class ConnectionTests
         await bad.SendAsync(api, version, 2, body);
 
         Assert.Equal([0, 0, 0, 1], (await bad.ReadAsync())![..sizeof(int)]);
-        Assert.Null(await bad.ReadAsync().WaitAsync(TimeSpan.FromMinutes(1)));
+        Assert.Null(await bad.ReadAsync().AtOnceAsync());
         Assert.NotNull(await good.CallAsync(new SaslHandshakeRequest("PLAIN")));
     }
 
@@ -72,9 +71,8 @@ public sealed class ConnectionTests
         using var trust = TlsTrust.Of(certificate.RootFile, "");
         var options = trust.ClientOptions();
         options.TargetHost = "localhost";
-        using var tcp = new TcpClient();
-        await tcp.ConnectAsync(IPAddress.Loopback, gateway.KafkaPort());
-        await using var tls = new SslStream(tcp.GetStream());
+        var listener = new DnsEndPoint("localhost", gateway.KafkaPort());
+        await using var tls = new SslStream(await TestMachine.Transport.ConnectAsync(listener, default));
 
         await tls.AuthenticateAsClientAsync(options);
 

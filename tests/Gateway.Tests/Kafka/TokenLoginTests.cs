@@ -42,7 +42,7 @@ public sealed class TokenLoginTests : IAsyncLifetime
         Assert.Equal("""{"status":"invalid_token"}""", Encoding.UTF8.GetString(challenge.AuthBytes.Span));
         Assert.Equal(Failed, failure.Error);
         Assert.Contains("expired", failure.ErrorMessage, StringComparison.Ordinal);
-        Assert.Null(await client.ReadAsync().WaitAsync(TimeSpan.FromMinutes(1)));
+        Assert.Null(await client.ReadAsync().AtOnceAsync());
         Assert.Null(await careless.CallAsync(new ListPartitionReassignmentsRequest(0, null)));
     }
 
@@ -72,7 +72,7 @@ public sealed class TokenLoginTests : IAsyncLifetime
             var client = await ConnectAsync();
             Assert.True((await client.AuthenticateAsync(Bearer, Message(Token("app"))))?.SessionLifetimeMs > 0);
             Assert.Equal(Failed, (await client.AuthenticateAsync(mechanism, message))?.Error);
-            Assert.Null(await client.ReadAsync().WaitAsync(TimeSpan.FromMinutes(1)));
+            Assert.Null(await client.ReadAsync().AtOnceAsync());
         }
     }
 

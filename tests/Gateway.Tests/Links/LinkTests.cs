@@ -14,7 +14,7 @@ public sealed class LinkTests
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
-    private readonly BodyBudget _budget = new(64 * MiB, "Test:Bytes", TimeProvider.System);
+    private readonly BodyBudget _budget = new(64 * MiB, "Test:Bytes", TestMachine.Time);
     private readonly LinkClient _client = NewClient();
     private readonly Echo _echo = new();
     private readonly Pipe _up = new();
@@ -26,7 +26,7 @@ public sealed class LinkTests
     [InlineData(3)]
     public async Task Each_call_gets_its_own_response_and_requests_keep_their_order_while_others_are_cancelled(int seed)
     {
-        var (random, running) = (new Random(seed), RunAsync());
+        var (random, running) = (new Random(Seeds.First + seed), RunAsync());
         var calls = new List<(byte[] Request, Task<ReadOnlyMemory<byte>> Response)>();
         for (var n = 0; n < 250; n++)
         {
@@ -48,7 +48,7 @@ public sealed class LinkTests
 
         foreach (var (request, response) in calls)
         {
-            Assert.True((await response.WaitAsync(Limit)).Span.SequenceEqual(request));
+            Assert.True((await response.AtOnceAsync()).Span.SequenceEqual(request));
         }
 
         await CloseAsync(running);
@@ -63,7 +63,7 @@ public sealed class LinkTests
         var small = _client.CallAsync(LinkApi.Http, [new byte[] { 1 }], default);
 
         var running = RunAsync();
-        await Task.WhenAll(large, small).WaitAsync(Limit);
+        await Task.WhenAll(large, small).AtOnceAsync();
 
         Assert.Equal([1, 0], _echo.FirstBytes);
         await CloseAsync(running);
@@ -80,13 +80,14 @@ public sealed class LinkTests
         var large = _client.CallAsync(LinkApi.Fetch, [new byte[8 * MiB]], default);
         var small = _client.CallAsync(LinkApi.Fetch, [new byte[1]], default);
         _ = _client.CallAsync(LinkApi.Fetch, [], default);
-        await _echo.Holding.Task.WaitAsync(Limit);
+        await _echo.Holding.Task.AtOnceAsync();
 
         var first = new byte[MiB];
         await stalled.Reader.AsStream().ReadExactlyAsync(first);
         await _down.Writer.WriteAsync(first);
 
-        await small.WaitAsync(Limit);
+        await small.AtOnceAsync();
+        await TestMachine.UntilIdleAsync();
         Assert.False(large.IsCompleted);
         Assert.InRange(server.QueuedBytes, 6 * MiB, 8 * MiB);
         await CloseAsync(running);
@@ -98,12 +99,12 @@ public sealed class LinkTests
         var running = RunAsync();
         using var cancel = new CancellationTokenSource();
         var held = _client.CallAsync(LinkApi.Fetch, [], cancel.Token);
-        var handling = await _echo.Holding.Task.WaitAsync(Limit);
+        var handling = await _echo.Holding.Task.AtOnceAsync();
 
         await cancel.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => held);
-        Assert.Equal(3, (await _client.CallAsync(LinkApi.Fetch, [new byte[3]], default).WaitAsync(Limit)).Length);
+        Assert.Equal(3, (await _client.CallAsync(LinkApi.Fetch, [new byte[3]], default).AtOnceAsync()).Length);
         Assert.True(handling.IsCancellationRequested);
         await CloseAsync(running);
     }
@@ -119,17 +120,17 @@ public sealed class LinkTests
         var rejected = await Assert.ThrowsAsync<ApiException>(() => _client.CallAsync(LinkApi.Produce, [new byte[bytes]], default));
 
         Assert.Equal(code, rejected.Error.Code);
-        Assert.Equal(3, (await _client.CallAsync(LinkApi.Produce, [new byte[3]], default).WaitAsync(Limit)).Length);
+        Assert.Equal(3, (await _client.CallAsync(LinkApi.Produce, [new byte[3]], default).AtOnceAsync()).Length);
         await CloseAsync(running);
     }
 
     [Fact]
     public async Task A_silent_node_ends_present_and_later_calls_without_counting_as_dead()
     {
-        var client = new LinkClient(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(20), TimeProvider.System);
+        var client = new LinkClient(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(20), TestMachine.Time);
         var call = client.CallAsync(LinkApi.Fetch, [], default);
 
-        await client.RunAsync(new Duplex(_down, _up), default).WaitAsync(Limit);
+        await client.RunAsync(new Duplex(_down, _up), default).WaitAsync(Limit, TestMachine.Time);
 
         Assert.Equal(LinkFault.Abandoned, (await Assert.ThrowsAsync<LinkException>(() => call)).Fault);
         await Assert.ThrowsAsync<LinkException>(() => client.CallAsync(LinkApi.Fetch, [], default));
@@ -139,7 +140,7 @@ public sealed class LinkTests
     public async Task Damaged_frames_end_either_side_with_a_link_fault_and_leak_nothing()
     {
         var faults = new HashSet<LinkFault>();
-        for (var seed = 0; seed < 400; seed++)
+        for (var seed = Seeds.First; seed < Seeds.First + 400; seed++)
         {
             var random = new Random(seed);
             var served = NewServer().RunAsync(await DamagedAsync(random, [1, 1, 1, 4, 5]), _ => _echo, default, default);
@@ -148,7 +149,7 @@ public sealed class LinkTests
             var called = client.RunAsync(await DamagedAsync(random, [2, 2, 2, 2, 2, 3, 5]), default);
 
             Task all = Task.WhenAll([served, called, .. calls]);
-            await Task.WhenAny(all.WaitAsync(Limit));
+            await TestMachine.UntilIdleAsync();
 
             var unexpected = all.Exception?.InnerExceptions.FirstOrDefault(e => e is not LinkException);
             Assert.True(all.IsCompleted && unexpected is null && _budget.TakenBytes == 0, $"seed {seed}: {unexpected}");
@@ -159,7 +160,7 @@ public sealed class LinkTests
         Assert.NotEmpty(_echo.FirstBytes);
     }
 
-    private static LinkClient NewClient() => new(Limit, 2 * Limit, TimeProvider.System);
+    private static LinkClient NewClient() => new(Limit, 2 * Limit, TestMachine.Time);
 
     /// <summary>Valid messages of one to three frames, with a few bits flipped and the end cut off, read in small pieces.</summary>
     private static async Task<Stream> DamagedAsync(Random random, byte[] kinds)
@@ -185,7 +186,7 @@ public sealed class LinkTests
         return new Duplex(input, new Pipe(), random.Next(1, 50));
     }
 
-    private LinkServer NewServer() => new(_budget, TimeProvider.System, NullLogger.Instance);
+    private LinkServer NewServer() => new(_budget, TestMachine.Time, NullLogger.Instance);
 
     private Task<LinkException[]> RunAsync() => Task.WhenAll(
         NewServer().RunAsync(new Duplex(_up, _down), _ => _echo, default, default), _client.RunAsync(new Duplex(_down, _up), default));
@@ -194,7 +195,7 @@ public sealed class LinkTests
     {
         _up.Reader.CancelPendingRead();
         _down.Reader.CancelPendingRead();
-        await running.WaitAsync(Limit);
+        await running.AtOnceAsync();
     }
 
     private sealed class Echo : ILinkHandler
@@ -208,7 +209,7 @@ public sealed class LinkTests
             if (request.IsEmpty)
             {
                 Holding.TrySetResult(ct);
-                await Task.Delay(Timeout.Infinite, ct);
+                await Task.Delay(Timeout.InfiniteTimeSpan, TestMachine.Time, ct);
             }
 
             FirstBytes.Enqueue(request.Span[0]);

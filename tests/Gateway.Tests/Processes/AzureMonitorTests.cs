@@ -4,6 +4,7 @@ using Baton.Gateway.Tests.Harness;
 namespace Baton.Gateway.Tests.Processes;
 
 /// <summary>A gateway that sends to Application Insights, which a server of the test plays.</summary>
+[RealTime("A child process")]
 public sealed class AzureMonitorTests
 {
     [Fact]

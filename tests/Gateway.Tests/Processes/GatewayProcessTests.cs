@@ -4,6 +4,7 @@ using Baton.Gateway.Tests.Harness;
 namespace Baton.Gateway.Tests.Processes;
 
 /// <summary>What a supervisor sees of a gateway: its lines and its exit code.</summary>
+[RealTime("A child process")]
 public sealed class GatewayProcessTests
 {
     [Fact]

@@ -56,9 +56,10 @@ public sealed class ProducerPoolTests
         var (gone, next) = (pool.TakeAsync(end.Token).AsTask(), pool.TakeAsync(CancellationToken.None).AsTask());
         await end.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => gone);
+        await TestMachine.UntilIdleAsync();
         Assert.False(next.IsCompleted);
         only.Dispose();
-        Assert.EndsWith(";2", (await next.WaitAsync(TimeSpan.FromSeconds(60))).Stamp, StringComparison.Ordinal);
+        Assert.EndsWith(";2", (await next.AtOnceAsync()).Stamp, StringComparison.Ordinal);
         Assert.Equal(1, pool.Made);
     }
 
@@ -66,7 +67,7 @@ public sealed class ProducerPoolTests
     public async Task A_producer_that_comes_at_the_moment_in_which_its_client_hangs_up_is_given_back()
     {
         using var host = new HostBuilder().Build();
-        var stopping = new Stopping(host.Services.GetRequiredService<IHostApplicationLifetime>(), TimeProvider.System);
+        var stopping = new Stopping(host.Services.GetRequiredService<IHostApplicationLifetime>(), TestMachine.Time);
         var pool = new ProducerPool(new ProducerIds("p"), 1);
         for (var i = 0; i < 1_000; i++)
         {
@@ -79,7 +80,7 @@ public sealed class ProducerPoolTests
                 TimeSpan.Zero,
                 TimeSpan.FromMinutes(1),
                 stopping,
-                TimeProvider.System,
+                TestMachine.Time,
                 aborted.Token);
             var next = Forwarder.TakeAsync(pool, hold);
             only.Dispose();

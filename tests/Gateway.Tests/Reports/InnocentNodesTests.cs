@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Tests.Harness;
+using Microsoft.AspNetCore.Connections;
 
 namespace Baton.Gateway.Tests.Reports;
 
@@ -13,19 +14,13 @@ public sealed class InnocentNodesTests
     public async Task An_answer_that_is_no_HTTP_is_asked_for_again_and_its_sender_is_not_reported()
     {
         await using var gateway = await TestGateway.StartAsync();
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        await gateway.RouteToAsync(new Uri($"http://{listener.LocalEndpoint}"));
-        var retried = gateway.AppendUntilAsync(() => gateway.HasRetriedAsync("unreadable"), "the response was unreadable");
-        var accepted = listener.AcceptSocketAsync();
-        while (await Task.WhenAny(accepted, retried) == accepted)
-        {
-            // Beside each other: a pool may make a connection that it then has no use for.
-            _ = BabbleAsync(await accepted);
-            accepted = listener.AcceptSocketAsync();
-        }
+        await using var listener = await Loopback.Shared.BindAsync(new IPEndPoint(IPAddress.Loopback, 0));
+        await gateway.RouteToAsync(new Uri($"http://{listener.EndPoint}"));
+        _ = BabbleAsync(listener);
 
-        await retried;
+        await gateway.AppendUntilAsync(() => gateway.HasRetriedAsync("unreadable"), "the response was unreadable");
+
+        await TestMachine.UntilIdleAsync();
         Assert.False(await gateway.HasReportedAsync());
     }
 
@@ -45,14 +40,19 @@ public sealed class InnocentNodesTests
         Assert.False(reason.MayBeDone());
     }
 
-    private static async Task BabbleAsync(Socket socket)
+    // Ends when the listener is disposed.
+    private static async Task BabbleAsync(IConnectionListener listener)
     {
-        using (socket)
+        while (await listener.AcceptAsync() is { } connection)
         {
-            if (await socket.ReceiveAsync(new byte[64 * 1024]) > 0)
-            {
-                await socket.SendAsync("no answer at all\r\n\r\n"u8.ToArray());
-            }
+            // Beside each other: a pool may make a connection that it then has no use for.
+            _ = RespondAsync(connection);
+        }
+
+        static async Task RespondAsync(ConnectionContext connection)
+        {
+            await connection.Transport.Input.ReadAsync();
+            await connection.Transport.Output.WriteAsync("no answer at all\r\n\r\n"u8.ToArray());
         }
     }
 }

@@ -12,6 +12,7 @@ namespace Baton.Gateway.Tests.Reports;
 public sealed class QueuedReportsTests
 {
     [Fact]
+    [RealTime("The Service Bus client's own sockets and timers")]
     public async Task A_report_is_a_message_on_the_urgent_queue_and_no_call_of_the_control_plane()
     {
         await using var broker = ServiceBusBroker.Start(new ServiceBusBrokerOptions());
@@ -33,11 +34,11 @@ public sealed class QueuedReportsTests
     }
 
     [Fact]
+    [RealTime("The Service Bus client's own sockets and timers")]
     public async Task A_queue_that_takes_nothing_is_an_unavailable_one_and_the_gateway_lives_on()
     {
-        var broker = ServiceBusBroker.Start(new ServiceBusBrokerOptions());
-        await using var gateway = await TestGateway.StartAsync((QueueNames.Connection, broker.ConnectionString));
-        await broker.DisposeAsync();
+        var away = $"Endpoint=sb://{ClosedPort.Address.Authority};SharedAccessKeyName=n;SharedAccessKey=k;UseDevelopmentEmulator=true";
+        await using var gateway = await TestGateway.StartAsync((QueueNames.Connection, away));
         var messages = gateway.Services.GetRequiredService<FailureMessages>();
 
         var report = new NodeFailedRequest("gone");

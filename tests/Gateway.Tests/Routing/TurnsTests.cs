@@ -4,30 +4,28 @@ namespace Baton.Gateway.Tests.Routing;
 
 public sealed class TurnsTests
 {
-    private readonly Turns _turns = new(TimeProvider.System, Random.Shared);
+    private readonly Turns _turns = new(TestMachine.Time, new SeededRandom());
 
     [Fact]
     public async Task While_nothing_fails_nobody_waits()
     {
-        await _turns.WaitAsync(CancellationToken.None);
+        await _turns.WaitAsync(CancellationToken.None).AsTask().AtOnceAsync();
         Assert.True(_turns.AreOpen);
         _turns.Close();
         _turns.Open();
-        await _turns.WaitAsync(CancellationToken.None);
+        await _turns.WaitAsync(CancellationToken.None).AsTask().AtOnceAsync();
     }
 
     [Fact]
     public async Task While_it_fails_one_after_the_other_has_its_turn_in_the_order_they_came()
     {
-        var timers = new ObservedTime();
-        var turns = new Turns(timers, Random.Shared);
-        turns.Close();
-        var all = Enumerable.Range(0, 4).Select(_ => turns.WaitAsync(CancellationToken.None).AsTask()).ToArray();
+        _turns.Close();
+        var all = Enumerable.Range(0, 4).Select(_ => _turns.WaitAsync(CancellationToken.None).AsTask()).ToArray();
         for (var i = 0; i < all.Length; i++)
         {
+            await TestMachine.UntilIdleAsync();
             Assert.All(all[i..], t => Assert.False(t.IsCompleted));
-            Assert.True(timers.AdvanceToNextTimer());
-            await all[i].WaitAsync(TimeSpan.FromSeconds(60));
+            await all[i];
         }
     }
 
@@ -39,9 +37,10 @@ public sealed class TurnsTests
         var leaves = _turns.WaitAsync(gone.Token).AsTask();
         var all = Enumerable.Range(0, 1_000).Select(_ => _turns.WaitAsync(CancellationToken.None).AsTask()).ToArray();
         await gone.CancelAsync();
-        await leaves.WaitAsync(TimeSpan.FromSeconds(60));
+        await leaves.AtOnceAsync();
+        await TestMachine.UntilIdleAsync();
         Assert.Contains(all, t => !t.IsCompleted);
         _turns.Open();
-        await Task.WhenAll(all).WaitAsync(TimeSpan.FromSeconds(60));
+        await Task.WhenAll(all).AtOnceAsync();
     }
 }

@@ -17,6 +17,7 @@ public sealed class DefaultBudgetTests
         Assert.Equal(budgetMiB * MiB, DefaultBudget.Within(heapMiB * MiB));
 
     [Fact]
+    [RealTime("A child process")]
     public async Task A_gateway_derives_a_budget_from_its_heap_limit_unless_it_is_set()
     {
         // The limit in a container of 1 GiB, the templates' default.

@@ -96,6 +96,7 @@ public sealed class GatewaySettingsTests
     }
 
     [Fact]
+    [RealTime("A child process")]
     public async Task A_port_in_use_ends_the_process_with_exit_code_2_and_one_line()
     {
         using var other = new TcpListener(IPAddress.Loopback, 0);

@@ -14,6 +14,7 @@ namespace Baton.Gateway.Tests.Status;
 public sealed class TelemetryExportTests
 {
     [Fact]
+    [RealTime("The exporter's thread")]
     public async Task A_gateway_sends_what_it_prints()
     {
         await using var collector = await OtlpReceiver.StartAsync();
@@ -39,6 +40,7 @@ public sealed class TelemetryExportTests
     }
 
     [Fact]
+    [RealTime("The exporter's thread")]
     public async Task A_gateway_sends_nothing_of_another_in_its_process()
     {
         await using var collector = await OtlpReceiver.StartAsync();
@@ -55,6 +57,7 @@ public sealed class TelemetryExportTests
     }
 
     [Fact]
+    [RealTime("The exporter's thread")]
     public async Task A_series_is_sent_for_each_channel_that_a_cluster_may_have()
     {
         const string Name = "baton_test_of_channels";

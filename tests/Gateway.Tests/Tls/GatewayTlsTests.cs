@@ -6,7 +6,6 @@ using Baton.Core.Api;
 using Baton.Edge.Access;
 using Baton.Edge.Tls;
 using Baton.Gateway.Tests.Harness;
-using Baton.Gateway.Tests.Kafka;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Gateway.Tests.Tls;
@@ -41,13 +40,12 @@ public sealed class GatewayTlsTests : IDisposable
         await using var node = await NodeAsync(("Tls:Certificate", untrusted.Pem));
         await using var gateway = await LedAtAsync(node.Address, ("Gateway:HoldMs", "500"));
 
-        await Eventually.HoldsAsync(
-            async () => (await gateway.AppendAsync("ch").ProblemAsync(ApiErrorCode.Unavailable)).Detail
-                .Contains("the certificate of 127.0.0.1 is not from a trusted CA", StringComparison.Ordinal),
-            "the client is told why");
+        var problem = await gateway.AppendAsync("ch").ProblemAsync(ApiErrorCode.Unavailable);
+        Assert.Contains("the certificate of 127.0.0.1 is not from a trusted CA", problem.Detail, StringComparison.Ordinal);
 
         Assert.True(await gateway.HasRetriedAsync("tls"));
         Assert.Equal(0, node.Requests);
+        await TestMachine.UntilIdleAsync();
         Assert.False(await gateway.HasReportedAsync());
     }
 
@@ -55,6 +53,7 @@ public sealed class GatewayTlsTests : IDisposable
     [InlineData("refuses")]
     [InlineData("closes during the handshake")]
     [InlineData("resets during the handshake")]
+    [RealTime("How a real socket's errors reach the TLS client")]
     public async Task A_dead_node_is_reported_as_without_TLS(string how)
     {
         using var socket = Bound();
@@ -74,13 +73,13 @@ public sealed class GatewayTlsTests : IDisposable
     [Fact]
     public async Task A_slow_handshake_is_a_slow_node_and_not_a_connect_timeout()
     {
-        using var silent = Bound();
-        silent.Listen();
+        await using var silent = await Loopback.Shared.BindAsync(new IPEndPoint(IPAddress.Loopback, 0));
         await using var gateway = await LedAtAsync(
-            new Uri($"https://{silent.LocalEndPoint}"), ("Gateway:ConnectTimeoutMs", "1000"), ("Gateway:AttemptTimeoutMs", "2000"));
+            new Uri($"https://{silent.EndPoint}"), ("Gateway:ConnectTimeoutMs", "1000"), ("Gateway:AttemptTimeoutMs", "2000"));
 
         await gateway.AppendUntilAsync(() => gateway.HasRetriedAsync("attemptTimeout"), "the attempt times out");
 
+        await TestMachine.UntilIdleAsync();
         Assert.False(await gateway.HasReportedAsync());
     }
 
@@ -89,7 +88,8 @@ public sealed class GatewayTlsTests : IDisposable
     {
         using NewCertificate first = new("127.0.0.1"), renewed = new("127.0.0.1", toDay: 5);
         using var trust = TlsTrust.Of(renewed.RootFile, "");
-        await using var gateway = await TestGateway.StartAsync(
+        await using var gateway = await TestGateway.StartAtAsync(
+            NewCertificate.NewClock(),
             ("Tls:CertificateFile", first.File),
             ("Tls:KeyFile", first.KeyFile),
             ("Tls:CaFile", first.RootFile),
@@ -103,10 +103,8 @@ public sealed class GatewayTlsTests : IDisposable
         File.Copy(renewed.File, first.File, overwrite: true);
         File.Copy(renewed.KeyFile, first.KeyFile, overwrite: true);
 
-        foreach (var port in listeners)
-        {
-            await Eventually.HoldsAsync(() => IsTrustedAsync(port, trust), $"port {port} has the new certificate");
-        }
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(1));
+        Assert.All(await Task.WhenAll(listeners.Select(port => IsTrustedAsync(port, trust))), Assert.True);
 
         var families = PrometheusText.Parse(await TrustTests.GetAsync(new Uri(gateway.Address, "metrics"), trust));
         Assert.Equal(renewed.Expiry.ToUnixTimeSeconds(), families.Value(Expiry, ("certificate", "http")));
@@ -117,9 +115,7 @@ public sealed class GatewayTlsTests : IDisposable
 
     private static async Task<bool> IsTrustedAsync(int port, TlsTrust trust)
     {
-        using var tcp = new TcpClient();
-        await tcp.ConnectAsync(IPAddress.Loopback, port);
-        await using var tls = new SslStream(tcp.GetStream());
+        await using var tls = new SslStream(await TestMachine.Transport.ConnectAsync(new DnsEndPoint("127.0.0.1", port), default));
         var options = trust.ClientOptions();
         options.TargetHost = "127.0.0.1";
         try

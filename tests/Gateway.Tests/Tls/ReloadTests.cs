@@ -1,5 +1,4 @@
 using Baton.Edge.Tls;
-using Baton.Gateway.Tests.Kafka;
 using static Baton.Gateway.Tests.Tls.TrustTests;
 
 namespace Baton.Gateway.Tests.Tls;
@@ -21,13 +20,13 @@ public sealed class ReloadTests : IDisposable
     {
         await using var server = await StartAsync();
         using TlsTrust oldTrust = TlsTrust.Of(_old.RootFile, ""), newTrust = TlsTrust.Of(_new.RootFile, "");
-        using var open = new HttpClient(new SocketsHttpHandler { SslOptions = oldTrust.ClientOptions(), UseProxy = false });
+        using var open = new HttpClient(HandlerWith(oldTrust));
         await open.GetStringAsync(server.Address);
 
         File.Copy(_new.File, _old.File, overwrite: true);
         File.Copy(_new.KeyFile, _old.KeyFile, overwrite: true);
-        server.Poll();
-        server.Poll();
+        await TlsServer.PollAsync();
+        await TlsServer.PollAsync();
 
         Assert.Equal("ok", await GetAsync(server.Address, newTrust));
         await RejectionAsync(server.Address, oldTrust);
@@ -49,7 +48,7 @@ public sealed class ReloadTests : IDisposable
 
         Directory.Delete(data);
         Directory.CreateSymbolicLink(data, Path.GetDirectoryName(_new.File)!);
-        server.Poll();
+        await TlsServer.PollAsync();
 
         Assert.Equal("ok", await GetAsync(server.Address, trust));
     }
@@ -78,15 +77,15 @@ public sealed class ReloadTests : IDisposable
             File.Delete(_old.File);
         }
 
-        server.Poll();
-        server.Poll();
+        await TlsServer.PollAsync();
+        await TlsServer.PollAsync();
 
         Assert.Equal("ok", await GetAsync(server.Address, oldTrust));
         Assert.StartsWith($"Could not reload {_old.File}", Assert.Single(server.Log), StringComparison.Ordinal);
 
         File.Copy(_new.File, _old.File, overwrite: true);
         File.Copy(_new.KeyFile, _old.KeyFile, overwrite: true);
-        server.Poll();
+        await TlsServer.PollAsync();
         Assert.Equal("ok", await GetAsync(server.Address, newTrust));
     }
 
@@ -112,7 +111,7 @@ public sealed class ReloadTests : IDisposable
         async Task WriteAsync(string roots)
         {
             await File.WriteAllTextAsync(_old.RootFile, roots);
-            client.Poll();
+            await TlsServer.PollAsync();
         }
     }
 

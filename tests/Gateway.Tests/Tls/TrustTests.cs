@@ -3,7 +3,6 @@ using System.Security.Cryptography.X509Certificates;
 using Baton.Edge.Connections;
 using Baton.Edge.Settings;
 using Baton.Edge.Tls;
-using Baton.Gateway.Tests.Kafka;
 
 namespace Baton.Gateway.Tests.Tls;
 
@@ -88,7 +87,7 @@ public sealed class TrustTests
         request.CertificateExtensions.Add(names.Build());
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForEndEntity());
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
-        using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        using var certificate = request.CreateSelfSigned(NewCertificate.SystemDate.AddDays(-1), NewCertificate.SystemDate.AddDays(1));
         await using var server = await TlsServer.StartAsync(
             ("Tls:Certificate", $"{key.ExportPkcs8PrivateKeyPem()}\n{certificate.ExportCertificatePem()}"),
             ("Tls:Ca", Convert.ToBase64String(certificate.RawData)),
@@ -131,10 +130,17 @@ public sealed class TrustTests
         Assert.Contains("None of the certificates is self-signed", error.Message, StringComparison.Ordinal);
     }
 
+    internal static SocketsHttpHandler HandlerWith(TlsTrust trust)
+    {
+        var handler = TestMachine.NewHandler();
+        handler.SslOptions = trust.ClientOptions();
+        return handler;
+    }
+
     /// <summary>A request on a new connection.</summary>
     internal static async Task<string> GetAsync(Uri address, TlsTrust trust)
     {
-        using var http = new HttpClient(new ConnectFaults(new SocketsHttpHandler { SslOptions = trust.ClientOptions(), UseProxy = false }));
+        using var http = new HttpClient(new ConnectFaults(HandlerWith(trust)));
         return await http.GetStringAsync(address);
     }
 

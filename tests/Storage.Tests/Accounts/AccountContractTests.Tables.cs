@@ -50,7 +50,7 @@ public sealed partial class AccountContractTests
         Assert.All(row, property => Assert.Equal(property.Value, read[property.Key]));
         Assert.False(read.ContainsKey("Nothing"));
         Assert.Equal(written.Headers.ETag, read.ETag);
-        Assert.InRange(read.Timestamp!.Value, DateTimeOffset.UtcNow.AddMinutes(-10), DateTimeOffset.UtcNow.AddMinutes(10));
+        Assert.InRange(read.Timestamp!.Value, TestMachine.Time.GetUtcNow().AddMinutes(-10), TestMachine.Time.GetUtcNow().AddMinutes(10));
     }
 
     [Theory]

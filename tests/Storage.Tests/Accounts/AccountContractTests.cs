@@ -6,6 +6,7 @@ using Azure.Storage.Blobs;
 namespace Baton.Storage.Tests.Accounts;
 
 /// <summary>What Baton relies on in a storage account. Each case runs through the real SDK, on the model and on Azurite.</summary>
+[RealTime("Azurite")]
 public sealed partial class AccountContractTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
 {
     public static TheoryData<string> Kinds => ["model", "azurite"];
@@ -15,8 +16,11 @@ public sealed partial class AccountContractTests(AzuriteFixture azurite) : IClas
         var (address, transport) = (new Uri("http://storage.invalid:10000"), new HttpClientTransport(new ModelAccountHandler(account)));
         return BatonStorage.Open(
             new StorageOptions { ConnectionString = account.ConnectionString(address, address) },
-            tables => tables.Transport = transport,
-            blobs => blobs.Transport = transport);
+            setup: client =>
+            {
+                TestMachine.Connect(client);
+                client.Transport = transport;
+            });
     }
 
     internal static async Task<RequestFailedException> RefusedAsync(int status, string code, Func<Task> call)
@@ -27,8 +31,8 @@ public sealed partial class AccountContractTests(AzuriteFixture azurite) : IClas
     }
 
     private BatonStorage Open(string kind) => kind == "model"
-        ? Open(new ModelAccount("model", TimeProvider.System))
-        : BatonStorage.Open(new StorageOptions { ConnectionString = azurite.NewAccount() });
+        ? Open(new ModelAccount("model", TestMachine.Time))
+        : BatonStorage.Open(new StorageOptions { ConnectionString = azurite.NewAccount() }, setup: StorageFixture.DisableTimeout);
 
     private async Task<TableClient> NewTableAsync(string kind)
     {

@@ -2,7 +2,6 @@ using Azure;
 using Azure.Data.Tables;
 using Azure.Storage.Blobs.Models;
 using Azure.Storage.Blobs.Specialized;
-using Microsoft.Extensions.Time.Testing;
 using static Baton.Storage.Tests.Accounts.AccountContractTests;
 
 namespace Baton.Storage.Tests.Accounts;
@@ -10,7 +9,7 @@ namespace Baton.Storage.Tests.Accounts;
 /// <summary>What only the model has: its clock, its refusal of the unknown, and Azure's documented rules that Azurite lacks.</summary>
 public sealed class ModelAccountTests
 {
-    private readonly FakeTimeProvider _time = new();
+    private readonly TimeProvider _time = TestMachine.Time;
     private readonly ModelAccount _account;
     private readonly BatonStorage _storage;
 
@@ -23,7 +22,7 @@ public sealed class ModelAccountTests
     [Fact]
     public async Task Times_come_from_the_clock_and_ETags_from_the_order_of_writes()
     {
-        _time.Advance(TimeSpan.FromDays(3));
+        await TestMachine.AdvanceAsync(TimeSpan.FromDays(3));
         var etags = new List<(ETag, ETag)>();
         foreach (var storage in new[] { _storage, Open(new ModelAccount("other", _time)) })
         {

@@ -1,4 +1,3 @@
-using Baton.Storage.Tests.Wal.Interleaving;
 using static Baton.Storage.Tests.Cache.CachingLeader;
 
 namespace Baton.Storage.Tests.Cache;
@@ -6,8 +5,6 @@ namespace Baton.Storage.Tests.Cache;
 /// <summary>A successor without a replica serves records that only the old journal has. Azure takes 5.7 ms to read a block.</summary>
 public sealed class BacklogReadTests
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
-
     private readonly ModelWalStorage _model = new();
     private readonly JournalBlockReads _blocks = new();
 
@@ -43,13 +40,14 @@ public sealed class BacklogReadTests
             return number - before == 1 ? released.Task : overlapped.Task;
         };
         var flush = log.FlushAsync(default);
-        await loading.Task.WaitAsync(Deadline);
+        await loading.Task.AtOnceAsync();
 
-        await node.FetchAsync(100, 100).WaitAsync(Deadline);
+        await node.FetchAsync(100, 100).AtOnceAsync();
 
+        await TestMachine.UntilIdleAsync();
         Assert.False(flush.IsCompleted);
         released.SetResult();
-        await flush.WaitAsync(Deadline);
+        await flush.AtOnceAsync();
     }
 
     private CachingLeader NewNode() => new(new InterceptedLogs(_model.Direct(), _blocks));

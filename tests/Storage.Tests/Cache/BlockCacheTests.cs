@@ -2,7 +2,6 @@ using Baton.Core.Topics;
 using Baton.Core.Wal;
 using Baton.Storage.Cache;
 using Baton.Storage.Tests.Wal;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using static Baton.Storage.Tests.Cache.CachingLeader;
 
@@ -10,8 +9,6 @@ namespace Baton.Storage.Tests.Cache;
 
 public sealed class BlockCacheTests
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
-
     private readonly ModelWalStorage _model = new();
 
     [Fact]
@@ -102,7 +99,7 @@ public sealed class BlockCacheTests
         node.BeforeRead = _ => Interlocked.Increment(ref begun) == 1 ? overlapped.Task : Task.FromResult(overlapped.TrySetResult());
         for (var lsn = 89; lsn < 192; lsn += 4)
         {
-            await node.FetchAsync(lsn, 4).WaitAsync(Deadline);
+            await node.FetchAsync(lsn, 4).AtOnceAsync();
         }
 
         Assert.InRange(begun, 2, 10);

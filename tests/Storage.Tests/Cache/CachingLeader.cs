@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Wal;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Tests.Wal.Journals;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;

@@ -1,4 +1,3 @@
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using static Baton.Storage.Tests.Cache.CachingLeader;
 

@@ -3,6 +3,7 @@ using Baton.Storage.Replicas;
 namespace Baton.Storage.Tests.Replicas;
 
 /// <summary>Disk calls that block stay off the thread pool.</summary>
+[RealTime("Threads of its own")]
 public sealed class DiskThreadsTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);
@@ -21,12 +22,12 @@ public sealed class DiskThreadsTests
         })).ToArray();
         for (var i = 0; i < DiskThreads.MaxThreads; i++)
         {
-            Assert.True(await blocked.WaitAsync(Limit));
+            await blocked.WaitAsync().WaitAsync(Limit, TestMachine.Time);
         }
 
         slowDisk.Set();
 
-        var threads = await Task.WhenAll(calls).WaitAsync(Limit);
+        var threads = await Task.WhenAll(calls).WaitAsync(Limit, TestMachine.Time);
         Assert.Equal(DiskThreads.MaxThreads, threads.Distinct().Count());
         Assert.DoesNotContain(threads, t => t.IsThreadPoolThread);
     }
@@ -38,6 +39,6 @@ public sealed class DiskThreadsTests
 
         await Assert.ThrowsAsync<IOException>(() => disk.RunAsync<int>(() => throw new IOException("the disk is gone")));
 
-        Assert.Equal(1, await disk.RunAsync(() => 1).WaitAsync(Limit));
+        Assert.Equal(1, await disk.RunAsync(() => 1).WaitAsync(Limit, TestMachine.Time));
     }
 }

@@ -12,7 +12,7 @@ public sealed class ReplicaStoreTests : IDisposable
 
     private readonly ModelReplicaDisk _disk = new() { TotalBytes = 10 * MiB };
     private readonly ReplicaLogOptions _options = new();
-    private readonly ObservedTime _time = new();
+    private readonly TimeProvider _time = TestMachine.Time;
 
     [Theory]
     [InlineData(ReplicaFsync.Always, 3, 0)]
@@ -22,15 +22,18 @@ public sealed class ReplicaStoreTests : IDisposable
     {
         _options.Fsync = fsync;
         using var store = await OpenAsync(_disk);
+        var timersBefore = ((VirtualProcess)_time).TimersCreated;
         for (var lsn = 1; lsn <= 3; lsn++)
         {
             Assert.Empty(await store.AppendAsync([.. Enumerable.Range(0, 1_000).Select(i => (store.Log($"c{i}"), Batch(lsn, "a")))]));
             await store.MaintainAsync(default);
         }
 
-        Assert.Equal((3L, fsyncs, timers), (store.Writes, store.Fsyncs, _time.Waiting));
-        _time.AdvanceToNextTimer();
-        Assert.True(SpinWait.SpinUntil(() => store.Fsyncs == fsyncs + timers, TimeSpan.FromSeconds(120)));
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal((3L, fsyncs), (store.Writes, store.Fsyncs));
+        Assert.Equal(timers, ((VirtualProcess)_time).TimersCreated - timersBefore);
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(fsyncs + timers, store.Fsyncs);
         using var next = await OpenAsync(_disk.Crash());
         Assert.Equal(fsync == ReplicaFsync.Never ? 0 : 3, next.Log("c999").LastLsn);
     }
@@ -214,6 +217,7 @@ public sealed class ReplicaStoreTests : IDisposable
     }
 
     [Fact]
+    [RealTime("The disk's own threads")]
     public async Task A_real_folder_has_one_user_takes_a_block_of_many_batches_and_keeps_foreign_files()
     {
         var folder = Directory.CreateTempSubdirectory("baton-replicas-");
@@ -266,13 +270,13 @@ public sealed class ReplicaStoreTests : IDisposable
 
         var reads = Enumerable.Range(0, 100).Select(_ => log.ReadBatchesAsync(1, 0, default)).ToList();
         _disk.Gate = Task.CompletedTask;
-        _time.Advance(DiskCalls.ReadTimeout);
+        await TestMachine.AdvanceAsync(DiskCalls.ReadTimeout);
 
-        await Task.WhenAll(reads.Select(read => Assert.ThrowsAsync<DiskTimeoutException>(() => read))).WaitAsync(TimeSpan.FromMinutes(1));
+        await Task.WhenAll(reads.Select(read => Assert.ThrowsAsync<DiskTimeoutException>(() => read))).AtOnceAsync();
         await log.AppendAsync([Batch(2, "b")]);
         Assert.Equal(2, _disk.HeldCalls);
         back.SetResult();
-        Assert.True(SpinWait.SpinUntil(() => log.ReadBatchesAsync(1, 0, default).IsCompletedSuccessfully, TimeSpan.FromMinutes(1)));
+        await TestMachine.UntilIdleAsync();
         Assert.Equal(["a", "b"], await TextsAsync(log));
     }
 
@@ -286,9 +290,9 @@ public sealed class ReplicaStoreTests : IDisposable
         _disk.Gate = new TaskCompletionSource().Task;
 
         var append = log.AppendAsync([Batch(2, "b")]);
-        _time.Advance(DiskCalls.CallTimeout);
+        await TestMachine.AdvanceAsync(DiskCalls.CallTimeout);
 
-        await Assert.ThrowsAsync<DiskTimeoutException>(() => append);
+        await Assert.ThrowsAsync<DiskTimeoutException>(() => append.AtOnceAsync());
         await Assert.ThrowsAsync<DiskTimeoutException>(store.OpenAsync);
         await Assert.ThrowsAsync<DiskTimeoutException>(store.SaveAsync);
         await Assert.ThrowsAsync<DiskTimeoutException>(() => store.MaintainAsync(default));
@@ -317,7 +321,7 @@ public sealed class ReplicaStoreTests : IDisposable
     public async Task A_fifth_of_a_real_file_system_stays_free()
     {
         using var small = new SmallFileSystem();
-        using var store = await OpenAsync(new ReplicaDisk(small.Path));
+        using var store = await OpenAsync(new InlineReplicaDisk(small.Path));
         for (var lsn = 1; lsn <= 200; lsn++)
         {
             await store.Log("c").AppendAsync([Batch(lsn, new string('x', 200_000))]);

@@ -17,8 +17,8 @@ public sealed class ScriptedService : HttpMessageHandler
         new StorageOptions { ConnectionString = "AccountName=acct;AccountKey=a2V5" },
         options =>
         {
+            TestMachine.Connect(options);
             options.Transport = BatonStorage.Over(this);
-            (options.Retry.Delay, options.Retry.MaxDelay) = (TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(2));
         }).Tables.GetTableClient("t");
 
     public ScriptedService Answer(HttpStatusCode status, string? code = null)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Cluster;

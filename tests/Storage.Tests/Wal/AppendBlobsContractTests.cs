@@ -1,14 +1,14 @@
 using Azure.Core;
 using Azure.Data.Tables;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>What the log relies on, for every implementation of <see cref="IAppendBlobs"/>.</summary>
+[RealTime("Azurite")]
 public sealed class AppendBlobsContractTests(AzuriteStorageFixture azurite) : IClassFixture<AzuriteStorageFixture>
 {
-    private static readonly WalRetry Retry = new(WalTestExtensions.Quick, TimeProvider.System);
+    private static WalRetry Retry => new(WalTestExtensions.Quick, TestMachine.Time);
 
     private readonly ModelWalStorage _model = new();
     private readonly FaultInjectingPolicy _faults = new();
@@ -151,10 +151,6 @@ public sealed class AppendBlobsContractTests(AzuriteStorageFixture azurite) : IC
         await (kind == "table" ? azure.PrepareTableSegmentsAsync(default) : azurite.PrepareLogsAsync());
         return kind switch { "table" => azure.TableSegments, "blob" => azure.Segments, _ => _model.Direct().TableSegments };
 
-        void Configure(ClientOptions options)
-        {
-            options.AddPolicy(_faults, HttpPipelinePosition.BeforeTransport);
-            options.Retry.NetworkTimeout = TimeSpan.FromMinutes(1);
-        }
+        void Configure(ClientOptions options) => options.AddPolicy(_faults, HttpPipelinePosition.BeforeTransport);
     }
 }

@@ -22,7 +22,7 @@ public sealed class GapRecordsTests(StorageFixture fixture) : IClassFixture<Stor
 
         var replayed = new List<(long Lsn, string Text)>();
         await using var next = await store.OpenAsync(channel, 2, replayed);
-        var verifier = new WalVerifier(fixture.Open(), WalTestExtensions.Quick, TimeProvider.System);
+        var verifier = new WalVerifier(fixture.Open(), WalTestExtensions.Quick, TestMachine.Time);
         var read = new List<long>();
         await foreach (var entry in store.ReadAsync(channel, 1_000, long.MaxValue, default))
         {

@@ -5,20 +5,18 @@ namespace Baton.Storage.Tests.Wal;
 
 public sealed class HedgeTests
 {
-    private readonly ObservedTime _time = new();
     private readonly Hedge _hedge;
     private long _throttles;
 
-    public HedgeTests() => _hedge = new Hedge(_time, () => _throttles);
+    public HedgeTests() => _hedge = new Hedge(TestMachine.Time, () => _throttles);
 
     [Fact]
     public async Task Every_lost_call_gets_a_copy_after_250_ms_and_is_cancelled_when_the_copy_wins()
     {
         for (var n = 0; n < 30; n++)
         {
-            var call = await StartAsync();
-            Assert.Equal(250, call.NextCopyIn.TotalMilliseconds);
-            await PassAsync(call);
+            var call = new Call(_hedge);
+            await call.AssertCopyAfterAsync(250);
             Assert.False(call.Attempts[0].Task.IsCompleted);
 
             await call.RespondAsync(attempt: 1);
@@ -30,22 +28,24 @@ public sealed class HedgeTests
     [Fact]
     public async Task Storage_that_takes_2_s_for_every_call_gets_two_copies_in_all()
     {
-        var first = await StartAsync();
-        await PassAsync(first, times: 3);
-        _time.Advance(TimeSpan.FromMilliseconds(250));
+        var first = new Call(_hedge);
+        await PassAsync(2_000);
         await first.RespondAsync(attempt: 0);
 
         for (var n = 0; n < 20; n++)
         {
-            var call = await StartAsync();
-            Assert.Equal(3_000, call.NextCopyIn.TotalMilliseconds);
-            _time.Advance(TimeSpan.FromSeconds(2));
+            var call = new Call(_hedge);
+            await PassAsync(2_000);
             await call.RespondAsync(attempt: 0);
         }
 
         Assert.Equal(2, _hedge.Copies);
-        await (await StartAsync()).RespondAsync(attempt: 0);
-        Assert.Equal(250, (await StartAsync()).NextCopyIn.TotalMilliseconds);
+        var lost = new Call(_hedge);
+        await lost.AssertCopyAfterAsync(3_000);
+        await lost.RespondAsync(attempt: 1);
+        var next = new Call(_hedge);
+        await next.AssertCopyAfterAsync(250);
+        await next.RespondAsync(attempt: 1);
     }
 
     [Fact]
@@ -53,11 +53,10 @@ public sealed class HedgeTests
     {
         for (var n = 0; n < 200; n++)
         {
-            var call = await StartAsync();
-            Assert.Equal(250, call.NextCopyIn.TotalMilliseconds);
-            await PassAsync(call, times: 2);
+            var call = new Call(_hedge);
+            await PassAsync(750);
             await call.RespondAsync(attempt: 0);
-            _time.Advance(TimeSpan.FromMinutes(1));
+            await PassAsync(60_000);
         }
 
         Assert.InRange(_hedge.Copies, 20, 30);
@@ -66,12 +65,11 @@ public sealed class HedgeTests
     [Fact]
     public async Task A_throttled_copy_is_the_last_and_leaves_the_original_running()
     {
-        var call = await StartAsync();
-        await PassAsync(call);
+        var call = new Call(_hedge);
+        await PassAsync(250);
 
         call.Attempts[1].SetException(new RequestFailedException(503, "busy"));
-        call.NextCopyIn = await _time.NextWaitAsync();
-        await PassAsync(call);
+        await PassAsync(10_000);
 
         await call.RespondAsync(attempt: 0);
         Assert.Equal(2, call.Attempts.Count);
@@ -80,10 +78,10 @@ public sealed class HedgeTests
     [Fact]
     public async Task A_call_that_waits_for_a_throttled_account_gets_no_copy()
     {
-        var call = await StartAsync();
+        var call = new Call(_hedge);
 
         _throttles++;
-        await PassAsync(call, times: 3);
+        await PassAsync(10_000);
 
         await call.RespondAsync(attempt: 0);
         Assert.Single(call.Attempts);
@@ -92,8 +90,8 @@ public sealed class HedgeTests
     [Fact]
     public async Task The_timeout_of_the_original_ends_its_copies()
     {
-        var call = await StartAsync();
-        await PassAsync(call, times: 2);
+        var call = new Call(_hedge);
+        await PassAsync(750);
 
         call.Attempts[0].SetCanceled();
 
@@ -101,26 +99,23 @@ public sealed class HedgeTests
         Assert.Equal(3, call.Attempts.Count(a => a.Task.IsCanceled));
     }
 
-    private async Task<Call> StartAsync() => new(_hedge) { NextCopyIn = await _time.NextWaitAsync() };
-
-    private async Task PassAsync(Call call, int times = 1)
-    {
-        for (var n = 0; n < times; n++)
-        {
-            _time.Advance(call.NextCopyIn);
-            call.NextCopyIn = await _time.NextWaitAsync();
-        }
-    }
+    private static Task PassAsync(int milliseconds) => TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(milliseconds));
 
     private sealed class Call
     {
-        public Call(Hedge hedge) => Result = hedge.RunAsync(SendAsync, TimeSpan.Zero, default).WaitAsync(TimeSpan.FromMinutes(1));
+        public Call(Hedge hedge) => Result = hedge.RunAsync(SendAsync, TimeSpan.Zero, default);
 
         public List<TaskCompletionSource<int>> Attempts { get; } = [];
 
         public Task<int> Result { get; }
 
-        public TimeSpan NextCopyIn { get; set; }
+        public async Task AssertCopyAfterAsync(int milliseconds)
+        {
+            await PassAsync(milliseconds - 1);
+            Assert.Single(Attempts);
+            await PassAsync(1);
+            Assert.Equal(2, Attempts.Count);
+        }
 
         public async Task RespondAsync(int attempt)
         {

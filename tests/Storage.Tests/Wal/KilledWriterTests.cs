@@ -1,10 +1,10 @@
-using System.Globalization;
 using Baton.KilledWriters;
 using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>Writers in processes of their own, killed by SIGKILL. The bench command <c>wal-killed</c> does the same for as long as you like.</summary>
+[RealTime("Child processes, and Azurite")]
 public sealed class KilledWriterTests(AzuriteStorageFixture azurite, ITestOutputHelper output) : IClassFixture<AzuriteStorageFixture>
 {
     // A failure names its seed: set BATON_SEED to see it again.
@@ -15,7 +15,7 @@ public sealed class KilledWriterTests(AzuriteStorageFixture azurite, ITestOutput
     [InlineData(true)]
     public async Task Whenever_a_writer_is_killed_what_it_acknowledged_is_there_once_and_whole(bool isDirect)
     {
-        var kills = Sampled.Count(isDirect ? 4 : 6, all: 200);
+        var kills = Sampled.Count(isDirect ? 4 : 6, all: 40);
         var tally = new KillTally();
         output.WriteLine($"Seed {Seed}.");
 

@@ -1,6 +1,5 @@
 using Baton.Core.Wal;
 using Baton.KilledWriters;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.WalApp;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -65,7 +64,7 @@ public sealed class LogLedgerTests
 
     private static async Task<LogVerdict> CheckAsync(Acknowledged[] acknowledged, params WalRecord[][] appends)
     {
-        var store = new WalStore(new ModelWalStorage().Direct(), new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
+        var store = new WalStore(new ModelWalStorage().Direct(), new WalOptions(), TestMachine.Time, NullLoggerFactory.Instance);
         await using var writer = await store.OpenAsync(Channel, 1);
         foreach (var append in appends)
         {

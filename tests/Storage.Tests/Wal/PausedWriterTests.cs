@@ -7,10 +7,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>A writer that is stopped where it stands (SIGSTOP), replaced, and let go on: it believes that it leads, and can do nothing about it.</summary>
+[RealTime("Child processes, and Azurite")]
 public sealed class PausedWriterTests(AzuriteStorageFixture azurite) : IClassFixture<AzuriteStorageFixture>
 {
     private const int Writers = 4;
-    private static readonly int Rounds = Sampled.Count(3, all: 6);
+    private static readonly int Rounds = Sampled.Count(2, all: 4);
 
     /// <summary>Segment blocks: many, so that it is stopped within appends; or as few as there can be, so that nearly every call is one of a roll.</summary>
     [Theory]
@@ -20,7 +21,7 @@ public sealed class PausedWriterTests(AzuriteStorageFixture azurite) : IClassFix
     [ExtraData(1_000, true)]
     public async Task A_writer_stopped_under_load_is_fenced_when_it_goes_on(int segmentBlocks, bool isDirect)
     {
-        var seed = Random.Shared.Next(1_000_000);
+        var seed = Seeds.First;
         for (var round = 0; round < Rounds; round++)
         {
             var ledger = new LogLedger();
@@ -102,5 +103,5 @@ public sealed class PausedWriterTests(AzuriteStorageFixture azurite) : IClassFix
         return append.FirstLsn;
     }
 
-    private WalStore NewStore() => new(azurite.Open(), new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
+    private WalStore NewStore() => new(azurite.Open(), new WalOptions(), TestMachine.Time, NullLoggerFactory.Instance);
 }

@@ -9,7 +9,6 @@ public sealed class RetryAfterTests : IDisposable
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
 
-    private readonly ObservedTime _time = new();
     private readonly ThrottledAccount _account = new();
 
     [Theory]
@@ -58,16 +57,17 @@ public sealed class RetryAfterTests : IDisposable
     }
 
     [Fact]
+    [RealTime("The SDK waits for Retry-After on a timer of its own")]
     public async Task A_table_call_retries_after_a_short_Retry_After_and_fails_at_once_after_a_long_one()
     {
         var table = Open().Tables.GetTableClient("t");
 
         _account.Header = ("x-ms-retry-after-ms", "1");
-        await Assert.ThrowsAsync<RequestFailedException>(() => table.DeleteEntityAsync("p", "r").WaitAsync(Bound));
+        await Assert.ThrowsAsync<RequestFailedException>(() => table.DeleteEntityAsync("p", "r").WaitAsync(Bound, TestMachine.Time));
         Assert.Equal(5, _account.Requests);
 
         _account.Header = ("Retry-After", "3600");
-        await Assert.ThrowsAsync<RequestFailedException>(() => table.DeleteEntityAsync("p", "r").WaitAsync(Bound));
+        await Assert.ThrowsAsync<RequestFailedException>(() => table.DeleteEntityAsync("p", "r").WaitAsync(Bound, TestMachine.Time));
         Assert.Equal(6, _account.Requests);
     }
 
@@ -77,23 +77,11 @@ public sealed class RetryAfterTests : IDisposable
 
     private BatonStorage Open() => BatonStorage.Open(
         new StorageOptions { ConnectionString = "AccountName=acct;AccountKey=a2V5" },
-        tables => (tables.Transport, tables.Retry.Delay) = (BatonStorage.Over(_account), TimeSpan.FromMilliseconds(1)),
+        tables => (tables.Transport, tables.Retry.Delay) = (BatonStorage.Over(_account), TimeSpan.Zero),
         blobs => blobs.Transport = BatonStorage.Over(_account));
 
-    private async Task<List<double>> DelaysUntilFaultAsync(Func<CancellationToken, Task> call)
-    {
-        var delays = new List<double>();
-        var running = new WalRetry(new WalOptions(), _time).RunAsync("call", call, CancellationToken.None);
-        while (await Task.WhenAny(running, _time.NextWaitAsync()).WaitAsync(Bound) is Task<TimeSpan> wait)
-        {
-            var delay = await wait;
-            delays.Add(delay.TotalMilliseconds);
-            _time.Advance(delay);
-        }
-
-        await Assert.ThrowsAsync<WalFaultedException>(() => running);
-        return delays;
-    }
+    private static Task<List<double>> DelaysUntilFaultAsync(Func<CancellationToken, Task> call) =>
+        new WalOptions().DelaysUntilFaultAsync("call", call);
 
     private sealed class ThrottledAccount : HttpMessageHandler
     {

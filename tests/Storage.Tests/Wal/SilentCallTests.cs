@@ -9,8 +9,6 @@ namespace Baton.Storage.Tests.Wal;
 /// <summary>Storage calls that get no response and never time out, so that only a copy can complete them.</summary>
 public sealed class SilentCallTests(ModelAccounts fixture) : IClassFixture<ModelAccounts>
 {
-    private static readonly TimeSpan Bound = TimeSpan.FromMinutes(2);
-
     [Theory]
     [InlineData(Loss.BeforeSending)]
     [InlineData(Loss.Answer)]
@@ -20,7 +18,7 @@ public sealed class SilentCallTests(ModelAccounts fixture) : IClassFixture<Model
         await using var first = new JournalNode(storage);
         await using var second = new JournalNode(storage);
 
-        await RunAsync().WaitAsync(Bound);
+        await RunAsync();
 
         async Task RunAsync()
         {
@@ -46,13 +44,13 @@ public sealed class SilentCallTests(ModelAccounts fixture) : IClassFixture<Model
     public async Task A_table_segment_gets_its_block_once_although_the_first_attempt_of_every_call_is_lost(Loss loss)
     {
         var table = (await OpenAsync(new Silence(loss))).TableSegments;
-        var appender = new WalBlobAppender(table, new WalRetry(WalTestExtensions.Quick, TimeProvider.System), "a");
+        var appender = new WalBlobAppender(table, new WalRetry(WalTestExtensions.Quick, TestMachine.Time), "a");
 
-        await table.CreateAsync("a", default).WaitAsync(Bound);
-        Assert.Equal(AppendOutcome.Appended, (await appender.AppendAsync(new byte[3], default).WaitAsync(Bound)).Outcome);
-        await table.SealAsync("a", default).WaitAsync(Bound);
+        await table.CreateAsync("a", default);
+        Assert.Equal(AppendOutcome.Appended, (await appender.AppendAsync(new byte[3], default)).Outcome);
+        await table.SealAsync("a", default);
 
-        Assert.Equal(3, await table.ReadAsync("a", 0, new byte[9], default).WaitAsync(Bound));
+        Assert.Equal(3, await table.ReadAsync("a", 0, new byte[9], default));
     }
 
     [Fact]
@@ -61,32 +59,23 @@ public sealed class SilentCallTests(ModelAccounts fixture) : IClassFixture<Model
         var storage = await OpenAsync(new Silence(Loss.Answer));
 
         await Assert.ThrowsAsync<WalStorageUncertainException>(
-            () => storage.WriteManifestAsync(new WalManifest("ch", 1, "node", "id", []), null, default).WaitAsync(Bound));
+            () => storage.WriteManifestAsync(new WalManifest("ch", 1, "node", "id", []), null, default));
         await Assert.ThrowsAsync<WalStorageUncertainException>(
-            () => storage.Segments.AppendAsync("deleted", 0, new byte[1], default).WaitAsync(Bound));
+            () => storage.Segments.AppendAsync("deleted", 0, new byte[1], default));
     }
 
     private async Task<AzureWalStorage> OpenAsync(Silence silence)
     {
         var options = new StorageOptions { ConnectionString = fixture.NewAccount() };
-        var plain = new AzureWalStorage(BatonStorage.Open(options));
+        var plain = new AzureWalStorage(BatonStorage.Open(options, setup: TestMachine.Connect));
         await Task.WhenAll(plain.PrepareAsync(default), plain.PrepareTableSegmentsAsync(default));
-        return new AzureWalStorage(BatonStorage.Open(options, Add, Add, hedgeTime: new OneCopyAtOnce()));
+        return new AzureWalStorage(BatonStorage.Open(options, Add, Add, hedgeTime: TestMachine.Time));
 
         void Add(ClientOptions client)
         {
             client.AddPolicy(silence, HttpPipelinePosition.PerCall);
-            client.Retry.NetworkTimeout = Bound;
+            TestMachine.Connect(client);
         }
-    }
-
-    /// <summary>Stands still. The delay before a first copy ends at once, and a longer one never does.</summary>
-    private sealed class OneCopyAtOnce : TimeProvider
-    {
-        public override long GetTimestamp() => 0;
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            base.CreateTimer(callback, state, dueTime.TotalMilliseconds < 500 ? TimeSpan.Zero : Timeout.InfiniteTimeSpan, period);
     }
 
     /// <summary>Loses a request, unless the same one is lost already. That one then goes first.</summary>
@@ -110,7 +99,7 @@ public sealed class SilentCallTests(ModelAccounts fixture) : IClassFixture<Model
             {
                 await (loss == Loss.Answer ? ProcessNextAsync(message, pipeline) : ValueTask.CompletedTask);
                 sent.SetResult();
-                await Task.Delay(Timeout.Infinite, ct);
+                await Task.Delay(Timeout.InfiniteTimeSpan, TestMachine.Time, ct);
             }
             finally
             {

@@ -1,5 +1,4 @@
 using Baton.Core.Wal;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Tests.Wal.Journals;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
@@ -183,7 +182,7 @@ public sealed class SplitBlockTests
         var read = await reader.Store.ReadTextsAsync(channel);
         Assert.True(texts.SequenceEqual(read), $"The log has texts of {string.Join(", ", read.Select(t => t.Length))} characters.");
 
-        var verifier = new WalVerifier(_model.Direct(), new WalOptions(), TimeProvider.System);
+        var verifier = new WalVerifier(_model.Direct(), new WalOptions(), TestMachine.Time);
         var manifests = await verifier.ReadJournalsAsync([(await verifier.ReadManifestAsync(channel, default))!], default);
 
         // These records all have the same time tick, which the verifier reports too.

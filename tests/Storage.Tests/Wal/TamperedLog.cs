@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Baton.Core.Wal;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -48,9 +47,9 @@ internal sealed class TamperedLog
 
     public static WalRecord Record(long lsn, string text) => WalTestExtensions.Message(text) with { TimeTick = lsn * 1_024, VChannel = "v1", Key = $"k{lsn}" };
 
-    public WalVerifier NewVerifier() => new(Storage, WalTestExtensions.Quick, TimeProvider.System);
+    public WalVerifier NewVerifier() => new(Storage, WalTestExtensions.Quick, TestMachine.Time);
 
-    public WalStore NewStore() => new(Storage, WalTestExtensions.Quick, TimeProvider.System, NullLoggerFactory.Instance);
+    public WalStore NewStore() => new(Storage, WalTestExtensions.Quick, TestMachine.Time, NullLoggerFactory.Instance);
 
     public byte[] Bytes(WalSegment segment)
     {

@@ -9,6 +9,7 @@ namespace Baton.Storage.Tests.Wal;
 
 /// <summary>A node with a thousand channels, most of them idle: they cost no socket, timer, thread or call.</summary>
 [Collection(ThousandChannelsGroup.Name)]
+[RealTime("It counts the process's real sockets, timers and threads")]
 public sealed class ThousandChannelsTests(StorageFixture fixture, ITestOutputHelper output) : IClassFixture<StorageFixture>
 {
     private const int Channels = 1_000;
@@ -40,26 +41,25 @@ public sealed class ThousandChannelsTests(StorageFixture fixture, ITestOutputHel
 
         // And all at once: what a node does that takes over from a dead one.
         var next = NewStore(storage);
-        var successors = await Task.WhenAll(_channels.Select(channel => next.OpenAsync(channel, 2, "test", null, CancellationToken.None))).WaitAsync(Patience);
+        var successors = await Task.WhenAll(_channels.Select(channel => next.OpenAsync(channel, 2, "test", null, CancellationToken.None)))
+            .WaitAsync(Patience, TestMachine.Time);
         await AppendToEachAsync(successors);
         Check("taken over, all at once", before);
 
-        var clock = Stopwatch.StartNew();
-        await Task.WhenAll(writers.Concat(successors).Select(w => w.DisposeAsync().AsTask())).WaitAsync(Patience);
-        output.WriteLine($"Closed 2 × {Channels} in {clock.ElapsedMilliseconds} ms.");
+        await Task.WhenAll(writers.Concat(successors).Select(w => w.DisposeAsync().AsTask())).WaitAsync(Patience, TestMachine.Time);
     }
 
     private async Task<WalWriter[]> OpenBoundedAsync(WalStore store)
     {
         var writers = new WalWriter[Channels];
         await Parallel.ForAsync(0, Channels, new ParallelOptions { MaxDegreeOfParallelism = 32 }, async (n, token) =>
-            writers[n] = await store.OpenAsync(_channels[n], 1, "test", null, token)).WaitAsync(Patience);
+            writers[n] = await store.OpenAsync(_channels[n], 1, "test", null, token)).WaitAsync(Patience, TestMachine.Time);
         return writers;
     }
 
     private static async Task AppendToEachAsync(WalWriter[] writers)
     {
-        await Task.WhenAll(writers.Select(w => w.AppendAsync("one"))).WaitAsync(Patience);
+        await Task.WhenAll(writers.Select(w => w.AppendAsync("one"))).WaitAsync(Patience, TestMachine.Time);
         Assert.All(writers, w => Assert.False(w.Ended.IsCompleted));
     }
 
@@ -86,7 +86,7 @@ public sealed class ThousandChannelsTests(StorageFixture fixture, ITestOutputHel
         Assert.InRange(now.Threads - before.Threads, int.MinValue, MostThreads);
     }
 
-    private static WalStore NewStore(BatonStorage storage) => new(storage, new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
+    private static WalStore NewStore(BatonStorage storage) => new(storage, new WalOptions(), TestMachine.Time, NullLoggerFactory.Instance);
 
     /// <summary>What the process holds.</summary>
     private sealed record Footprint(int Sockets, long Timers, int Threads)
@@ -96,7 +96,9 @@ public sealed class ThousandChannelsTests(StorageFixture fixture, ITestOutputHel
             GC.Collect();
             GC.WaitForPendingFinalizers();
             using var process = Process.GetCurrentProcess();
+#pragma warning disable RS0030 // It counts timers, and sets none.
             return new Footprint(SocketCount(), Timer.ActiveCount, process.Threads.Count);
+#pragma warning restore RS0030
         }
 
         private static int SocketCount() => Directory.EnumerateFileSystemEntries("/proc/self/fd").Count(fd =>

@@ -1,6 +1,5 @@
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -10,7 +9,7 @@ public sealed class WalDiscardTests(StorageFixture fixture) : IClassFixture<Stor
     private static readonly TimeSpan Retention = TimeSpan.FromDays(7);
 
     private readonly string _channel = WalTestExtensions.NewChannel();
-    private readonly FakeTimeProvider _time = new();
+    private readonly TimeProvider _time = TestMachine.Time;
 
     [Fact]
     public async Task It_goes_whole_after_its_retention_and_its_former_writer_is_fenced()
@@ -19,10 +18,10 @@ public sealed class WalDiscardTests(StorageFixture fixture) : IClassFixture<Stor
         var writer = await WriteAsync(store);
 
         Assert.Empty(await DiscardAsync(store));
-        _time.Advance(Retention - TimeSpan.FromSeconds(1));
+        await TestMachine.AdvanceAsync(Retention - TimeSpan.FromSeconds(1));
         Assert.Empty(await DiscardAsync(store));
         Assert.NotEmpty(await BlobsAsync());
-        _time.Advance(TimeSpan.FromSeconds(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(1));
 
         Assert.Equal([_channel], await DiscardAsync(store));
         Assert.Empty(await BlobsAsync());
@@ -36,7 +35,7 @@ public sealed class WalDiscardTests(StorageFixture fixture) : IClassFixture<Stor
         var store = await StoreAsync();
         await WriteAsync(store);
         await DiscardAsync(store);
-        _time.Advance(Retention);
+        await TestMachine.AdvanceAsync(Retention);
         await DiscardAsync(store);
 
         await using var writer = await store.OpenAsync(_channel, 3);
@@ -53,7 +52,7 @@ public sealed class WalDiscardTests(StorageFixture fixture) : IClassFixture<Stor
         await WriteAsync(store);
         await DiscardAsync(store);
         await using var writer = await store.OpenAsync(_channel, 2);
-        _time.Advance(Retention);
+        await TestMachine.AdvanceAsync(Retention);
 
         Assert.Empty(await DiscardAsync(store));
 
@@ -66,7 +65,7 @@ public sealed class WalDiscardTests(StorageFixture fixture) : IClassFixture<Stor
         var store = await StoreAsync();
         await WriteAsync(store);
         await DiscardAsync(store);
-        _time.Advance(Retention);
+        await TestMachine.AdvanceAsync(Retention);
         var asked = 0;
 
         await store.DiscardAsync(
@@ -81,7 +80,7 @@ public sealed class WalDiscardTests(StorageFixture fixture) : IClassFixture<Stor
         var store = await StoreAsync();
         await WriteAsync(store);
         await DiscardAsync(store);
-        _time.Advance(Retention);
+        await TestMachine.AdvanceAsync(Retention);
         await store.PinAsync(_channel, "reader", 1, TimeSpan.FromHours(1), CancellationToken.None);
 
         Assert.Empty(await DiscardAsync(store));
@@ -104,7 +103,7 @@ public sealed class WalDiscardTests(StorageFixture fixture) : IClassFixture<Stor
             var store = await StoreAsync(faults);
             await WriteAsync(whole, term: nth * 10);
             await DiscardAsync(whole);
-            _time.Advance(Retention);
+            await TestMachine.AdvanceAsync(Retention);
             faults.Lose(loss, FaultInjectingPolicy.IsWrite, nth, times: 1_000);
             try
             {

@@ -20,6 +20,7 @@ public sealed class WalFencingTests(StorageFixture fixture) : IClassFixture<Stor
         await writer.AppendAsync("a");
 
         Assert.Equal(2, failure.CurrentTerm);
+        await TestMachine.UntilIdleAsync();
         Assert.False(writer.Ended.IsCompleted);
     }
 

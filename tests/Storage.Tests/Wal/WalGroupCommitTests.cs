@@ -1,8 +1,6 @@
 using Baton.Core.Wal;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -10,7 +8,6 @@ namespace Baton.Storage.Tests.Wal;
 public sealed class WalGroupCommitTests
 {
     private const string Channel = "ch";
-    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(120);
 
     [Fact]
     public async Task What_comes_while_a_call_is_in_flight_shares_the_next_one()
@@ -22,10 +19,11 @@ public sealed class WalGroupCommitTests
         var first = writer.Append([WalTestExtensions.Message("a")]);
         await storage.ArrivedAsync();
         var later = Enumerable.Range(0, 100).Select(n => writer.Append([WalTestExtensions.Message($"{n}")])).ToList();
+        await TestMachine.UntilIdleAsync();
         Assert.False(first.Durable.IsCompleted);
         Assert.Equal(0, writer.LastDurableLsn);
         storage.Release();
-        await Task.WhenAll(later.Select(a => a.Durable)).WaitAsync(Bound);
+        await Task.WhenAll(later.Select(a => a.Durable)).AtOnceAsync();
 
         Assert.Equal(2, storage.Batches);
         Assert.Equal(101, writer.LastDurableLsn);
@@ -44,7 +42,7 @@ public sealed class WalGroupCommitTests
         var nine = writer.Append(Messages(9));
         var four = Enumerable.Range(0, 4).Select(_ => writer.Append(Messages(1))).ToList();
         storage.Release();
-        await Task.WhenAll([first.Durable, nine.Durable, .. three.Select(a => a.Durable), .. four.Select(a => a.Durable)]).WaitAsync(Bound);
+        await Task.WhenAll([first.Durable, nine.Durable, .. three.Select(a => a.Durable), .. four.Select(a => a.Durable)]).AtOnceAsync();
 
         Assert.Equal([1, 3, 3, 3, 9, 4], storage.Counts);
     }
@@ -53,13 +51,14 @@ public sealed class WalGroupCommitTests
     public async Task A_lingering_batch_goes_when_it_is_full_and_when_the_writer_closes_without_waiting_its_time_out()
     {
         var storage = new HeldStorage(new ModelWalStorage().Direct());
-        var writer = await OpenAsync(storage, new WalOptions { LingerMs = 10_000, MaxBatchRecords = 2 }, new FakeTimeProvider());
+        var writer = await OpenAsync(storage, new WalOptions { LingerMs = 10_000, MaxBatchRecords = 2 });
 
         var full = Enumerable.Range(0, 3).Select(_ => writer.Append(Messages(1))).ToList();
-        await full[1].Durable.WaitAsync(Bound);
+        await full[1].Durable.AtOnceAsync();
+        await TestMachine.UntilIdleAsync();
         Assert.False(full[2].Durable.IsCompleted);
-        await writer.DisposeAsync().AsTask().WaitAsync(Bound);
-        await full[2].Durable.WaitAsync(Bound);
+        await writer.DisposeAsync().AsTask().AtOnceAsync();
+        await full[2].Durable.AtOnceAsync();
 
         Assert.Equal([2, 1], storage.Counts);
     }
@@ -69,10 +68,10 @@ public sealed class WalGroupCommitTests
     {
         var storage = new HeldStorage(new ModelWalStorage().Direct());
         await using var writer = await OpenAsync(
-            storage, new WalOptions { LingerMs = 10_000, MaxQueuedBytes = 30 }, new FakeTimeProvider());
+            storage, new WalOptions { LingerMs = 10_000, MaxQueuedBytes = 30 });
 
         var appends = new[] { writer.Append(Messages(1)), writer.Append(Messages(1)) };
-        await Task.WhenAll(appends.Select(a => a.Durable)).WaitAsync(Bound);
+        await Task.WhenAll(appends.Select(a => a.Durable)).AtOnceAsync();
 
         Assert.Equal([2], storage.Counts);
     }
@@ -83,7 +82,7 @@ public sealed class WalGroupCommitTests
         var storage = new HeldStorage(new ModelWalStorage().Direct());
         await using var writer = await OpenAsync(storage, new WalOptions { LingerMs = 1 });
 
-        await writer.Append(Messages(1)).Durable.WaitAsync(Bound);
+        await writer.Append(Messages(1)).Durable;
 
         Assert.Equal([1], storage.Counts);
     }
@@ -98,7 +97,7 @@ public sealed class WalGroupCommitTests
 
         Assert.Throws<WalOverloadedException>(() => writer.Append(Messages(1)));
         storage.Release();
-        await last.Durable.WaitAsync(Bound);
+        await last.Durable.AtOnceAsync();
 
         Assert.Equal(2, writer.Append(Messages(1)).FirstLsn);
     }
@@ -113,10 +112,11 @@ public sealed class WalGroupCommitTests
         writer.Append(Messages(1));
 
         var waits = Enumerable.Range(0, 5).Select(_ => writer.WaitForRoomAsync(CancellationToken.None).AsTask()).ToList();
+        await TestMachine.UntilIdleAsync();
         Assert.All(waits, w => Assert.False(w.IsCompleted));
         storage.Release();
 
-        await Task.WhenAll(waits).WaitAsync(Bound);
+        await Task.WhenAll(waits).AtOnceAsync();
         Assert.Equal(2, writer.Append(Messages(1)).FirstLsn);
     }
 
@@ -130,8 +130,8 @@ public sealed class WalGroupCommitTests
         using var given = new CancellationTokenSource();
         await given.CancelAsync();
 
-        await Assert.ThrowsAsync<WalOverloadedException>(() => writer.WaitForRoomAsync(CancellationToken.None).AsTask().WaitAsync(Bound));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writer.WaitForRoomAsync(given.Token).AsTask().WaitAsync(Bound));
+        await Assert.ThrowsAsync<WalOverloadedException>(() => writer.WaitForRoomAsync(CancellationToken.None).AsTask());
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writer.WaitForRoomAsync(given.Token).AsTask().AtOnceAsync());
         storage.Release();
     }
 
@@ -144,10 +144,10 @@ public sealed class WalGroupCommitTests
         storage.Hold();
         var late = writer.Append(Messages(1));
         var wait = writer.WaitForRoomAsync(CancellationToken.None).AsTask();
-        await using var next = await Store(model.Direct(), WalTestExtensions.Quick, TimeProvider.System).OpenAsync(Channel, 2);
+        await using var next = await Store(model.Direct(), WalTestExtensions.Quick).OpenAsync(Channel, 2);
         storage.Release();
 
-        await wait.WaitAsync(Bound);
+        await wait.AtOnceAsync();
         await Assert.ThrowsAsync<WalFencedException>(() => late.Durable);
         Assert.Throws<WalFencedException>(() => writer.Append(Messages(1)));
     }
@@ -166,14 +166,15 @@ public sealed class WalGroupCommitTests
         "other"u8.CopyTo(payload);
         records[0] = WalTestExtensions.Message("another");
         storage.Release();
-        await append.Durable.WaitAsync(Bound);
+        await append.Durable.AtOnceAsync();
 
-        Assert.Equal("first", string.Concat(await Store(model.Direct(), WalTestExtensions.Quick, TimeProvider.System).ReadTextsAsync(Channel)));
+        Assert.Equal("first", string.Concat(await Store(model.Direct(), WalTestExtensions.Quick).ReadTextsAsync(Channel)));
     }
 
     private static WalRecord[] Messages(int count) => [.. Enumerable.Range(0, count).Select(n => WalTestExtensions.Message($"message {n}"))];
 
-    private static WalStore Store(IWalStorage storage, WalOptions options, TimeProvider time) => new(storage, options, time, NullLoggerFactory.Instance);
+    private static WalStore Store(IWalStorage storage, WalOptions options) =>
+        new(storage, options, TestMachine.Time, NullLoggerFactory.Instance);
 
-    private static Task<WalWriter> OpenAsync(HeldStorage storage, WalOptions options, TimeProvider? time = null) => Store(storage, options, time ?? TimeProvider.System).OpenAsync(Channel, 1);
+    private static Task<WalWriter> OpenAsync(HeldStorage storage, WalOptions options) => Store(storage, options).OpenAsync(Channel, 1);
 }

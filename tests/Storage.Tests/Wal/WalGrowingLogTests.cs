@@ -1,4 +1,3 @@
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -62,5 +61,6 @@ public sealed class WalGrowingLogTests
         Assert.InRange(looks, 1, 10);
     }
 
-    private static WalStore Open(HeldStorage storage) => new(storage, WalTestExtensions.Quick, TimeProvider.System, NullLoggerFactory.Instance);
+    private static WalStore Open(HeldStorage storage) =>
+        new(storage, WalTestExtensions.Quick, TestMachine.Time, NullLoggerFactory.Instance);
 }

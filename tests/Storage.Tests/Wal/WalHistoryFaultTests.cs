@@ -111,7 +111,7 @@ public sealed class WalHistoryFaultTests(StorageFixture fixture) : IClassFixture
     }
 
     private static WalStore Store(IWalStorage storage, int attempts = 10) =>
-        new(storage, Options(attempts), TimeProvider.System, NullLoggerFactory.Instance);
+        new(storage, Options(attempts), TestMachine.Time, NullLoggerFactory.Instance);
 
     private static async Task CheckAsync(IWalStorage storage, string channel, WalManifest manifest, string retained)
     {

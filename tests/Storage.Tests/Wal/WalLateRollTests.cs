@@ -1,4 +1,3 @@
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -24,5 +23,5 @@ public sealed class WalLateRollTests
         Assert.Equal(WalEndReason.Fenced, (await old.Ended).Reason);
     }
 
-    private WalStore Store(WalOptions options) => new(_model.Direct(), options, TimeProvider.System, NullLoggerFactory.Instance);
+    private WalStore Store(WalOptions options) => new(_model.Direct(), options, TestMachine.Time, NullLoggerFactory.Instance);
 }

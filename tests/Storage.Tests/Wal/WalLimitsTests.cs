@@ -1,7 +1,6 @@
 using Azure;
 using Azure.Storage.Blobs.Models;
 using Baton.Core.Wal;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -9,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>The service's limits, with the log's own settings: it rolls before it meets them.</summary>
-public sealed class WalLimitsTests(AzuriteStorageFixture azurite) : IClassFixture<AzuriteStorageFixture>
+public sealed class WalLimitsTests
 {
     private const int LargeAppends = 70;
     private const long MaxSegmentBytes = 256L * 1024 * 1024;
@@ -66,9 +65,11 @@ public sealed class WalLimitsTests(AzuriteStorageFixture azurite) : IClassFixtur
         await AssertLargeAsync(NewStore(storage), fromLsn: 1);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
+    [RealTime("Azurite")]
     public async Task The_real_service_takes_a_segment_of_256_MiB_and_the_next_one()
     {
+        var azurite = await AzuriteStorageFixture.StartAsync();
         var container = azurite.Open().Blobs.GetBlobContainerClient("wal");
         try
         {
@@ -133,7 +134,8 @@ public sealed class WalLimitsTests(AzuriteStorageFixture azurite) : IClassFixtur
         return append.FirstLsn;
     }
 
-    private static WalStore NewStore(LimitedStorage storage) => new(storage, new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
+    private static WalStore NewStore(LimitedStorage storage) =>
+        new(storage, new WalOptions(), TestMachine.Time, NullLoggerFactory.Instance);
 
     private sealed class LimitedStorage : IWalStorage
     {

@@ -1,10 +1,10 @@
 using Baton.Storage.Wal;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>Calls to the storage that get lost at one chosen moment. For every fault at every call, see <see cref="HttpFaults.HttpFaultTests"/>.</summary>
-public sealed class WalLostCallTests(StorageFixture fixture, AzuriteStorageFixture azurite)
-    : IClassFixture<StorageFixture>, IClassFixture<AzuriteStorageFixture>
+public sealed class WalLostCallTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     [Fact]
     public async Task A_lost_read_back_is_read_again()
@@ -66,17 +66,19 @@ public sealed class WalLostCallTests(StorageFixture fixture, AzuriteStorageFixtu
         faults.Lose(Loss.BeforeSending, FaultInjectingPolicy.IsAppend, times: int.MaxValue / 2);
         var append = writer.Append([WalTestExtensions.Message("a")]);
 
-        await writer.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(120));
+        await writer.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(1), TestMachine.Time);
 
         Assert.Equal(WalEndReason.Faulted, (await writer.Ended).Reason);
         await Assert.ThrowsAsync<WalFaultedException>(() => append.Durable);
     }
 
     [Fact]
+    [RealTime("Azurite: the model checks no signature")]
     public async Task A_storage_that_refuses_is_a_fault_with_its_code()
     {
+        var azurite = await AzuriteStorageFixture.StartAsync();
         var storage = BatonStorage.Open(new StorageOptions { ConnectionString = azurite.ConnectionString.Replace(azurite.Account.Key, Convert.ToBase64String("wrong"u8), StringComparison.Ordinal) });
-        var store = new WalStore(storage, WalTestExtensions.Quick, TimeProvider.System, Microsoft.Extensions.Logging.Abstractions.NullLoggerFactory.Instance);
+        var store = new WalStore(storage, WalTestExtensions.Quick, TestMachine.Time, NullLoggerFactory.Instance);
 
         var failure = await Assert.ThrowsAsync<WalFaultedException>(() => store.OpenAsync("ch", 1));
 
@@ -91,24 +93,18 @@ public sealed class WalLostCallTests(StorageFixture fixture, AzuriteStorageFixtu
         var channel = WalTestExtensions.NewChannel();
         await using var old = await store.OpenAsync(channel, 1);
         var opener = await fixture.NewWalAsync();
+        await TestMachine.UntilIdleAsync();
         var opened = new TaskCompletionSource<WalWriter>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var attempts = 0;
 
         // Before the second attempt, another has taken the channel over.
-        faults.Lose(Loss.Answer, request =>
+        faults.Lose(Loss.Answer, FaultInjectingPolicy.IsAppend);
+        faults.Before = async request =>
         {
-            if (!FaultInjectingPolicy.IsAppend(request))
+            if (FaultInjectingPolicy.IsAppend(request) && faults.Matched == 1)
             {
-                return false;
+                opened.SetResult(await opener.OpenAsync(channel, 2));
             }
-
-            if (++attempts == 2)
-            {
-                opened.SetResult(Task.Run(() => opener.OpenAsync(channel, 2)).GetAwaiter().GetResult());
-            }
-
-            return attempts == 1;
-        });
+        };
         await old.AppendAsync("a");
         await Assert.ThrowsAsync<WalFencedException>(() => old.AppendAsync("late"));
 

@@ -1,4 +1,3 @@
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -8,7 +7,6 @@ namespace Baton.Storage.Tests.Wal;
 public sealed class WalObserverTests
 {
     private const string Channel = "ch";
-    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(120);
 
     [Fact]
     public async Task It_sees_every_batch_in_order_as_it_stands_in_the_log_and_then_that_it_is_durable()
@@ -48,9 +46,10 @@ public sealed class WalObserverTests
 
         var append = writer.Append([WalTestExtensions.Message("a")]);
         await storage.ArrivedAsync();
+        await TestMachine.UntilIdleAsync();
         Assert.Empty(observer.Seen);
         storage.Release();
-        await append.Durable.WaitAsync(Bound);
+        await append.Durable.AtOnceAsync();
         await writer.AppendAsync("b");
 
         Assert.Equal(["durable 1-1", "block", "durable 2-2"], observer.Seen.Take(3));
@@ -67,13 +66,15 @@ public sealed class WalObserverTests
         await using var later = await NewStore(model.Direct()).OpenAsync(Channel, 2);
 
         await Assert.ThrowsAsync<WalFencedException>(() => writer.AppendAsync("late"));
-        Assert.Equal(WalEndReason.Fenced, (await writer.Ended.WaitAsync(Bound)).Reason);
+        Assert.Equal(WalEndReason.Fenced, (await writer.Ended.AtOnceAsync()).Reason);
         Assert.Throws<WalFencedException>(() => writer.Append([WalTestExtensions.Message("later")]));
 
+        await TestMachine.UntilIdleAsync();
         Assert.Empty(observer.Seen);
     }
 
-    private static WalStore NewStore(IWalStorage storage) => new(storage, WalTestExtensions.Quick, TimeProvider.System, NullLoggerFactory.Instance);
+    private static WalStore NewStore(IWalStorage storage) =>
+        new(storage, WalTestExtensions.Quick, TestMachine.Time, NullLoggerFactory.Instance);
 
     private sealed class Observer : IWalBatchObserver
     {

@@ -26,7 +26,6 @@ public sealed class WalOpeningOrderTests
         await TakeAsync($"create {Blob(4)}");
         await TakeAsync(Seal(3));
 
-        _model.WaitFor(Opener, 2);
         AssertWaiting([HeaderOf(4), LookBehind(3)]);
         await TakeAsync(LookBehind(3));
         await TakeAsync(HeaderOf(4));
@@ -42,20 +41,18 @@ public sealed class WalOpeningOrderTests
         await TakeAllAsync("read manifest", "write manifest term 2 with 1 segments");
         while (!opening.IsCompleted)
         {
-            _model.WaitFor(Opener, 1);
             await TakeAsync(Waiting()[0]);
         }
 
         var append = (await opening).Append([WalTestExtensions.Message("2")]);
-        _model.WaitFor(Opener, 2);
+        await _model.SettleAsync();
         var (listing, appending) = (Waiting()[0], Waiting()[1]);
         Assert.Equal("write manifest term 2 with 2 segments", listing);
         Assert.StartsWith("append ", appending, StringComparison.Ordinal);
         await TakeAsync(appending);
-        _model.Settle();
         Assert.False(append.Durable.IsCompleted);
         await TakeAsync(listing);
-        await append.Durable.WaitAsync(TimeSpan.FromSeconds(60));
+        await append.Durable.AtOnceAsync();
     }
 
     [Fact]
@@ -100,7 +97,7 @@ public sealed class WalOpeningOrderTests
         await TakeAsync(Read(1));
         Assert.False(opening.IsCompleted);
         await TakeRestAsync();
-        await Assert.ThrowsAsync<WalDamagedException>(() => opening.WaitAsync(TimeSpan.FromSeconds(60)));
+        await Assert.ThrowsAsync<WalDamagedException>(() => opening.AtOnceAsync());
         Assert.Contains($"{Opener} {Seal(3)}: Done", _model.Trace);
     }
 
@@ -109,7 +106,8 @@ public sealed class WalOpeningOrderTests
     {
         for (var term = from; term <= terms; term++)
         {
-            await using var writer = await new WalStore(_model.Direct(), new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance).OpenAsync("ch", term, "before", null, CancellationToken.None);
+            var store = new WalStore(_model.Direct(), new WalOptions(), TestMachine.Time, NullLoggerFactory.Instance);
+            await using var writer = await store.OpenAsync("ch", term, "before", null, CancellationToken.None);
             await writer.AppendAsync($"{term}");
             if (term == snapshotAt)
             {
@@ -127,7 +125,7 @@ public sealed class WalOpeningOrderTests
         {
             try
             {
-                var store = new WalStore(storage, new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
+                var store = new WalStore(storage, new WalOptions(), TestMachine.Time, NullLoggerFactory.Instance);
                 opened.SetResult(await store.OpenAsync("ch", term, Opener, _state.Replay, CancellationToken.None));
             }
             catch (WalDamagedException damage)
@@ -138,19 +136,19 @@ public sealed class WalOpeningOrderTests
         return opened.Task;
     }
 
-    private string[] Waiting() => _model.Settle() is [] ? [] : [.. _model.Waiting(Opener).Select(c => c.What)];
+    private string[] Waiting() => [.. _model.Waiting(Opener).Select(c => c.What)];
 
-    private void AssertWaiting(string[] calls)
+    private void AssertWaiting(string[] calls) => Assert.Equal(calls, Waiting());
+
+    private async Task TakeAsync(string call)
     {
-        _model.WaitFor(Opener, calls.Length);
-        Assert.Equal(calls, Waiting());
+        _model.Take(Opener, Array.IndexOf(Waiting(), call), Fate.Done);
+        await _model.SettleAsync();
     }
-
-    // Off the test's own context: what follows the call then runs before this is over.
-    private Task TakeAsync(string call) => Task.Run(() => _model.Take(Opener, Array.IndexOf(Waiting(), call), Fate.Done));
 
     private async Task TakeAllAsync(params string[] calls)
     {
+        await _model.SettleAsync();
         foreach (var call in calls)
         {
             AssertWaiting([call]);
@@ -160,9 +158,9 @@ public sealed class WalOpeningOrderTests
 
     private async Task TakeRestAsync()
     {
-        while (Waiting() is [var first, ..])
+        while (await _model.SettleAsync() is not [])
         {
-            await TakeAsync(first);
+            await TakeAsync(Waiting()[0]);
         }
     }
 

@@ -71,7 +71,7 @@ public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageF
     }
 
     [Fact]
-    public void The_number_of_pins_is_bounded_and_those_whose_time_is_over_make_room()
+    public async Task The_number_of_pins_is_bounded_and_those_whose_time_is_over_make_room()
     {
         var now = DateTimeOffset.UnixEpoch;
         var full = new WalManifest("ch", 1, "me", "id", []) { Pins = [.. Enumerable.Range(0, WalPins.MaxCount).Select(n => new WalPin($"p{n}", 1, now.AddMinutes(1)))] };
@@ -85,7 +85,7 @@ public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageF
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Of_a_pin_and_a_trim_that_race_exactly_one_wins_in_every_order(long pinnedLsn)
+    public async Task Of_a_pin_and_a_trim_that_race_exactly_one_wins_in_every_order(long pinnedLsn)
     {
         // Two manifest calls each, and reads after conflicts: every choice of whose call comes next.
         var (pinWon, trimWon) = (0, 0);
@@ -98,7 +98,7 @@ public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageF
                 continue;
             }
 
-            var (pinned, firstLsn, choices) = Race(pinnedLsn, order);
+            var (pinned, firstLsn, choices) = await RaceAsync(pinnedLsn, order);
             tried.Add((order, choices));
             Assert.True(pinned == firstLsn <= pinnedLsn, $"order {order}: pinned {pinned}, first LSN {firstLsn}");
             Assert.Equal(pinned ? pinnedLsn : 5, firstLsn);
@@ -108,21 +108,21 @@ public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageF
         Assert.True(pinWon > 0 && trimWon > 0, $"{pinWon} pins and {trimWon} trims won");
     }
 
-    private static (bool Pinned, long FirstLsn, int Choices) Race(long pinnedLsn, int order)
+    private static async Task<(bool Pinned, long FirstLsn, int Choices)> RaceAsync(long pinnedLsn, int order)
     {
         var model = new ModelWalStorage();
-        var direct = new WalStore(model.Direct(), KeepNothing, TimeProvider.System, NullLoggerFactory.Instance);
-        FillAsync(direct, "ch").GetAwaiter().GetResult();
+        var direct = Store(model.Direct());
+        await FillAsync(direct, "ch");
 
         // The trimmer opens undisturbed; then the two are let loose on each other.
         var (pinned, open) = (false, true);
         model.Start("trim", async storage =>
         {
-            var writer = await new WalStore(storage, KeepNothing, TimeProvider.System, NullLoggerFactory.Instance).OpenAsync("ch", 2, "trim", null, CancellationToken.None);
+            var writer = await Store(storage).OpenAsync("ch", 2, "trim", null, CancellationToken.None);
             open = false;
             await writer.TrimAsync(long.MaxValue, CancellationToken.None);
         });
-        for (model.Settle(); open; model.Settle())
+        while (await model.SettleAsync() is not [] && open)
         {
             model.Take("trim", 0, Fate.Done);
         }
@@ -131,7 +131,7 @@ public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageF
         {
             try
             {
-                await new WalStore(storage, KeepNothing, TimeProvider.System, NullLoggerFactory.Instance).PinAsync("ch", "p", pinnedLsn, TimeSpan.FromMinutes(1), CancellationToken.None);
+                await Store(storage).PinAsync("ch", "p", pinnedLsn, TimeSpan.FromMinutes(1), CancellationToken.None);
                 pinned = true;
             }
             catch (WalTrimmedException)
@@ -140,7 +140,7 @@ public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageF
             }
         });
         var choices = 0;
-        while (model.Settle() is { Count: > 0 } waiting)
+        while (await model.SettleAsync() is { Count: > 0 } waiting)
         {
             // The copy of the snapshot has no part in the race.
             if (waiting[^1] == "trim" && model.Waiting("trim")[0].What.Contains(".snap", StringComparison.Ordinal))
@@ -152,8 +152,10 @@ public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageF
             model.Take(waiting[waiting.Count == 1 ? 0 : (order >> choices++) & 1], 0, Fate.Done);
         }
 
-        return (pinned, direct.ReadManifestAsync("ch", CancellationToken.None).GetAwaiter().GetResult()!.FirstLsn, choices);
+        return (pinned, (await direct.ReadManifestAsync("ch", CancellationToken.None))!.FirstLsn, choices);
     }
+
+    private static WalStore Store(IWalStorage storage) => new(storage, KeepNothing, TestMachine.Time, NullLoggerFactory.Instance);
 
     private Task<WalWriter> FillAsync(WalStore store) => FillAsync(store, _channel);
 

@@ -150,11 +150,12 @@ public sealed class WalRangeTests
         await reader.ReadAsync(new byte[192 * KiB], CancellationToken.None);
 
         var disposing = reader.DisposeAsync().AsTask();
-        await calledOff.Task.WaitAsync(TimeSpan.FromSeconds(120));
+        await calledOff.Task.AtOnceAsync();
+        await TestMachine.UntilIdleAsync();
         Assert.False(disposing.IsCompleted);
         ended.SetResult();
 
-        await disposing.WaitAsync(TimeSpan.FromSeconds(120));
+        await disposing.AtOnceAsync();
         Assert.Equal(0, _blobs.UnderWay);
     }
 

@@ -153,7 +153,7 @@ public sealed class WalReadTests(StorageFixture fixture) : IClassFixture<Storage
             }
         });
         var reader = new WalStore(
-            fixture.Open(blobs: options => Add(options, cut)), WalTestExtensions.Quick, TimeProvider.System, NullLoggerFactory.Instance);
+            fixture.Open(blobs: options => Add(options, cut)), WalTestExtensions.Quick, TestMachine.Time, NullLoggerFactory.Instance);
 
         Assert.Equal(expected, await reader.ReadTextsAsync(_channel));
 
@@ -168,7 +168,6 @@ public sealed class WalReadTests(StorageFixture fixture) : IClassFixture<Storage
 
     private static void Add(ClientOptions options, HttpPipelinePolicy policy)
     {
-        options.Retry.Delay = TimeSpan.FromMilliseconds(1);
         options.AddPolicy(policy, HttpPipelinePosition.BeforeTransport);
     }
 

@@ -5,7 +5,6 @@ namespace Baton.Storage.Tests.Wal;
 
 public sealed class WalRetryTests
 {
-    private readonly ObservedTime _time = new();
     private readonly string _what = $"call {Guid.NewGuid():N}";
     private int _calls;
 
@@ -60,7 +59,7 @@ public sealed class WalRetryTests
     {
         using var stop = new CancellationTokenSource();
 
-        var result = await new WalRetry(new WalOptions(), _time).RunAsync(
+        var result = await new WalRetry(new WalOptions(), TestMachine.Time).RunAsync(
             _what,
             async _ =>
             {
@@ -76,29 +75,16 @@ public sealed class WalRetryTests
     public async Task Cancelling_ends_a_backoff()
     {
         using var stop = new CancellationTokenSource();
-        var running = new WalRetry(new WalOptions(), _time).RunAsync(_what, FailAsync, stop.Token);
-        await _time.NextWaitAsync();
+        var running = new WalRetry(new WalOptions(), TestMachine.Time).RunAsync(_what, FailAsync, stop.Token);
+        await TestMachine.UntilIdleAsync();
 
         await stop.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running.WaitAsync(TimeSpan.FromSeconds(120)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running.AtOnceAsync());
         Assert.Equal(1, _calls);
     }
 
-    private async Task<List<double>> DelaysUntilFaultAsync(WalOptions options)
-    {
-        var delays = new List<double>();
-        var running = new WalRetry(options, _time).RunAsync(_what, FailAsync, CancellationToken.None);
-        while (await Task.WhenAny(running, _time.NextWaitAsync()) is Task<TimeSpan> wait)
-        {
-            var delay = await wait;
-            delays.Add(delay.TotalMilliseconds);
-            _time.Advance(delay);
-        }
-
-        await Assert.ThrowsAsync<WalFaultedException>(() => running);
-        return delays;
-    }
+    private Task<List<double>> DelaysUntilFaultAsync(WalOptions options) => options.DelaysUntilFaultAsync(_what, FailAsync);
 
     private Task FailAsync(CancellationToken cancellationToken)
     {

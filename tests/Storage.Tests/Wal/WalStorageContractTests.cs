@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 
@@ -8,6 +7,7 @@ namespace Baton.Storage.Tests.Wal;
 /// <summary>
 /// What the log relies on in the rows of every <see cref="IWalStorage"/>. <see cref="AppendBlobsContractTests"/> has its blobs.
 /// </summary>
+[RealTime("Azurite")]
 public sealed class WalStorageContractTests(AzuriteFixture azurite, ModelAccounts accounts)
     : IClassFixture<AzuriteFixture>, IClassFixture<ModelAccounts>
 {
@@ -92,7 +92,8 @@ public sealed class WalStorageContractTests(AzuriteFixture azurite, ModelAccount
         }
 
         var account = kind == "azurite" ? azurite.NewAccount() : accounts.NewAccount();
-        var storage = new AzureWalStorage(BatonStorage.Open(new StorageOptions { ConnectionString = account }));
+        var options = new StorageOptions { ConnectionString = account };
+        var storage = new AzureWalStorage(BatonStorage.Open(options, setup: StorageFixture.DisableTimeout));
         await storage.PrepareAsync(default);
         return storage;
     }

@@ -281,7 +281,7 @@ public sealed class WalStoreTests(StorageFixture fixture) : IClassFixture<Storag
         var options = WalTestExtensions.Quick;
         var reader = new WalSegmentReader(
             new AzureWalStorage(fixture.Open()),
-            new WalRetry(options, TimeProvider.System),
+            new WalRetry(options, TestMachine.Time),
             channel,
             segment,
             new WalSegmentPlace(segment.FirstLsn, 0));

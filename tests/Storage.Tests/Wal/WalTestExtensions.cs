@@ -29,7 +29,7 @@ internal static class WalTestExtensions
             tables => Add(tables, faults),
             blobs => Add(blobs, faults));
         await fixture.PrepareLogsAsync();
-        return new WalStore(storage, options ?? Quick, TimeProvider.System, NullLoggerFactory.Instance);
+        return new WalStore(storage, options ?? Quick, TestMachine.Time, NullLoggerFactory.Instance);
     }
 
     public static Task<WalWriter> OpenAsync(this WalStore store, string channel, long term, List<(long Lsn, string Text)>? replayed = null) => store.OpenAsync(
@@ -58,9 +58,23 @@ internal static class WalTestExtensions
         return texts;
     }
 
+    /// <summary>Retries a call that always fails. Returns the milliseconds between its attempts.</summary>
+    public static async Task<List<double>> DelaysUntilFaultAsync(this WalOptions options, string what, Func<CancellationToken, Task> call)
+    {
+        var (time, attempts) = (TestMachine.Time, new List<DateTimeOffset>());
+        var retry = new WalRetry(options, time, random: new SeededRandom());
+        await Assert.ThrowsAsync<WalFaultedException>(() => retry.RunAsync(what, AttemptAsync, CancellationToken.None));
+        return [.. attempts.Zip(attempts.Skip(1), (one, next) => (next - one).TotalMilliseconds)];
+
+        Task AttemptAsync(CancellationToken ct)
+        {
+            attempts.Add(time.GetUtcNow());
+            return call(ct);
+        }
+    }
+
     private static void Add(Azure.Core.ClientOptions options, FaultInjectingPolicy? faults)
     {
-        options.Retry.Delay = TimeSpan.FromMilliseconds(1);
         if (faults is not null)
         {
             options.AddPolicy(faults, Azure.Core.HttpPipelinePosition.BeforeTransport);

@@ -1,5 +1,4 @@
 using Azure;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -21,7 +20,7 @@ public sealed class WalUncertainListingTests
         await using var old = await Store(storage).OpenAsync(Channel, 1);
 
         var append = old.AppendAsync("a");
-        await storage.Appended.WaitAsync(TimeSpan.FromMinutes(2));
+        await storage.Appended.AtOnceAsync();
         var replayed = new List<(long Lsn, string Text)>();
         await using var next = await Store(model.Direct()).OpenAsync(Channel, 2, replayed);
         storage.Release();
@@ -33,7 +32,7 @@ public sealed class WalUncertainListingTests
     }
 
     private static WalStore Store(IWalStorage storage) =>
-        new(storage, WalTestExtensions.Quick, TimeProvider.System, NullLoggerFactory.Instance);
+        new(storage, WalTestExtensions.Quick, TestMachine.Time, NullLoggerFactory.Instance);
 
     /// <summary>The listing lands and its response is lost, or it is sent only after the release.</summary>
     private sealed class HeldListing(IWalStorage inner, bool lands) : IWalStorage

@@ -174,7 +174,7 @@ public sealed class WalVerifierTests
     [Fact]
     public async Task Whatever_is_garbled_each_record_is_given_as_it_was_written_or_reported_missing()
     {
-        var seed = Environment.TickCount;
+        var seed = Seeds.First;
         var random = new Random(seed);
         var log = await TamperedLog.CreateAsync(batches: 40, inTail: 15);
         foreach (var segment in new[] { log.Sealed, log.Tail })

@@ -12,7 +12,7 @@ internal sealed class NewCertificate : IDisposable
 
     public NewCertificate(string host, int fromDay = -1, int toDay = 1)
     {
-        var now = DateTimeOffset.UtcNow;
+        var now = SystemDate;
         var (from, to) = (now.AddDays(-10), now.AddDays(10));
         (Expiry, CaExpiry) = (now.AddDays(toDay), to);
         using var rootKey = NewKey();
@@ -43,6 +43,10 @@ internal sealed class NewCertificate : IDisposable
         Pfx = Convert.ToBase64String(new X509Certificate2Collection { issuerAlone, own }.Export(X509ContentType.Pkcs12)!);
     }
 
+#pragma warning disable RS0030 // The runtime checks certificates by the system's clock.
+    public static DateTimeOffset SystemDate => DateTimeOffset.UtcNow;
+#pragma warning restore RS0030
+
     public DateTimeOffset Expiry { get; }
 
     public DateTimeOffset CaExpiry { get; }
@@ -60,6 +64,19 @@ internal sealed class NewCertificate : IDisposable
 
     /// <summary>The same as a PFX file, which is what Key Vault gives.</summary>
     public string Pfx { get; }
+
+    /// <summary>The test's clock at the system's date, for a program that judges the validity of these certificates.</summary>
+    public static TimeProvider NewClock()
+    {
+        if (TestMachine.Time is not VirtualProcess)
+        {
+            return TestMachine.Time;
+        }
+
+        var process = TestMachine.NewProcess();
+        process.Skew = SystemDate - process.GetUtcNow();
+        return process;
+    }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 

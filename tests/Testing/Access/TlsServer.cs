@@ -6,14 +6,12 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Testing;
 
-/// <summary>A server on a free port with the programs' own TLS code. Its files reload only when the test says so.</summary>
+/// <summary>A server on a free port with the programs' own TLS code.</summary>
 internal sealed class TlsServer : IAsyncDisposable
 {
-    private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
     private readonly LogLines _lines = new();
     private WebApplication _app = null!;
     private int _requests;
@@ -35,7 +33,7 @@ internal sealed class TlsServer : IAsyncDisposable
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders().AddProvider(server._lines);
         builder.Configuration.AddInMemoryCollection(settings.Select(s => new KeyValuePair<string, string?>(s.Name, s.Value)));
-        builder.Services.AddSingleton<TimeProvider>(server._time);
+        builder.Services.AddTestMachine().AddSingleton(NewCertificate.NewClock());
         builder.Services.AddTlsTrust(builder.Configuration);
         builder.Services.AddServerCertificate(builder.Configuration, TlsSetting.Section);
         builder.WebHost.ConfigureKestrel(k => k.Listen(IPAddress.Loopback, 0, listen => listen.UseCertificate(TlsSetting.Section)));
@@ -50,7 +48,7 @@ internal sealed class TlsServer : IAsyncDisposable
     }
 
     /// <summary>Lets one poll of the files run.</summary>
-    public void Poll() => _time.Advance(TimeSpan.FromSeconds(1));
+    public static Task PollAsync() => TestMachine.AdvanceAsync(TimeSpan.FromSeconds(1));
 
     public async ValueTask DisposeAsync()
     {

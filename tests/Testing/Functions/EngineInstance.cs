@@ -85,18 +85,8 @@ internal sealed class EngineInstance(string id, string name, string? input)
     }
 }
 
-/// <summary>What one execution waits for: events that are there, timers that are not due, activities that are under way.</summary>
+/// <summary>The events that one execution has not taken yet.</summary>
 internal sealed class EngineExecution
 {
-    private int _underWay;
-
     public Channel<HistoryEvent> Inbox { get; } = Channel.CreateUnbounded<HistoryEvent>();
-
-    public PriorityQueue<int, DateTime> Waiting { get; } = new();
-
-    public int UnderWay => Volatile.Read(ref _underWay);
-
-    public void Began() => Interlocked.Increment(ref _underWay);
-
-    public void Ended() => Interlocked.Decrement(ref _underWay);
 }

@@ -22,26 +22,9 @@ namespace Baton.Testing;
 /// <summary>Where a test lets an instance be lost: before or after the nth run of an activity.</summary>
 internal sealed record Loss(string Activity, bool After, int Nth = 1);
 
-/// <summary>When timers go off.</summary>
-internal enum Timers
-{
-    /// <summary>Each after a few milliseconds, whatever else is under way.</summary>
-    Soon,
-
-    /// <summary>The next one when nothing else is under way, so that what takes no time by a test's clock takes none: deadlines pass only where nobody comes before them.</summary>
-    WhenIdle,
-
-    /// <summary>The next one at once, beside whatever is under way: what hangs, hangs for long.</summary>
-    AtOnce,
-
-    /// <summary>Each when the worker's clock says so.</summary>
-    OnTime,
-}
-
 /// <summary>
 /// A Durable engine of one process, in memory: real orchestrators through the official runner, real activities, real JSON in between.
-/// Timers go off without being waited for (<see cref="Timers"/>), with the orchestration's clock, and but for <see cref="Timers.Soon"/>
-/// the test's, moved on as if they had run their time. An instance can be lost at an exact activity, which ends it: failed for good.
+/// Timers fire by the worker's clock. An instance can be lost at an exact activity, which ends it: failed for good.
 /// </summary>
 internal sealed class InProcessEngine(IEngineWorker worker, Assembly app) : DurableTaskClient("test")
 {
@@ -59,13 +42,9 @@ internal sealed class InProcessEngine(IEngineWorker worker, Assembly app) : Dura
     private readonly IReadOnlyDictionary<string, AppFunction> _activities = ByName<ActivityTriggerAttribute>(app);
     private readonly ConcurrentDictionary<string, EngineInstance> _instances = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, int> _runs = new(StringComparer.Ordinal);
-    private volatile bool _disposed;
 
     /// <summary>Where the next instance is lost; used up by it.</summary>
     public Loss? LoseAt { get; set; }
-
-    /// <summary>When timers go off; may be changed while orchestrations run.</summary>
-    public Timers Timers { get; set; }
 
     /// <summary>Every activity is run twice, as where the answer to its first run was lost.</summary>
     public bool RunsEachTwice { get; set; }
@@ -88,11 +67,8 @@ internal sealed class InProcessEngine(IEngineWorker worker, Assembly app) : Dura
     /// <summary>Ids of all instances, in no order.</summary>
     public IReadOnlyCollection<string> InstanceIds => [.. _instances.Keys];
 
-    /// <summary>Waits until no instance runs any more, or for a tenth of a second: one may wait for what only its test can do.</summary>
-    public Task RestAsync() => Task.WhenAny(Task.WhenAll(_instances.Values.Select(i => i.Ended)), Task.Delay(100));
-
     /// <summary>Waits until an instance has ended.</summary>
-    public Task EndOfAsync(string instanceId) => _instances[instanceId].Ended.WaitAsync(TimeSpan.FromSeconds(60));
+    public Task EndOfAsync(string instanceId) => _instances[instanceId].Ended;
 
     /// <summary>The id of an instance that runs is refused; that of one that has ended is taken over.</summary>
     public override Task<string> ScheduleNewOrchestrationInstanceAsync(
@@ -180,12 +156,7 @@ internal sealed class InProcessEngine(IEngineWorker worker, Assembly app) : Dura
         return Pageable.Create((string? _, CancellationToken _) => Task.FromResult(new Page<OrchestrationMetadata>([.. found])));
     }
 
-    /// <summary>Stops instances that are still waiting, which would otherwise poll until the last test has ended.</summary>
-    public override ValueTask DisposeAsync()
-    {
-        _disposed = true;
-        return ValueTask.CompletedTask;
-    }
+    public override ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     private static IReadOnlyDictionary<string, AppFunction> ByName<TTrigger>(Assembly app)
         where TTrigger : Attribute =>
@@ -241,10 +212,10 @@ internal sealed class InProcessEngine(IEngineWorker worker, Assembly app) : Dura
             },
         });
         var time = worker.Time;
-        var clock = Timers == Timers.OnTime ? time.GetUtcNow().UtcDateTime : DateTime.UtcNow;
+        var clock = time.GetUtcNow().UtcDateTime;
         while (true)
         {
-            var arrived = new List<HistoryEvent> { await NextAsync(execution) };
+            var arrived = new List<HistoryEvent> { await execution.Inbox.Reader.ReadAsync() };
             if (instance.Ended.IsCompleted)
             {
                 throw new OperationCanceledException("The instance was terminated.");
@@ -256,7 +227,7 @@ internal sealed class InProcessEngine(IEngineWorker worker, Assembly app) : Dura
             }
 
             clock = arrived.Where(e => e.TimerFired is not null).Select(e => e.TimerFired.FireAt.ToDateTime()).Append(clock.AddMilliseconds(1)).Max();
-            clock = Timers == Timers.Soon || time.GetUtcNow().UtcDateTime is var now && now < clock ? clock : now;
+            clock = time.GetUtcNow().UtcDateTime is var now && now < clock ? clock : now;
             arrived.Insert(0, new HistoryEvent { EventId = -1, OrchestratorStarted = new OrchestratorStartedEvent() });
             foreach (var undated in past.Concat(arrived).Where(e => e.Timestamp is null))
             {
@@ -277,58 +248,11 @@ internal sealed class InProcessEngine(IEngineWorker worker, Assembly app) : Dura
         }
     }
 
-    private async Task<HistoryEvent> NextAsync(EngineExecution execution)
-    {
-        while (Timers is Timers.WhenIdle or Timers.AtOnce)
-        {
-            ObjectDisposedException.ThrowIf(_disposed, this);
-
-            // First: what an activity answers is there before it is no longer under way.
-            var isIdle = execution.UnderWay == 0;
-            if (execution.Inbox.Reader.TryRead(out var there))
-            {
-                return there;
-            }
-
-            if ((isIdle || Timers == Timers.AtOnce) && execution.Waiting.TryDequeue(out var id, out var fireAt))
-            {
-                // Everybody's clock: what comes after a wait must not look as if it came before.
-                var time = worker.Time;
-                if (time is ShiftedTime shifted && fireAt - time.GetUtcNow().UtcDateTime is var left && left > TimeSpan.Zero)
-                {
-                    shifted.Advance(left);
-                }
-
-                return Fired(id, Timestamp.FromDateTime(fireAt));
-            }
-
-            // Looks again now and then, for a test that has changed when timers go off.
-            using var look = new CancellationTokenSource(TimeSpan.FromMilliseconds(10));
-            try
-            {
-                await execution.Inbox.Reader.WaitToReadAsync(look.Token);
-            }
-            catch (OperationCanceledException)
-            {
-            }
-        }
-
-        return await execution.Inbox.Reader.ReadAsync();
-    }
-
     private HistoryEvent Take(OrchestratorAction action, EngineExecution execution)
     {
         if (action.CreateTimer is { } timer)
         {
-            if (Timers is Timers.Soon or Timers.OnTime)
-            {
-                _ = FireAsync(action.Id, timer.FireAt, execution.Inbox.Writer);
-            }
-            else
-            {
-                execution.Waiting.Enqueue(action.Id, timer.FireAt.ToDateTime());
-            }
-
+            _ = FireAsync(action.Id, timer.FireAt, execution.Inbox.Writer);
             return new HistoryEvent { EventId = action.Id, TimerCreated = new TimerCreatedEvent { FireAt = timer.FireAt } };
         }
 
@@ -340,7 +264,6 @@ internal sealed class InProcessEngine(IEngineWorker worker, Assembly app) : Dura
         }
 
         var task = action.ScheduleTask ?? throw new NotSupportedException($"Action {action} is not played here.");
-        execution.Began();
         Shown.Enqueue(task.Input ?? "");
         _ = ActivityAsync(action.Id, task, execution);
         return new HistoryEvent { EventId = action.Id, TaskScheduled = new TaskScheduledEvent { Name = task.Name, Input = task.Input } };
@@ -349,7 +272,7 @@ internal sealed class InProcessEngine(IEngineWorker worker, Assembly app) : Dura
     private async Task FireAsync(int id, Timestamp fireAt, ChannelWriter<HistoryEvent> inbox)
     {
         var left = fireAt.ToDateTimeOffset() - worker.Time.GetUtcNow();
-        await (Timers == Timers.OnTime ? Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, worker.Time) : Task.Delay(5));
+        await Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, worker.Time);
         inbox.TryWrite(Fired(id, fireAt));
     }
 
@@ -377,10 +300,6 @@ internal sealed class InProcessEngine(IEngineWorker worker, Assembly app) : Dura
         catch (LostException e)
         {
             inbox.TryComplete(e);
-        }
-        finally
-        {
-            execution.Ended();
         }
     }
 

@@ -82,7 +82,7 @@ internal sealed class Clients(string servers, string? caFile = null)
         using var consumer = Consumer(configure);
         consumer.Assign(new TopicPartitionOffset(topic, partition, Offset.Beginning));
         var read = new List<ConsumeResult<byte[]?, byte[]?>>();
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(Patience, TestMachine.Time);
         while (consumer.Consume(limit.Token) is { IsPartitionEOF: false } message)
         {
             read.Add(message);

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using System.Net.Sockets;
+using System.Net;
 using System.Text;
 using Baton.Kafka.Messages;
 
@@ -11,16 +11,12 @@ internal sealed class RawClient : IDisposable
     private const byte NoTags = 0;
     private const short NoClientId = -1;
 
-    private readonly TcpClient _connection;
+    private readonly Stream _connection;
 
-    private RawClient(TcpClient connection) => _connection = connection;
+    private RawClient(Stream connection) => _connection = connection;
 
-    public static async Task<RawClient> ConnectAsync(int port)
-    {
-        var connection = new TcpClient();
-        await connection.ConnectAsync("127.0.0.1", port);
-        return new RawClient(connection);
-    }
+    public static async Task<RawClient> ConnectAsync(int port) =>
+        new(await TestMachine.Transport.ConnectAsync(new DnsEndPoint("127.0.0.1", port), CancellationToken.None));
 
     /// <summary>A request whose version has no tagged fields in its header.</summary>
     public async Task SendAsync(short api, short version, int correlationId, params byte[] body)
@@ -31,7 +27,7 @@ internal sealed class RawClient : IDisposable
         BinaryPrimitives.WriteInt16BigEndian(header.AsSpan(6), version);
         BinaryPrimitives.WriteInt32BigEndian(header.AsSpan(8), correlationId);
         BinaryPrimitives.WriteInt16BigEndian(header.AsSpan(12), NoClientId);
-        await _connection.GetStream().WriteAsync((byte[])[.. header, .. body]);
+        await _connection.WriteAsync((byte[])[.. header, .. body]);
     }
 
     /// <summary>Only the length that precedes a request.</summary>
@@ -39,7 +35,7 @@ internal sealed class RawClient : IDisposable
     {
         var bytes = new byte[sizeof(int)];
         BinaryPrimitives.WriteInt32BigEndian(bytes, length);
-        await _connection.GetStream().WriteAsync(bytes);
+        await _connection.WriteAsync(bytes);
     }
 
     /// <summary>A request in its highest version.</summary>
@@ -84,13 +80,13 @@ internal sealed class RawClient : IDisposable
         var length = new byte[sizeof(int)];
         try
         {
-            if (await _connection.GetStream().ReadAtLeastAsync(length, length.Length, throwOnEndOfStream: false) < length.Length)
+            if (await _connection.ReadAtLeastAsync(length, length.Length, throwOnEndOfStream: false) < length.Length)
             {
                 return null;
             }
 
             var answer = new byte[BinaryPrimitives.ReadInt32BigEndian(length)];
-            await _connection.GetStream().ReadExactlyAsync(answer);
+            await _connection.ReadExactlyAsync(answer);
             return answer;
         }
         catch (IOException)

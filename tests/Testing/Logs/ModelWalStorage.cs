@@ -33,7 +33,7 @@ internal enum Fate
 internal sealed class ModelWalStorage
 {
     private readonly Lock _state = new();
-    private readonly object _arrivals = new();
+    private readonly Lock _arrivals = new();
     private readonly Dictionary<string, VersionedManifest> _manifests = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Segment> _segments = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, List<PendingCall>> _pending = new(StringComparer.Ordinal);
@@ -93,36 +93,18 @@ internal sealed class ModelWalStorage
         }
     }
 
-    /// <summary>Waits until every live actor waits for a call. Their names, in order; none when all have ended.</summary>
-    public IReadOnlyList<string> Settle()
+    /// <summary>Waits until no code can run. The names of the actors that wait for a call, in order; none when all have ended.</summary>
+    public async Task<IReadOnlyList<string>> SettleAsync()
     {
+        await TestMachine.UntilIdleAsync();
         lock (_arrivals)
         {
-            while (!_live.All(_pending.ContainsKey))
+            if (!_live.All(_pending.ContainsKey))
             {
-                if (!Monitor.Wait(_arrivals, TimeSpan.FromSeconds(120)))
-                {
-                    throw new TimeoutException(
-                        $"{_live.Count} actors live, {_pending.Count} have a call: {string.Join(", ", _pending.Keys)}");
-                }
+                throw new TimeoutException($"These actors hang without a call: {string.Join(", ", _live.Except(_pending.Keys))}");
             }
 
             return _failure is null ? [.. _pending.Keys] : throw new InvalidOperationException($"An actor failed: {_failure.Message}", _failure);
-        }
-    }
-
-    /// <summary>Waits until <paramref name="actor"/> waits for so many calls: it may send them from a thread of its own, one after the other.</summary>
-    public void WaitFor(string actor, int calls)
-    {
-        lock (_arrivals)
-        {
-            while ((_pending.GetValueOrDefault(actor)?.Count ?? 0) < calls)
-            {
-                if (!Monitor.Wait(_arrivals, TimeSpan.FromSeconds(120)))
-                {
-                    throw new TimeoutException($"{actor} has {_pending.GetValueOrDefault(actor)?.Count ?? 0} calls under way, not {calls}");
-                }
-            }
         }
     }
 
@@ -211,7 +193,6 @@ internal sealed class ModelWalStorage
         lock (_arrivals)
         {
             _live.Remove(actor);
-            Monitor.PulseAll(_arrivals);
         }
     }
 
@@ -246,7 +227,6 @@ internal sealed class ModelWalStorage
             }
 
             calls.Add(call);
-            Monitor.PulseAll(_arrivals);
         }
 
         return answer.Task;

@@ -13,7 +13,8 @@ internal sealed class ModelAccountHandler(ModelAccount account) : HttpMessageHan
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         // As over a network, the caller goes on before the call is served: otherwise concurrent calls would never race.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        // Task.Yield queues it behind all other work. A thread's own queue would let one caller starve the others.
+        await Task.Yield();
         cancellationToken.ThrowIfCancellationRequested();
         return account.Serve(request, request.Content is null ? [] : await request.Content.ReadAsByteArrayAsync(cancellationToken));
     }

@@ -7,7 +7,8 @@ namespace Baton.Storage.Tests.Wal.HttpFaults;
 internal sealed class FaultyHandler(Func<HttpRequestMessage, HttpFault?> draw) : HttpMessageHandler
 {
     // All handlers share its connections.
-    private static readonly HttpMessageInvoker Wire = new(new SocketsHttpHandler { MaxConnectionsPerServer = 64, UseCookies = false, AllowAutoRedirect = false });
+    private static readonly HttpMessageInvoker Wire = new(TestMachine.NewHandler());
+    private static readonly TimeSpan NetworkTimeout = TimeSpan.FromMilliseconds(200);
 
     private readonly Lock _gate = new();
     private readonly List<LateCall> _late = [];
@@ -58,8 +59,10 @@ internal sealed class FaultyHandler(Func<HttpRequestMessage, HttpFault?> draw) :
                 throw Cut();
             case HttpFault.Hangs:
                 await SendUnheardAsync(request, cancellationToken);
-                await Task.Delay(Timeout.InfiniteTimeSpan, cancellationToken);
-                throw Cut();
+                await Task.Delay(NetworkTimeout, TestMachine.Time, cancellationToken);
+
+                // What the SDK throws when its own timer fires, which is a real one.
+                throw new TaskCanceledException("The call exceeded the network timeout.");
             case HttpFault.BodyCut:
                 return await CutBody.OfAsync(await Wire.SendAsync(request, cancellationToken), cancellationToken);
             case HttpFault.BodyShortened:

@@ -16,13 +16,12 @@ internal sealed class FaultyScenario(StorageFixture fixture, WalStore clean)
     /// <summary>Lives it once.</summary>
     /// <param name="isDirect">With the direct writer instead of the journal.</param>
     /// <param name="draw">The fate of each call from the first opening on.</param>
-    /// <param name="networkTimeout">How long a call may hang.</param>
-    public async Task RunAsync(bool isDirect, Func<HttpRequestMessage, HttpFault?> draw, TimeSpan networkTimeout)
+    public async Task RunAsync(bool isDirect, Func<HttpRequestMessage, HttpFault?> draw)
     {
         using var network = new FaultyHandler(draw);
         using var http = new HttpClient(network) { Timeout = Timeout.InfiniteTimeSpan };
-        var storage = fixture.Open(
-            options => Configure(options, http, networkTimeout), options => Configure(options, http, networkTimeout));
+        var transport = new HttpClientTransport(http);
+        var storage = fixture.Open(tables => tables.Transport = transport, blobs => blobs.Transport = transport);
         var channel = WalTestExtensions.NewChannel();
         await (isDirect ? DirectAsync(storage, channel, network) : JournalledAsync(new AzureWalStorage(storage), channel, network));
     }
@@ -101,13 +100,5 @@ internal sealed class FaultyScenario(StorageFixture fixture, WalStore clean)
         Assert.Equal(read.Select((text, i) => (i + 1L, text)), replayed);
     }
 
-    private static WalStore NewStore(BatonStorage storage) => new(storage, Options, TimeProvider.System, NullLoggerFactory.Instance);
-
-    private static void Configure(Azure.Core.ClientOptions options, HttpClient http, TimeSpan networkTimeout)
-    {
-        options.Transport = new HttpClientTransport(http);
-        options.Retry.Delay = TimeSpan.FromMilliseconds(1);
-        options.Retry.MaxDelay = TimeSpan.FromMilliseconds(2);
-        options.Retry.NetworkTimeout = networkTimeout;
-    }
+    private static WalStore NewStore(BatonStorage storage) => new(storage, Options, TestMachine.Time, NullLoggerFactory.Instance);
 }

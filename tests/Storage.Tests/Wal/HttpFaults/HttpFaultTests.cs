@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Wal.HttpFaults;
@@ -11,8 +10,6 @@ namespace Baton.Storage.Tests.Wal.HttpFaults;
 public sealed class HttpFaultTests(ITestOutputHelper output)
 {
     private const int AtOnce = 4;
-    private static readonly TimeSpan Long = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(200);
     private static readonly string[] Conditions = ["If-Match", "x-ms-range", "x-ms-blob-condition-appendpos"];
 
     private readonly ConcurrentBag<FaultyScenario> _idle = [];
@@ -27,7 +24,7 @@ public sealed class HttpFaultTests(ITestOutputHelper output)
         ManyAsync([1, 3], times => $"{fault}, {times} times", async (scenario, times) =>
         {
             var attempts = new Dictionary<string, int>(StringComparer.Ordinal);
-            await scenario.RunAsync(isDirect, request => fault.Concerns(request) && Fails(request) ? fault : null, Long);
+            await scenario.RunAsync(isDirect, request => fault.Concerns(request) && Fails(request) ? fault : null);
             Assert.InRange(attempts.Count, 3, 200);
 
             bool Fails(HttpRequestMessage request)
@@ -45,13 +42,13 @@ public sealed class HttpFaultTests(ITestOutputHelper output)
         ManyAsync(Sampled.Every(2, Enumerable.Range(0, 8)), first => $"from call {first}", (scenario, first) =>
         {
             var calls = 0;
-            return scenario.RunAsync(isDirect, _ => calls++ % 8 == first ? HttpFault.Hangs : null, Short);
+            return scenario.RunAsync(isDirect, _ => calls++ % 8 == first ? HttpFault.Hangs : null);
         });
 
     [Theory, Tier(Tier.Nightly)]
     [MemberData(nameof(Faults))]
     public Task Whichever_single_call_fails_each_record_is_there_once(HttpFault fault, bool isDirect) =>
-        AtEveryCallAsync(fault, isDirect, fault == HttpFault.Hangs ? Short : Long);
+        AtEveryCallAsync(fault, isDirect);
 
     [Theory]
     [InlineData(false)]
@@ -76,15 +73,14 @@ public sealed class HttpFaultTests(ITestOutputHelper output)
 
                     Interlocked.Increment(ref faults);
                     return fault;
-                },
-                Long);
+                });
 #pragma warning restore CA5394
         });
         output.WriteLine($"Seeds {seed} to {seed + runs - 1}: {faults} faults.");
         Assert.True(faults > runs, $"Only {faults} faults.");
     }
 
-    private async Task AtEveryCallAsync(HttpFault fault, bool isDirect, TimeSpan networkTimeout)
+    private async Task AtEveryCallAsync(HttpFault fault, bool isDirect)
     {
         var calls = 0;
         await ManyAsync([0], _ => "without a fault", (scenario, _) => scenario.RunAsync(
@@ -97,8 +93,7 @@ public sealed class HttpFaultTests(ITestOutputHelper output)
                 }
 
                 return null;
-            },
-            Long));
+            }));
         Assert.InRange(
             calls, fault switch { HttpFault.BodyShortened or HttpFault.ModifiedWhileReading => 5, HttpFault.BodyCut => 9, _ => 10 }, 150);
         var places = Enumerable.Range(1, calls).SelectMany(nth => new[] { (Nth: nth, Times: 1), (Nth: nth, Times: 3) }).ToList();
@@ -108,8 +103,7 @@ public sealed class HttpFaultTests(ITestOutputHelper output)
             return scenario.RunAsync(
                 isDirect,
                 request => fault.Concerns(request)
-                    && Interlocked.Increment(ref seen) is var call && call >= place.Nth && call < place.Nth + place.Times ? fault : null,
-                networkTimeout);
+                    && Interlocked.Increment(ref seen) is var call && call >= place.Nth && call < place.Nth + place.Times ? fault : null);
         });
         output.WriteLine($"{fault}: {places.Count} lives of a log, {calls} places.");
     }

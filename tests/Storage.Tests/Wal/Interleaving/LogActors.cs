@@ -218,7 +218,7 @@ internal sealed class LogActors(WalOptions options)
         }
     }
 
-    private WalStore Store(IWalStorage storage) => new(storage, options, TimeProvider.System, NullLoggerFactory.Instance);
+    private WalStore Store(IWalStorage storage) => new(storage, options, TestMachine.Time, NullLoggerFactory.Instance);
 
     private sealed record Appended(long Lsn, End End);
 }

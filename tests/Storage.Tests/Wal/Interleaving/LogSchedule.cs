@@ -30,12 +30,13 @@ internal sealed class LogSchedule
     /// <summary>How many blobs the sweeper took beside the others.</summary>
     public int Swept => _actors.Swept;
 
-    public void Execute()
+    public async Task ExecuteAsync()
     {
         if (_random.Next(3) > 0)
         {
             // Something to trim, so that it need not all come from writers that are being disturbed.
-            _actors.WriteAsync(_model.Direct(), "before", 1, [.. Enumerable.Repeat(LogActors.Step.Append, 5), LogActors.Step.Snapshot]).GetAwaiter().GetResult();
+            await _actors.WriteAsync(
+                _model.Direct(), "before", 1, [.. Enumerable.Repeat(LogActors.Step.Append, 5), LogActors.Step.Snapshot]);
         }
 
         var writers = _random.Next(2, 5);
@@ -50,8 +51,8 @@ internal sealed class LogSchedule
         _model.Start("reader", storage => _actors.ReadAsync(storage, readerRounds));
         _model.Start("pinner", storage => _actors.PinAsync(storage, pinnerRounds, offset));
         _model.Start("sweeper", storage => _actors.SweepAsync(storage, sweeperRounds));
-        Schedule();
-        CheckEnd();
+        await ScheduleAsync();
+        await CheckEndAsync();
     }
 
     private List<LogActors.Step> Script()
@@ -71,9 +72,9 @@ internal sealed class LogSchedule
         return steps;
     }
 
-    private void Schedule()
+    private async Task ScheduleAsync()
     {
-        for (var step = 0; _model.Settle() is { Count: > 0 } waiting; step++)
+        for (var step = 0; await _model.SettleAsync() is { Count: > 0 } waiting; step++)
         {
             if (step > 5_000)
             {
@@ -92,7 +93,7 @@ internal sealed class LogSchedule
                 _model.Take(actor, nth, Fates(calls[nth].Writes));
             }
 
-            CheckNow();
+            await CheckNowAsync();
         }
     }
 
@@ -108,9 +109,9 @@ internal sealed class LogSchedule
     }
 
     /// <summary>What must hold after every single call: all that is listed is there, all that is pinned is listed.</summary>
-    private void CheckNow()
+    private async Task CheckNowAsync()
     {
-        var manifest = Manifest();
+        var manifest = await ManifestAsync();
         if (manifest is null)
         {
             return;
@@ -120,7 +121,7 @@ internal sealed class LogSchedule
             _manifest is null || ReferenceEquals(_manifest, manifest) || (manifest.Revision > _manifest.Revision && manifest.Term >= _manifest.Term && manifest.FirstLsn >= _manifest.FirstLsn),
             $"{_manifest} was followed by {manifest}");
         _manifest = manifest;
-        var (segments, snapshots) = (Blobs(_model.Direct().Segments), Blobs(_model.Direct().Snapshots));
+        var (segments, snapshots) = (await BlobsAsync(_model.Direct().Segments), await BlobsAsync(_model.Direct().Snapshots));
         Assert.All(manifest.Segments, s => Assert.True(segments.Contains(s.BlobName(Channel)), $"segment {s.BlobName(Channel)} is listed and is not there"));
         Assert.All(manifest.Snapshots, s => Assert.True(snapshots.Contains(s.BlobName(Channel)), $"snapshot {s.BlobName(Channel)} is listed and is not there"));
         Assert.True(manifest.FirstLsn == 1 || manifest.Snapshots[0].Lsn >= manifest.FirstLsn - 1, "records are gone that no snapshot covers");
@@ -128,49 +129,53 @@ internal sealed class LogSchedule
         Assert.All(_actors.Pinned, pin => Assert.True(manifest.FirstLsn <= pin.Value, $"pinned from {pin.Value}, trimmed to {manifest.FirstLsn}"));
     }
 
-    private void CheckEnd()
+    private async Task CheckEndAsync()
     {
-        var log = Open(1_000);
+        var log = await OpenAsync(1_000);
         while (_model.Late > 0)
         {
             _model.TakeLate(_random.Next(_model.Late));
-            CheckNow();
+            await CheckNowAsync();
         }
 
-        Assert.Equal(log, Open(1_001));
-        CheckNow();
-        var store = new WalStore(_model.Direct(), _options, TimeProvider.System, NullLoggerFactory.Instance);
-        Assert.Equal(log.Skip((int)FirstLsn - 1), store.ReadTextsAsync(Channel, FirstLsn).GetAwaiter().GetResult());
-        Assert.Equal(new WalHistory(FirstLsn, log.Count, log.Count, _manifest!.SnapshotLsn), store.ReadHistoryAsync(Channel, CancellationToken.None).GetAwaiter().GetResult());
-        CheckSnapshots(log);
+        Assert.Equal(log, await OpenAsync(1_001));
+        await CheckNowAsync();
+        var store = new WalStore(_model.Direct(), _options, TestMachine.Time, NullLoggerFactory.Instance);
+        Assert.Equal(log.Skip((int)FirstLsn - 1), await store.ReadTextsAsync(Channel, FirstLsn));
+        Assert.Equal(
+            new WalHistory(FirstLsn, log.Count, log.Count, _manifest!.SnapshotLsn),
+            await store.ReadHistoryAsync(Channel, CancellationToken.None));
+        await CheckSnapshotsAsync(log);
         _actors.Check(log);
 
         // With nobody at work, the sweeper leaves what is listed and nothing else.
-        store.SweepAsync(Channel, CancellationToken.None).GetAwaiter().GetResult();
-        Assert.Equal(_manifest.Segments.Select(s => s.BlobName(Channel)).Order(StringComparer.Ordinal), Blobs(_model.Direct().Segments));
-        Assert.Equal(_manifest.Snapshots.Select(s => s.BlobName(Channel)), Blobs(_model.Direct().Snapshots).Snapshots());
+        await store.SweepAsync(Channel, CancellationToken.None);
+        Assert.Equal(
+            _manifest.Segments.Select(s => s.BlobName(Channel)).Order(StringComparer.Ordinal), await BlobsAsync(_model.Direct().Segments));
+        Assert.Equal(_manifest.Snapshots.Select(s => s.BlobName(Channel)), (await BlobsAsync(_model.Direct().Snapshots)).Snapshots());
     }
 
-    private void CheckSnapshots(IReadOnlyList<string> log)
+    private async Task CheckSnapshotsAsync(IReadOnlyList<string> log)
     {
-        var snapshots = new WalSnapshots(_model.Direct(), new WalRetry(_options, TimeProvider.System));
+        var snapshots = new WalSnapshots(_model.Direct(), new WalRetry(_options, TestMachine.Time));
         foreach (var entry in _manifest!.Snapshots)
         {
-            var texts = LogState.Decode(snapshots.ReadAsync(Channel, entry, CancellationToken.None).GetAwaiter().GetResult());
+            var texts = LogState.Decode(await snapshots.ReadAsync(Channel, entry, CancellationToken.None));
             Assert.Equal(log.Take((int)entry.Lsn), texts);
         }
     }
 
-    private IReadOnlyList<string> Open(long term)
+    private async Task<IReadOnlyList<string>> OpenAsync(long term)
     {
         var state = new LogState();
-        new WalStore(_model.Direct(), _options, TimeProvider.System, NullLoggerFactory.Instance).OpenAsync(Channel, term, "check", state.Replay, CancellationToken.None).GetAwaiter().GetResult();
+        var store = new WalStore(_model.Direct(), _options, TestMachine.Time, NullLoggerFactory.Instance);
+        await store.OpenAsync(Channel, term, "check", state.Replay, CancellationToken.None);
         _actors.See("check", state);
-        Assert.Equal(Manifest()!.SnapshotLsn, state.RestoredLsn);
+        Assert.Equal((await ManifestAsync())!.SnapshotLsn, state.RestoredLsn);
         return state.Texts;
     }
 
-    private WalManifest? Manifest() => _model.Direct().ReadManifestAsync(Channel, CancellationToken.None).GetAwaiter().GetResult()?.Manifest;
+    private async Task<WalManifest?> ManifestAsync() => (await _model.Direct().ReadManifestAsync(Channel, default))?.Manifest;
 
-    private static IReadOnlyList<string> Blobs(IAppendBlobs blobs) => blobs.ListAsync(Channel + "/", CancellationToken.None).GetAwaiter().GetResult();
+    private static Task<IReadOnlyList<string>> BlobsAsync(IAppendBlobs blobs) => blobs.ListAsync(Channel + "/", default);
 }

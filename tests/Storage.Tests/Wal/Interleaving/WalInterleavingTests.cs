@@ -13,7 +13,7 @@ public sealed class WalInterleavingTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Whatever_the_order_of_the_calls_acknowledged_records_stay_and_no_record_comes_twice(int block)
+    public async Task Whatever_the_order_of_the_calls_acknowledged_records_stay_and_no_record_comes_twice(int block)
     {
         // BATON_SCHEDULES=100000 for a long run.
         var given = Environment.GetEnvironmentVariable("BATON_SCHEDULES");
@@ -21,12 +21,12 @@ public sealed class WalInterleavingTests
             ? wanted
             : Sampled.Count(100, all: 250);
         var (trimmed, swept) = (0, 0);
-        for (var seed = block * schedules; seed < (block + 1) * schedules; seed++)
+        foreach (var seed in Enumerable.Range(Seeds.First + (block * schedules), schedules))
         {
             var run = new LogSchedule(seed);
             try
             {
-                run.Execute();
+                await run.ExecuteAsync();
             }
             catch (Exception failure)
             {

@@ -41,12 +41,7 @@ internal sealed class AgedLeader(IWalStorage storage, int paceMs = 0) : IAsyncDi
         var durable = Node.Journal.Together(() => Task.WhenAll(
             Enumerable.Range(0, batches).Select(_ => Writers[inTurn ? _next++ % Writers.Count : 0].Append(Records).Durable)));
 
-        // The journal sets its timer on another thread, so the time may have to pass again.
-        do
-        {
-            Node.Time.Advance(TimeSpan.FromMilliseconds(paceMs));
-        }
-        while (await Task.WhenAny(durable, Task.Delay(20)) != durable);
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(paceMs));
         await durable;
         await Journal.Checkpoints.Published;
     }

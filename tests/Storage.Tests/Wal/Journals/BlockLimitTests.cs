@@ -3,11 +3,10 @@ using System.Text;
 using Baton.DevHost.Chaos;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
-public sealed class BlockLimitTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class BlockLimitTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private const int MiB = 1024 * 1024;
 
@@ -24,7 +23,7 @@ public sealed class BlockLimitTests(AzuriteFixture azurite) : IClassFixture<Azur
 
         var queued = node.Journal.Together(
             () => logs.SelectMany(log => Enumerable.Range(0, appendsEach).Select(_ => log.Append(text).Durable)).ToHashSet());
-        await Task.WhenAll(queued).WaitAsync(TimeSpan.FromMinutes(1));
+        await Task.WhenAll(queued).AtOnceAsync();
 
         Assert.InRange(storage.Blocks.Max(), 3 * MiB, 4 * MiB);
         Assert.All(logs, log => Assert.Equal(appendsEach, log.Writer.LastDurableLsn));
@@ -33,11 +32,12 @@ public sealed class BlockLimitTests(AzuriteFixture azurite) : IClassFixture<Azur
     [Fact]
     public async Task A_snapshot_of_9_MiB_is_stored_and_read_back_under_Azure_s_limit()
     {
-        await using var proxy = await FlakyStorage.StartAsync(azurite.NewAccount(), default);
-        proxy.Profile = new("limited") { MaxBlockBytes = StorageProfile.Azure.MaxBlockBytes };
-        var account = BatonStorage.Open(new StorageOptions { ConnectionString = proxy.ConnectionString });
-        var store = new WalStore(account, new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
-        await store.PrepareAsync(default);
+        var limit = new FaultInjectingPolicy();
+        limit.Lose(
+            Loss.BeforeSending,
+            request => request.Content?.TryComputeLength(out var bytes) == true && bytes > StorageProfile.Azure.MaxBlockBytes,
+            times: 1_000);
+        var store = await fixture.NewWalAsync(new WalOptions(), limit);
         var (text, restored) = (new string('x', 9 * MiB), new LogState());
         await using (var writer = await store.OpenAsync("ch", 1, "node", new LogState().Replay, default))
         {

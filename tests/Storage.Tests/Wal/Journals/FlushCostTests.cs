@@ -1,6 +1,5 @@
 using Baton.Core.Wal;
 using Baton.Storage.Tests.Cache;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Xunit.Abstractions;
 
@@ -60,7 +59,7 @@ public sealed class FlushCostTests(ITestOutputHelper output)
             var (node, names) = (leader.Node, Enumerable.Range(0, partitions).Where(p => p % nodes == n).Select(p => $"p{p}"));
             node.AddDisk();
             var opening = Task.WhenAll(names.Select(name => leader.OpenAsync(1, name)));
-            await PaceAsync(node, opening);
+            await PaceAsync(opening);
             var logs = await opening;
             await Task.WhenAll(logs.Select(log => log.FlushAsync(default)));
             counted[n].IsCounting = true;
@@ -68,11 +67,11 @@ public sealed class FlushCostTests(ITestOutputHelper output)
             for (var sent = 0; sent < 10 * seconds * batches; sent += batches)
             {
                 var appends = Enumerable.Range(sent, batches).Select(i => logs[i % logs.Length].Append(batch).Durable);
-                await PaceAsync(node, node.Journal.Together(() => Task.WhenAll(appends)));
+                await PaceAsync(node.Journal.Together(() => Task.WhenAll(appends)));
                 Assert.InRange(node.Journal.UnflushedBytes, 0, options.MaxUnflushedBytes * 3 / 4);
                 Assert.InRange(node.Store.Spill!.UsedBytes, 0, options.MaxSpilledBytes);
 
-                // The disk and the flushes keep up, however fast this machine is.
+                // The disk and the flushes keep up.
                 await node.WaitAsync(() => node.Journal.UnflushedBytes < options.MaxUnflushedBytes / 2
                     && logs.All(log => log.Unflushed.Bytes < options.MaxBatchBytes));
             }
@@ -81,17 +80,7 @@ public sealed class FlushCostTests(ITestOutputHelper output)
         }
     }
 
-    // The journal may set its timer just after the clock has moved.
-    private static async Task PaceAsync(JournalNode node, Task written)
-    {
-        for (var tries = 0; tries < 600 && (tries == 0 || !written.IsCompleted); tries++)
-        {
-            node.Time.Advance(Interval);
-            await written.WaitAsync(Interval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        await written.WaitAsync(TimeSpan.Zero);
-    }
+    private static Task PaceAsync(Task written) => Task.WhenAll(written, TestMachine.AdvanceAsync(Interval));
 
     /// <summary>Keeps no block that it counts, so a read of one fails the test.</summary>
     private sealed class CountedWrites : ILogInterceptor

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Baton.Core.Wal;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 using Xunit.Abstractions;
@@ -71,10 +70,10 @@ public sealed class IncrementalCheckpointTests
     {
         await using var first = new JournalNode(_storage);
         var log = await first.OpenAsync("ch", 1);
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (!_storage.HasCheckpointedRecords)
+        for (var appends = 0; !_storage.HasCheckpointedRecords; appends++)
         {
-            await log.Append("text").Durable.WaitAsync(limit.Token);
+            Assert.InRange(appends, 0, 100_000);
+            await log.Append("text").Durable;
         }
 
         await first.Journal.Current!.Checkpoints.Published;

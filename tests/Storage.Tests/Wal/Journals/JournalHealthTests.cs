@@ -1,4 +1,3 @@
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 
 namespace Baton.Storage.Tests.Wal.Journals;

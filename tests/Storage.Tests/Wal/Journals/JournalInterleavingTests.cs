@@ -2,10 +2,7 @@ using System.Globalization;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
-/// <summary>
-/// The real journal under seeded schedules. A node sends some calls from several threads, so a seed may take another course when it is run
-/// again: a failure prints every call.
-/// </summary>
+/// <summary>The real journal under seeded schedules. A failure prints every call, since a seed may not replay on real threads.</summary>
 public sealed class JournalInterleavingTests
 {
     private const int MaxSeedsToFindAFault = 3_000;
@@ -13,29 +10,33 @@ public sealed class JournalInterleavingTests
     public static TheoryData<JournalFault> Faults => [.. Enum.GetValues<JournalFault>().Where(f => f != JournalFault.None)];
 
     [Fact]
-    public void Whatever_the_order_of_the_calls_acknowledged_records_stay_and_fenced_ones_never_appear()
+    public Task Whatever_the_order_of_the_calls_acknowledged_records_stay_and_fenced_ones_never_appear()
     {
         var given = Environment.GetEnvironmentVariable("BATON_SCHEDULES");
-        Run(int.TryParse(given, CultureInfo.InvariantCulture, out var wanted) ? wanted : Sampled.Count(100, all: 2_000));
+        return RunAsync(int.TryParse(given, CultureInfo.InvariantCulture, out var wanted) ? wanted : Sampled.Count(100, all: 2_000));
     }
 
     [Fact, Tier(Tier.Gate)]
-    public void Four_hundred_schedules_keep_acknowledged_records_and_show_no_fenced_one() => Run(400);
+    public Task Four_hundred_schedules_keep_acknowledged_records_and_show_no_fenced_one() => RunAsync(400);
 
     [Theory]
     [MemberData(nameof(Faults))]
-    public void The_model_finds_a_planted_fault(JournalFault fault) =>
-        Assert.Contains(
-            Enumerable.Range(0, MaxSeedsToFindAFault),
-            seed => Record.Exception(new JournalSchedule(seed, fault).Execute) is not (null or TimeoutException));
+    public async Task The_model_finds_a_planted_fault(JournalFault fault)
+    {
+        var seed = 0;
+        while (await Record.ExceptionAsync(new JournalSchedule(seed, fault).ExecuteAsync) is null or TimeoutException)
+        {
+            Assert.InRange(++seed, 1, MaxSeedsToFindAFault);
+        }
+    }
 
-    private static void Run(int schedules)
+    private static async Task RunAsync(int schedules)
     {
         var (acknowledged, refused, deleted, inTable) = (0, 0, 0, 0);
-        for (var seed = 0; seed < schedules; seed++)
+        foreach (var seed in Enumerable.Range(Seeds.First, schedules))
         {
             var run = new JournalSchedule(seed);
-            if (Record.Exception(run.Execute) is { } failure)
+            if (await Record.ExceptionAsync(run.ExecuteAsync) is { } failure)
             {
                 throw new InvalidOperationException($"Schedule {seed}: {failure.Message}\n{string.Join('\n', run.Trace)}", failure);
             }

@@ -2,20 +2,19 @@ using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
-/// <summary>A node as far as the journal goes. Its clock stands still, so nothing is flushed or trimmed unless a test says so.</summary>
+/// <summary>A node as far as the journal goes. Its timers flush and trim only when the test lets time pass.</summary>
 internal sealed class JournalNode : IAsyncDisposable
 {
+    private const int MaxSweeps = 1_000;
+
     public JournalNode(IWalStorage storage, WalOptions? options = null)
     {
-        Store = new WalStore(storage, options ?? WalTestExtensions.Quick, Time, NullLoggerFactory.Instance);
+        Store = new WalStore(storage, options ?? WalTestExtensions.Quick, TestMachine.Time, NullLoggerFactory.Instance);
         Journal = new NodeJournal(Store, "node", opensAtOnce: 32);
     }
-
-    public FakeTimeProvider Time { get; } = new(DateTimeOffset.UtcNow);
 
     public WalStore Store { get; }
 
@@ -37,19 +36,25 @@ internal sealed class JournalNode : IAsyncDisposable
     public SparseDisk AddDisk()
     {
         var disk = new SparseDisk();
-        Store.Spill = new SpillFiles(disk, Time, NullLogger.Instance) { BudgetBytes = long.MaxValue };
+        Store.Spill = new SpillFiles(disk, TestMachine.Time, NullLogger.Instance) { BudgetBytes = long.MaxValue };
         return disk;
     }
 
     /// <summary>Runs the upkeep of the journal and of the disk until a condition holds, and moves the clock by a step each time.</summary>
     public async Task WaitAsync(Func<bool> holds, TimeSpan step = default)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        for (_ = Store.Spill?.SweepAsync(); !holds(); _ = Store.Spill?.SweepAsync())
+        for (var sweeps = 0; ; sweeps++)
         {
-            Time.Advance(step);
+            _ = Store.Spill?.SweepAsync();
+            await TestMachine.UntilIdleAsync();
+            if (holds())
+            {
+                return;
+            }
+
+            Assert.True(sweeps < MaxSweeps, "the upkeep does not get there");
+            await TestMachine.AdvanceAsync(step);
             Upkeep.Wake();
-            await Task.Delay(1, limit.Token);
         }
     }
 

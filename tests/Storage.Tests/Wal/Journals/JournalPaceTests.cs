@@ -1,4 +1,3 @@
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.Logging.Abstractions;

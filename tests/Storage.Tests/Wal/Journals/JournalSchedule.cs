@@ -1,4 +1,3 @@
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 
@@ -19,7 +18,7 @@ internal sealed class JournalSchedule(int seed, JournalFault fault = JournalFaul
 
     public List<string> Trace => _model.Trace;
 
-    public void Execute()
+    public async Task ExecuteAsync()
     {
         // Each begins some calls after the one before, so that there is something to take over.
         var starts = new Queue<Action>();
@@ -32,8 +31,8 @@ internal sealed class JournalSchedule(int seed, JournalFault fault = JournalFaul
         }
 
         starts.Enqueue(() => Start("watcher", s => Actors.WatchAsync(s, rounds: 3)));
-        Schedule(starts);
-        Task.Run(CheckEndAsync).GetAwaiter().GetResult();
+        await ScheduleAsync(starts);
+        await CheckEndAsync();
     }
 
     private static WalOptions Options(int seed) => new()
@@ -51,10 +50,10 @@ internal sealed class JournalSchedule(int seed, JournalFault fault = JournalFaul
     private void Start(string actor, Func<IWalStorage, Task> script) =>
         _model.Start(actor, storage => script(fault == JournalFault.None ? storage : new FaultyStorage(storage, fault)));
 
-    private void Schedule(Queue<Action> starts)
+    private async Task ScheduleAsync(Queue<Action> starts)
     {
         var (actor, faults, steps) = ("", 0, 0);
-        for (var waiting = _model.Settle(); waiting.Count + starts.Count > 0; waiting = _model.Settle())
+        for (var waiting = await _model.SettleAsync(); waiting.Count + starts.Count > 0; waiting = await _model.SettleAsync())
         {
             Assert.True(steps++ < 20_000, "the schedule does not end");
             if (starts.Count > 0 && (waiting.Count == 0 || _random.Next(20) == 0))

@@ -17,7 +17,7 @@ public sealed class JournalSurveyTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         (_storage, _leader) = await LongJournal.WriteAsync(writesStates: true);
-        _reader = new WalStore(_storage, LongJournal.SmallMemory, TimeProvider.System, NullLoggerFactory.Instance);
+        _reader = new WalStore(_storage, LongJournal.SmallMemory, TestMachine.Time, NullLoggerFactory.Instance);
     }
 
     public async Task DisposeAsync() => await _leader.DisposeAsync();
@@ -46,7 +46,7 @@ public sealed class JournalSurveyTests : IAsyncLifetime
             Assert.Equal(AllLsns.Where(lsn => lsn != lostSegment), await reading);
             Assert.Equal(lostSegment is not null, remains.Parts[^1].IsDamaged);
             slots.Release();
-        })).WaitAsync(TimeSpan.FromMinutes(1));
+        })).AtOnceAsync();
 
         AssertReadAgainOnce();
         Assert.InRange(_storage.MostHeldBytes, 1, 0.75 * LongJournal.Bytes);
@@ -55,7 +55,7 @@ public sealed class JournalSurveyTests : IAsyncLifetime
     [Fact]
     public async Task A_verification_keeps_no_long_journal_and_its_channels_share_a_second_pass()
     {
-        var verifier = new WalVerifier(_storage, LongJournal.SmallMemory, TimeProvider.System);
+        var verifier = new WalVerifier(_storage, LongJournal.SmallMemory, TestMachine.Time);
         var manifests = await verifier.ReadJournalsAsync(await _storage.ReadManifestsAsync(LongJournal.Channels, default), default);
         _storage.Reset();
         var allStarted = HoldJournal();

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Baton.Core.Wal;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 
@@ -9,8 +8,6 @@ namespace Baton.Storage.Tests.Wal.Journals;
 /// <summary>Group commit, pacing, flushing and the bounds of a journal.</summary>
 public sealed class JournalTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     private readonly ModelWalStorage _model = new();
 
     [Fact]
@@ -20,13 +17,13 @@ public sealed class JournalTests
         await using var node = new JournalNode(storage, new WalOptions { PaceMs = 100 });
         var logs = await Task.WhenAll(Enumerable.Range(0, 50).Select(n => node.OpenAsync($"ch{n}", 1, writesState: false)));
 
-        await logs[0].Append("first").Durable.WaitAsync(Patience);
+        await logs[0].Append("first").Durable.AtOnceAsync();
         var all = Task.WhenAll(logs.Select(l => l.Append("next").Durable));
-        node.Time.Advance(TimeSpan.FromMilliseconds(99));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(99));
         Assert.Single(storage.Blocks);
-        await AdvanceUntilAsync(node, TimeSpan.FromMilliseconds(1), () => all.IsCompleted);
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(1));
 
-        await all;
+        await all.AtOnceAsync();
         Assert.Equal(2, storage.Blocks.Count);
     }
 
@@ -36,17 +33,18 @@ public sealed class JournalTests
         var storage = new WatchedStorage(_model.Direct());
         await using var node = new JournalNode(storage, new WalOptions { PaceMs = 100 });
         var log = await node.OpenAsync("ch", 1, writesState: false);
-        await log.Append("first").Durable.WaitAsync(Patience);
+        await log.Append("first").Durable.AtOnceAsync();
 
         var hurried = log.Append("hurried").Durable;
-        node.Time.Advance(TimeSpan.FromMilliseconds(50));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(50));
         ((JournalledWriter)log.Writer).Hurry();
-        await hurried.WaitAsync(Patience);
+        await hurried.AtOnceAsync();
 
         var next = log.Append("next").Durable;
-        node.Time.Advance(TimeSpan.FromMilliseconds(149));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(149));
         Assert.Equal(2, storage.Blocks.Count);
-        await AdvanceUntilAsync(node, TimeSpan.FromMilliseconds(1), () => next.IsCompleted);
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(1));
+        await next.AtOnceAsync();
     }
 
     [Fact]
@@ -56,12 +54,12 @@ public sealed class JournalTests
         var log = await node.OpenAsync("ch", 1, writesState: false);
         for (var second = 0; second < 90; second++)
         {
-            node.Time.Advance(TimeSpan.FromSeconds(1));
+            await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(1));
             await log.Append(new string('x', 10_000)).Durable;
         }
 
         Assert.InRange(node.Store.JournalBytesPerSecond, 9_500, 11_000);
-        node.Time.Advance(TimeSpan.FromMinutes(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(1));
         Assert.InRange(node.Store.JournalBytesPerSecond, 0, 1_000);
     }
 
@@ -72,7 +70,7 @@ public sealed class JournalTests
         var log = await node.OpenAsync("ch", 1, writesState: false);
         await log.Append("first").Durable;
 
-        await log.Append(new string('x', 1_000)).Durable.WaitAsync(Patience);
+        await log.Append(new string('x', 1_000)).Durable.AtOnceAsync();
 
         Assert.Equal(2, log.Writer.LastDurableLsn);
     }
@@ -85,7 +83,9 @@ public sealed class JournalTests
         await log.Append("secret").Durable;
         var first = Assert.Single(await JournalBlobsAsync());
 
-        await AdvanceUntilAsync(node, TimeSpan.FromMinutes(1), () => !JournalBlobsAsync().Result.Contains(first));
+        await TestMachine.AdvanceAsync(3 * TimeSpan.FromMilliseconds(node.Store.Options.FlushAfterMs));
+
+        Assert.DoesNotContain(first, await JournalBlobsAsync());
 
         Assert.Equal(0, node.Journal.UnflushedBytes);
         Assert.Equal(1, (await node.Store.ReadOwnHistoryAsync("ch", default)).History!.CommittedLsn);
@@ -103,13 +103,14 @@ public sealed class JournalTests
         var parked = stuck.Append(text).Durable;
         for (var n = 0; n < 20; n++)
         {
-            await other.Append(text).Durable.WaitAsync(Patience);
+            await other.Append(text).Durable.AtOnceAsync();
             Assert.InRange(node.Journal.UnflushedBytes, 0, 1024 * 1024);
         }
 
+        await TestMachine.UntilIdleAsync();
         Assert.False(parked.IsCompleted);
         storage.Release();
-        await parked.WaitAsync(Patience);
+        await parked.AtOnceAsync();
     }
 
     [Fact]
@@ -117,7 +118,9 @@ public sealed class JournalTests
     {
         var storage = new WatchedStorage(_model.Direct()) { Hangs = "stuck" };
         var text = new string('x', 300 * 1024);
-        for (var round = 0; round < 500; round++)
+
+        // Only on real threads does one round differ from another.
+        for (var round = 0; round < Sampled.Count(20, all: 500); round++)
         {
             await using var node = new JournalNode(storage, new WalOptions { MaxUnflushedBytes = 1024 * 1024 });
             var stuck = await node.OpenAsync($"stuck{round}", 1, writesState: false);
@@ -127,8 +130,9 @@ public sealed class JournalTests
             // The journal gives a channel its next turn right after it has completed a batch.
             await stuck.Writer.Append(records).Durable;
             var parked = stuck.Writer.Append(records).Durable;
-            await other.Append("behind it").Durable.WaitAsync(Patience);
+            await other.Append("behind it").Durable.AtOnceAsync();
 
+            await TestMachine.UntilIdleAsync();
             Assert.False(parked.IsCompletedSuccessfully, $"round {round}");
         }
     }
@@ -204,8 +208,8 @@ public sealed class JournalTests
         await node.OpenAsync("other", 1);
 
         Assert.Equal(damaged, (await Assert.ThrowsAsync<WalDamagedException>(() => node.OpenAsync("ch", 2))).Segment);
-        await AdvanceUntilAsync(node, TimeSpan.FromSeconds(5), () => node.Store.Directory.Known.Channels["ch"][^1].LastSegment is not null);
-        var verifier = new WalVerifier(_model.Direct(), new WalOptions(), TimeProvider.System);
+        await Eventually.HoldsAsync(() => node.Store.Directory.Known.Channels["ch"][^1].LastSegment is not null, "the term is closed");
+        var verifier = new WalVerifier(_model.Direct(), new WalOptions(), TestMachine.Time);
         var manifests = await verifier.ReadJournalsAsync([(await verifier.ReadManifestAsync("ch", default))!], default);
         Assert.Equal(damaged, Assert.Single((await verifier.VerifyAsync(manifests[0], null, default)).Damages).Segment);
     }
@@ -258,7 +262,8 @@ public sealed class JournalTests
         await log.Append("b").Durable;
 
         first.Upkeep.Wake();
-        await AdvanceUntilAsync(first, TimeSpan.Zero, () => first.Store.Directory.Known.Channels["ch"][0].FirstSegment > 1);
+        await TestMachine.UntilIdleAsync();
+        Assert.True(first.Store.Directory.Known.Channels["ch"][0].FirstSegment > 1);
 
         await using var second = new JournalNode(_model.Direct());
         Assert.Equal(["a", "b"], await TextsAsync(second, 1));
@@ -291,17 +296,6 @@ public sealed class JournalTests
         }
 
         return texts;
-    }
-
-    // The journal sets its timers on other threads, so time is advanced until one has been set and has fired.
-    private static async Task AdvanceUntilAsync(JournalNode node, TimeSpan step, Func<bool> holds)
-    {
-        using var limit = new CancellationTokenSource(Patience);
-        while (!holds())
-        {
-            node.Time.Advance(step);
-            await Task.Delay(1, limit.Token);
-        }
     }
 
     private Task<IReadOnlyList<string>> JournalBlobsAsync() => _model.Direct().Segments.ListAsync(JournalFormat.Folder, default);

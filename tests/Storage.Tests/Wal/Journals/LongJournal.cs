@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using Baton.Core.Wal;
 using Baton.Storage.Tests.Cache;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 

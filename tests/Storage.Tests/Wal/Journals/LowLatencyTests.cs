@@ -1,14 +1,16 @@
 using Azure.Data.Tables;
 using Baton.Storage.Tables;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
 /// <summary>When a journal's segments are in the table, and who can read them.</summary>
 public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
+    private readonly FakeTimeProvider _idleTime = new();
     private readonly UnreliableTable _storage = new(new ModelWalStorage().Direct());
 
     [Theory]
@@ -29,7 +31,7 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
     [Fact]
     public async Task Programs_without_the_setting_read_and_take_over_both_kinds_and_an_earlier_version_cannot()
     {
-        var account = fixture.Open(tables => tables.Retry.NetworkTimeout = TimeSpan.FromMinutes(1));
+        var account = fixture.Open();
         await using var first = NewNode(new AzureWalStorage(account));
         await first.Store.PrepareAsync(default);
         var log = await first.OpenAsync("ch", 1);
@@ -41,7 +43,7 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
             Assert.Equal(text == "table", IsInTable(first));
         }
 
-        var verifier = new WalVerifier(account, new WalOptions(), TimeProvider.System);
+        var verifier = new WalVerifier(account, new WalOptions(), TestMachine.Time);
         var manifest = (await verifier.ReadJournalsAsync([(await verifier.ReadManifestAsync("ch", default))!], default))[0];
         var scanned = new List<WalScanned>();
         await foreach (var batch in verifier.ScanAsync(manifest, 1, long.MaxValue, default))
@@ -73,20 +75,19 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
         Assert.True(IsInTable(node));
 
         await logs[0].Append(new string('x', AzureTableSegments.MaxBlockBytes)).Durable;
-        node.Time.Advance(TimeSpan.FromSeconds(59));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(59));
         await logs[0].Append("a").Durable;
         Assert.False(IsInTable(node));
 
-        node.Time.Advance(TimeSpan.FromSeconds(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(1));
         await logs[0].Append("b").Durable;
         Assert.True(IsInTable(node));
     }
 
     [Fact]
-    public async Task A_high_load_leaves_the_table_and_only_a_clearly_lower_one_returns()
+    public void A_high_load_leaves_the_table_and_only_a_clearly_lower_one_returns()
     {
-        await using var node = NewNode(_storage);
-        var choice = new SegmentChoice(1, node.Store);
+        var choice = new SegmentChoice(1, NewIdleStore(new WalOptions { LowLatency = true }));
 
         Assert.DoesNotContain(false, Write(kibPerSecond: 1_400, seconds: 300));
         Assert.False(Write(kibPerSecond: 4_000, seconds: 4)[^1]);
@@ -99,7 +100,7 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
             var chosen = new List<bool>();
             while (chosen.Count < 10 * seconds)
             {
-                node.Time.Advance(TimeSpan.FromMilliseconds(100));
+                _idleTime.Advance(TimeSpan.FromMilliseconds(100));
                 chosen.Add(choice.ChoosesTable(block));
             }
 
@@ -130,7 +131,7 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
     {
         await using var node = NewNode(_storage);
         var log = await node.OpenAsync("ch", 1);
-        _storage.OnCall = () => node.Time.Advance(TimeSpan.FromMilliseconds(callMs));
+        _storage.Latency = TimeSpan.FromMilliseconds(callMs);
         for (var n = 0; n < 10; n++)
         {
             await log.Append("a").Durable;
@@ -146,13 +147,13 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
     [InlineData(3, 160, false)]
     [InlineData(1, 80, true)]
     [InlineData(1, 90, false)]
-    public async Task A_table_is_slow_if_a_paced_write_to_a_blob_is_faster(int leaders, int appendMs, bool stays)
+    public void A_table_is_slow_if_a_paced_write_to_a_blob_is_faster(int leaders, int appendMs, bool stays)
     {
-        await using var node = new JournalNode(_storage, new WalOptions { LowLatency = true, WritesPerSecond = 30 });
-        node.Store.Leaders = leaders;
-        var choice = new SegmentChoice(1, node.Store);
+        var store = NewIdleStore(new WalOptions { LowLatency = true, WritesPerSecond = 30 });
+        store.Leaders = leaders;
+        var choice = new SegmentChoice(1, store);
 
-        Append(node, choice, appendMs, count: 100);
+        Append(choice, appendMs, count: 100);
 
         Assert.Equal(stays, choice.PrefersTable);
     }
@@ -161,36 +162,34 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
     [InlineData(9_000, 1, 0)]
     [InlineData(9_000, 1, 60_000)]
     [InlineData(150, 13, 0)]
-    public async Task One_slow_append_or_a_short_hiccup_does_not_leave_the_table(int slowMs, int slowAppends, int idleMs)
+    public void One_slow_append_or_a_short_hiccup_does_not_leave_the_table(int slowMs, int slowAppends, int idleMs)
     {
-        await using var node = NewNode(_storage);
-        var choice = new SegmentChoice(1, node.Store);
+        var choice = new SegmentChoice(1, NewIdleStore(new WalOptions { LowLatency = true }));
 
         for (var round = 0; round < 20; round++)
         {
-            Append(node, choice, 10, count: 1_000 + round, idleMs);
-            Append(node, choice, slowMs, slowAppends, idleMs);
+            Append(choice, 10, count: 1_000 + round, idleMs);
+            Append(choice, slowMs, slowAppends, idleMs);
             Assert.True(choice.PrefersTable);
         }
     }
 
     [Fact]
-    public async Task A_table_that_stays_slow_is_tried_ever_more_rarely_until_it_has_been_fast_for_long()
+    public void A_table_that_stays_slow_is_tried_ever_more_rarely_until_it_has_been_fast_for_long()
     {
-        await using var node = NewNode(_storage);
-        var choice = new SegmentChoice(1, node.Store);
+        var choice = new SegmentChoice(1, NewIdleStore(new WalOptions { LowLatency = true }));
 
         Assert.Equal([1, 2, 4, 8, 16, 32, 32], Enumerable.Range(0, 7).Select(_ => MinutesAway()).ToList());
-        Append(node, choice, 10, count: 40, idleMs: 60_000);
+        Append(choice, 10, count: 40, idleMs: 60_000);
         Assert.Equal(1, MinutesAway());
 
         int MinutesAway()
         {
-            Append(node, choice, 1_900, count: 8);
+            Append(choice, 1_900, count: 8);
             var minutes = 0;
             for (; !choice.PrefersTable; minutes++)
             {
-                node.Time.Advance(TimeSpan.FromMinutes(1));
+                _idleTime.Advance(TimeSpan.FromMinutes(1));
             }
 
             return minutes;
@@ -219,7 +218,7 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
         Assert.Equal(["low-latency"], node.FailingJobs);
 
         _storage.Failures = 0;
-        node.Time.Advance(TimeSpan.FromMinutes(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(1));
         await log.Append("b").Durable;
 
         Assert.Empty(node.FailingJobs);
@@ -228,14 +227,17 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
     private static JournalNode NewNode(IWalStorage storage) =>
         new(storage, new WalOptions { LowLatency = true, RetryDelayMs = 0, RetryMaxDelayMs = 0 });
 
+    // No journal runs on it, so only the test reads its clock.
+    private WalStore NewIdleStore(WalOptions options) => new(_storage, options, _idleTime, NullLoggerFactory.Instance);
+
     // Ends early if the journal leaves the table.
-    private static void Append(JournalNode node, SegmentChoice choice, int appendMs, int count, int idleMs = 0)
+    private void Append(SegmentChoice choice, int appendMs, int count, int idleMs = 0)
     {
         for (var n = 0; n < count && choice.PrefersTable; n++)
         {
-            node.Time.Advance(TimeSpan.FromMilliseconds(idleMs));
-            var beganAt = node.Time.GetTimestamp();
-            node.Time.Advance(TimeSpan.FromMilliseconds(appendMs));
+            _idleTime.Advance(TimeSpan.FromMilliseconds(idleMs));
+            var beganAt = _idleTime.GetTimestamp();
+            _idleTime.Advance(TimeSpan.FromMilliseconds(appendMs));
             choice.Appended(beganAt);
         }
     }
@@ -244,22 +246,28 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
         node.Store.Directory.Known.Find(node.Journal.Current!.Id) is { TableSegments: [.., var last] } info && last == info.LastSegment;
 
     // Every call to the table gets the property first.
-    private sealed class UnreliableTable(IWalStorage inner) : InterceptedStorage(inner)
+    private sealed class UnreliableTable(IWalStorage inner) : InterceptedStorage(inner), ILogInterceptor
     {
         public int Calls { get; private set; }
 
         /// <summary>How many of the next calls are lost.</summary>
         public int Failures { get; set; }
 
-        public Action? OnCall { get; set; }
+        public TimeSpan Latency { get; set; }
 
         public override IAppendBlobs TableSegments => Call();
+
+        public async Task<T> CallAsync<T>(LogCall call, Func<Task<T>> send, CancellationToken ct)
+        {
+            await Task.Delay(Latency, TestMachine.Time, ct);
+            return await send();
+        }
 
         private IAppendBlobs Call()
         {
             Calls++;
-            OnCall?.Invoke();
-            return Failures-- > 0 ? throw new WalStorageUncertainException("call the table") : Inner.TableSegments;
+            var table = new InterceptedLogs(Inner, this).TableSegments;
+            return Failures-- > 0 ? throw new WalStorageUncertainException("call the table") : table;
         }
     }
 }

@@ -1,5 +1,4 @@
 using Baton.Storage.Tests.Cache;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 using static Baton.Storage.Tests.Cache.CachingLeader;
@@ -10,8 +9,6 @@ namespace Baton.Storage.Tests.Wal.Journals;
 public sealed class SpillTests
 {
     private const int Channels = 40;
-
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
     private readonly ModelWalStorage _model = new();
 
@@ -24,7 +21,7 @@ public sealed class SpillTests
         var logs = await SpillAsync(node);
 
         Assert.Equal(0, (await node.CountAsync(() => ReadAllAsync(node, logs))).Calls);
-        node.Node.Time.Advance(TimeSpan.FromMinutes(10));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(10));
         await node.Node.WaitAsync(() => disk.Files.IsEmpty && logs.All(log => log.Unflushed.Bytes == 0));
         await ReadAllAsync(node, logs);
     }
@@ -62,8 +59,8 @@ public sealed class SpillTests
             disk.Files.Clear();
         }
 
-        // The clock stands still, so these writes have waited for no timeout.
-        await FillAsync(20, 2 * KiB, logs).WaitAsync(Deadline);
+        // These writes wait for no timeout.
+        await FillAsync(20, 2 * KiB, logs).AtOnceAsync();
         var done = ReadAndFlushAsync();
         await node.Node.WaitAsync(() => done.IsCompleted, step: TimeSpan.FromSeconds(fault == "hanging" ? 1 : 0));
 
@@ -89,7 +86,7 @@ public sealed class SpillTests
         await FillAsync(10, 2 * KiB, await node.OpenAllAsync(1, Channels));
         await node.Node.WaitAsync(() => node.Node.FailingJobs is ["spill"] && node.Node.Journal.UnflushedBytes < MiB / 2);
 
-        node.Node.Time.Advance(TimeSpan.FromMinutes(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(1));
         await node.Node.Store.Spill!.SweepAsync();
         Assert.Equal(["spill"], node.Node.FailingJobs);
 
@@ -108,10 +105,10 @@ public sealed class SpillTests
         var (logs, most) = (await node.OpenAllAsync(2, Channels), 0L);
         node.BeforeRead = _ => Task.FromResult(most = Math.Max(most, node.Node.Journal.UnflushedBytes));
 
-        var (_, readBytes) = await node.CountAsync(() =>
+        var (_, readBytes) = await node.CountAsync(async () =>
         {
-            node.Node.Time.Advance(TimeSpan.FromSeconds(30));
-            return node.Node.WaitAsync(() => logs.All(log => log.Unflushed.FlushedLsn == log.LastDurableLsn));
+            await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(30));
+            await node.Node.WaitAsync(() => logs.All(log => log.Unflushed.FlushedLsn == log.LastDurableLsn));
         });
 
         Assert.InRange(most, 1, MiB);
@@ -127,11 +124,11 @@ public sealed class SpillTests
         var (logs, released) = (await node.OpenAllAsync(2, Channels), new TaskCompletionSource());
         node.BeforeRead = _ => released.Task;
 
-        await FillAsync(30, 2 * KiB, logs).WaitAsync(Deadline);
+        await FillAsync(30, 2 * KiB, logs).AtOnceAsync();
         await node.Node.Upkeep.CheckpointAsync(rolls: true);
         released.SetResult();
 
-        await Task.WhenAll([ReadAllAsync(node, logs), .. logs.Select(log => log.FlushAsync(default))]).WaitAsync(Deadline);
+        await Task.WhenAll([ReadAllAsync(node, logs), .. logs.Select(log => log.FlushAsync(default))]).AtOnceAsync();
         await ReadAllAsync(node, logs);
     }
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 
@@ -8,7 +7,6 @@ namespace Baton.Storage.Tests.Wal.Journals;
 /// <summary>What the first write after a takeover waits for.</summary>
 public sealed class TakeoverOrderTests
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
     private static readonly string[] Channels = ["a", "b", "c"];
 
     private readonly ModelWalStorage _model = new();
@@ -22,12 +20,13 @@ public sealed class TakeoverOrderTests
         await using var node = new JournalNode(storage);
 
         var opening = node.OpenAsync("a", 2, writesState: false);
-        await storage.HeaderWritten.Task.WaitAsync(Timeout);
+        await storage.HeaderWritten.Task.AtOnceAsync();
 
+        await TestMachine.UntilIdleAsync();
         Assert.False(opening.IsCompleted);
         Assert.Equal(0, node.Store.Directory.Known.Journals[^1].LastSegment);
         reads.SetResult();
-        await (await opening).Append("first").Durable.WaitAsync(Timeout);
+        await (await opening).Append("first").Durable.AtOnceAsync();
         Assert.Equal((1, 2), (node.Store.Directory.Known.Journals[^1].LastSegment, storage.Appends));
     }
 
@@ -62,7 +61,7 @@ public sealed class TakeoverOrderTests
 
         openings.AddRange(Channels.Select(channel => node.Journal.OpenAsync(channel, 2, replay)));
         asked.SetResult();
-        await Task.WhenAll(openings).WaitAsync(Timeout);
+        await Task.WhenAll(openings).AtOnceAsync();
 
         Assert.Equal([0, 0, 0], openAtRestore);
     }

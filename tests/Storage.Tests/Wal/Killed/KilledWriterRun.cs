@@ -99,7 +99,7 @@ internal sealed class KilledWriterRun(string connectionString, int seed, KillTal
             return;
         }
 
-        await Task.Delay(TimeSpan.FromMilliseconds(milliseconds), cancellationToken);
+        await Task.Delay(TimeSpan.FromMilliseconds(milliseconds), WriterConditions.Time, cancellationToken);
     }
 
     private async Task CountSegmentsAsync(string channel, CancellationToken cancellationToken)
@@ -129,7 +129,7 @@ internal sealed class KilledWriterRun(string connectionString, int seed, KillTal
     }
 
     // New every time: nothing that an earlier reading has learnt may help.
-    private WalStore NewStore() => new(_storage, new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
+    private WalStore NewStore() => new(_storage, new WalOptions(), WriterConditions.Time, NullLoggerFactory.Instance);
 
     /// <summary>The writers of one channel. While one lives, the next is already started.</summary>
     private sealed class Succession(string connectionString, string channel, int seed, bool isDirect, LogLedger ledger) : IAsyncDisposable

@@ -103,8 +103,8 @@ internal sealed class WriterProcess : IAsyncDisposable
     /// <summary>Waits until it has ended, and all that it said has been heard.</summary>
     public async Task EndedAsync()
     {
-        await _process.WaitForExitAsync().WaitAsync(Patience);
-        await _output.WaitAsync(Patience);
+        await _process.WaitForExitAsync().WaitAsync(Patience, WriterConditions.Time);
+        await _output.WaitAsync(Patience, WriterConditions.Time);
     }
 
     public async ValueTask DisposeAsync()
@@ -123,7 +123,7 @@ internal sealed class WriterProcess : IAsyncDisposable
     /// <summary>Throws what it said on its error output, if it ended although nobody wanted it to.</summary>
     private async Task AwaitAsync(Task what, string name)
     {
-        if (await Task.WhenAny(what, _output).WaitAsync(Patience) != what && !what.IsCompleted)
+        if (await Task.WhenAny(what, _output).WaitAsync(Patience, WriterConditions.Time) != what && !what.IsCompleted)
         {
             throw new InvalidOperationException($"Term {Options.Term}: no '{name}'. It said: {string.Join('|', Said)}. Errors: {await _errors}");
         }

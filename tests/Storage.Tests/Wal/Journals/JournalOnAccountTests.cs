@@ -6,7 +6,7 @@ using Baton.Storage.Wal;
 namespace Baton.Storage.Tests.Wal.Journals;
 
 /// <summary>The journal on the real storage protocol: its counts of calls, and what other programs find.</summary>
-public sealed class JournalOnAzuriteTests(AzuriteStorageFixture azurite) : IClassFixture<AzuriteStorageFixture>
+public sealed class JournalOnAccountTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private readonly string _channel = WalTestExtensions.NewChannel();
 
@@ -26,13 +26,13 @@ public sealed class JournalOnAzuriteTests(AzuriteStorageFixture azurite) : IClas
 
         Assert.InRange(calls.Calls.Count - prepared, 1, 30);
         Assert.All(after, l => Assert.Equal(["old", "new"], l.State.Texts));
-        Assert.Equal(["old", "new"], await (await azurite.NewWalAsync()).ReadTextsAsync(channels[42]));
+        Assert.Equal(["old", "new"], await (await fixture.NewWalAsync()).ReadTextsAsync(channels[42]));
     }
 
     [Fact]
     public async Task A_log_enters_the_journal_whole_and_neither_its_last_leader_nor_an_earlier_version_can_write_to_it()
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         await using var direct = await store.OpenAsync(_channel, 1);
         await direct.AppendAsync("direct");
         await using var node = await NodeAsync();
@@ -45,7 +45,7 @@ public sealed class JournalOnAzuriteTests(AzuriteStorageFixture azurite) : IClas
         Assert.Equal(2, (await store.ReadHistoryAsync(_channel, default))!.CommittedLsn);
 
         // As both released versions read a manifest.
-        var row = (await azurite.Open().Tables.GetTableClient("WalManifests").GetEntityAsync<TableEntity>(_channel, "manifest")).Value;
+        var row = (await fixture.Open().Tables.GetTableClient("WalManifests").GetEntityAsync<TableEntity>(_channel, "manifest")).Value;
         var refusal = Assert.Throws<InvalidDataException>(
             () => LargeValue.Read<WalManifest>(row, "Compacted") ?? LargeValue.Read<WalManifest>(row));
         Assert.Contains("upgrade this program", refusal.Message, StringComparison.Ordinal);
@@ -62,7 +62,7 @@ public sealed class JournalOnAzuriteTests(AzuriteStorageFixture azurite) : IClas
         await using var second = await NodeAsync();
         await (await second.OpenAsync(_channel, 2)).Append("new").Durable;
 
-        var verifier = new WalVerifier(azurite.Open(), new WalOptions(), TimeProvider.System);
+        var verifier = new WalVerifier(fixture.Open(), new WalOptions(), TestMachine.Time);
         var manifest = (await verifier.ReadJournalsAsync([(await verifier.ReadManifestAsync(_channel, default))!], default))[0];
         var scanned = new List<WalScanned>();
         await foreach (var batch in verifier.ScanAsync(manifest, 1, long.MaxValue, default))
@@ -95,7 +95,7 @@ public sealed class JournalOnAzuriteTests(AzuriteStorageFixture azurite) : IClas
 
     private async Task<JournalNode> NodeAsync(FaultInjectingPolicy? calls = null)
     {
-        var storage = new AzureWalStorage(azurite.Open(Count, Count));
+        var storage = new AzureWalStorage(fixture.Open(Count, Count));
         await storage.PrepareAsync(default);
         return new JournalNode(storage);
 
