@@ -20,7 +20,7 @@ internal sealed class CallRetries
     public CallRetries(TimeSpan timeout) => _pipeline = RetryPipeline.Create(
         new ExponentialBackoff(FirstMs: 200, MaxMs: 3_000),
         Machine.Time,
-        Random.Shared,
+        Machine.Random,
         attempt => IsRetried(
             attempt.Outcome.Exception, Machine.Time.GetElapsedTime(attempt.Context.Properties.GetValue(Began, 0)) < timeout),
         retry => Report(retry.AttemptNumber, retry.Outcome.Exception!));

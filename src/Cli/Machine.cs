@@ -1,3 +1,4 @@
+using Baton.Core.Ids;
 using Baton.Edge.Connections;
 
 namespace Baton.Cli;
@@ -13,6 +14,10 @@ internal sealed record MachinePorts(
 {
     /// <summary>Standard input.</summary>
     public TextReader Input { get; init; } = TextReader.Null;
+
+    public Random Random { get; init; } = Random.Shared;
+
+    public IdSource Ids { get; init; } = IdSource.Secure;
 }
 
 /// <summary>What the running command takes from its machine. Commands are static, so it flows with their calls.</summary>
@@ -21,6 +26,10 @@ internal static class Machine
     private static readonly AsyncLocal<MachinePorts?> Ports = new();
 
     public static TimeProvider Time => Ports.Value?.Time ?? TimeProvider.System;
+
+    public static Random Random => Ports.Value?.Random ?? Random.Shared;
+
+    public static IdSource Ids => Ports.Value?.Ids ?? IdSource.Secure;
 
     public static ITransport Transport => Ports.Value?.Transport ?? new TcpTransport();
 

@@ -157,7 +157,12 @@ internal static class Composition
         services.AddSingleton<PlanSupplement>();
         services.AddSingleton<SupplementBroadcasts>();
         services.AddSingleton<ReportPromotion>();
-        services.AddSingleton(s => new WalStore(s.GetRequiredService<BatonStorage>(), new WalOptions(), s.GetRequiredService<TimeProvider>(), s.GetRequiredService<ILoggerFactory>()));
+        services.AddSingleton(s => new WalStore(
+            s.GetRequiredService<BatonStorage>(),
+            new WalOptions(),
+            s.GetRequiredService<TimeProvider>(),
+            s.GetRequiredService<ILoggerFactory>(),
+            s.GetRequiredService<Random>()));
         services.AddSingleton<RecoveryLogStore>();
         services.AddSingleton<RecoveryStore>();
         services.AddSingleton<RecoveryAssignments>();

@@ -37,7 +37,7 @@ internal static class FailoverCommand
             throw new RefusedException("there is no other live node to take over. Start one first.");
         }
 
-        var eventId = Guid.NewGuid().ToString("N");
+        var eventId = Machine.Ids.NewGuid().ToString("N");
         if (led.Count > 0)
         {
             var report = new NodeFailedRequest(asked.Cluster.Reason ?? "requested by an operator", "operator", eventId);

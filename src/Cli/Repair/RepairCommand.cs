@@ -32,7 +32,7 @@ internal static class RepairCommand
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken ct)
     {
-        var (name, id) = (asked.Parsed.GetValue(Channel), Guid.NewGuid().ToString("N"));
+        var (name, id) = (asked.Parsed.GetValue(Channel), Machine.Ids.NewGuid().ToString("N"));
         var topology = await asked.Cluster.GetAsync<TopologyView>("api/topology", ct);
         var names = await PartitionNamesReader.ReadAsync(asked.Cluster, topology, ct);
         var channels = name is null ? topology.Channels : [names.Resolve(name, topology)];

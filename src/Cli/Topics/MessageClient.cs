@@ -8,7 +8,7 @@ namespace Baton.Cli.Topics;
 internal sealed class MessageClient(ClusterApi cluster, string topic)
 {
     private readonly CallRetries _retries = new(TimeSpan.FromMinutes(1));
-    private readonly string _producerId = $"baton-cli-{Guid.NewGuid():N}";
+    private readonly string _producerId = $"baton-cli-{Machine.Ids.NewGuid():N}";
     private long _sequence;
 
     public async Task<TopicView> DescribeAsync(CancellationToken ct) =>

@@ -78,7 +78,7 @@ internal static class ProduceCommand
 
         if (await TopicListing.FindAsync(cluster, topic, ct) is { Topics: [var found] })
         {
-            return Random.Shared.Next(found.Partitions.Count);
+            return Machine.Random.Next(found.Partitions.Count);
         }
 
         await ExitCode.SayAsync($"There is no topic {Printable.Plain(topic)} yet. A message creates it, if the cluster allows that.");

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
-using System.Security.Cryptography;
+using Baton.Core.Ids;
 
 namespace Baton.Core.Api;
 
@@ -97,7 +97,7 @@ public sealed record KafkaStamp(long ProducerId, short Epoch, int FirstSequence)
     public const long FirstGatewayId = 1L << 62;
 
     /// <summary>An id of 62 random bits, which is unique without a record. Most clients get an <see cref="Producers.IssuedId"/>.</summary>
-    public static long NewProducerId() => (long)(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) >> 2);
+    public static long NewProducerId(IdSource ids) => ids.NewNumber(bits: 62);
 
     /// <summary>Stands before the id of a Kafka producer, where no other producer's id can begin so.</summary>
     private const char Mark = 'K';

@@ -24,7 +24,7 @@ public sealed class Connector(ITransport transport, TlsTrust trust, TimeProvider
 
             // Sooner than a node closes it: a request that met the closing would be taken for the end of the node.
             PooledConnectionIdleTimeout = TimeSpan.FromMinutes(1),
-            PooledConnectionLifetime = options.Lifetime,
+            PooledConnectionLifetime = transport.RenewsConnections ? options.Lifetime : Timeout.InfiniteTimeSpan,
             AllowAutoRedirect = options.FollowsRedirects,
             UseProxy = options.UsesProxy,
             UseCookies = false,

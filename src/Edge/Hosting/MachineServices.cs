@@ -1,3 +1,4 @@
+using Baton.Core.Ids;
 using Baton.Edge.Connections;
 using Baton.Edge.Listeners;
 using Microsoft.Extensions.DependencyInjection;
@@ -5,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Baton.Edge.Hosting;
 
-/// <summary>What a program takes from its machine: the clock, randomness, the network and its file descriptors.</summary>
+/// <summary>What a program takes from its machine: the clock, randomness, ids, the network and its file descriptors.</summary>
 public static class MachineServices
 {
     /// <summary>Registers the real ones. Another registration, earlier or later, replaces each.</summary>
@@ -15,6 +16,7 @@ public static class MachineServices
         services.TryAddKeyedSingleton<TimeProvider>(MachineTime.Key, TimeProvider.System);
         services.TryAddSingleton(Random.Shared);
 #pragma warning restore RS0030
+        services.TryAddSingleton(IdSource.Secure);
         services.TryAddSingleton<ITransport, TcpTransport>();
         services.TryAddSingleton<Connector>();
         services.TryAddSingleton<FileDescriptorLimit>(FileDescriptors.ReadLimit);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Ids;
 using Baton.Core.Witness;
 using Baton.Edge.Connections;
 using Baton.Edge.Peers;
@@ -22,17 +23,22 @@ public sealed class FailureMessages : IDisposable
 
     private readonly TimeProvider _time;
     private readonly IMessageQueues? _queues;
+    private readonly IdSource? _ids;
     private readonly PeerClient _client;
     private readonly Peer _controlPlane;
     private readonly string _apiPath;
 
     /// <summary>Sends by <paramref name="queues"/> where there are any.</summary>
     public FailureMessages(
-        IOptions<ControlPlaneSettings> controlPlane, Connector connector, TimeProvider time, IMessageQueues? queues = null)
+        IOptions<ControlPlaneSettings> controlPlane,
+        Connector connector,
+        TimeProvider time,
+        IMessageQueues? queues = null,
+        IdSource? ids = null)
     {
         ArgumentNullException.ThrowIfNull(controlPlane);
         ArgumentNullException.ThrowIfNull(connector);
-        (_time, _queues) = (time, queues);
+        (_time, _queues, _ids) = (time, queues, ids);
         var options = new ConnectionOptions { ConnectTimeout = CallTimeout, UsesProxy = true, FollowsRedirects = true };
         _client = new PeerClient(connector.CreateHandler(options), time);
         _controlPlane = _client.ControlPlane(controlPlane.Value);
@@ -41,7 +47,7 @@ public sealed class FailureMessages : IDisposable
 
     /// <summary>The message that says what <paramref name="report"/> says of a node.</summary>
     /// <exception cref="ApiException"><see cref="ApiErrorCode.InvalidArgument"/>: it says nothing that can be acted on.</exception>
-    public static UrgentFailoverMessage MessageOf(string nodeId, NodeFailedRequest report, DateTimeOffset now)
+    public static UrgentFailoverMessage MessageOf(string nodeId, NodeFailedRequest report, DateTimeOffset now, IdSource? ids = null)
     {
         ArgumentNullException.ThrowIfNull(report);
         if (!Names.IsValidId(nodeId))
@@ -54,7 +60,7 @@ public sealed class FailureMessages : IDisposable
             throw Invalid($"'reason' must say in 1 to {MaxReason} characters what was observed.");
         }
 
-        var eventId = report.EventId ?? Guid.NewGuid().ToString("N");
+        var eventId = report.EventId ?? (ids ?? IdSource.Secure).NewGuid().ToString("N");
         if (!Names.IsValidId(eventId) || report.ObservedBy?.Length > MaxObserver)
         {
             throw Invalid(
@@ -103,7 +109,7 @@ public sealed class FailureMessages : IDisposable
         // Here a failover begins for those who look at it afterwards.
         using var span = FailoverTrace.Begin("Report")?.SetTag("baton.node", nodeId).SetTag("baton.reason", report.Reason);
         report = span is null ? report : report with { Traceparent = span.Id };
-        var message = MessageOf(nodeId, report, _time.GetUtcNow());
+        var message = MessageOf(nodeId, report, _time.GetUtcNow(), _ids);
         if (_queues is not null)
         {
             await EnqueueAsync(_queues, message, cancellationToken);

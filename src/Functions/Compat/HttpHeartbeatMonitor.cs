@@ -1,5 +1,6 @@
 using Baton.Core.Cluster;
 using Baton.Core.Detection;
+using Baton.Core.Ids;
 using Baton.Core.Recovery;
 using Baton.Core.Time;
 using Baton.Edge.Queues;
@@ -21,6 +22,7 @@ internal sealed class HttpHeartbeatMonitor(
     FailoverOptions failover,
     RecoveryOptions recovery,
     TimeProvider time,
+    IdSource ids,
     ILogger<HttpHeartbeatMonitor> logger)
 {
     private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(1);
@@ -86,7 +88,7 @@ internal sealed class HttpHeartbeatMonitor(
         var check = _detector.Polled(state, seen, failover.HeartbeatTimeout, Gap / 2, began, time.GetUtcNow());
         foreach (var (nodeId, request) in check.Reports)
         {
-            var message = FailureMessages.MessageOf(nodeId, request, time.GetUtcNow());
+            var message = FailureMessages.MessageOf(nodeId, request, time.GetUtcNow(), ids);
             logger.LogWarning("Node {NodeId} missed its heartbeats; reporting it for failover: {Reason}", nodeId, request.Reason);
             await FailureMessages.EnqueueAsync(queues, message, cancellationToken);
         }

@@ -6,6 +6,7 @@ using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Hooks;
+using Baton.Core.Ids;
 using Baton.Edge.Queues;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Tables;
@@ -19,7 +20,7 @@ namespace Baton.Functions.Hooks;
 /// what tells of it. Failovers leave notes in the cluster's state, which are taken over from there.
 /// </summary>
 internal sealed class HookOutbox(
-    HookOptions options, ControlPlaneTables tables, IMessageQueues queues, TimeProvider time, ILogger<HookOutbox> logger)
+    HookOptions options, ControlPlaneTables tables, IMessageQueues queues, TimeProvider time, IdSource ids, ILogger<HookOutbox> logger)
 {
     private const string Partition = StandingRow.Partition;
 
@@ -180,9 +181,9 @@ internal sealed class HookOutbox(
         return (events, mark);
     }
 
-    private static TableTransactionAction Added(HookEvent told, DateTimeOffset at)
+    private TableTransactionAction Added(HookEvent told, DateTimeOffset at)
     {
-        var id = $"msg_{Guid.NewGuid():N}";
+        var id = $"msg_{ids.NewGuid():N}";
         var rowKey = string.Create(CultureInfo.InvariantCulture, $"{FirstKey}{at.UtcTicks:D19}-{id}");
         var body = JsonSerializer.Serialize(told.ToBody(id, at), BatonJson.Options);
         return new TableTransactionAction(

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Hooks;
+using Baton.Core.Ids;
 using Baton.Core.Replication;
 using Baton.Edge.Hosting;
 using Baton.Functions.Operations;
@@ -22,6 +23,7 @@ internal sealed class PromotionVeto(
     TimelineStore timeline,
     ClusterOptions cluster,
     TimeProvider time,
+    IdSource ids,
     ILogger<PromotionVeto> logger)
 {
     private const string WayRound =
@@ -47,7 +49,7 @@ internal sealed class PromotionVeto(
             return null;
         }
 
-        var id = $"msg_{Guid.NewGuid():N}";
+        var id = $"msg_{ids.NewGuid():N}";
         if (update.IgnoreVeto)
         {
             await TellAsync("was requested without calling the veto hook");
@@ -90,7 +92,7 @@ internal sealed class PromotionVeto(
             return null;
         }
 
-        var id = $"msg_{Guid.NewGuid():N}";
+        var id = $"msg_{ids.NewGuid():N}";
         var asked = new HookEvent(AutomaticPromotion.Type, promotion).ToBody(id, time.GetUtcNow());
         var reply = await client.PostAsync(
             hook, id, JsonSerializer.SerializeToUtf8Bytes(asked, BatonJson.Options), wantsAnswer: true, cancellationToken);

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Azure;
 using Azure.Data.Tables;
 using Baton.Core.Api;
+using Baton.Core.Ids;
 using Baton.Edge.Queues;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Tables;
@@ -38,7 +39,12 @@ internal sealed record LookMessage(string Id, string? After = null);
 /// the queue is away work begins without looks.
 /// </summary>
 internal sealed class LookChain(
-    ControlPlaneTables tables, IMessageQueues queues, TimeProvider time, ConditionalWrite conditional, ILogger<LookChain> logger)
+    ControlPlaneTables tables,
+    IMessageQueues queues,
+    TimeProvider time,
+    ConditionalWrite conditional,
+    IdSource ids,
+    ILogger<LookChain> logger)
 {
     /// <summary>The pace while nothing is urgent; also how long after asking work may take to be written.</summary>
     public static readonly TimeSpan Pace = TimeSpan.FromSeconds(10);
@@ -166,7 +172,7 @@ internal sealed class LookChain(
         }
     }
 
-    private static string NewId() => Guid.NewGuid().ToString("N");
+    private string NewId() => ids.NewGuid().ToString("N");
 
     // Read by a version that knows no looks it asks for a reconciliation, which does no harm.
     private Task SendAsync(LookMessage look, TimeSpan delay, CancellationToken cancellationToken)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Drill;
+using Baton.Core.Ids;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
 using Baton.Functions.Reconcile;
@@ -16,7 +17,7 @@ namespace Baton.Functions.Nodes;
 /// who notices, and who leads next, is as after any failure.
 /// </summary>
 internal sealed class NodeDrill(
-    ClusterStateStore states, OperationStore operations, NodeClient nodes, TimelineStore timeline, TimeProvider time)
+    ClusterStateStore states, OperationStore operations, NodeClient nodes, TimelineStore timeline, TimeProvider time, IdSource ids)
 {
     private const int MaxBodyBytes = 16 * 1024;
 
@@ -58,7 +59,7 @@ internal sealed class NodeDrill(
         await OrderAsync(state.Nodes[nodeId].Endpoint, nodeId, order.OutageMs, cancellationToken);
 
         // The node fails now: whoever hung up wants it on the timeline all the same.
-        var id = $"drill-{Guid.NewGuid():N}";
+        var id = $"drill-{ids.NewGuid():N}";
         var seconds = (order.OutageMs / 1_000d).ToString("0.#", CultureInfo.InvariantCulture);
         var summary = $"Drill: node {nodeId} stops responding for {seconds} s.";
         var entry = new TimelineEntry(id, TimelineKinds.Drill, time.GetUtcNow(), summary);

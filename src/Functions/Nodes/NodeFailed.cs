@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Ids;
 using Baton.Edge.Queues;
 using Baton.Functions.Access;
 using Baton.Functions.Failover;
@@ -11,7 +12,7 @@ namespace Baton.Functions.Nodes;
 /// <summary>
 /// <c>POST /api/nodes/{nodeId}/failed</c>: a report that a node is gone, or that it cannot lead some of its channels, becomes one message on the urgent queue. Nothing is read or decided here.
 /// </summary>
-internal sealed class NodeFailed(ClusterAccess access, IMessageQueues queues, TimeProvider time)
+internal sealed class NodeFailed(ClusterAccess access, IMessageQueues queues, TimeProvider time, IdSource ids)
 {
     private const int MaxBodyBytes = 32 * 1024;
 
@@ -44,7 +45,7 @@ internal sealed class NodeFailed(ClusterAccess access, IMessageQueues queues, Ti
 
     private async Task<IResult> QueueAsync(string nodeId, NodeFailedRequest report, CancellationToken cancellationToken)
     {
-        var message = FailureMessages.MessageOf(nodeId, report, time.GetUtcNow()) with { Order = Orders.Present };
+        var message = FailureMessages.MessageOf(nodeId, report, time.GetUtcNow(), ids) with { Order = Orders.Present };
         await FailureMessages.EnqueueAsync(queues, message, cancellationToken);
         return Results.Json(new NodeFailedAccepted(message.EventId), BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Baton.Core.Cluster;
 using Baton.Core.Detection;
+using Baton.Core.Ids;
 using Baton.Edge.Queues;
 using Baton.Functions.Failover;
 using Baton.Functions.Looks;
@@ -27,7 +28,8 @@ internal sealed class PauseEnd(
     IMessageQueues queues,
     FailoverOptions options,
     TimeProvider time,
-    ConditionalWrite conditional)
+    ConditionalWrite conditional,
+    IdSource ids)
 {
     /// <summary>Looks whether a pause is over.</summary>
     /// <returns>How long the present one lasts; null where there is none any more.</returns>
@@ -69,7 +71,7 @@ internal sealed class PauseEnd(
         {
             var silence = now - heard.GetValueOrDefault(nodeId, node.HeldBack!.At);
             var report = FailureDetector.HeartbeatsMissed(nodeId, node.Incarnation, silence);
-            var message = FailureMessages.MessageOf(nodeId, report.Request, now);
+            var message = FailureMessages.MessageOf(nodeId, report.Request, now, ids);
             await FailureMessages.EnqueueAsync(queues, message, cancellationToken);
         }
 

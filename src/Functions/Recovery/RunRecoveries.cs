@@ -1,3 +1,4 @@
+using Baton.Core.Ids;
 using Baton.Core.Recovery;
 using Baton.Core.Time;
 using Baton.Functions.Nodes;
@@ -23,6 +24,7 @@ internal sealed class RunRecoveries(
     NodeClient nodes,
     RecoveryOptions options,
     TimeProvider time,
+    IdSource ids,
     ILogger<RunRecoveries> logger)
 {
     // With the grace for the last releases, well below the time after which an attempt counts as lost (OperationSweep.FirstSilence).
@@ -49,7 +51,7 @@ internal sealed class RunRecoveries(
             var calls = new RecoveryCalls(nodes, () => sessions.Linger(mostMs: 100), time, abort.Token);
             var rows = new Batcher<RowChange, bool>(
                 () => sessions.Linger(mostMs: 250), batch => ChangeAsync(batch, cancellationToken), oneAtATime: true, time);
-            var shared = new SliceContext(slice, actions, calls, rows, time, logger, stop.Token);
+            var shared = new SliceContext(slice, actions, calls, rows, time, ids, logger, stop.Token);
             return await RunSessionsAsync(shared, sessions, cancellationToken);
         }
         finally

@@ -1,4 +1,5 @@
 using Baton.Core.Cluster;
+using Baton.Core.Ids;
 using Baton.Core.Recovery;
 using Baton.Core.Retries;
 
@@ -10,6 +11,7 @@ namespace Baton.Functions.Recovery;
 /// <param name="Calls">Batches the calls to nodes.</param>
 /// <param name="Rows">Batches the changes of table <c>Recovery</c>.</param>
 /// <param name="Time">The clock.</param>
+/// <param name="Ids">Makes the revisions of stored runs.</param>
 /// <param name="Logger">The activity's logger.</param>
 /// <param name="Stop">The slice is over: sessions abandon their steps and store their progress.</param>
 internal sealed record SliceContext(
@@ -18,6 +20,7 @@ internal sealed record SliceContext(
     RecoveryCalls Calls,
     Batcher<RowChange, bool> Rows,
     TimeProvider Time,
+    IdSource Ids,
     ILogger Logger,
     CancellationToken Stop);
 
@@ -242,7 +245,7 @@ internal sealed class SessionRunner
 
         var progress = (isSettled || !Run.Sender.HasActiveSession ? _progress : EndedBy(settled?.Sender)) with { Unwritten = null };
         var slice = _shared.Slice;
-        var saved = new StoredRun(slice.Input.Pair.Leader, slice.InstanceId, Guid.NewGuid(), progress, isPinLogged, retryAt);
+        var saved = new StoredRun(slice.Input.Pair.Leader, slice.InstanceId, _shared.Ids.NewGuid(), progress, isPinLogged, retryAt);
         edit.Runs[Replica.ReplicaId] = saved;
         if (progress.Run!.IsOver)
         {

@@ -1,10 +1,11 @@
+using Baton.Core.Ids;
 using Baton.Functions.Requests;
 using Baton.Functions.Tables;
 
 namespace Baton.Functions.Timeline;
 
 /// <summary>Puts orders on the timeline that leave nothing else there.</summary>
-internal sealed class OrderLog(TimelineStore timeline, TimeProvider time, ILogger<OrderLog> logger)
+internal sealed class OrderLog(TimelineStore timeline, TimeProvider time, IdSource ids, ILogger<OrderLog> logger)
 {
     /// <summary>
     /// Notes the present order where somebody said who gave it, or why. It has been carried out, and stands without its note.
@@ -18,7 +19,7 @@ internal sealed class OrderLog(TimelineStore timeline, TimeProvider time, ILogge
             return;
         }
 
-        var entry = new TimelineEntry($"order-{Guid.NewGuid():N}", TimelineKinds.Ordered, time.GetUtcNow(), done, operationId);
+        var entry = new TimelineEntry($"order-{ids.NewGuid():N}", TimelineKinds.Ordered, time.GetUtcNow(), done, operationId);
         try
         {
             await timeline.AddAsync(entry.OrderedBy(order), CancellationToken.None);

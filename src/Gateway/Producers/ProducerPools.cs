@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Baton.Core.Ids;
 using Baton.Edge.Producers;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
@@ -14,13 +15,13 @@ internal sealed class ProducerPools
 {
     private readonly RouteTable _routes;
     private readonly int _most;
-    private readonly ProducerIds _ids = new("gw");
+    private readonly ProducerIds _ids;
     private readonly ConcurrentDictionary<string, ProducerPool> _channels = new(StringComparer.Ordinal);
     private readonly ProducerPool _firstAppends;
 
-    public ProducerPools(RouteTable routes, IOptions<GatewaySettings> settings)
+    public ProducerPools(RouteTable routes, IOptions<GatewaySettings> settings, IdSource ids)
     {
-        (_routes, _most) = (routes, settings.Value.ProducersPerChannel);
+        (_routes, _most, _ids) = (routes, settings.Value.ProducersPerChannel, new ProducerIds("gw", ids));
         _firstAppends = new ProducerPool(_ids, _most);
         routes.ChannelsDeleted += _ => ForgetDeleted();
     }

@@ -1,4 +1,5 @@
 using Baton.Core.Audit;
+using Baton.Core.Ids;
 using Baton.Core.Metadata;
 using Baton.Core.Retries;
 using Baton.Core.Time;
@@ -10,7 +11,7 @@ namespace Baton.Node.Cluster;
 /// Records who changed a topic, a group, a user or an ACL: in the log before the response, and on the timeline behind it. The
 /// node writes the table itself, so the control plane sleeps on. Entries that wait are lost if the process is killed.
 /// </summary>
-internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, ILogger<AuditTrail> log) : IJobSource
+internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, IdSource ids, ILogger<AuditTrail> log) : IJobSource
 {
     /// <summary>Entries that are written without a pause. After them one is written in each <see cref="Interval"/>.</summary>
     private const int Burst = 20;
@@ -117,7 +118,7 @@ internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, IL
     {
         lock (_gate)
         {
-            return _writing ?? (_backlog.Take($"change-{Guid.NewGuid():N}") is { } entry ? (entry, 0) : null);
+            return _writing ?? (_backlog.Take($"change-{ids.NewGuid():N}") is { } entry ? (entry, 0) : null);
         }
     }
 

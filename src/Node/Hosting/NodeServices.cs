@@ -1,5 +1,6 @@
 using Azure.Core;
 using Baton.Core.Cluster;
+using Baton.Core.Ids;
 using Baton.Edge.Access;
 using Baton.Edge.Bodies;
 using Baton.Edge.Connections;
@@ -111,6 +112,7 @@ internal static class NodeServices
             s.GetRequiredService<ILoggerFactory>(),
             s.GetRequiredService<Random>())
         {
+            Ids = s.GetRequiredService<IdSource>(),
             MaySplitBlocks = () => s.GetRequiredService<ClusterFeatures>().Supports(Feature.SplitBlocks),
         });
         services.AddSingleton<NodeSecrets>();

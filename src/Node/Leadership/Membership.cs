@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Ids;
 using Baton.Core.Retries;
 using Baton.Core.Time;
 using Baton.Edge.Jobs;
@@ -54,6 +55,7 @@ internal sealed partial class Membership(
     IOptions<NodeSettings> settings,
     TimeProvider time,
     Random random,
+    IdSource ids,
     ILogger<Membership> log) : IJobSource, IDisposable
 {
     /// <summary>Exit code of a node that has lost everything and cannot join again: whoever started it starts it anew.</summary>
@@ -79,7 +81,7 @@ internal sealed partial class Membership(
     /// <summary>
     /// Drawn once: the control plane tells by it this process from another with the same node id, before it or beside it.
     /// </summary>
-    public string Instance { get; } = Guid.NewGuid().ToString("N");
+    public string Instance { get; } = ids.NewGuid().ToString("N");
 
     /// <summary>The incarnation that the control plane knows this node by, or 0 while it has not joined.</summary>
     public long Incarnation { get; private set; }

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Baton.Core.Api;
+using Baton.Core.Ids;
 using Baton.Core.Metadata;
 using Baton.Core.Producers;
 using Baton.Core.Wal;
@@ -82,11 +83,12 @@ internal sealed class MetadataLog : IChannelObserver
     });
 
     /// <summary>Queues the record of a new producer id. The id may be given out when that record, or a later one, is durable.</summary>
-    public Task<(long ProducerId, Task Durable)> AppendProducerIdAsync(Func<bool> hasPeers) => Log.WriteLockedAsync(async () =>
-    {
-        var (producerId, record) = _producerIds.Prepare(Log.Machine, Head, hasPeers(), Log.Now);
-        return (producerId, await Log.QueueAsync(record));
-    });
+    public Task<(long ProducerId, Task Durable)> AppendProducerIdAsync(Func<bool> hasPeers, IdSource ids) =>
+        Log.WriteLockedAsync(async () =>
+        {
+            var (producerId, record) = _producerIds.Prepare(Log.Machine, Head, hasPeers(), Log.Now, ids);
+            return (producerId, await Log.QueueAsync(record));
+        });
 
     public void OnApplied(in AppliedRecord applied)
     {

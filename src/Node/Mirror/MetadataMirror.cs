@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Groups;
+using Baton.Core.Ids;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
@@ -29,6 +30,7 @@ internal sealed class MetadataMirror(
     ClusterFeatures features,
     IOptions<MirrorSettings> settings,
     TimeProvider time,
+    IdSource ids,
     ILogger<MetadataMirror> log) : IJobSource
 {
     private static readonly ExponentialBackoff Backoff = new(FirstMs: 50, MaxMs: 500);
@@ -92,7 +94,7 @@ internal sealed class MetadataMirror(
     {
         var head = await coordinator.Store.ReadQueuedAsync();
         var state = head.Mirror;
-        if (standing.Role!.StateToLead(state, role.ClusterId, Guid.NewGuid()) is { } next && next != state)
+        if (standing.Role!.StateToLead(state, role.ClusterId, ids.NewGuid()) is { } next && next != state)
         {
             if (next.Epoch > state?.Epoch)
             {

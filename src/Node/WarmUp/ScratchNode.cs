@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using Baton.Core.Ids;
 using Baton.Edge.Hosting;
 using Baton.Edge.Links;
 using Baton.Edge.Queues;
@@ -26,7 +27,7 @@ internal sealed class ScratchNode : ILinks, IAsyncDisposable
 
     private static readonly LinkPeer Peer = new(Id, new Uri("http://node.invalid"));
 
-    private readonly string _secret = Guid.NewGuid().ToString("N");
+    private readonly string _secret = IdSource.Secure.NewGuid().ToString("N");
     private readonly LinkClient _link;
     private readonly CancellationTokenSource _stop = new();
     private readonly WebApplication _app;

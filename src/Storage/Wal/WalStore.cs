@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Baton.Core.Ids;
 using Baton.Storage.Cache;
 using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.Logging;
@@ -51,6 +52,9 @@ public sealed class WalStore
         _history = new WalHistoryKeeper(storage, _retry, _fence, _reader, snapshots, _sweep, options, time);
         _discard = new WalDiscard(storage, _sweep, Directory, _retry, time);
     }
+
+    /// <summary>Makes the id by which an opening of a log or journal recognises its own writes.</summary>
+    public IdSource Ids { get; init; } = IdSource.Secure;
 
     /// <summary>
     /// Asked before a block above 4 MiB is written to an open segment; null means yes. After a no it goes in one append, as in versions
@@ -117,6 +121,8 @@ public sealed class WalStore
 
     internal TimeProvider Time => _time;
 
+    internal string NewOpenId() => Ids.NewGuid().ToString("N");
+
     internal ILogger Logger => _logger;
 
     /// <summary>Creates the container and the table unless they are there.</summary>
@@ -145,7 +151,7 @@ public sealed class WalStore
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
     /// <exception cref="WalJournalledException">Only a journal can open it. Nothing was changed or replayed.</exception>
     public Task<WalWriter> OpenAsync(string channel, long term, string owner, WalReplay? replay, CancellationToken cancellationToken) =>
-        OpenAsync(channel, term, owner, Guid.NewGuid().ToString("N"), replay, termAt: null, cancellationToken);
+        OpenAsync(channel, term, owner, NewOpenId(), replay, termAt: null, cancellationToken);
 
     /// <summary>Opens the own log of a journalled channel. <paramref name="termAt"/> gives the term of the record at an LSN.</summary>
     internal Task<WalWriter> OpenForFlushesAsync(

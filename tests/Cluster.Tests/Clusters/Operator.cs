@@ -60,7 +60,10 @@ internal sealed class Operator(TestCluster cluster) : IDisposable
         using var error = new StringWriter();
         var exitCode = await CommandLine.RunAsync(arguments, PortsWith(process ?? _process, output, error));
         var result = new CommandResult(exitCode, output.ToString().TrimEnd(), error.ToString().TrimEnd());
-        cluster.Log.Write(_process.Host, $"baton {string.Join(' ', arguments)}: {result.ExitCode}: {Summarize(result.Output)}");
+        var line = $"baton {string.Join(' ', arguments)}: {result.ExitCode}: {Summarize(result.Output)}";
+
+        // The folder has another name in each run, and the log must be the same.
+        cluster.Log.Write(_process.Host, line.Replace(_folder.FullName, "~", StringComparison.Ordinal));
         string[] secrets =
             [FunctionsHost.FunctionKey, FunctionsHost.AdminKey, Region.ClientSecret, .. cluster.Regions.Select(r => r.ReplicationSecret)];
         Assert.All(secrets, secret => Assert.DoesNotContain(secret, result.Output, StringComparison.Ordinal));
@@ -132,7 +135,12 @@ internal sealed class Operator(TestCluster cluster) : IDisposable
     }
 
     private MachinePorts PortsWith(VirtualProcess process, TextWriter output, TextWriter error) =>
-        new(process, cluster.Network.TransportOf(process), Variable, output, error) { Input = new StringReader(Input) };
+        new(process, cluster.Network.TransportOf(process), Variable, output, error)
+        {
+            Input = new StringReader(Input),
+            Random = cluster.Random,
+            Ids = cluster.Ids,
+        };
 
     private string? Variable(string name) => name == ClusterProfiles.PathVariable ? ProfilesFile : Variables.GetValueOrDefault(name);
 }

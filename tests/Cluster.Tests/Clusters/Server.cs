@@ -106,13 +106,14 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
         await UntilStartedAsync();
     }
 
-    /// <summary>Replaces a program's ports: clock, randomness, network, storage, queues and log.</summary>
+    /// <summary>Replaces a program's ports: clock, randomness, ids, network, storage, queues and log.</summary>
     public void Configure(WebApplicationBuilder builder)
     {
         var (services, process) = (builder.Services, Process);
         builder.Configuration.AddCommandLine([.. Settings]);
         services.AddKeyedSingleton<TimeProvider>(MachineTime.Key, process);
         services.AddSingleton(new Random(cluster.Random.Next()));
+        services.AddSingleton(cluster.Ids);
         services.AddSingleton(cluster.Network.TransportOf(process));
         services.AddSingleton<FileDescriptorLimit>(() => FileDescriptors);
         services.AddSingleton<StorageClientSetup>(client => StorageService.Connect(client, process, cluster.Accounts));

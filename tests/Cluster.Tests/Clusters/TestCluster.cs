@@ -3,6 +3,7 @@ using Azure.Storage.Blobs;
 using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Runtime;
 using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Ids;
 using Microsoft.Extensions.Logging;
 
 [assembly: VirtualTime(HasOwnClocks = true)]
@@ -12,7 +13,7 @@ namespace Baton.Cluster.Tests.Clusters;
 /// <summary>What a <see cref="TestCluster"/> consists of.</summary>
 internal sealed record ClusterPlan
 {
-    /// <summary>Decides latencies, jitter and the balancers' choices.</summary>
+    /// <summary>Decides latencies, jitter, ids and the balancers' choices.</summary>
     public int Seed { get; init; }
 
     /// <summary>1 is region <c>a</c>; 2 adds <c>b</c>, and the witness' account in <c>w</c>; 3 adds <c>c</c>. None is attached.</summary>
@@ -53,7 +54,7 @@ internal sealed class TestCluster
 
     private TestCluster(ClusterPlan plan)
     {
-        (Plan, Random) = (plan, new Random(plan.Seed));
+        (Plan, Random, Ids) = (plan, new Random(plan.Seed), IdSource.Seeded(plan.Seed));
         Network = new Network(Clock, Random);
         Log = new TestLog(Clock, plan.LogLevel, plan.OnLog ?? _lines.Add);
         Test = Network.Spawn("test");
@@ -65,6 +66,8 @@ internal sealed class TestCluster
     public VirtualClock Clock { get; } = new(isExact: false);
 
     public Random Random { get; }
+
+    public IdSource Ids { get; }
 
     public Network Network { get; }
 
@@ -98,6 +101,7 @@ internal sealed class TestCluster
     {
         // A program's main thread would run beside the pool's.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        using var timers = RealTimers.Suspend();
         var cluster = new TestCluster(plan);
         try
         {

@@ -13,6 +13,8 @@ internal sealed class Network(VirtualClock clock, Random random)
     private readonly List<Func<VirtualProcess, VirtualProcess, bool>> _cuts = [];
     private readonly List<Action> _held = [];
     private readonly Dictionary<VirtualProcess, HashSet<VirtualSocket>> _sockets = [];
+    private readonly PriorityQueue<Action, long> _closing = new();
+    private long _lastSocketNumber;
 
     /// <summary>Processes on a bad link: a third of their packets, in both directions, are up to ten seconds late.</summary>
     public HashSet<VirtualProcess> Congested { get; } = [];
@@ -113,6 +115,15 @@ internal sealed class Network(VirtualClock clock, Random random)
 
     public ITransport TransportOf(VirtualProcess process) => new Transport(this, process);
 
+    public long NextSocketNumber() => ++_lastSocketNumber;
+
+    /// <summary>Sockets that close at once do so oldest first. An HTTP handler closes them by hash codes, which vary by run.</summary>
+    public void Close(long socketNumber, Action sendEnd)
+    {
+        _closing.Enqueue(sendEnd, socketNumber);
+        clock.Schedule(TimeSpan.Zero, () => _closing.Dequeue()());
+    }
+
     public void Forget(VirtualSocket socket) => _sockets.GetValueOrDefault(socket.Process)?.Remove(socket);
 
     private async Task ReapAsync(VirtualProcess process)
@@ -175,6 +186,8 @@ internal sealed class Network(VirtualClock clock, Random random)
 
     private sealed class Transport(Network network, VirtualProcess process) : ITransport
     {
+        public bool RenewsConnections => false;
+
         public ValueTask<Stream> ConnectAsync(DnsEndPoint endpoint, CancellationToken cancellationToken) =>
             new(network.ConnectAsync(process, endpoint, cancellationToken));
     }

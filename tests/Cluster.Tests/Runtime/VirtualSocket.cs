@@ -12,6 +12,7 @@ internal sealed class VirtualSocket : Stream
         new(pauseWriterThreshold: 0, resumeWriterThreshold: 0, useSynchronizationContext: false);
 
     private readonly Network _network;
+    private readonly long _number;
     private readonly Pipe _received = new(Unbounded);
     private readonly Stream _reader;
     private readonly Queue<Action> _inFlight = new();
@@ -23,7 +24,7 @@ internal sealed class VirtualSocket : Stream
 
     private VirtualSocket(Network network, VirtualProcess process)
     {
-        (_network, Process) = (network, process);
+        (_network, Process, _number) = (network, process, network.NextSocketNumber());
         _reader = _received.Reader.AsStream();
     }
 
@@ -126,11 +127,11 @@ internal sealed class VirtualSocket : Stream
         if (!_hasSentEnd)
         {
             _hasSentEnd = true;
-            Transmit(() =>
+            _network.Close(_number, () => Transmit(() =>
             {
                 _peer._isReset = isReset;
                 _peer.EndInput(isReset ? ResetError() : null);
-            });
+            }));
         }
     }
 

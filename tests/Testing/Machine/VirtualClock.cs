@@ -54,7 +54,9 @@ internal sealed class VirtualClock(bool isExact)
     {
         lock (_lock)
         {
-            return isExact && ++_reads < MaxFreeReadsPerInstant ? Elapsed : Elapsed += TimeSpan.FromMicroseconds(1);
+            // Kestrel's heartbeat thread reads the clock every real second, and must not move it.
+            var isFree = !Thread.CurrentThread.IsThreadPoolThread || (isExact && ++_reads < MaxFreeReadsPerInstant);
+            return isFree ? Elapsed : Elapsed += TimeSpan.FromMicroseconds(1);
         }
     }
 

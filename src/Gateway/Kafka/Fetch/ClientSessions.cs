@@ -1,4 +1,4 @@
-using System.Security.Cryptography;
+using Baton.Core.Ids;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Kafka;
@@ -10,7 +10,7 @@ namespace Baton.Gateway.Kafka.Fetch;
 /// Kafka's fetch sessions (KIP-227). An incremental request is expanded to all partitions of its session, is authorized and served like
 /// any other, and gets what has changed. A session belongs to one user at this gateway: for anyone else it does not exist.
 /// </summary>
-internal sealed class ClientSessions(TimeProvider time)
+internal sealed class ClientSessions(TimeProvider time, IdSource ids)
 {
     public const int MaxSessions = 10_000;
     public const int MaxPartitions = 250_000;
@@ -73,7 +73,7 @@ internal sealed class ClientSessions(TimeProvider time)
     }
 
     // Random, so that a client that comes from another gateway does not meet a session with its id and epoch.
-    private int NewId() => RandomNumberGenerator.GetInt32(1, int.MaxValue) is var id && !_sessions.ContainsKey(id) ? id : NewId();
+    private int NewId() => (int)ids.NewNumber(bits: 31) is > 0 and var id && !_sessions.ContainsKey(id) ? id : NewId();
 
     // It evicts a session that is no longer used, or else an old one with fewer partitions.
     private bool TryAdd(ClientSession session)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Baton.Core.Api;
+using Baton.Core.Ids;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Mirror;
@@ -17,7 +18,7 @@ namespace Baton.Gateway.Kafka.Groups;
 /// While nobody leads it they are held; at last they get the error that the client does least about.
 /// </summary>
 internal sealed partial class GroupRequests(
-    Forwarder forwarder, Brokers brokers, IOptions<GatewaySettings> settings, ILogger<GroupRequests> log)
+    Forwarder forwarder, Brokers brokers, IOptions<GatewaySettings> settings, IdSource ids, ILogger<GroupRequests> log)
 {
     private const string NeedsUpgrade = "group.protocol=consumer needs version 0.4.0 on all nodes. Upgrade them, or use classic.";
 
@@ -165,10 +166,10 @@ internal sealed partial class GroupRequests(
     };
 
     /// <summary>Later versions have lists where earlier ones have one group, or one member.</summary>
-    private static object InHighestVersion(object request, short version) => request switch
+    private object InHighestVersion(object request, short version) => request switch
     {
         // If the coordinator chose the id, a retry of the join would add a second member.
-        ConsumerGroupHeartbeatRequest { MemberId: "", MemberEpoch: 0 } r when version == 0 => r with { MemberId = $"{Guid.NewGuid():N}" },
+        ConsumerGroupHeartbeatRequest { MemberId: "", MemberEpoch: 0 } r when version == 0 => r with { MemberId = $"{ids.NewGuid():N}" },
         LeaveGroupRequest { Members.Count: 0 } r => r with { Members = [new LeavingMember(r.MemberId, null)] },
         OffsetFetchRequest { Groups.Count: 0 } r => r with { Groups = [new OffsetFetchGroup(r.GroupId, r.Topics)] },
         _ => request,

@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Threading.Channels;
 using Baton.Core.Api;
+using Baton.Core.Ids;
 using Baton.Edge.Answers;
 using Baton.Edge.Bodies;
 using Baton.Edge.Limits;
@@ -32,6 +33,7 @@ internal sealed partial class KafkaConnections(
     LimitMonitor limits,
     IOptions<KafkaSettings> settings,
     TimeProvider time,
+    IdSource ids,
     ILogger<KafkaConnections> log) : ConnectionHandler
 {
     /// <summary>Requests of one connection that are worked on together; librdkafka sends as many as it is let.</summary>
@@ -51,7 +53,7 @@ internal sealed partial class KafkaConnections(
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
         var host = (connection.RemoteEndPoint as IPEndPoint)?.Address.ToString() ?? "";
-        using var client = new KafkaClient(host, secrets.NewClient()) { ConnectedAt = time.GetTimestamp() };
+        using var client = new KafkaClient(host, secrets.NewClient(), ids) { ConnectedAt = time.GetTimestamp() };
         if (!open.TryAdd(client, connection))
         {
             return;

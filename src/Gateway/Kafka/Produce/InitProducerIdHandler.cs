@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Ids;
 using Baton.Core.Producers;
 using Baton.Gateway.Forwarding;
 using Baton.Kafka;
@@ -7,7 +8,7 @@ using Baton.Kafka.Messages;
 namespace Baton.Gateway.Kafka.Produce;
 
 /// <summary>InitProducerId without a transactional id. Such a producer always gets a new id, and raises its epoch itself.</summary>
-internal sealed class InitProducerIdHandler(LeaderCalls leaders, ILogger<InitProducerIdHandler> log)
+internal sealed class InitProducerIdHandler(LeaderCalls leaders, IdSource ids, ILogger<InitProducerIdHandler> log)
 {
     /// <summary>Outlasts a failover of the metadata leader. A longer outage must not keep producers from healthy partitions.</summary>
     private static readonly TimeSpan Hold = TimeSpan.FromSeconds(5);
@@ -25,7 +26,7 @@ internal sealed class InitProducerIdHandler(LeaderCalls leaders, ILogger<InitPro
         catch (ApiException e)
         {
             // A node before 0.5.0 has no such route.
-            var id = KafkaStamp.NewProducerId();
+            var id = KafkaStamp.NewProducerId(ids);
             log.Log(
                 e.Error.Code == ApiErrorCode.NotFound ? LogLevel.Debug : LogLevel.Warning,
                 "Failed to get a producer id from the metadata leader: {Reason}. The producer gets the random id {ProducerId}, "

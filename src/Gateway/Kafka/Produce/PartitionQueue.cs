@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Baton.Core.Api;
+using Baton.Core.Ids;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
@@ -22,7 +23,7 @@ namespace Baton.Gateway.Kafka.Produce;
 /// behind a batch that is not, and renumbering cannot write a batch twice. The queue keeps the state, and <see cref="QueueRules"/> decide.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer.")]
-internal sealed class PartitionQueue(string topic, int partition, BatchSender sender, StallGuard guard, TimeProvider time)
+internal sealed class PartitionQueue(string topic, int partition, BatchSender sender, StallGuard guard, TimeProvider time, IdSource ids)
 {
     private const string PreviousNotWritten = "the previous batch was not written";
 
@@ -36,7 +37,7 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
 
     /// <summary>The last attempt failed, so the oldest batch goes alone.</summary>
     private bool _isProbing;
-    private long _producerId = NewProducerId();
+    private long _producerId = NewProducerId(ids);
     private int _sequence;
 
     /// <summary>The last batch of an idempotent producer that has left the queue as its oldest.</summary>
@@ -165,11 +166,11 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
         lock (_lock)
         {
             _batches.ForEach(batch => batch.Stamp = null);
-            (_producerId, _sequence) = (NewProducerId(), 0);
+            (_producerId, _sequence) = (NewProducerId(ids), 0);
         }
     }
 
-    private static long NewProducerId() => KafkaStamp.FirstGatewayId | KafkaStamp.NewProducerId();
+    private static long NewProducerId(IdSource ids) => KafkaStamp.FirstGatewayId | KafkaStamp.NewProducerId(ids);
 
     private static bool Follows(QueuedBatch previous, KafkaStamp? next) =>
         previous.Stamp is { } stamp && next == stamp.After(previous.Records.Count);
@@ -248,7 +249,7 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
         {
             Rewind();
             _batches.RemoveAt(0);
-            (_producerId, _sequence) = (NewProducerId(), 0);
+            (_producerId, _sequence) = (NewProducerId(ids), 0);
             if (failure is not ApiException e)
             {
                 // Its client has gone, or the exception closes the connection.

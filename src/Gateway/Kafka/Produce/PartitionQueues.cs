@@ -1,3 +1,4 @@
+using Baton.Core.Ids;
 using Baton.Gateway.Settings;
 using Microsoft.Extensions.Options;
 
@@ -55,10 +56,10 @@ internal sealed class PartitionQueues
 
 /// <summary>Gives the queues of a connection the gateway's services.</summary>
 internal sealed class PartitionQueueFactory(
-    BatchSender sender, WriteProbes probes, IOptions<GatewaySettings> settings, TimeProvider time, ILogger<StallGuard> log)
+    BatchSender sender, WriteProbes probes, IOptions<GatewaySettings> settings, TimeProvider time, IdSource ids, ILogger<StallGuard> log)
 {
     public StallGuard CreateGuard(Func<IReadOnlyList<PartitionQueue>> queues) =>
         new(queues, probes, settings.Value.StallTimeout(), time, log);
 
-    public PartitionQueue CreateQueue(string topic, int partition, StallGuard guard) => new(topic, partition, sender, guard, time);
+    public PartitionQueue CreateQueue(string topic, int partition, StallGuard guard) => new(topic, partition, sender, guard, time, ids);
 }

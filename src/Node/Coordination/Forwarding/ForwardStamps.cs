@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Ids;
 using Baton.Core.Time;
 using Baton.Edge.Producers;
 using Baton.Node.Runtime;
@@ -6,12 +7,12 @@ using Baton.Node.Runtime;
 namespace Baton.Node.Coordination.Forwarding;
 
 /// <summary>Producers of this node's own, for what it sends on for clients that gave no stamp: sent again, because nobody knows whether it arrived, it is answered as the first time.</summary>
-internal sealed class ForwardStamps(TimeProvider time)
+internal sealed class ForwardStamps(TimeProvider time, IdSource ids)
 {
     /// <summary>Requests without a stamp that are sent on at the same time; more wait for one of them.</summary>
     private const int MaxProducers = 1_024;
 
-    private readonly ProducerPool _pool = new(new ProducerIds("fw"), MaxProducers);
+    private readonly ProducerPool _pool = new(new ProducerIds("fw", ids), MaxProducers);
 
     /// <summary>A stamp for one request; disposing of it gives its producer back.</summary>
     /// <exception cref="ApiException">Overloaded: none was given back in time.</exception>

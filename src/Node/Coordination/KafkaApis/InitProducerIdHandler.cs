@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Ids;
 using Baton.Core.Limits;
 using Baton.Core.Metadata;
 using Baton.Core.Transactions;
@@ -14,7 +15,7 @@ namespace Baton.Node.Coordination.KafkaApis;
 
 /// <summary>InitProducerId, for a transactional id. It fences earlier producers of that id, and ends their transaction.</summary>
 internal sealed class InitProducerIdHandler(
-    ClusterFeatures features, LimitMonitor limits, IOptions<MetadataSettings> settings, TimeProvider time)
+    ClusterFeatures features, LimitMonitor limits, IOptions<MetadataSettings> settings, TimeProvider time, IdSource ids)
     : IProducerHandler<InitProducerIdRequest>
 {
     public async Task<object> HandleAsync(
@@ -37,7 +38,7 @@ internal sealed class InitProducerIdHandler(
         // The decision follows the id's record in the log, so it need not wait for that.
         var newId = new TransactionCoordinator(coordinator.Store.Cached, time.GetUtcNow()).MayNeedProducerId(who.TransactionalId)
             ? (await coordinator.Store.QueueProducerIdAsync()).ProducerId
-            : KafkaStamp.NewProducerId();
+            : KafkaStamp.NewProducerId(ids);
         var (decision, state) = await coordinator.Transactions.DecideWithinLimitsAsync(
             who.TransactionalId, (rules, _) => rules.Init(who, request.TransactionTimeoutMs, newId, context.SeenVersion), ct);
         if (decision.Error != TransactionError.None)

@@ -1,13 +1,14 @@
 using System.Security.Cryptography;
 using System.Text;
 using Baton.Core.Groups;
+using Baton.Core.Ids;
 using Baton.Edge.Limits;
 using Baton.Kafka.Messages;
 
 namespace Baton.Node.Coordination.KafkaApis;
 
 /// <summary>JoinGroup. The response may wait for the other members, up to the rebalance timeout.</summary>
-internal sealed class JoinGroupHandler(LimitMonitor limits) : IKafkaHandler<JoinGroupRequest>
+internal sealed class JoinGroupHandler(LimitMonitor limits, IdSource ids) : IKafkaHandler<JoinGroupRequest>
 {
     private const int MaxPrefixLength = 100;
     private const int IdBytes = 16;
@@ -31,12 +32,12 @@ internal sealed class JoinGroupHandler(LimitMonitor limits) : IKafkaHandler<Join
     /// All attempts of a request get the same id, at any coordinator. Otherwise a late attempt of a static member would fence it, and a
     /// lost response would leave an id for which the next rebalance waits. Assignors sort by id, so the instance id comes first.
     /// </summary>
-    private static string NewMemberId(JoinGroupRequest request, RequestContext client)
+    private string NewMemberId(JoinGroupRequest request, RequestContext client)
     {
         var prefix = request.InstanceId ?? client.ClientId;
         var unique = client.Producer is { } stamp
             ? new Guid(SHA256.HashData(Encoding.UTF8.GetBytes($"{stamp.Id};{stamp.Sequence}")).AsSpan(0, IdBytes))
-            : Guid.NewGuid();
+            : ids.NewGuid();
         return $"{prefix[..Math.Min(prefix.Length, MaxPrefixLength)]}-{unique:N}";
     }
 

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Ids;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Node.Channels;
@@ -33,6 +34,7 @@ internal sealed class MetadataStore
     private readonly MetadataMetrics _metrics;
     private readonly MetadataSettings _settings;
     private readonly string _nodeId;
+    private readonly IdSource _ids;
 
     public MetadataStore(
         MetadataLog log,
@@ -41,9 +43,11 @@ internal sealed class MetadataStore
         MirrorRole role,
         MetadataMetrics metrics,
         IOptions<MetadataSettings> settings,
-        IOptions<NodeSettings> node)
+        IOptions<NodeSettings> node,
+        IdSource ids)
     {
         (_log, _copy, _role, _metrics, _settings, _nodeId) = (log, copy, role, metrics, settings.Value, node.Value.Id);
+        _ids = ids;
         Eviction = createEviction(this);
     }
 
@@ -149,7 +153,7 @@ internal sealed class MetadataStore
     /// one, is durable.
     /// </summary>
     public Task<(long ProducerId, Task Durable)> QueueProducerIdAsync() =>
-        _log.AppendProducerIdAsync(hasPeers: () => _role.Standing is { Replicates: true });
+        _log.AppendProducerIdAsync(hasPeers: () => _role.Standing is { Replicates: true }, _ids);
 
     private async Task<MetadataAppend> AppendAsync(MetadataWrite write, PairRole? awaitedBy)
     {

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Ids;
 using Baton.Edge.Fetch;
 using Baton.Edge.Links;
 using Baton.Node.Channels;
@@ -21,7 +22,8 @@ internal sealed class FetchSession(
     WaitingReaders readers,
     MirrorRole role,
     RequestMetrics metrics,
-    TimeProvider time) : ILinkHandler, IDisposable
+    TimeProvider time,
+    IdSource ids) : ILinkHandler, IDisposable
 {
     /// <summary>A gateway that gives up a read reuses its memory, although the response may still be queued here.</summary>
     private const int MaxQueuedBytes = 64 * 1024 * 1024;
@@ -29,7 +31,7 @@ internal sealed class FetchSession(
     /// <summary>A response up to this size overtakes the queue.</summary>
     private const int SmallBytes = 32 * 1024;
 
-    private readonly ChangeLog _changes = new(time);
+    private readonly ChangeLog _changes = new(time, ids);
     private readonly Lock _gate = new();
     private readonly Dictionary<Partition, Action> _watches = [];
     private (long? Epoch, long? Version) _role;

@@ -1,7 +1,7 @@
 namespace Baton.Storage.Wal.Journals;
 
 /// <summary>A request to open a channel in the node's journal.</summary>
-internal sealed class OpenRequest(string channel, long term, WalReplay replay, CancellationToken withdrawn)
+internal sealed class OpenRequest(string channel, long term, string openId, WalReplay replay, CancellationToken withdrawn)
 {
     private readonly System.Diagnostics.Activity? _span = WalTrace.Current;
     private DateTimeOffset _stepBegan = DateTimeOffset.UtcNow;
@@ -15,7 +15,7 @@ internal sealed class OpenRequest(string channel, long term, WalReplay replay, C
     public CancellationToken Withdrawn => withdrawn;
 
     /// <summary>Under which the channel's manifest is claimed at this term, now or at the first flush.</summary>
-    public string OpenId { get; } = Guid.NewGuid().ToString("N");
+    public string OpenId => openId;
 
     /// <summary>The manifest is claimed and marked as journalled, and its tail is sealed.</summary>
     public bool IsClaimed { get; set; }

@@ -47,7 +47,7 @@ public sealed class NodeJournal(WalStore store, string owner, int opensAtOnce) :
     private Task _handingOver = Task.CompletedTask;
     private JournalPass? _pass;
     private bool _isHandingOver;
-    private string _openId = Guid.NewGuid().ToString("N");
+    private string _openId = store.NewOpenId();
 
     /// <summary>Bytes that are in memory and in the journal, and not yet in their channels' own logs.</summary>
     public long UnflushedBytes => Current?.UnflushedBytes ?? 0;
@@ -81,7 +81,7 @@ public sealed class NodeJournal(WalStore store, string owner, int opensAtOnce) :
     {
         ChannelName.Check(channel);
         ArgumentOutOfRangeException.ThrowIfLessThan(term, 1);
-        var request = new OpenRequest(channel, term, replay, withdrawn);
+        var request = new OpenRequest(channel, term, store.NewOpenId(), replay, withdrawn);
         Enqueue(request);
         return request.Opened.Task;
     }
@@ -235,7 +235,7 @@ public sealed class NodeJournal(WalStore store, string owner, int opensAtOnce) :
         if (Current is { Stop.IsCancellationRequested: true })
         {
             await ReplaceAsync(null).ConfigureAwait(false);
-            _openId = Guid.NewGuid().ToString("N");
+            _openId = store.NewOpenId();
         }
 
         var directory = await store.Directory.ChangeAsync(d => d.HandOver(_openId, owner, requests.Select(r => (r.Channel, r.Term))), Stop)

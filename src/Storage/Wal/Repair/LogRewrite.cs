@@ -45,7 +45,7 @@ public sealed class LogRewrite
     {
         ArgumentNullException.ThrowIfNull(store);
         var isJournalled = await store.ReadManifestAsync(channel, ct).ConfigureAwait(false) is { IsJournalled: true };
-        var held = await store.Fence.ClaimAsync(channel, term, owner, Guid.NewGuid().ToString("N"), isJournalled, ct).ConfigureAwait(false);
+        var held = await store.Fence.ClaimAsync(channel, term, owner, store.NewOpenId(), isJournalled, ct).ConfigureAwait(false);
         await store.Directory.ReadAsync(ct).ConfigureAwait(false);
         var directory = await store.Directory.ChangeAsync(
             d => NotOvertaken(d, held.Manifest).TenuresOf(channel) is [.., var last] ? d.Abandon(last.Journal, [(channel, last.Term)]) : d,

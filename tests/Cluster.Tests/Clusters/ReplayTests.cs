@@ -1,0 +1,52 @@
+using System.Diagnostics;
+using System.Globalization;
+
+namespace Baton.Cluster.Tests.Clusters;
+
+[RealTime("Hash codes differ only between processes, so each life runs in its own.")]
+public sealed class ReplayTests
+{
+    /// <summary>This warning quotes the real garbage collector and thread pool.</summary>
+    private const string RealMeasurements = "garbage collection took";
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(15);
+
+    // All latencies come from one sequence of random numbers, so one packet more or less shifts the time of every later line.
+    [Theory, Tier(Tier.Nightly)]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task Two_processes_log_the_same_life(int seed)
+    {
+        var logs = await Task.WhenAll(TraceAsync(Seeds.First + seed), TraceAsync(Seeds.First + seed));
+
+        Assert.Contains(logs[0], line => line.Contains(" EVENT ", StringComparison.Ordinal));
+        foreach (var (one, other) in logs[0].Zip(logs[1]))
+        {
+            Assert.True(one == other, $"Seed {Seeds.First + seed} has diverged at or before these lines:\n{one}\n{other}");
+        }
+
+        Assert.Equal(logs[0].Length, logs[1].Length);
+    }
+
+    private static async Task<string[]> TraceAsync(int seed)
+    {
+        string[] arguments = [typeof(ReplayTests).Assembly.Location, "trace", seed.ToString(CultureInfo.InvariantCulture)];
+        using var life = Process.Start(new ProcessStartInfo("dotnet", arguments)
+        {
+            UseShellExecute = false,
+            RedirectStandardOutput = true,
+        })!;
+        using var timeout = new CancellationTokenSource(Timeout);
+        try
+        {
+            var log = await life.StandardOutput.ReadToEndAsync(timeout.Token);
+            return [.. log.Split('\n').Select(line => line.Split(RealMeasurements)[0])];
+        }
+        finally
+        {
+            life.Kill();
+        }
+    }
+}
