@@ -8,11 +8,16 @@ namespace Baton.Cluster.Tests.Clients;
 /// <summary>Kafka's admin requests. Each is repeated until it has taken effect, also if that was an earlier attempt.</summary>
 internal sealed class AdminClient(KafkaClient client)
 {
+    public const sbyte ScramSha256 = 1;
+
     private const int TimeoutMs = 20_000;
-    private const sbyte ScramSha256 = 1, Deny = 2, Allow = 3;
+    private const sbyte Deny = 2, Allow = 3;
     private const int ScramIterations = 4_096;
 
     public KafkaClient Client => client;
+
+    public static CreateAclsRequest RequestFor(IEnumerable<Acl> acls) => new([.. acls.Select(a => new AclCreation(
+        (sbyte)a.Resource, a.Name, (sbyte)a.Pattern, $"User:{a.User}", Acl.Wildcard, (sbyte)a.Operation, a.Deny ? Deny : Allow))]);
 
     /// <summary>Returns its id; null if it existed already.</summary>
     /// <param name="name">Its name.</param>
@@ -54,9 +59,7 @@ internal sealed class AdminClient(KafkaClient client)
 
     public Task CreateAclsAsync(IEnumerable<Acl> acls) => client.RetryAsync(async () =>
     {
-        var creations = acls.Select(a => new AclCreation(
-            (sbyte)a.Resource, a.Name, (sbyte)a.Pattern, $"User:{a.User}", Acl.Wildcard, (sbyte)a.Operation, a.Deny ? Deny : Allow));
-        var created = await client.CallControllerAsync<CreateAclsResponse>(new CreateAclsRequest([.. creations]));
+        var created = await client.CallControllerAsync<CreateAclsResponse>(RequestFor(acls));
         return created.Results.All(result => Check(result.Error, result.ErrorMessage));
     });
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Compression;
 using System.Runtime.InteropServices;
 using System.Text;
 using Baton.Core.Wal;
@@ -26,8 +27,9 @@ internal readonly record struct ProducerId(long Id, short Epoch);
 /// <summary>Record batches as clients write and read them.</summary>
 internal static class Batches
 {
-    private const int ChecksumAt = 17, AttributesAt = 21, ProducerAt = 43, EpochAt = 51, SequenceAt = 53;
+    private const int LengthAt = 8, ChecksumAt = 17, AttributesAt = 21, ProducerAt = 43, EpochAt = 51, SequenceAt = 53, RecordsAt = 61;
     private const short Transactional = 0x10;
+    private const byte GzipCodec = 1;
     private const string IdHeader = "id";
 
     public static byte[] Write(IEnumerable<Message> messages, DateTimeOffset now, ProducerId? producer, int sequence, bool isTransactional)
@@ -54,6 +56,22 @@ internal static class Batches
         }
 
         return batch;
+    }
+
+    public static byte[] Compress(byte[] batch)
+    {
+        using var stream = new MemoryStream();
+        stream.Write(batch.AsSpan(0, RecordsAt));
+        using (var gzip = new GZipStream(stream, CompressionLevel.Fastest, leaveOpen: true))
+        {
+            gzip.Write(batch.AsSpan(RecordsAt));
+        }
+
+        var compressed = stream.ToArray();
+        compressed[AttributesAt + 1] |= GzipCodec;
+        BinaryPrimitives.WriteInt32BigEndian(compressed.AsSpan(LengthAt), compressed.Length - LengthAt - sizeof(int));
+        BinaryPrimitives.WriteUInt32BigEndian(compressed.AsSpan(ChecksumAt), Crc32C.Compute(compressed.AsSpan(AttributesAt)));
+        return compressed;
     }
 
     /// <summary>The committed messages from <paramref name="position"/> on, which moves behind the last batch.</summary>

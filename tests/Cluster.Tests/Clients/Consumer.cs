@@ -27,6 +27,7 @@ internal sealed class Consumer(KafkaClient client)
 {
     private const sbyte ReadUncommitted = 0, ReadCommitted = 1;
     private const int MaxBytes = 1024 * 1024;
+    private const long Earliest = -2;
 
     public Dictionary<Partition, long> Positions { get; } = [];
 
@@ -88,7 +89,7 @@ internal sealed class Consumer(KafkaClient client)
             client.ForgetMetadata();
             if (error == KafkaError.OffsetOutOfRange)
             {
-                Positions[partition] = await EarliestAsync(leader, partition);
+                Positions[partition] = await OffsetAtAsync(leader, partition, Earliest);
                 error = KafkaError.NotLeaderOrFollower;
             }
         }
@@ -96,10 +97,9 @@ internal sealed class Consumer(KafkaClient client)
         return polled.Count > 0 ? polled : throw new KafkaException(error, $"Fetch at {leader.Host}");
     }
 
-    private async Task<long> EarliestAsync(KafkaConnection leader, Partition partition)
+    public async Task<long> OffsetAtAsync(KafkaConnection leader, Partition partition, long timestamp)
     {
-        const long earliest = -2;
-        var request = new ListOffsetsRequest(-1, ReadCommitted, [new(partition.Topic, [new(partition.Index, -1, earliest)])]);
+        var request = new ListOffsetsRequest(-1, ReadCommitted, [new(partition.Topic, [new(partition.Index, -1, timestamp)])]);
         var listed = (await leader.CallAsync<ListOffsetsResponse>(request, client.RequestTimeout)).Topics[0].Partitions[0];
         KafkaException.ThrowIf(listed.Error);
         return listed.Offset;

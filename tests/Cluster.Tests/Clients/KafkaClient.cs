@@ -1,5 +1,4 @@
 using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Runtime;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
@@ -22,6 +21,11 @@ internal sealed record ClientOptions
 
     /// <summary>Its <c>group.protocol</c> is <c>consumer</c>.</summary>
     public bool UsesConsumerProtocol { get; init; }
+
+    /// <summary>Its <c>compression.type</c> is <c>gzip</c>.</summary>
+    public bool Compresses { get; init; }
+
+    public short Acks { get; init; } = -1;
 
     public string User { get; init; } = "test";
 
@@ -73,6 +77,8 @@ internal sealed class KafkaClient(TestCluster cluster, string name, ClientOption
     public VirtualProcess Process { get; } = cluster.Network.Spawn($"client-{name}");
 
     public string Name => name;
+
+    public ClientOptions Options => options;
 
     public bool UsesConsumerProtocol => options.UsesConsumerProtocol;
 
@@ -160,6 +166,13 @@ internal sealed class KafkaClient(TestCluster cluster, string name, ClientOption
         }
 
         await Process.SleepAsync(TimeSpan.FromMilliseconds(Math.Min(100 << Math.Min(failures, 5), 2_000)));
+
+        // A secondary keeps naming itself on a connection that has not written.
+        if (failures > 1 && failure is KafkaException { Error: KafkaError.NotLeaderOrFollower } && !options.KeepsMetadataConnection)
+        {
+            _bootstrap = null;
+        }
+
         ForgetMetadata();
     }
 

@@ -54,7 +54,8 @@ internal sealed class Producer(KafkaClient client, ProducerId? id, string? trans
             lane = _lanes[(topic, partition)] = new Lane(topic, partition);
         }
 
-        var batch = new Batch(Batches.Write(messages, client.Process.GetUtcNow(), id, lane.NextSequence, transactionalId is not null));
+        var bytes = Batches.Write(messages, client.Process.GetUtcNow(), id, lane.NextSequence, transactionalId is not null);
+        var batch = new Batch(client.Options.Compresses ? Batches.Compress(bytes) : bytes);
         lane.NextSequence += messages.Count;
         lane.Pending.Add(batch);
         lane.Added.TrySetResult();
@@ -109,7 +110,7 @@ internal sealed class Producer(KafkaClient client, ProducerId? id, string? trans
     {
         var timeout = client.RequestTimeout;
         var request = new ProduceRequest(
-            transactionalId, Acks: -1, (int)timeout.TotalMilliseconds, [new(lane.Topic, [new(lane.Partition, batch.Bytes)])]);
+            transactionalId, client.Options.Acks, (int)timeout.TotalMilliseconds, [new(lane.Topic, [new(lane.Partition, batch.Bytes)])]);
         batch.Attempts++;
         var result = (await leader.CallAsync<ProduceResponse>(request, timeout)).Topics[0].Partitions[0];
         if (result.Error != KafkaError.None)

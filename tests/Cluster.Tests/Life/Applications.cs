@@ -11,7 +11,8 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
     private const int MaxBacklog = 8, MaxMembers = 3;
 
     private static readonly ClientOptions Java = new();
-    private static readonly ClientOptions Librdkafka = new() { Software = "librdkafka", RequestTimeout = TimeSpan.FromSeconds(60) };
+    private static readonly ClientOptions Librdkafka =
+        new() { Software = "librdkafka", Compresses = true, RequestTimeout = TimeSpan.FromSeconds(60) };
 
     private readonly List<KafkaClient> _steady = [];
     private readonly List<Copier> _members = [];
@@ -28,7 +29,7 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
     public void Start()
     {
         var clock = cluster.Clock;
-        clock.Watch(ProduceAsync(Steady("plain", Java), isIdempotent: false));
+        clock.Watch(ProduceAsync(Steady("plain", Java with { Acks = 1 }), isIdempotent: false));
         clock.Watch(ProduceAsync(Steady("java", Java), isIdempotent: true));
         clock.Watch(ProduceAsync(Steady("librdkafka", Librdkafka), isIdempotent: true));
         clock.Watch(ConsumeAsync(Steady("consumer", Java)));
@@ -38,7 +39,7 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
             clock.Watch(new GroupConsumer(client, ledger, Commits, pace, polled => NoteProgress(client.Name, polled)).RunAsync());
         }
 
-        clock.Watch(Payments.RunAsync(Steady("payer", Java)));
+        clock.Watch(Payments.RunAsync(Steady("payer", Java with { Compresses = true })));
         clock.Watch(HttpClients.ProduceAsync(Steady("http", Java), ledger, topics, pace));
         clock.Watch(RunBatchJobsAsync());
         var unnamed = new UnnamedProducers(cluster, ledger, topics, pace.WaitAsync, NoteProgress);
@@ -62,6 +63,18 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
         var client = new KafkaClient(cluster, $"report{_started++}", Java with { PointedAt = () => ledger.Acknowledging });
         await Task.WhenAll(Commits.FetchAsync(client, client.Name), client.Process.SleepAsync(delay));
         await Commits.CommitAsync(client, new GroupMetadata(client.Name), (0, _started), (1, 0));
+        client.Process.Kill();
+    }
+
+    /// <summary>A producer connects, and sends one batch of orders when <paramref name="go"/> has completed.</summary>
+    public async Task SendOnceAsync(Task go, bool isIdempotent, TimeSpan requestTimeout)
+    {
+        var options = Java with { PointedAt = () => ledger.Acknowledging, RequestTimeout = requestTimeout };
+        var client = new KafkaClient(cluster, $"job{_started++}", options);
+        var producer = isIdempotent ? (await Producer.InitAsync(client)).Producer : new Producer(client, id: null);
+        await client.RetryAsync(() => client.LeaderAsync(Topics.Orders, 0));
+        await go;
+        await SendAsync(client, producer, ledger.SendBatch(client.Name, isIdempotent, Topics.Orders, cluster.Random.Next(2)));
         client.Process.Kill();
     }
 
@@ -237,7 +250,15 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
                 var all = (await client.MetadataAsync()).Topics.OrderBy(t => t.Name != Topics.Orders).SelectMany(Partition.Of).ToList();
                 all.RemoveAll(p => readsUncommitted && p.Topic is Topics.Copy or Topics.Payments or Topics.Balances);
                 KafkaException.ThrowIf(all.Count == 0 ? KafkaError.UnknownTopicOrPartition : KafkaError.None);
+                var before = consumer.Positions.GetValueOrDefault(all[0]);
                 var polled = await consumer.PollAsync(all, TimeSpan.FromMilliseconds(500));
+
+                // In a pair, a replaced primary may take its successor's offsets for out of range.
+                if (consumer.Positions.GetValueOrDefault(all[0]) < before && cluster.Regions.Count == 1)
+                {
+                    throw new ViolationException(Promise.OnceInOrder, $"{client.Name} was reset from offset {before} of {all[0]}");
+                }
+
                 polled.ForEach(ledger.Read);
                 NoteProgress(client.Name, polled);
                 await (polled.Exists(p => p.Messages.Count > 0 && p.Range.To < p.StableEnd) ? Task.CompletedTask : pace.WaitAsync(client));

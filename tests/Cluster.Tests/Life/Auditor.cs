@@ -1,6 +1,7 @@
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Runtime;
+using Baton.Kafka.Messages;
 
 namespace Baton.Cluster.Tests.Life;
 
@@ -15,6 +16,9 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
+    private Partition? _bookmarked;
+
+    /// <summary>Returns when every cluster has all that clients were told before the mark.</summary>
     /// <param name="primary">The primary.</param>
     /// <param name="mark">Every application has finished something that began after this time.</param>
     public async Task AuditAsync(Region primary, TimeSpan mark)
@@ -32,8 +36,10 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
             CheckCopy(byName[(Topics.Copy, partition.Index)], byName[(Topics.Orders, partition.Index)], mark, began);
         }
 
+        await CheckSeekAsync(clients[0], byName[(Topics.Payments, 0)]);
+        await CheckBookmarkAsync(clients[0], byName.GetValueOrDefault((Topics.Kept, 0))?.Partition);
         applications.Copied.RemoveAll(commit => commit.At < began);
-        applications.Payments.Audit(logs, began);
+        await applications.Payments.AuditAsync(clients[0], logs, began);
         await applications.Commits.AuditAsync(clients[0], mark);
         await importer.AuditAsync(primary, byName);
         await DeleteRecordsAsync(clients, byName[(Topics.Queue, 0)]);
@@ -64,12 +70,12 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
     private async Task<Polled> AuditLogAsync(List<KafkaClient> clients, Partition partition, TimeSpan mark)
     {
         var log = await ReadCleanAsync(clients[0], partition, mark, first => first.HighWatermark);
+        ledger.Audit(log, mark);
         if (partition.Topic == Topics.Payments)
         {
-            ledger.Read(await HttpClients.ReadAsync(log));
+            ledger.Audit(await HttpClients.ReadAsync(log), mark);
         }
 
-        ledger.Audit(log, mark);
         foreach (var secondary in clients.Skip(1))
         {
             ledger.Audit(await ReadCleanAsync(secondary, partition, mark, _ => log.Messages is [.., var last] ? last.Offset + 1 : 0), mark);
@@ -113,6 +119,40 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
             throw new ViolationException(
                 Promise.NothingLost, $"{copy.Partition} lacks {input.Messages[copy.Messages.Count]}, and was committed to {committed}");
         }
+    }
+
+    // A consumer that seeks to a time must not pass a message of that time.
+    private async Task CheckSeekAsync(KafkaClient client, Polled log)
+    {
+        var message = log.Messages[cluster.Random.Next(log.Messages.Count)];
+        var offset = await client.RetryAsync(async () =>
+            await new Consumer(client).OffsetAtAsync(await client.BrokerAsync(0), log.Partition, message.Timestamp!.Value));
+        if (offset < 0 || offset > message.Offset)
+        {
+            throw new ViolationException(Promise.NothingLost, $"a seek in {log.Partition} to the time of {message} ends at {offset}");
+        }
+    }
+
+    // A committed offset goes and returns with its topic. In another topic of that name it would skip messages.
+    private async Task CheckBookmarkAsync(KafkaClient client, Partition? partition)
+    {
+        const string group = "bookmarks";
+        if (partition is not var (id, topic, index))
+        {
+            _bookmarked = null;
+            return;
+        }
+
+        var fetched = (await new GroupMember(client, group, topic).FetchCommitsAsync([index]))[0];
+        if (fetched.Offset < 0 ? partition == _bookmarked && !ledger.HasLoss : fetched.Metadata != $"{id}")
+        {
+            throw new ViolationException(Promise.CommittedOffsets, $"{partition} has {fetched}, after a commit for {_bookmarked}");
+        }
+
+        var commit = new OffsetCommitRequest(group, -1, "", null, -1, [new(topic, [new(index, 1, -1, $"{id}")])]);
+        await client.InsistAsync(async () =>
+            KafkaException.FirstOf((await client.CallCoordinatorAsync<OffsetCommitResponse>(KafkaClient.GroupKey, group, commit)).Topics));
+        _bookmarked = partition;
     }
 
     // No RPO covers DeleteRecords, so the secondary gets it before the next fault.

@@ -1,7 +1,6 @@
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Platform;
-using Baton.Cluster.Tests.Runtime;
 using Baton.Storage.Cluster;
 
 namespace Baton.Cluster.Tests.Life;
@@ -17,6 +16,7 @@ internal static class Faults
         Action inject = fault.Kind switch
         {
             EventKind.KillNode => () => node.Kill(duration),
+            EventKind.KillNodeInWrite => () => region.BusiestNode.Kill(duration),
             EventKind.KillAllNodes => () => region.Nodes.ToList().ForEach(each => each.Kill(duration)),
             EventKind.KillGateway => () => gateway.Kill(duration),
             EventKind.KillControlPlane => () => region.ControlPlane.Kill(duration),
@@ -61,6 +61,13 @@ internal static class Faults
             cluster.Clock.Schedule(duration, tap.Remove);
         }
     }
+
+    /// <summary>The node's writes to its logs take effect, and it gets no response.</summary>
+    public static void LoseWriteResponses(TestCluster cluster, Server node, TimeSpan duration) =>
+        AddStorageFaults(cluster, node.Region.Storage, duration, (caller, request) =>
+            caller.Host == node.Host && request.RequestUri!.Port == node.Region.Storage.BlobEndpoint.Port
+                ? StorageFault.ResponseLost
+                : StorageFault.None);
 
     // The node and one gateway keep each other, their clients and the logs. Only the fence in storage can tell them of the new leader.
     private static void HideFailover(TestCluster cluster, Server node, Server gateway, TimeSpan duration)

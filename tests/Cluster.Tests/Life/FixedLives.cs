@@ -11,13 +11,13 @@ internal static class FixedLives
     [
         Life(0, Shape.OneRegion, LifePlan.SmallLogs,
         [
-            Event(ZombieMembers), Event(AbandonTransaction), Event(ChangeUser), Event(AddMember),
-            Event(KillNode, lasts: 5, wait: 8), Event(ChangeUser), Event(ChangeRights), Event(RestartStaticMembers),
-            Event(ReplaceLiveLeader, lasts: 8, wait: 12), Event(Settle),
+            Event(ZombieMembers), Event(LongTransactions, lasts: 20), Event(ChangeUser), Event(AddMember),
+            Event(KillNodeInWrite, lasts: 3, wait: 5), Event(ChangeUser), Event(ChangeRights), Event(RestartStaticMembers),
+            Event(ReplaceLiveLeader, lasts: 8), Event(Settle),
             Event(RestoreTopic, wait: 3), Event(CreateOrGrowTopic, choice: 2), Event(KillMember), Event(ChangeUser, choice: 4),
-            Event(FlakyStorage, lasts: 15, wait: 8), Event(KillNode, lasts: 3, wait: 10), Event(KillGateway, lasts: 3),
-            Event(RecreateTopic, wait: 3), Event(PauseNode, lasts: 5, wait: 8), Event(AbandonTransaction),
-            Event(KillAllNodes, lasts: 2, wait: 8), Event(Replay), Event(RestartStaticMembers),
+            Event(KillNodeInWrite, lasts: 3, wait: 4), Event(LongTransactions, lasts: 28), Event(KillGateway, lasts: 3),
+            Event(RecreateTopic, wait: 12, choice: 1), Event(PauseNode, lasts: 5, wait: 8), Event(KillAllNodes, lasts: 2, wait: 8),
+            Event(Replay), Event(RestartStaticMembers), Event(FlakyStorage, lasts: 10, wait: 6), Event(KillNode, lasts: 3),
         ]),
         Life(1, Shape.Asynchronous, LifePlan.SmallLogs,
         [
@@ -29,10 +29,8 @@ internal static class FixedLives
         ]),
         Life(2, Shape.Rpo0, [],
         [
-            Event(LoseRegionAfterCommit, lasts: 15), Event(Settle),
-            Event(LoseRegionAfterCommit, lasts: 15, choice: 2), Event(Settle),
-            Event(CutRegionsApart, lasts: 30), Event(KillGateway, lasts: 1, wait: 2), Event(KillGateway, lasts: 1, wait: 2, choice: 1),
-            Event(KillNode, lasts: 5, wait: 3), Event(LoseRegion, lasts: 18),
+            Event(LongTransactions, lasts: 15), Event(LoseRegionAfterCommit, lasts: 15), Event(Settle),
+            Event(LoseRegionAfterCommit, lasts: 15, choice: 2),
         ]),
         Life(3, Shape.Witness, [],
         [

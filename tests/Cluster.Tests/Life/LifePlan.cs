@@ -34,7 +34,6 @@ internal enum EventKind
     StopMember,
     KillMember,
     ZombieMembers,
-    AbandonTransaction,
     RestartStaticMembers,
     SwitchGroupProtocol,
     ConnectionStorm,
@@ -42,8 +41,14 @@ internal enum EventKind
 
     // These disturb.
     PauseClient,
+
+    /// <summary>Two transactions stay open through the next events, and then one commits and one aborts. A third times out.</summary>
+    LongTransactions,
     RollingRestart,
     KillNode,
+
+    /// <summary>The busiest node dies with one write that is stored and not acknowledged, and others behind it that are neither.</summary>
+    KillNodeInWrite,
     KillAllNodes,
     KillGateway,
     KillControlPlane,

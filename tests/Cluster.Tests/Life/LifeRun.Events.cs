@@ -14,6 +14,9 @@ internal sealed partial class LifeRun
     /// <summary>Time for every application to commit, and too little for a witness to let the primary go on alone.</summary>
     private static readonly TimeSpan MirrorStall = TimeSpan.FromSeconds(3);
 
+    /// <summary>Time for a new client to connect, and to begin a transaction.</summary>
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(2);
+
     private static Task<bool> Do(Action action)
     {
         action();
@@ -49,20 +52,15 @@ internal sealed partial class LifeRun
 
     private async Task StartAsync(LifeEvent next)
     {
-        if (next.Kind is <= EventKind.RestoreTopic or > EventKind.Replay)
-        {
-            _pace.Rush();
-            Run(_applications.CommitOnceAsync(delay: TimeSpan.Zero));
-        }
-
-        _importer.Step();
-        await _cluster.AdvanceAsync(Lead);
         var region = next.AtSecondary && _pair is not null ? _cluster.PeerOf(_ledger.Acknowledging) : _ledger.Acknowledging;
-        if (next.Kind == EventKind.LoseRegionAfterCommit)
+        _importer.Step();
+        await (next.Kind switch
         {
-            await CommitUnmirroredAsync(region, next);
-        }
-
+            EventKind.LoseRegionAfterCommit => CommitUnmirroredAsync(region, next),
+            EventKind.KillNodeInWrite => WriteUnacknowledgedAsync(region),
+            <= EventKind.RestoreTopic or > EventKind.LongTransactions => RushAsync(),
+            _ => Task.CompletedTask,
+        });
         Run(NoteAsync());
         await _cluster.AdvanceAsync(next.Wait);
 
@@ -92,7 +90,7 @@ internal sealed partial class LifeRun
         EventKind.StopMember => Task.FromResult(_applications.StopMember(next.Choice)),
         EventKind.KillMember => Do(() => _applications.KillMember(next.Choice)),
         EventKind.ZombieMembers => DoAsync(_zombies.RunAsync()),
-        EventKind.AbandonTransaction => DoAsync(_applications.Payments.AbandonAsync(next)),
+        EventKind.LongTransactions => TransactAsync(next.Duration),
         EventKind.RestartStaticMembers => Enqueue(ref _administrator, _staticMembers.RestartAsync),
         EventKind.SwitchGroupProtocol => Do(() => _applications.SwitchGroupProtocol(next.Choice)),
         EventKind.ConnectionStorm => Enqueue(ref _administrator, () => DoAsync(ConnectAllAsync(next))),
@@ -104,12 +102,47 @@ internal sealed partial class LifeRun
         _ => BreakAsync(region, next),
     };
 
+    private Task RushAsync()
+    {
+        _pace.Rush();
+        Run(_applications.CommitOnceAsync(delay: TimeSpan.Zero));
+        return _cluster.AdvanceAsync(Lead);
+    }
+
+    private async Task<bool> TransactAsync(TimeSpan openFor)
+    {
+        Run(_applications.Payments.RunOnceAsync(openFor, commits: false));
+        Run(_applications.Payments.RunOnceAsync(TimeSpan.Zero, commits: null));
+        return await _applications.Payments.RunOnceAsync(openFor, commits: true);
+    }
+
+    private async Task WriteUnacknowledgedAsync(Region region)
+    {
+        var (go, timeout) = (_cluster.AdvanceAsync(WarmUp), new ClientOptions().RequestTimeout);
+        Run(_applications.SendOnceAsync(go, isIdempotent: false, timeout));
+        Run(_applications.SendOnceAsync(_cluster.AdvanceAsync(WarmUp + (Lead / 2)), isIdempotent: true, timeout));
+        Run(_applications.CommitOnceAsync(delay: WarmUp + (Lead / 2)));
+        Run(_applications.Payments.RunOnceAsync(WarmUp + (Lead / 2), commits: true));
+        await go;
+        Faults.LoseWriteResponses(_cluster, region.BusiestNode, 2 * Lead);
+        await _cluster.AdvanceAsync(Lead);
+        await RushAsync();
+    }
+
     // Under RPO 0 nothing that the secondary lacks may be acknowledged or read now. Otherwise the cut has to stay consistent.
     private async Task CommitUnmirroredAsync(Region region, LifeEvent loss)
     {
-        Run(_applications.CommitOnceAsync(delay: MirrorStall / 2));
-        await _cluster.AdvanceAsync(MirrorStall / 4);
+        var stalled = WarmUp + (MirrorStall / 4);
+        Run(_applications.CommitOnceAsync(delay: stalled));
+        Run(_applications.Payments.RunOnceAsync(stalled, commits: true));
+        for (var impatient = 0; impatient < 3; impatient++)
+        {
+            Run(_applications.SendOnceAsync(_cluster.AdvanceAsync(stalled), isIdempotent: true, requestTimeout: MirrorStall / 5));
+        }
+
+        await _cluster.AdvanceAsync(WarmUp);
         Faults.StallMirroring(_cluster, region, loss.Choice, MirrorStall + loss.Duration);
+        Run(_applications.Payments.RunOnceAsync(TimeSpan.Zero, commits: true));
         Run(Enqueue(ref _administrator, () => DoAsync(_rights.ChangeAsync())));
         for (var half = 0; half < 2; half++)
         {

@@ -165,8 +165,10 @@ internal sealed partial class LifeRun
 
         var primary = await UntilHealthyAsync();
         _waitingFor = "`baton verify`";
-        while (_pair is not null && !(await _cluster.Operator.RunAsync($"verify {_cluster.PeerOf(primary)} -c {primary}")).Succeeded)
+        while (_pair is not null
+            && await _cluster.Operator.RunAsync($"verify {_cluster.PeerOf(primary)} -c {primary}") is { Succeeded: false } verified)
         {
+            _waitingFor = $"`baton verify`:\n{verified.Output}";
             await _cluster.AdvanceAsync(PollInterval);
         }
 

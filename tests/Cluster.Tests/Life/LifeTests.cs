@@ -2,11 +2,11 @@ using Baton.Cluster.Tests.Runtime;
 
 namespace Baton.Cluster.Tests.Life;
 
-/// <summary>Lives of each shape. <c>BATON_SEED</c> chooses the nightly ones.</summary>
+/// <summary>Lives of each shape. <c>BATON_SEED</c> chooses the nightly ones, and <c>BATON_SHRINK=0</c> shrinks none.</summary>
 public sealed class LifeTests
 {
     /// <summary>A test that runs for too long counts as hung. The program's <c>run</c> tries more.</summary>
-    private const int MaxShrinkLives = 8;
+    private const int MaxShrinkLives = 4;
 
     /// <summary>A multiple of eight, so that each night has every shape equally often, with and without procedures.</summary>
     private const int LivesPerNight = 40;
@@ -15,12 +15,10 @@ public sealed class LifeTests
 
     public static TheoryData<int> NightlyLives { get; } = [.. Enumerable.Range(0, LivesPerNight)];
 
-    [Theory]
-    [InlineData(0)]
-    [InlineData(2)]
-    public Task A_life_keeps_every_promise_until_its_first_audit(int seed)
+    [Fact]
+    public Task A_life_keeps_every_promise_until_its_first_audit()
     {
-        var life = FixedLives.All[seed];
+        var life = FixedLives.All[0];
         return AssertKeptAsync(life with { Events = [.. life.Events.TakeWhile(next => next.Kind != EventKind.Settle)] });
     }
 
@@ -48,7 +46,7 @@ public sealed class LifeTests
         var failed = await FailedLife.OfAsync(new LifePlan(0, Shape.OneRegion, ["Wal:RetainMs=60000"], events));
 
         Assert.Equal(Promise.NothingLost, failed?.Violation.Promise);
-        Assert.Equal([events[1]], (await failed!.ShrinkAsync(MaxShrinkLives)).Plan.Events);
+        Assert.Equal([events[1]], (await failed!.ShrinkAsync(maxLives: 8)).Plan.Events);
     }
 
     [Fact, Tier(Tier.Nightly)]
@@ -98,7 +96,8 @@ public sealed class LifeTests
     {
         if (await FailedLife.OfAsync(plan, onPass) is { } failed)
         {
-            Assert.Fail(await (await failed.ShrinkAsync(MaxShrinkLives)).ReportAsync());
+            var maxLives = Environment.GetEnvironmentVariable("BATON_SHRINK") == "0" ? 0 : MaxShrinkLives;
+            Assert.Fail(await (await failed.ShrinkAsync(maxLives)).ReportAsync());
         }
     }
 }

@@ -11,13 +11,16 @@ namespace Baton.Cluster.Tests.Life;
 /// </summary>
 internal sealed class Payments(TestCluster cluster, Ledger ledger, Topics topics, Pace pace)
 {
-    private const int BriefTimeoutMs = 3_000;
+    private const int BriefTimeoutMs = 5_000, LongTimeoutMs = 45_000;
 
     private static readonly TopicPartitions[] Partitions = [new(Topics.Payments, [0, 1]), new(Topics.Balances, [0])];
 
     /// <summary>Those that were asked to commit, whatever the response was.</summary>
     private readonly List<(List<Message> Messages, TimeSpan At)> _asked = [];
-    private int _transactions, _turns;
+
+    /// <summary>The transactions that have sent an offset, each to a group of its own.</summary>
+    private readonly List<(string Group, Message First)> _withOffset = [];
+    private int _transactions, _turns, _jobs;
 
     /// <summary>The client's name is the transactional id.</summary>
     public async Task RunAsync(KafkaClient client)
@@ -49,24 +52,46 @@ internal sealed class Payments(TestCluster cluster, Ledger ledger, Topics topics
         }
     }
 
-    /// <summary>Another producer dies in its transaction, which has to time out.</summary>
-    public async Task AbandonAsync(LifeEvent next)
+    /// <summary>Another producer runs one transaction with an offset. Returns whether no error has cut it short.</summary>
+    /// <param name="openFor">How long it stays open.</param>
+    /// <param name="commits">Null if the producer dies, so that the transaction has to time out.</param>
+    public async Task<bool> RunOnceAsync(TimeSpan openFor, bool? commits)
     {
-        var client = new KafkaClient(cluster, $"abandoned{next.Number}", new ClientOptions());
-        while (!await SucceedsAsync(client, BeginAnewAsync()))
-        {
-            await client.Process.SleepAsync(TimeSpan.FromSeconds(1));
-        }
-
+        var client = new KafkaClient(cluster, $"transfer{_jobs++}", new ClientOptions { PointedAt = () => ledger.Acknowledging });
+        var succeeded = await SucceedsAsync(client, TransactAsync(client.Process.SleepAsync(openFor)));
         client.Process.Kill();
+        return succeeded;
 
-        async Task BeginAnewAsync() => await BeginAsync(await TransactionalProducer.InitAsync(client, client.Name, BriefTimeoutMs));
+        async Task TransactAsync(Task open)
+        {
+            var producer = await TransactionalProducer.InitAsync(client, client.Name, commits is null ? BriefTimeoutMs : LongTimeoutMs);
+            var messages = await BeginAsync(producer);
+            _withOffset.Add((client.Name, messages[0]));
+            await producer.SendOffsetsAsync(new GroupMetadata(client.Name), Topics.Orders, new TxnOffsetCommitPartition(0, 1));
+            await open;
+            await (commits switch
+            {
+                true => CommitAsync(producer, messages),
+                false => producer.EndAsync(commits: false),
+                null => Task.CompletedTask,
+            });
+        }
     }
 
-    /// <summary>Each transaction is there whole or not at all. No promotion excuses a part.</summary>
-    public void Audit(IEnumerable<Polled> logs, TimeSpan mark)
+    /// <summary>Each transaction is there whole, with its offset, or not at all. No promotion excuses a part.</summary>
+    public async Task AuditAsync(KafkaClient client, IEnumerable<Polled> logs, TimeSpan mark)
     {
         var present = logs.Where(log => log.Partition.Topic == Topics.Payments).SelectMany(log => log.Messages).ToHashSet();
+        foreach (var (group, first) in _withOffset)
+        {
+            var offset = (await new GroupMember(client, group, Topics.Orders).FetchCommitsAsync([0]))[0].Offset;
+            if (offset != (present.Contains(first) ? 1 : -1))
+            {
+                throw new ViolationException(
+                    Promise.WholeTransactions, $"{group} has offset {offset} {(offset < 0 ? "with" : "without")} its output {first}");
+            }
+        }
+
         foreach (var (messages, _) in _asked.Where(transaction => transaction.At < mark))
         {
             var parts = messages.Where(message => ledger[message].Topic == Topics.Payments).ToLookup(present.Contains);

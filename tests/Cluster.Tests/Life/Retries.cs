@@ -24,7 +24,10 @@ internal sealed class Retries(TestCluster cluster, Ledger ledger, Topics topics)
         var before = _written;
         _written = [];
         await Task.WhenAll(before.GroupBy(written => written.Id).Select(RepeatAsync));
-        await Task.WhenAll(WriteAsync(client, Topics.Orders), WriteAsync(client, Topics.Queue));
+
+        // A producer outlives its deleted records, except at a secondary that has to copy the topic again.
+        string[] names = cluster.Regions.Count == 1 ? [Topics.Orders, Topics.Queue] : [Topics.Orders];
+        await Task.WhenAll(names.Select(topic => WriteAsync(client, topic)));
         client.Process.Kill();
 
         async Task RepeatAsync(IEnumerable<(ProducerId, Sent, long)> batches)

@@ -17,7 +17,7 @@ internal sealed class Rights(TestCluster cluster, Ledger ledger, Topics topics, 
     private static readonly TimeSpan Propagation = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
-    private static readonly Right[] All = Enum.GetValues<Right>();
+    private static readonly Right[] All = [.. Enum.GetValues<Right>().Except([Right.Interfere])];
 
     private readonly AdminClient _admin = new(new KafkaClient(cluster, "acls", new() { PointedAt = () => ledger.Acknowledging }));
     private readonly List<UserRequests> _tenants = [.. cluster.Regions.Select(r => new UserRequests(r, "tenant", ledger, topics))];

@@ -17,6 +17,9 @@ internal enum Right
     Delete,
     Commit,
     Transact,
+
+    /// <summary>Over the cluster, and what belongs to other applications. It is never granted.</summary>
+    Interfere,
 }
 
 /// <summary>A request that needs a right. It returns whether it was served or denied, and throws after any other error.</summary>
@@ -29,6 +32,7 @@ internal sealed class UserRequests(Region region, string user, Ledger ledger, To
 
     private const string Prefix = "app.";
     private const int TimeoutMs = 20_000;
+    private const sbyte Any = 1;
 
     private static readonly string QueuePath = HttpClients.PathOf(Topics.Queue, 0);
 
@@ -50,6 +54,13 @@ internal sealed class UserRequests(Region region, string user, Ledger ledger, To
         Kafka(Right.Commit, new OffsetCommitRequest(Prefix + user, -1, "", null, -1, [new(Topics.Orders, [new(0, 1)])])),
         Kafka(Right.Commit, new OffsetFetchRequest("", null, [new(Prefix + user, [new(Topics.Orders, [0])])], RequireStable: false)),
         Kafka(Right.Transact, new InitProducerIdRequest(Prefix + user, TimeoutMs)),
+        Kafka(Right.Interfere, new DeleteTopicsRequest([new(Topics.Orders, Guid.Empty)], [], TimeoutMs)),
+        Kafka(Right.Interfere, new DeleteAclsRequest([new(Any, null, Any, null, null, Any, Any)])),
+        Kafka(Right.Interfere, AdminClient.RequestFor([AclOf(user, Right.Write)])),
+        Kafka(Right.Interfere, new AlterUserScramCredentialsRequest([new(user, AdminClient.ScramSha256)], [])),
+        Kafka(Right.Interfere, new DeleteGroupsRequest(["billing"])),
+        Kafka(Right.Interfere, new JoinGroupRequest("billing", TimeoutMs, TimeoutMs, "", null, "consumer", [new("range", new byte[1])])),
+        Kafka(Right.Interfere, new EndTxnRequest("payer", 0, 0, Committed: true)),
     ];
 
     public static Acl AclOf(string user, Right right) => right switch
@@ -58,7 +69,8 @@ internal sealed class UserRequests(Region region, string user, Ledger ledger, To
         Right.Write => new(user, AclResource.Topic, Topics.Queue, AclPattern.Literal, AclOperation.Write),
         Right.Delete => new(user, AclResource.Topic, Topics.Queue, AclPattern.Literal, AclOperation.Delete),
         Right.Commit => new(user, AclResource.Group, Prefix, AclPattern.Prefixed, AclOperation.Read),
-        _ => new(user, AclResource.TransactionalId, Prefix, AclPattern.Prefixed, AclOperation.Write),
+        Right.Transact => new(user, AclResource.TransactionalId, Prefix, AclPattern.Prefixed, AclOperation.Write),
+        _ => throw new ArgumentOutOfRangeException(nameof(right), right, "It is never granted."),
     };
 
     /// <summary>Null if it was neither served nor denied.</summary>
@@ -79,7 +91,7 @@ internal sealed class UserRequests(Region region, string user, Ledger ledger, To
     {
         KafkaError.None => true,
         KafkaError.TopicAuthorizationFailed or KafkaError.GroupAuthorizationFailed
-            or KafkaError.TransactionalIdAuthorizationFailed => false,
+            or KafkaError.TransactionalIdAuthorizationFailed or KafkaError.ClusterAuthorizationFailed => false,
         _ => throw new KafkaException(error),
     };
 

@@ -15,6 +15,9 @@ internal sealed class Zombies(TestCluster cluster, Ledger ledger)
     private const long Committed = 1, Pending = 2, Stale = 3;
     private const int SessionTimeoutMs = 6_000;
 
+    /// <summary>Outlasts a session that failovers have started again.</summary>
+    private const int TransactionTimeoutMs = 60_000;
+
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
 
     private int _groups;
@@ -86,7 +89,7 @@ internal sealed class Zombies(TestCluster cluster, Ledger ledger)
     private async Task<string?> HandOverAsync(string group, KafkaClient old, KafkaClient next, Exit exit)
     {
         var (zombie, newcomer) = (MemberOf(old, group, exit), MemberOf(next, group, exit));
-        var producer = await TransactionalProducer.InitAsync(old, group);
+        var producer = await TransactionalProducer.InitAsync(old, group, TransactionTimeoutMs);
         await UntilAssignedAsync(zombie, beside: null);
         var before = zombie.Metadata;
         await Commits.SendAsync(old, before, (0, Committed), (1, Committed));
