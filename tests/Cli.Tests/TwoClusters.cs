@@ -33,12 +33,6 @@ public sealed class TwoClusters : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        if (!Sampled.All)
-        {
-            // Its tests do not run.
-            return;
-        }
-
         int? kafkaPort = HasKafka ? 0 : null;
         if (HasKafka)
         {

@@ -75,5 +75,5 @@ internal sealed class Newcomer(string root, string path)
     public static string Metadata(Assembly assembly, string name) =>
         assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(a => a.Key == name).Value!;
 
-    private static string Port() => $"{DevHostProcess.FreePort()}";
+    private static string Port() => $"{HeldPort.Bind()}";
 }

@@ -47,7 +47,7 @@ internal sealed class CrashPoint : IDisposable
 
     /// <summary>
     /// Runs <paramref name="attempt"/> for ever later calls, until it returns false because the operation has fewer. It takes every
-    /// <paramref name="step"/>th call from a random one on, or from <c>BATON_SEED</c>; with <c>BATON_TESTS=all</c> it takes each.
+    /// <paramref name="step"/>th call from <see cref="Seeds.First"/> on; with <c>BATON_TESTS=all</c> it takes each.
     /// </summary>
     public static async Task SweepAsync(int step, Func<int, Task<bool>> attempt)
     {

@@ -70,7 +70,7 @@ public sealed class CallbackOrderTests
                   from steps in Gen.Choose(0, 1_000_000).ListOf(120)
                   from order in Gen.Choose(0, 1_000_000).ListOf(7)
                   select (tasks, replicated, steps, order);
-        Prop.ForAll(run.ToArbitrary(), r => Play(r.tasks, r.replicated, [.. r.steps], [.. r.order])).QuickCheckThrowOnFailure();
+        Prop.ForAll(run.ToArbitrary(), r => Play(r.tasks, r.replicated, [.. r.steps], [.. r.order])).AssertHolds();
     }
 
     private static bool Play(int count, bool replicated, List<int> steps, List<int> shuffle)

@@ -40,7 +40,7 @@ public sealed class CollectedTombstonesTests
             var collected = CollectedTombstones.None.With(tasks.Take(tasks.Count / 2)).With(tasks.Skip(tasks.Count / 2));
             return tasks.All(t => t.Acks.All(a => collected.Covers(t.BroadcastId, a.Key, a.Value)))
                 && tasks.All(t => t.Acks.Keys.All(v => !collected.Covers(t.BroadcastId, v, At(1 + tasks.Max(o => o.Acks[v].TimeTick)))));
-        }).QuickCheckThrowOnFailure();
+        }).AssertHolds();
     }
 
     [Fact]

@@ -140,7 +140,7 @@ public sealed class ResourceLocksTests
             }
 
             return fair && locks.Waiting is null;
-        }).QuickCheckThrowOnFailure();
+        }).AssertHolds();
     }
 
     [Fact]
@@ -189,7 +189,7 @@ public sealed class ResourceLocksTests
 
             return locks.Held.GroupBy(h => (h.Domain, h.Key)).All(g => g.Count() == 1 || g.All(h => h.Shared))
                 && locks.Held.All(h => locks.IsOf(h.Owner));
-        }).QuickCheckThrowOnFailure();
+        }).AssertHolds();
     }
 
     private static Gen<(string Owner, IReadOnlyList<ResourceKey> Keys, bool Release)> Steps

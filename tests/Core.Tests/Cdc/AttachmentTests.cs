@@ -47,7 +47,7 @@ public sealed class AttachmentTests
             Assert.True(world.Twice(source, target) is { Count: 0 },
                 $"{target} has twice [{string.Join(' ', world.Twice(source, target))}]\n{world.Story}");
         }
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(Sampled.Count(300, all: 1_000)));
+    }).AssertHolds(Sampled.Count(300, all: 1_000));
 
     private static void Run(ReplicatedWorld world, (int What, int Who, int Other, int X) step)
     {

@@ -124,5 +124,5 @@ public sealed class DeliveryOrderProperties
             var fromLsn = way.Seed % 3 == 0 ? (way.Seed % source.ConfigLsn) + 1 : source.ConfigLsn;
             property(source, fromLsn, way);
             return true;
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(200));
+        }).AssertHolds(200);
 }

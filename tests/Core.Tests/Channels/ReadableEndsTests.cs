@@ -31,7 +31,7 @@ public sealed class ReadableEndsTests
             Assert.Equal(read.LastOrDefault(r => r.Lsn <= machine.LastConfirmedLsn && IsShown(r.Lsn, r.Record, read)).Lsn, ends.Committed);
             Assert.True(ends.All >= before.All && ends.Committed >= before.Committed);
         }
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(300));
+    }).AssertHolds(300);
 
     [Fact]
     public void One_transaction_that_stays_open_keeps_no_memory_of_the_many_beside_it()

@@ -113,7 +113,7 @@ public sealed class ReplayProperties
         }
 
         return property(channel);
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(300));
+    }).AssertHolds(300);
 
     private static ReplicateDeparture? Heard(ChannelMachine machine, string source) =>
         machine.PrepareReplicate(new ReplicateRequest(source, $"{source}-0", []), 0, new LiveChannel().Now).Error?.Departure;

@@ -88,7 +88,7 @@ public sealed class SnapshotProperties
         var start = new ChannelMachine("b", "b-0").EncodeSnapshot()[..7];
         byte[] bytes = [.. start, .. tail];
         return Restore(bytes, out _) is not { } machine || machine.EncodeSnapshot().AsSpan().SequenceEqual(bytes);
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(1_000));
+    }).AssertHolds(1_000);
 
     private static ChannelMachine? Restore(ReadOnlyMemory<byte> bytes, out string? problem) => ChannelMachine.TryRestore("b", "b-0", bytes, out problem, RandomRequests.Low);
 
@@ -109,5 +109,5 @@ public sealed class SnapshotProperties
             }
 
             property(channel, after);
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(histories));
+        }).AssertHolds(histories);
 }

@@ -82,7 +82,7 @@ internal static class ClusterStories
         }
 
         return true.Label("all steps");
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(Sampled.Count(100, all: 300)));
+    }).AssertHolds(Sampled.Count(100, all: 300));
 
     /// <summary>Beats of every live node: its channels by the state, and of what it follows, <paramref name="account"/>.</summary>
     public static IReadOnlyDictionary<string, NodeBeat> Beats(ClusterState state, string channel, FollowState? account, DateTimeOffset now) => state.Nodes

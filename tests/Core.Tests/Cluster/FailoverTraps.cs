@@ -21,7 +21,7 @@ public sealed class FailoverTraps
         ClusterStories.Tell(steps).All(t => t.After.Nodes.Where(n => n.Value.IsLive).All(n =>
             FailoverPlanner.Plan(t.After, new FailureEvidence(n.Key, FailureEvidenceKind.HeartbeatLost, n.Value.Incarnation), Cooldown, t.At) is var plan
             && plan.Outcome == FailoverOutcome.Planned
-            && plan.State.Channels.Values.All(c => c.Leader != n.Key)))).Check(Config.QuickThrowOnFailure);
+            && plan.State.Channels.Values.All(c => c.Leader != n.Key)))).AssertHolds();
 
     [Fact]
     public void TRAP4_A_process_that_was_killed_started_and_killed_again_is_suspected_again_without_a_cooldown()

@@ -42,7 +42,7 @@ public sealed class LeaderBalanceProperties
     {
         var best = AllPlans(state, _ => null).Select(Shape).Min(StringComparer.Ordinal);
         return Shape(Loads(Plan(state, LeaderPolicy.Spread).State)) == best;
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(500));
+    }).AssertHolds(500);
 
     [Fact]
     public void No_other_plan_for_what_a_node_says_it_cannot_lead_is_more_even() => Prop.ForAll(Declining.ToArbitrary(), d =>
@@ -51,7 +51,7 @@ public sealed class LeaderBalanceProperties
         var best = AllPlans(d.State, _ => null, (name, c) => moving.Contains(name) ? BestOf(c, NextToAsk(d.State, c)) : null).Select(Shape).Min(StringComparer.Ordinal);
         var plan = Decline(d.State, d.Leaderships);
         return Shape(Loads(plan.State)) == best && plan.Moves.All(m => BestOf(d.State.Channels[m.Channel], NextToAsk(d.State, d.State.Channels[m.Channel])).Contains(m.To, StringComparer.Ordinal));
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(500));
+    }).AssertHolds(500);
 
     [Fact]
     public void The_metadata_leader_is_preferred_among_equals_and_the_rest_is_as_even_as_that_allows() => Prop.ForAll(State.ToArbitrary(), state =>
@@ -64,7 +64,7 @@ public sealed class LeaderBalanceProperties
         var best = AllPlans(with, c => Best(c).Contains("n3", StringComparer.Ordinal) ? "n3" : null).Select(Shape).Min(StringComparer.Ordinal);
         return Shape(Loads(after)) == best
             && with.Channels.Where(c => c.Value.Leader == "n1" && Best(c.Value).Contains("n3", StringComparer.Ordinal)).All(c => after.Channels[c.Key].Leader == "n3");
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(300));
+    }).AssertHolds(300);
 
     private static FailoverPlan Decline(ClusterState state, ChannelAtTerm[] leaderships) =>
         FailoverPlanner.Plan(state, new FailureEvidence("n1", FailureEvidenceKind.CannotLead, null, leaderships), TimeSpan.Zero, Now, LeaderPolicy.Spread);

@@ -95,7 +95,7 @@ public sealed class PartitionInitializerProperties
     {
         var after = PartitionInitializer.Initialize(c.State, c.Wanted, c.Policy);
         return after.Error is null && holds(c, after);
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(300));
+    }).AssertHolds(300);
 
     private static List<string> Eligible(ClusterState state) =>
         [.. state.Nodes.Where(n => n.Value.IsLive && (n.Value.IsCandidate || !state.Nodes.Values.Any(o => o.IsCandidate))).Select(n => n.Key)];

@@ -39,7 +39,7 @@ public sealed class RebalancePlannerTests
         from leaders in Gen.Elements("n1", "n1", "n1", "n2").ListOf()
         select States.Of(NodeIds, [.. leaders.Select((l, i) => ($"ch{i}", single ? States.Led(l, 1) : Two(l, l == "n1" ? "n2" : "n1")))]);
 
-    private static void Check(Func<ClusterState, bool> holds) => Prop.ForAll(State.ToArbitrary(), holds).Check(Config.QuickThrowOnFailure.WithMaxTest(300));
+    private static void Check(Func<ClusterState, bool> holds) => Prop.ForAll(State.ToArbitrary(), holds).AssertHolds(300);
 
     private static void CheckEach(Func<ClusterState, LeaderPolicy, bool> holds) => Check(s => holds(s, LeaderPolicy.Spread) && holds(s, LeaderPolicy.PreferCoordinator));
 
@@ -69,7 +69,7 @@ public sealed class RebalancePlannerTests
 
             // A leader's copy stands in the way until its leadership has moved.
             : Even(copiesAfter) && plan.Replicas.Count is var count && (count == Least(copies) || (count > RebalancePlanner.Replicas(s).Count && count <= Excess(copies)));
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(300));
+    }).AssertHolds(300);
 
     [Fact]
     public void No_direct_move_of_a_leadership_is_left_that_would_make_it_more_even() => Check(s =>

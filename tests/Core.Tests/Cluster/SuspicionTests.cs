@@ -108,7 +108,7 @@ public sealed class SuspicionTests
             }
 
             return moves <= NodeIds.Length + s.state.Channels.Values.Sum(c => c.Replicas.Count);
-        }).QuickCheckThrowOnFailure();
+        }).AssertHolds();
     }
 
     [Fact]
@@ -184,5 +184,5 @@ public sealed class SuspicionTests
     }
 
     private static void Check(Func<(ClusterState State, string Failed, LeaderPolicy Policy), bool> property) =>
-        Prop.ForAll(Failure.ToArbitrary(), property).QuickCheckThrowOnFailure();
+        Prop.ForAll(Failure.ToArbitrary(), property).AssertHolds();
 }

@@ -53,7 +53,7 @@ public sealed class AppendFramesTests
         var body = AppendFrames.Encode(request);
         Assert.Equal(AppendFrames.Size(request), body.Length);
         Assert.Equal(Text(request), Text(AppendFrames.Decode(body, MaxMessages)));
-    }).QuickCheckThrowOnFailure();
+    }).AssertHolds();
 
     [Fact]
     public void Every_body_cut_short_is_refused() => Prop.ForAll(Requests(), request =>
@@ -63,7 +63,7 @@ public sealed class AppendFramesTests
         {
             Refused(body.AsMemory(0, length));
         }
-    }).QuickCheckThrowOnFailure();
+    }).AssertHolds();
 
     [Fact]
     public void A_body_that_goes_on_is_refused()

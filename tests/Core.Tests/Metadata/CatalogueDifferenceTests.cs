@@ -31,7 +31,7 @@ public sealed class CatalogueDifferenceTests
                 catalogue = catalogue.With(commands);
                 Assert.Empty(CatalogueDifference.Between(catalogue, topology).Commands);
             }
-        }).QuickCheckThrowOnFailure();
+        }).AssertHolds();
 
     [Fact]
     public void Channels_whose_topics_are_gone_are_given_up_and_those_of_topics_not_heard_of_yet_are_not()

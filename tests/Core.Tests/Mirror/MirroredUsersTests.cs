@@ -26,7 +26,7 @@ public sealed class MirroredUsersTests
 
             Assert.Equal(Seen(primary), Seen(secondary));
             Assert.Empty(Commands(secondary, null, primary));
-        }).QuickCheckThrowOnFailure();
+        }).AssertHolds();
 
     [Fact]
     public void Each_change_follows_removals_too() => Prop.ForAll(AnyCommand.ListOf().ToArbitrary(), commands =>
@@ -39,7 +39,7 @@ public sealed class MirroredUsersTests
             secondary = Synced(secondary, before, primary);
             Assert.Equal(Seen(primary), Seen(secondary));
         }
-    }).QuickCheckThrowOnFailure();
+    }).AssertHolds();
 
     [Fact]
     public void Users_are_sent_only_when_they_have_changed()

@@ -216,5 +216,5 @@ public sealed class RecoveryPlanProperties
     {
         holds(c);
         return true;
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(500));
+    }).AssertHolds(500);
 }

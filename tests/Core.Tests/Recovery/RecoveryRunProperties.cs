@@ -167,5 +167,5 @@ public sealed class RecoveryRunProperties
     {
         holds(story);
         return true;
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(400));
+    }).AssertHolds(400);
 }

@@ -99,7 +99,7 @@ public sealed class ReplicaRegistryProperties
         }
 
         return true;
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(150));
+    }).AssertHolds(150);
 
     private static long EpochOf(RegistryState state, string channel) => state.Channels.FirstOrDefault(c => c.Channel == channel)?.Epoch ?? 0;
 

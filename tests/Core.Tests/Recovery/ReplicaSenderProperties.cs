@@ -145,7 +145,7 @@ public sealed class ReplicaSenderProperties
             Assert.Equal(verdict.Outcome == RecoveryOutcome.Catchup && replica.FlushedLsn > Math.Min(common, log.CommittedLsn), verdict.TruncateToLsn is not null);
             Assert.True(verdict.TruncateToLsn is not { } cut || (cut == verdict.StartLsn && cut <= common && cut >= replica.FirstLsn - 1));
             return true;
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(2_000));
+        }).AssertHolds(2_000);
 
     private static void Always(Action<ReplicaSender, Call, long, SenderStep> holds) => Prop.ForAll(Calls.ListOf(60).ToArbitrary(), series =>
     {
@@ -161,7 +161,7 @@ public sealed class ReplicaSenderProperties
         }
 
         return true;
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(300));
+    }).AssertHolds(300);
 
     private static Call OnwardFrom(ReplicaSender sender, Func<string, Call> named) => sender.Session switch
     {

@@ -47,7 +47,7 @@ public sealed class ReplicateConfigurationProperties
         {
             _ = ReplicateConfigurationValidator.Validate(pair.Item1, pair.Item2, "c1", ["ch1", "ch2"]);
             return true;
-        }).QuickCheckThrowOnFailure();
+        }).AssertHolds();
 
     [Fact]
     public void Every_star_is_valid_and_is_the_same_in_any_order_of_clusters_and_edges() =>
@@ -58,7 +58,7 @@ public sealed class ReplicateConfigurationProperties
             return ReplicateConfigurationValidator.Validate(config, null, "c0", actual) is null
                 && ReplicateConfigurationValidator.Validate(reversed, config, "c0", actual) is null
                 && ReplicateEquality.Same(config, reversed);
-        }).QuickCheckThrowOnFailure();
+        }).AssertHolds();
 
     [Fact]
     public void V34_a_channel_maps_to_its_counterpart_and_back() =>
@@ -66,7 +66,7 @@ public sealed class ReplicateConfigurationProperties
         {
             var there = ChannelMapping.Target(config, from.ClusterId!, to!.ClusterId!, channel!);
             return there is not null && string.Equals(ChannelMapping.Target(config, to.ClusterId!, from.ClusterId!, there), channel, StringComparison.Ordinal);
-        })))).QuickCheckThrowOnFailure();
+        })))).AssertHolds();
 
     private static ReplicateConfiguration Star(int count, int channels, int centre) => new(
         [.. Enumerable.Range(0, count).Select(i => new ReplicateCluster($"c{i}", $"http://c{i}:1", [.. Enumerable.Range(0, channels).Select(j => $"c{i}-ch{j}")]))],

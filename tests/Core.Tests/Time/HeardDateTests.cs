@@ -40,7 +40,7 @@ public sealed class HeardDateTests
                 Assert.True(left.Duration() <= TimeSpan.FromSeconds(2) + quickest, $"{left} off");
             }
         }
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(500));
+    }).AssertHolds(500);
 
     [Theory]
     [InlineData(1)]

@@ -32,7 +32,7 @@ public sealed class HybridClockTests
             Assert.True(tick > last && tick >= TimeTicks.FromInstant(now));
             last = tick;
         }
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(500));
+    }).AssertHolds(500);
 
     [Fact]
     public void Ticks_fit_a_json_number_until_the_year_2248() =>

@@ -38,7 +38,7 @@ public sealed class TickClockTests
 
             (before, last) = (shown, HybridClock.Next(last, shown));
         }
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(1_000));
+    }).AssertHolds(1_000);
 
     [Fact]
     public void Looks_that_follow_each_other_closely_take_no_time_away()

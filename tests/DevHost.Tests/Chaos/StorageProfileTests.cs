@@ -118,7 +118,7 @@ public sealed class StorageProfileTests(AzuriteFixture azurite) : IClassFixture<
     {
         foreach (var block in sizes.Select(size => new byte[size]))
         {
-            Random.Shared.NextBytes(block);
+            System.Security.Cryptography.RandomNumberGenerator.Fill(block);
             await blob.AppendBlockAsync(new MemoryStream(block));
         }
     }

@@ -9,9 +9,9 @@ public sealed class PortReservationTests
     [Fact]
     public void A_port_that_is_bound_or_reserved_by_another_cluster_cannot_be_reserved()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        var port = HeldPort.Bind();
+        using var listener = new TcpListener(IPAddress.Loopback, port);
         listener.Start();
-        var port = ((IPEndPoint)listener.LocalEndpoint).Port;
         Assert.Null(WantedPort.TryReserve(port));
         listener.Stop();
 

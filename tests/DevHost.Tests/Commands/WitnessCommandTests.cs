@@ -9,7 +9,7 @@ public sealed class WitnessCommandTests : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-witness-").FullName;
-    private readonly string _port = DevHostProcess.FreePort().ToString(CultureInfo.InvariantCulture);
+    private readonly string _port = HeldPort.Bind().ToString(CultureInfo.InvariantCulture);
 
     [Fact, Tier(Tier.Nightly)]
     public async Task The_URL_in_the_printed_file_opens_a_blob_that_outlasts_a_restart()

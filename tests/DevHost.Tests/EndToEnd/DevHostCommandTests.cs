@@ -126,7 +126,7 @@ public sealed class DevHostCommandTests : IDisposable
     {
         await using var devHost = DevHostProcess.StartWith(
             new() { ["Placement__LeaderPolicy"] = policy },
-            "--as-deployed", "--data", _folder, "--port", Free(), "--gateway-port", Free(), "--node-port", Free(), "--kafka-port", Free());
+            "--as-deployed", "--data", _folder, "--port", Free(), "--gateway-port", Free(), "--node-port", Free(2), "--kafka-port", Free());
         var lines = new List<string>();
         await devHost.WaitForLineAsync(IsLast, Patience, CancellationToken.None);
 
@@ -136,7 +136,7 @@ public sealed class DevHostCommandTests : IDisposable
             && l.Contains("channel a-ch", StringComparison.Ordinal))));
         await KilledAsync(devHost, AllChildren(devHost));
 
-        static string Free() => DevHostProcess.FreePort().ToString(CultureInfo.InvariantCulture);
+        static string Free(int count = 1) => HeldPort.Bind(count).ToString(CultureInfo.InvariantCulture);
 
         bool IsLast(string line)
         {
@@ -168,9 +168,9 @@ public sealed class DevHostCommandTests : IDisposable
     private string[] SmallCluster() =>
     [
         "--data", _folder,
-        "--port", DevHostProcess.FreePort().ToString(CultureInfo.InvariantCulture),
-        "--node-port", DevHostProcess.FreePort().ToString(CultureInfo.InvariantCulture),
-        "--gateway-port", DevHostProcess.FreePort().ToString(CultureInfo.InvariantCulture),
+        "--port", HeldPort.Bind().ToString(CultureInfo.InvariantCulture),
+        "--node-port", HeldPort.Bind().ToString(CultureInfo.InvariantCulture),
+        "--gateway-port", HeldPort.Bind().ToString(CultureInfo.InvariantCulture),
         "--nodes", "1",
     ];
 

@@ -14,9 +14,9 @@ public sealed class MetadataCluster() : OneCluster("metadata")
 
     public Catalogue Catalogue => _catalogue ?? throw new InvalidOperationException("The fixture has not started.");
 
-    protected override async Task StartAsync()
+    public override async Task InitializeAsync()
     {
-        await base.StartAsync();
+        await base.InitializeAsync();
         _catalogue = new Catalogue(Cluster);
         await _catalogue.LeaderAsync(Patience, CancellationToken.None);
 

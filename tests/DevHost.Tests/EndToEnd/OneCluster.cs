@@ -25,10 +25,7 @@ public abstract class OneCluster(string name) : IAsyncLifetime
     /// <summary>How close to a deployment it runs.</summary>
     protected virtual Conditions Conditions => Conditions.Plain;
 
-    /// <summary>Starts it where its tests run, which as a rule are all long.</summary>
-    public virtual Task InitializeAsync() => Sampled.All ? StartAsync() : Task.CompletedTask;
-
-    protected virtual async Task StartAsync()
+    public virtual async Task InitializeAsync()
     {
         _machine = await LocalMachine.StartAsync(Folder, ["a"], keepData: false, Conditions.Storage, CancellationToken.None);
         _cluster = await _machine.StartClusterAsync("a", o => Options(Conditions.Apply(_machine, o)), CancellationToken.None);

@@ -169,12 +169,6 @@ public sealed class SharedPromotableCluster : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        if (!Sampled.All)
-        {
-            // Its tests do not run.
-            return;
-        }
-
         _hooks = await HookReceiver.StartAsync();
         _cluster = await PromotableCluster.StartAsync(Nodes, ("Hooks__Url", _hooks.Url), ("Hooks__Secret", HookReceiver.Secret));
     }

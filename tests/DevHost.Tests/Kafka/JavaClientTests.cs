@@ -6,7 +6,7 @@ namespace Baton.DevHost.Tests.Kafka;
 /// <summary>Three nodes, started only where Java's client is.</summary>
 public sealed class JavaCluster : KafkaCluster
 {
-    public override Task InitializeAsync() => Tools.Has(Tool.Java) ? StartAsync() : Task.CompletedTask;
+    public override Task InitializeAsync() => Tools.Has(Tool.Java) ? base.InitializeAsync() : Task.CompletedTask;
 
     protected override LocalClusterOptions Options(LocalClusterOptions options) => base.Options(options) with { Nodes = 3 };
 }

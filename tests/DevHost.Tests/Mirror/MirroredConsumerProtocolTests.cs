@@ -8,7 +8,7 @@ namespace Baton.DevHost.Tests.Mirror;
 
 /// <summary>Groups with <c>group.protocol=consumer</c> while their clusters change roles. No partition may have two owners.</summary>
 [Collection(nameof(RunsAlone))]
-public sealed class MirroredConsumerProtocolTests(SlowTestsPair pair, ITestOutputHelper output) : IClassFixture<SlowTestsPair>
+public sealed class MirroredConsumerProtocolTests(MirroredPair pair, ITestOutputHelper output) : IClassFixture<MirroredPair>
 {
     private const int Partitions = 6;
 

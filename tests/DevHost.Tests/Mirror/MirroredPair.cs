@@ -92,14 +92,8 @@ public class MirroredPair : IAsyncLifetime
         settings.ToDictionary(s => s.Name, s => s.Value, StringComparer.Ordinal);
 }
 
-/// <summary>For a class of slow tests: xunit starts a fixture even if it skips them all.</summary>
-public class SlowTestsPair : MirroredPair
-{
-    public override Task InitializeAsync() => Sampled.All ? base.InitializeAsync() : Task.CompletedTask;
-}
-
 /// <summary>With Azure's latencies and pacing, for the slow tests whose times the manual gives. Their clients use no TLS.</summary>
-public sealed class PacedPair : SlowTestsPair
+public sealed class PacedPair : MirroredPair
 {
     internal static Conditions DeployedWithoutTls { get; } = Conditions.Deployed with { UsesTls = false };
 

@@ -13,7 +13,7 @@ namespace Baton.DevHost.Tests.Mirror;
 
 /// <summary>Transactional applications of all clients while their clusters change roles. The output has what each one saw.</summary>
 [Collection(nameof(RunsAlone))]
-public sealed class MirroredTransactionsTests(SlowTestsPair pair, ITestOutputHelper output) : IClassFixture<SlowTestsPair>, IDisposable
+public sealed class MirroredTransactionsTests(MirroredPair pair, ITestOutputHelper output) : IClassFixture<MirroredPair>, IDisposable
 {
     private static readonly TimeSpan Patience = TwoClusters.Patience;
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-operator-").FullName;

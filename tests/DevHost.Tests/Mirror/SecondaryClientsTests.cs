@@ -8,7 +8,7 @@ using Confluent.Kafka;
 namespace Baton.DevHost.Tests.Mirror;
 
 /// <summary>A pair whose clients need not log in.</summary>
-public sealed class OpenPair : SlowTestsPair
+public sealed class OpenPair : MirroredPair
 {
     protected override bool NeedsLogin => false;
 }

@@ -8,7 +8,7 @@ namespace Baton.DevHost.Tests.Mirror;
 
 /// <summary>Clients of Confluent.Kafka while a pair with a witness loses each region. The output has what each application saw.</summary>
 [Collection(nameof(RunsAlone))]
-public sealed class WitnessClientsTests(SlowTestsPair pair, ITestOutputHelper output) : IClassFixture<SlowTestsPair>, IDisposable
+public sealed class WitnessClientsTests(MirroredPair pair, ITestOutputHelper output) : IClassFixture<MirroredPair>, IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-witness-").FullName;
 

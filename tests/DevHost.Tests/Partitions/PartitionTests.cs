@@ -10,6 +10,7 @@ namespace Baton.DevHost.Tests.Partitions;
 /// Three nodes that do not all reach each other, while storage, control plane, gateway and clients reach them all. Whatever they make of
 /// that, a channel changes hands at most once a cooldown, and clients notice nothing.
 /// </summary>
+[Collection(nameof(RunsAlone))]
 public sealed class PartitionTests(ITestOutputHelper output)
 {
     private const int Nodes = 3;

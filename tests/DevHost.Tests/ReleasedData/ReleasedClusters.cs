@@ -27,12 +27,6 @@ public sealed class ReleasedClusters : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        if (!Sampled.All)
-        {
-            // Its tests do not run.
-            return;
-        }
-
         _manifest = await ReleasedArchive.UnpackAsync(Release, _folder);
         Assert.NotEmpty(ReleasedReplicaFiles());
         var port = (int)Manifest.Facts["port of b"];

@@ -46,12 +46,6 @@ public abstract class ReleasedPair(string release, int lockPort) : IAsyncLifetim
 
     public async Task InitializeAsync()
     {
-        if (!Sampled.All)
-        {
-            // Its tests do not run.
-            return;
-        }
-
         _manifest = await ReleasedArchive.UnpackAsync(release, Folder);
         _portLock = await ReleasedArchive.LockPortsAsync(lockPort);
         _machine = await LocalMachine.StartAsync(Folder, ClusterIds, keepData: true, CancellationToken.None);

@@ -74,11 +74,11 @@ public sealed class BalancedUpgradeTests() : OneCluster("balanced-upgrade")
         await base.DisposeAsync();
     }
 
-    protected override async Task StartAsync()
+    public override async Task InitializeAsync()
     {
         var released = await ReleasedProgram.PutTogetherAsync(BuiltApps.Gateway, Path.Combine(Folder, "gateway"), "799176bb");
         _releasedGateway = released.AssemblyPath;
-        await base.StartAsync();
+        await base.InitializeAsync();
     }
 
     protected override LocalClusterOptions Options(LocalClusterOptions options) => options with

@@ -126,7 +126,7 @@ public abstract class PacedRollingUpgradeTests(string release, string old, bool 
         }
     }
 
-    protected override async Task StartAsync()
+    public override async Task InitializeAsync()
     {
         foreach (var program in new[] { BuiltApps.FunctionApp, BuiltApps.Node, BuiltApps.Gateway })
         {
@@ -134,7 +134,7 @@ public abstract class PacedRollingUpgradeTests(string release, string old, bool 
             _released[program] = (await ReleasedProgram.PutTogetherAsync(program, folder, release)).AssemblyPath;
         }
 
-        await base.StartAsync();
+        await base.InitializeAsync();
     }
 
     protected override LocalClusterOptions Options(LocalClusterOptions options) => options with

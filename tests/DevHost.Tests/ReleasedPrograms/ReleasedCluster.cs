@@ -29,9 +29,9 @@ public sealed class ReleasedCluster() : OneCluster("released-programs")
     /// <summary>The id that today's node has.</summary>
     public string TodaysNode => Cluster.NodeId(Today);
 
-    protected override async Task StartAsync()
+    public override async Task InitializeAsync()
     {
-        await base.StartAsync();
+        await base.InitializeAsync();
         _node = await ReleasedProgram.PutTogetherAsync(BuiltApps.Node, Path.Combine(Folder, "node"));
         var gateway = await ReleasedProgram.PutTogetherAsync(BuiltApps.Gateway, Path.Combine(Folder, "gateway"));
         var settings = OwnSettings(("Gateway__Id", "a-gateway"), ("Gateway__ListenPort", "0"), ("Gateway__HoldMs", "60000"));

@@ -29,5 +29,5 @@ public sealed class LocalSampleTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    private static string Port() => $"{DevHostProcess.FreePort()}";
+    private static string Port() => $"{HeldPort.Bind()}";
 }

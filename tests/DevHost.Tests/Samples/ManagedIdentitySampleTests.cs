@@ -69,10 +69,10 @@ public sealed class ManagedIdentitySampleTests(ManagedIdentitySampleTests.TokenC
             await (_issuer?.DisposeAsync() ?? ValueTask.CompletedTask);
         }
 
-        protected override async Task StartAsync()
+        public override async Task InitializeAsync()
         {
             _issuer = await TestIssuer.StartAsync();
-            await base.StartAsync();
+            await base.InitializeAsync();
         }
 
         protected override LocalClusterOptions Options(LocalClusterOptions options)

@@ -4,6 +4,7 @@ namespace Baton.Functions.Tests.Deployment;
 
 /// <summary>azd builds, and has a value for, everything that the deployment's files refer to.</summary>
 [Collection(AzdEnvironment.Collection)]
+[RealTime("child processes")]
 public sealed partial class AzdProjectTests
 {
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]

@@ -9,6 +9,7 @@ namespace Baton.Functions.Tests.Deployment;
 
 /// <summary>Constants that Azure defines, checked against what Microsoft publishes and never against a copy of them.</summary>
 [Collection(AzdEnvironment.Collection)]
+[RealTime("child processes")]
 public sealed class AzureConstantsTests
 {
     // The output of tests/azure-roles.sh for Azure/terraform-azure-avm-utl-roledefinitions at 4f23f53. Never compute it from roles.json.

@@ -5,6 +5,7 @@ using System.Text;
 namespace Baton.Functions.Tests.Deployment;
 
 /// <summary><c>deploy/hooks/certificates.sh</c>, with the real openssl.</summary>
+[RealTime("child processes")]
 public sealed class CertificateHookTests : IAsyncLifetime
 {
     private const string Ca = "BATON_TLS_CA";
@@ -39,7 +40,7 @@ public sealed class CertificateHookTests : IAsyncLifetime
         using var ca = X509Certificate2.CreateFromPem(Pem(Ca), Pem(CaKey));
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var old = new CertificateRequest("CN=old", key, HashAlgorithmName.SHA256)
-            .Create(ca, new DateTimeOffset(ca.NotBefore), DateTimeOffset.UtcNow.AddDays(360), [1]);
+            .Create(ca, new DateTimeOffset(ca.NotBefore), NewCertificate.SystemDate.AddDays(360), [1]);
         _host.Variables[NodeCertificate] = Convert.ToBase64String(Encoding.ASCII.GetBytes(old.ExportCertificatePem()));
 
         await ProvisionAsync();
@@ -91,7 +92,7 @@ public sealed class CertificateHookTests : IAsyncLifetime
         chain.ChainPolicy.CustomTrustStore.Add(ca);
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
         chain.ChainPolicy.VerificationTimeIgnored = false;
-        chain.ChainPolicy.VerificationTime = DateTime.UtcNow.AddDays(700);
+        chain.ChainPolicy.VerificationTime = NewCertificate.SystemDate.UtcDateTime.AddDays(700);
 
         Assert.True(chain.Build(node));
         Assert.True(node.MatchesHostname("node.baton.internal", allowCommonName: false));

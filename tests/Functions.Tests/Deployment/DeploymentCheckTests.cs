@@ -8,6 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace Baton.Functions.Tests.Deployment;
 
 /// <summary><c>deploy/hooks/check.sh</c> against real clusters. The primary's node has only the roles of the template.</summary>
+[RealTime("child processes")]
 public sealed class DeploymentCheckTests : IDisposable
 {
     private const string Wrote = "wrote and read a message in each partition";

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 namespace Baton.Functions.Tests.Deployment;
 
 /// <summary>The scripts of <c>deploy/hooks</c>, against scripted responses of Azure and of a broken cluster.</summary>
+[RealTime("child processes")]
 public sealed class HookTests : IAsyncLifetime
 {
     private const string ListKeys = "POST /arm/app/host/default/listkeys";

@@ -12,6 +12,7 @@ using Baton.Edge.Tls;
 namespace Baton.Functions.Tests.Deployment;
 
 /// <summary>The container images, started as processes in the way in which Azure starts them.</summary>
+[RealTime("child processes")]
 public sealed class ImageTests : IAsyncLifetime
 {
     private const string Channel = "a-ch0";
@@ -70,7 +71,7 @@ public sealed class ImageTests : IAsyncLifetime
 
         // In the order of azure.yaml: azd waits until a gateway is well before it goes on.
         var (nodeProgram, gatewayProgram) = (await DeployedProgram.NodeAsync(azd), await DeployedProgram.GatewayAsync(azd));
-        var kafkaPort = DevHostProcess.FreePort();
+        var kafkaPort = HeldPort.Bind();
         gatewayProgram.Environment["Kafka__Port"] = $"{kafkaPort}";
         await using var gateway = Start(images[1], gatewayProgram, cluster, "Gateway", out var gatewayAddress);
         await IsWellAsync(http, gatewayProgram, gatewayAddress);
@@ -116,7 +117,7 @@ public sealed class ImageTests : IAsyncLifetime
         Assert.Equal($"{program.Port}", image.Port);
 
         // Other tests run beside this one: the port is another.
-        var (from, to) = ($":{program.Port}", $":{DevHostProcess.FreePort()}");
+        var (from, to) = ($":{program.Port}", $":{HeldPort.Bind()}");
         address = new Uri($"{(program.Environment.ContainsKey("Tls__Certificate") ? "https" : "http")}://127.0.0.1{to}/");
         var settings = image.Environment;
         foreach (var (name, value) in program.Environment.Where(v => !OfAzure.Contains(v.Key, StringComparer.Ordinal)))
@@ -191,11 +192,11 @@ public sealed class ImageTests : IAsyncLifetime
 
     private static async Task StopsInTimeAsync(ChildProcess program, TimeSpan grace)
     {
-        var began = Stopwatch.GetTimestamp();
+        var began = TestMachine.Time.GetTimestamp();
         await program.TerminateAsync(CancellationToken.None);
         await program.WaitForExitAsync(CancellationToken.None);
 
         Assert.Equal(0, program.ExitCode);
-        Assert.InRange(Stopwatch.GetElapsedTime(began), TimeSpan.Zero, grace);
+        Assert.InRange(TestMachine.Time.GetElapsedTime(began), TimeSpan.Zero, grace);
     }
 }

@@ -13,6 +13,7 @@ namespace Baton.Functions.Tests.Deployment;
 
 /// <summary>What <c>infra/</c> creates is what the app needs, no less and no more.</summary>
 [Collection(AzdEnvironment.Collection)]
+[RealTime("child processes")]
 public sealed partial class InfraTests
 {
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]

@@ -1,6 +1,7 @@
 namespace Baton.Functions.Tests.Deployment;
 
 /// <summary><c>deploy/hooks/kube-config.sh</c>. A configuration here is a list of contexts, and the first is the current one.</summary>
+[RealTime("child processes")]
 public sealed class KubeConfigHookTests : IAsyncLifetime
 {
     private HookHost _host = null!;

@@ -6,6 +6,7 @@ namespace Baton.Functions.Tests.Deployment;
 
 /// <summary>A node prepares its storage before it joins, although its roles do not let it create containers and tables.</summary>
 [Collection(AzdEnvironment.Collection)]
+[RealTime("child processes")]
 public sealed class NodeRolesTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
@@ -32,6 +33,6 @@ public sealed class NodeRolesTests(ModelAccounts storage) : IClassFixture<ModelA
     }
 
     private static Task PrepareAsync(NodeRoles roles, string account) =>
-        new WalStore(roles.Open(account), new WalOptions { LowLatency = true }, TimeProvider.System, NullLoggerFactory.Instance)
+        new WalStore(roles.Open(account), new WalOptions { LowLatency = true }, TestMachine.Time, NullLoggerFactory.Instance)
             .PrepareAsync(CancellationToken.None);
 }

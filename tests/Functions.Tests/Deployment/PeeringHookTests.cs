@@ -3,6 +3,7 @@ using System.Text.Json;
 namespace Baton.Functions.Tests.Deployment;
 
 /// <summary><c>deploy/hooks/peering.sh</c>, in the second cluster's environment, which has been peered before.</summary>
+[RealTime("child processes")]
 public sealed class PeeringHookTests : IAsyncLifetime
 {
     private const string Peer = AzdEnvironment.PeerNetwork;

@@ -1,6 +1,7 @@
 namespace Baton.Functions.Tests.Deployment;
 
 /// <summary><c>deploy/hooks/private-network.sh</c>, against the responses of public addresses and of private endpoints.</summary>
+[RealTime("child processes")]
 public sealed class PrivateNetworkHookTests : IAsyncLifetime
 {
     private const string ReadSecret = "GET /vault/secrets/client-secret";

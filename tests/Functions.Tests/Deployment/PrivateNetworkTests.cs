@@ -5,6 +5,7 @@ namespace Baton.Functions.Tests.Deployment;
 
 /// <summary><c>BATON_PRIVATE_NETWORK</c> closes every endpoint, and the programs still reach what they need.</summary>
 [Collection(AzdEnvironment.Collection)]
+[RealTime("child processes")]
 public sealed class PrivateNetworkTests
 {
     private const string Accounts = "Microsoft.Storage/storageAccounts";

@@ -11,6 +11,7 @@ namespace Baton.Functions.Tests.Deployment;
 
 /// <summary>What <c>infra/</c> and <c>deploy/</c> give nodes and gateways is what these programs need, no less and no more.</summary>
 [Collection(AzdEnvironment.Collection)]
+[RealTime("child processes")]
 public sealed class ProgramSettingsTests
 {
     /// <summary>Variables of the file itself, and of libraries: the identity's, and where telemetry goes.</summary>

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 namespace Baton.Functions.Tests.Deployment;
 
 /// <summary><c>deploy/hooks/secrets.sh</c> never gives a cluster that exists a new secret or CA.</summary>
+[RealTime("child processes")]
 public sealed class SecretHookTests : IAsyncLifetime
 {
     private const string Client = "BATON_CURRENT_CLIENT_SECRET";

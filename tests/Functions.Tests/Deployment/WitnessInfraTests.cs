@@ -4,6 +4,7 @@ namespace Baton.Functions.Tests.Deployment;
 
 /// <summary><c>infra/witness</c> creates a container that outlives either cluster, and that only their control planes can use.</summary>
 [Collection(AzdEnvironment.Collection)]
+[RealTime("child processes")]
 public sealed class WitnessInfraTests
 {
     private const string Accounts = "Microsoft.Storage/storageAccounts";

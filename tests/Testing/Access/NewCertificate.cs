@@ -43,9 +43,7 @@ internal sealed class NewCertificate : IDisposable
         Pfx = Convert.ToBase64String(new X509Certificate2Collection { issuerAlone, own }.Export(X509ContentType.Pkcs12)!);
     }
 
-#pragma warning disable RS0030 // The runtime checks certificates by the system's clock.
     public static DateTimeOffset SystemDate => DateTimeOffset.UtcNow;
-#pragma warning restore RS0030
 
     public DateTimeOffset Expiry { get; }
 

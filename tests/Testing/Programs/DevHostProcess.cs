@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using System.Reflection;
 using Baton.DevHost.Processes;
 
@@ -60,28 +58,6 @@ internal static class DevHostProcess
     }
 
     public static bool IsAlive(int processId) => ParentOf(processId) >= 0;
-
-    /// <summary>
-    /// A port that is free, and that no system gives out by itself: one of those may be taken, by whoever makes a connection, before the
-    /// program listens.
-    /// </summary>
-    public static int FreePort()
-    {
-        while (true)
-        {
-            var port = Random.Shared.Next(20_000, 32_000);
-            try
-            {
-                using var listener = new TcpListener(IPAddress.Loopback, port);
-                listener.Start();
-                return port;
-            }
-            catch (SocketException e) when (e.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied)
-            {
-                // Another one, then.
-            }
-        }
-    }
 
     private static bool IgnoresInterrupt()
     {

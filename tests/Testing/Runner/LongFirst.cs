@@ -11,15 +11,8 @@ public sealed class LongFirst : ITestCollectionOrderer
         "ReleasedKafkaPairTests",
         "WalCommandTests",
         "GroupModelTests",
-        "JournalInterleavingTests",
-        "CatalogueFailoverTests",
-        "CatalogueWriteTests",
-        "LostCopyTests",
-        "ManyOpensTests",
-        "HttpFaultTests",
+        "PairExplorationTests",
         "KilledWriterTests",
-        "WalHistoryFaultTests",
-        "RebalanceTests",
     ];
 
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>

@@ -19,8 +19,8 @@ internal sealed class LocalKubernetes : IAsyncDisposable
 
     public async Task StartAsync()
     {
-        var (etcd, etcdPeer) = ($"http://127.0.0.1:{DevHostProcess.FreePort()}", $"http://127.0.0.1:{DevHostProcess.FreePort()}");
-        var port = DevHostProcess.FreePort();
+        var (etcd, etcdPeer) = ($"http://127.0.0.1:{HeldPort.Bind()}", $"http://127.0.0.1:{HeldPort.Bind()}");
+        var port = HeldPort.Bind();
         await WriteCredentialsAsync(port);
         Start(
             "etcd", "--data-dir=etcd", $"--listen-client-urls={etcd}", $"--advertise-client-urls={etcd}",

@@ -2,6 +2,7 @@ namespace Baton.Functions.Tests.Deployment.Kubernetes;
 
 /// <summary>The nodes' manifest as azd renders it, on Kubernetes' own API server and scheduler, with the default VM's size.</summary>
 [Collection(AzdEnvironment.Collection)]
+[RealTime("child processes")]
 public sealed class NodeSchedulingTests : IAsyncLifetime, IAsyncDisposable
 {
     /// <summary>What the Key Vault add-on installs, reduced to the fields that the manifest may use.</summary>
