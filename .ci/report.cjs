@@ -26,12 +26,9 @@ function printTimes(title, keyOf) {
 printTimes('Sum of test times by project, without fixtures:', (method) => method.split('.')[1]);
 printTimes('The slowest classes:', (method) => method.slice(0, method.lastIndexOf('.')));
 
-// A test that one step skipped and another ran is not skipped. A skipped theory is listed once, without arguments.
 const ran = results.filter((result) => result.outcome !== 'NotExecuted');
-const covered = new Set(ran.flatMap((result) => [result.name, result.method]));
-const skipped = new Set(results.map((result) => result.name).filter((name) => !covered.has(name)));
 const failed = ran.filter((result) => result.outcome !== 'Passed').map((result) => `${result.name}: ${result.message}`);
 
 [...failed, ...failedSteps].forEach((name) => console.log(`  Failed ${name}`));
-console.log(`${ran.length - failed.length} passed, ${failed.length || failedSteps.length} failed, ${skipped.size} skipped`);
+console.log(`${ran.length - failed.length} passed, ${failed.length || failedSteps.length} failed, ${results.length - ran.length} skipped`);
 process.exitCode = failed.length + failedSteps.length > 0 || ran.length === 0 ? 1 : 0;

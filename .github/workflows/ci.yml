@@ -16,9 +16,9 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  test:
+  gate:
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
         with:
@@ -30,36 +30,58 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 20
+      - run: .ci/run
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() }}
+        with:
+          name: gate
+          path: TestResults/**/*.trx
+          retention-days: 14
 
-      - name: Install Kubernetes' control plane (nightly and manual runs)
+  nightly:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [logic, cluster, processes, faults, chaos]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v4
+        with:
+          dotnet-version: 10.0.x
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+
+      - name: Install Kubernetes' control plane
         id: kubernetes
-        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+        if: matrix.part == 'logic'
         uses: mamba-org/setup-micromamba@v2
         with:
           environment-name: kubernetes
           create-args: --channel conda-forge kubernetes-server=1.34 kubernetes-client=1.34 etcd
           init-shell: none
 
-      - name: Select all tests and install their tools (nightly and manual runs)
-        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+      - name: Install the tests' tools
+        if: matrix.part == 'logic' || matrix.part == 'processes'
         env:
           KUBERNETES: ${{ steps.kubernetes.outputs.environment-path }}/bin
         run: |
           sudo apt-get update
           sudo apt-get install --yes --no-install-recommends kcat python3-kafka prometheus
           jars=$(tests/kafka-clients.sh jars)
-          printf 'BATON_TESTS=all\nBATON_KAFKA_JARS=%s\nBATON_KUBERNETES=%s\n' "$jars" "$KUBERNETES" >>"$GITHUB_ENV"
+          printf 'BATON_KAFKA_JARS=%s\nBATON_KUBERNETES=%s\n' "$jars" "$KUBERNETES" >>"$GITHUB_ENV"
 
-      - run: .ci/run
-
-      - name: Chaos as deployed
-        if: ${{ !cancelled() && env.BATON_TESTS == 'all' }}
-        run: dotnet run --no-build --project src/DevHost -- chaos --as-deployed --minutes 30 --data TestResults/chaos
+      - run: .ci/nightly ${{ matrix.part }}
 
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:
-          name: test-results
+          name: nightly-${{ matrix.part }}
           path: |
             TestResults/**/*.trx
             TestResults/**/*.log
