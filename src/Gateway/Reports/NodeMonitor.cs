@@ -16,7 +16,7 @@ namespace Baton.Gateway.Reports;
 /// Without any, it sleeps.
 /// </summary>
 internal sealed class NodeMonitor(
-    RouteTable routes, RouteClient client, FailureReports reports, IOptions<GatewaySettings> settings, TimeProvider time)
+    RouteTable routes, RouteClient client, FailureReports reports, IOptions<GatewaySettings> settings, TimeProvider time, Random random)
     : IJobSource
 {
     private const int Witnesses = 2;
@@ -170,7 +170,7 @@ internal sealed class NodeMonitor(
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, node.Left);
         var (silent, result) = (node.Leader!, ProbeResult.Unknown);
-        var witnesses = nodes.Where(n => n != node).Shuffle().Take(Witnesses)
+        var witnesses = nodes.Where(n => n != node).OrderBy(_ => random.Next()).Take(Witnesses)
             .ToDictionary(n => client.ProbeAsync(n.Leader!, silent, probe.Timeout, end.Token), n => n.Leader!.NodeId);
         string? witness = null;
         await foreach (var asked in Task.WhenEach(witnesses.Keys))
