@@ -1,7 +1,6 @@
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Gateways;
 using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Runtime;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Metadata;
 using Baton.Core.Users;

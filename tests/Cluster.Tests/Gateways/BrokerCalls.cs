@@ -2,7 +2,6 @@ using System.Collections;
 using System.Text;
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Runtime;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

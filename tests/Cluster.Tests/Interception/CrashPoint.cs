@@ -1,9 +1,7 @@
-using System.Globalization;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Configurations;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Platform;
-using Baton.Cluster.Tests.Runtime;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Functions.Operations;

@@ -2,7 +2,6 @@ using System.Text;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Configurations;
 using Baton.Cluster.Tests.Platform;
-using Baton.Cluster.Tests.Runtime;
 using Baton.Cluster.Tests.Scenarios;
 using Microsoft.AspNetCore.Http;
 

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Runtime;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

@@ -1,5 +1,4 @@
 using Baton.Core.Broadcasts;
-using FsCheck;
 using FsCheck.Fluent;
 
 namespace Baton.Core.Tests.Broadcasts;

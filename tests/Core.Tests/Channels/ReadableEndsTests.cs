@@ -1,6 +1,5 @@
 using Baton.Core.Channels;
 using Baton.Core.Wal;
-using FsCheck;
 using FsCheck.Fluent;
 
 namespace Baton.Core.Tests.Channels;

@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Channels;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
-using FsCheck;
 using FsCheck.Fluent;
 
 namespace Baton.Core.Tests.Channels;

@@ -1,5 +1,4 @@
 using Baton.Core.Channels;
-using FsCheck;
 using FsCheck.Fluent;
 
 namespace Baton.Core.Tests.Channels;

@@ -1,5 +1,4 @@
 using Baton.Core.Cluster;
-using FsCheck;
 using FsCheck.Fluent;
 
 namespace Baton.Core.Tests.Cluster;

@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Replication;
-using FsCheck;
 using FsCheck.Fluent;
 
 namespace Baton.Core.Tests.Metadata;

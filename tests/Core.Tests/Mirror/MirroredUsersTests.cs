@@ -3,7 +3,6 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Tests.Metadata;
-using FsCheck;
 using FsCheck.Fluent;
 using static Baton.Core.Tests.Users.SampleUsers;
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;

@@ -1,6 +1,5 @@
 using Baton.Core.Broadcasts;
 using Baton.Core.Time;
-using FsCheck;
 using FsCheck.Fluent;
 
 namespace Baton.Core.Tests.Time;

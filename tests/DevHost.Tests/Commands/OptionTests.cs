@@ -1,5 +1,4 @@
 using Baton.DevHost.Commands;
-using Baton.DevHost.Tests.EndToEnd;
 
 namespace Baton.DevHost.Tests.Commands;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Azure.Storage.Blobs;
-using Baton.DevHost.Tests.EndToEnd;
 
 namespace Baton.DevHost.Tests.Commands;
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Baton.DevHost.Chaos.Rounds;
 using Baton.DevHost.Clusters;
 using Xunit.Abstractions;

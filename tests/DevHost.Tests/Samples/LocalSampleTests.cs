@@ -1,5 +1,3 @@
-using Baton.DevHost.Tests.EndToEnd;
-
 namespace Baton.DevHost.Tests.Samples;
 
 [Collection(nameof(RunsAlone))]

@@ -1,3 +1,4 @@
+using Baton.Core.Ids;
 using Baton.Core.Users;
 using Baton.Gateway.Kafka.Fetch;
 using Baton.Kafka;
@@ -11,7 +12,7 @@ public sealed class ClientSessionsTests
     private readonly FakeTimeProvider _time = new();
     private readonly ClientSessions _sessions;
 
-    public ClientSessionsTests() => _sessions = new(_time);
+    public ClientSessionsTests() => _sessions = new(_time, IdSource.Secure);
 
     [Fact]
     public async Task A_session_accepts_only_its_next_epoch_its_kind_of_topic_and_its_user_until_it_is_closed()

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Baton.Kafka.Messages;
-using Baton.Kafka.Tests.Golden;
 using Baton.Kafka.Wire;
 
 namespace Baton.Kafka.Tests.Messages;

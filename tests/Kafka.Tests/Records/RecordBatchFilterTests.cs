@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using Baton.Core.Wal;
 using Baton.Kafka.Records;
-using Baton.Kafka.Tests.Golden;
 
 namespace Baton.Kafka.Tests.Records;
 

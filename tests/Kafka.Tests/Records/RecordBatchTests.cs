@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using Baton.Kafka.Records;
-using Baton.Kafka.Tests.Golden;
 
 namespace Baton.Kafka.Tests.Records;
 

@@ -11,7 +11,7 @@ namespace Baton.Testing;
 internal sealed class Loopback : ITransport, IConnectionListenerFactory
 {
     private readonly ConcurrentDictionary<int, Listener> _listeners = new();
-    private int _lastPort = 10_000;
+    private int _lastPort = 11_000;
 
     public static Loopback Shared { get; } = new();
 

@@ -1,7 +1,6 @@
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Runtime;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

@@ -41,7 +41,9 @@ public sealed class FetchTests
             for (var offset = 0; offset < 5; offset++)
             {
                 await s.Client.WriteAsync(Plain(), 0, topic);
-                var asked = Enumerable.Range(1, count - 1).Shuffle().Skip(offset % 2).Select(p => At(p)).Append(At(0, offset));
+                var others = Enumerable.Range(1, count - 1).ToArray();
+                new Random(offset).Shuffle(others);
+                var asked = others.Skip(offset % 2).Select(p => At(p)).Append(At(0, offset));
                 Assert.Single(await s.Client.ReadAsync(FetchOf(topic, 0, [.. asked])), partition => !partition.Records.IsEmpty);
             }
 

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Baton.Core.Tests.Cluster.Partitions;
 
 /// <summary>
