@@ -108,7 +108,7 @@ internal sealed class UserRequests(Region region, string user, Ledger ledger, To
         var response = await (await _client.BrokerAsync(0)).CallAsync<FetchResponse>(request, version);
         KafkaException.ThrowIf(response.Error);
         var fetched = response.Topics[0].Partitions[0];
-        return !fetched.Records.IsEmpty || IsServed(fetched.Error);
+        return !fetched.Records.IsEmpty || fetched.Error == KafkaError.OffsetOutOfRange || IsServed(fetched.Error);
     }
 
     private async Task<bool> WriteAsync(Func<Message, Task<bool>> sendAsync)
