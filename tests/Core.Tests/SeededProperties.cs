@@ -6,8 +6,9 @@ namespace Baton.Core.Tests;
 /// <summary>FsCheck with <see cref="Seeds.First"/>. By itself it takes a new seed in every run.</summary>
 internal static class SeededProperties
 {
-    public static Rnd Seed => new((ulong)Seeds.First);
+    /// <summary>Each <paramref name="round"/> has other cases.</summary>
+    public static Rnd Seed(int round = 0) => new(((ulong)round << 32) + (ulong)Seeds.First);
 
-    public static void AssertHolds(this Property property, int cases = 100) =>
-        property.Check(Config.QuickThrowOnFailure.WithMaxTest(cases).WithReplay(FSharpOption<Replay>.Some(new Replay(Seed, null))));
+    public static void AssertHolds(this Property property, int cases = 100, int round = 0) =>
+        property.Check(Config.QuickThrowOnFailure.WithMaxTest(cases).WithReplay(FSharpOption<Replay>.Some(new Replay(Seed(round), null))));
 }

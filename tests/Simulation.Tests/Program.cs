@@ -5,10 +5,6 @@ using Baton.Simulation.Tests.Witness;
 
 const string Usage = "Usage: run FIRST COUNT [real|witness] | trace FIRST [COUNT [real|witness]] | find COUNT [FAULT...]";
 
-// It takes a whole core, and other tests run clusters beside it.
-using var self = Process.GetCurrentProcess();
-self.PriorityClass = ProcessPriorityClass.BelowNormal;
-
 VirtualClock.LimitThreadPool(1);
 
 if (Environment.GetEnvironmentVariable("ExitWhenStdinCloses") is not null)

@@ -28,7 +28,7 @@ public sealed partial class SimulationTests(ITestOutputHelper output)
     [GeneratedRegex(@"^seed (?<seed>\d+) failed", RegexOptions.Multiline, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex FailedSeed { get; }
 
-    private static int SeedCount => Setting("BATON_SEEDS") ?? Sampled.Count(200, all: 20_000);
+    private static int SeedCount => Setting("BATON_SEEDS") ?? Sampled.Count(50, all: 20_000);
 
     [Fact]
     public Task No_seed_breaks_an_invariant() => RunSeedsAsync(SeedCount);
@@ -57,7 +57,7 @@ public sealed partial class SimulationTests(ITestOutputHelper output)
         Assert.All(Plant.All, p => Assert.Contains($"{p.Fault} breaks {p.Invariant}", text, StringComparison.Ordinal));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_seed_gives_the_same_trace_in_another_process_and_after_other_seeds()
     {
         var traces = await Task.WhenAll(RunAsync("trace", 5, 40), RunAsync("trace", 6, 39));

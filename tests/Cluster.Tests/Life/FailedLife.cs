@@ -49,7 +49,7 @@ internal sealed record FailedLife(LifePlan Plan, ViolationException Violation, I
         return shortest;
     }
 
-    /// <summary>Saves the log, since the next run of the same life may go differently, and describes the failure.</summary>
+    /// <summary>Saves the log, and describes the failure.</summary>
     public async Task<string> ReportAsync()
     {
         var file = Path.Combine(Directory.CreateTempSubdirectory("baton-life-").FullName, $"{Plan.Seed}.log");

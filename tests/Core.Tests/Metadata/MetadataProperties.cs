@@ -185,7 +185,8 @@ public sealed class MetadataProperties
     [Fact]
     public void The_drawn_commands_are_accepted_often_enough_to_say_anything()
     {
-        var accepted = Series.Sample(800, SeededProperties.Seed, 50).SelectMany(Accepted).GroupBy(c => c.GetType()).ToDictionary(g => g.Key, g => g.Count());
+        var accepted = Series.Sample(800, SeededProperties.Seed(), 50)
+            .SelectMany(Accepted).GroupBy(c => c.GetType()).ToDictionary(g => g.Key, g => g.Count());
         Assert.Equal(20, accepted.Count);
         Assert.All(accepted, a => Assert.True(a.Value >= 10, $"{a.Key.Name}: {a.Value}"));
     }

@@ -4,7 +4,7 @@ public sealed class GroupModelTests
 {
     private const int Seeds = 60, Steps = 2_000;
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void No_partition_has_two_owners_and_every_group_converges()
     {
         var revocations = 0;
@@ -17,7 +17,7 @@ public sealed class GroupModelTests
         Assert.InRange(revocations, 10 * Seeds, int.MaxValue);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(PlantedFault.RespondsBeforeDurable)]
     [InlineData(PlantedFault.TakesNullAsNothingOwned)]
     [InlineData(PlantedFault.IgnoresRequestEpoch)]

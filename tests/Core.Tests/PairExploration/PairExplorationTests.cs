@@ -7,16 +7,30 @@ namespace Baton.Core.Tests.PairExploration;
 public sealed class PairExplorationTests(ITestOutputHelper output)
 {
     [Theory]
+    [InlineData(Attached, 2)]
+    [InlineData(Protected, 1)]
+    public void Every_order_of_a_few_events_keeps_every_property(string start, int depth) => Explore(start, depth);
+
+    [Theory, Tier(Tier.Gate)]
     [InlineData(Attached, 3)]
     [InlineData(Switched, 3)]
     [InlineData(Reattached, 3)]
     [InlineData($"{Reattached}, {Protected}, {Switched}", 2)]
-    [ExtraData(Protected, 2)]
-    public void Every_order_of_events_keeps_every_property(string start, int depth)
+    public void Every_order_of_events_keeps_every_property(string start, int depth) => Explore(start, depth);
+
+    [Theory, Tier(Tier.Nightly)]
+    [InlineData(Attached, 4)]
+    [InlineData(Switched, 4)]
+    [InlineData(Reattached, 4)]
+    [InlineData($"{Reattached}, {Protected}, {Switched}", 3)]
+    [InlineData(Protected, 3)]
+    public void Every_order_of_one_more_event_keeps_every_property(string start, int depth) => Explore(start, depth);
+
+    private void Explore(string start, int depth)
     {
         var explorer = new Explorer(new Rules());
 
-        var findings = explorer.Explore(start, Sampled.Count(depth, all: depth + 1));
+        var findings = explorer.Explore(start, depth);
 
         output.WriteLine($"{explorer.StateCount} states");
         Assert.True(findings.Count == 0, string.Join("\n", findings));

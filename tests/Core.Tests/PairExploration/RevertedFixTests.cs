@@ -43,7 +43,7 @@ public sealed class RevertedFixTests(ITestOutputHelper output)
         },
     };
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("107c5ec4: a replaced primary goes on in its old epoch", Attached, Checks.LaterWins)]
     [InlineData("9dc59139: a promoted cluster forgets its former primary", Attached, Outcomes.EndAsOne)]
     [InlineData("36982523: a replaced primary counts as one that has handed over", Attached, Checks.NoStaleReads)]

@@ -122,7 +122,7 @@ public sealed class ReplicaSenderProperties
                 step.Sender.Session?.Phase ?? SessionPhase.Completed,
                 step.Sender.Session?.Rebuild?.Phase ?? (before.Session?.Rebuild is not null && step.Sender.IsInSync ? RebuildPhase.Completed : RebuildPhase.Init),
                 step.Violation,
-            ]));
+            ]), round: times);
         }
 
         Assert.Empty(all.Except(seen));
@@ -147,7 +147,8 @@ public sealed class ReplicaSenderProperties
             return true;
         }).AssertHolds(2_000);
 
-    private static void Always(Action<ReplicaSender, Call, long, SenderStep> holds) => Prop.ForAll(Calls.ListOf(60).ToArbitrary(), series =>
+    private static void Always(Action<ReplicaSender, Call, long, SenderStep> holds, int round = 0) => Prop.ForAll(
+        Calls.ListOf(60).ToArbitrary(), series =>
     {
         var (sender, lastSessionId) = (Sender(), 0L);
         foreach (var drawn in series)
@@ -161,7 +162,7 @@ public sealed class ReplicaSenderProperties
         }
 
         return true;
-    }).AssertHolds(300);
+    }).AssertHolds(300, round);
 
     private static Call OnwardFrom(ReplicaSender sender, Func<string, Call> named) => sender.Session switch
     {

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Baton.Core.Api;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
@@ -11,9 +10,8 @@ public sealed class VersionTests
     [Fact]
     public async Task Every_program_prints_the_same_version_without_any_setting()
     {
-        var baton = typeof(VersionTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(a => a.Key == "BatonAssembly");
         using var timeout = new CancellationTokenSource(OneCluster.Patience);
-        foreach (var program in new[] { baton.Value!, BuiltApps.DevHost, BuiltApps.Node, BuiltApps.Gateway })
+        foreach (var program in new[] { BatonProgram.Program, BuiltApps.DevHost, BuiltApps.Node, BuiltApps.Gateway })
         {
             await using var process = ChildProcess.Start(new ChildProcessStart(program, BuiltApps.Dotnet, [program, "--version"]));
             await process.WaitForExitAsync(timeout.Token);

@@ -90,7 +90,7 @@ internal sealed class BatonProgram(string connectionString)
         }
     }
 
-    private static string Program =>
+    public static string Program =>
         typeof(BatonProgram).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(a => a.Key == "BatonAssembly").Value!;
 
     private static Process Start(
