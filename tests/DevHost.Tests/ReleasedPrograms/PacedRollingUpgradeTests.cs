@@ -8,13 +8,13 @@ using Baton.Kafka.Messages;
 
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 
-[Collection(nameof(RunsAlone))]
+[Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
 public sealed class PacedRollingUpgradeTestsFrom030() : PacedRollingUpgradeTests("bea6c7c", "unknown", hasConsumerProtocol: false);
 
-[Collection(nameof(RunsAlone))]
+[Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
 public sealed class PacedRollingUpgradeTestsFrom040() : PacedRollingUpgradeTests("799176bb", "0.4.0", hasConsumerProtocol: true);
 
-[Collection(nameof(RunsAlone))]
+[Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
 public sealed class PacedRollingUpgradeTestsFrom050() : PacedRollingUpgradeTests("28618c5a", "0.5.0", hasConsumerProtocol: true)
 {
     protected override (string Name, string Value) ReleasedPacing => ("Wal__WritesPerSecond", "30");
@@ -41,7 +41,7 @@ public abstract class PacedRollingUpgradeTests(string release, string old, bool 
     /// <summary>The setting by which the release's templates pace its nodes.</summary>
     protected virtual (string Name, string Value) ReleasedPacing => ("Wal__PaceMs", "100");
 
-    [Fact, Tier(Tier.Nightly)]
+    [Fact]
     public async Task Applications_lose_and_repeat_nothing_and_status_shows_each_step()
     {
         // Whatever starts from now on is today's.

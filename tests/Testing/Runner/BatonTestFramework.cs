@@ -20,8 +20,8 @@ public sealed class BatonTestFramework(IMessageSink sink) : XunitTestFramework(s
         protected override bool FindTestsForMethod(
             ITestMethod testMethod, bool includeSourceInformation, IMessageBus messageBus, ITestFrameworkDiscoveryOptions discoveryOptions)
         {
-            var method = testMethod.Method.ToRuntimeMethod();
-            if (!Sampled.All && method.IsDefined(typeof(TierAttribute)))
+            var (method, type) = (testMethod.Method.ToRuntimeMethod(), testMethod.TestClass.Class.ToRuntimeType());
+            if (!Sampled.All && (method.IsDefined(typeof(TierAttribute)) || type.IsDefined(typeof(TierAttribute))))
             {
                 return true;
             }

@@ -14,7 +14,7 @@ public enum Tier
 }
 
 /// <summary>The test exists only with <c>BATON_TESTS=all</c>. Then <c>--filter Tier=Gate</c> selects a tier.</summary>
-[AttributeUsage(AttributeTargets.Method)]
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
 [TraitDiscoverer("Baton.Testing.TierTrait", "Baton.Testing")]
 public sealed class TierAttribute(Tier tier) : Attribute, ITraitAttribute
 {
