@@ -165,9 +165,11 @@ public sealed class FailoverPlannerProperties
     private static FailoverPlan Decline((ClusterState State, string NodeId, ChannelAtTerm[] Leaderships) d) =>
         FailoverPlanner.Plan(d.State, new FailureEvidence(d.NodeId, FailureEvidenceKind.CannotLead, null, d.Leaderships), TimeSpan.Zero, Now);
 
-    private static void CheckDeclined(Func<(ClusterState State, string NodeId, ChannelAtTerm[] Leaderships), bool> property) => Prop.ForAll(Declining.ToArbitrary(), property).AssertHolds();
+    private static void CheckDeclined(Func<(ClusterState State, string NodeId, ChannelAtTerm[] Leaderships), bool> property) =>
+        Prop.ForAll(Declining.ToArbitrary(), property).AssertHolds();
 
-    private static void Check(Func<(ClusterState State, string Failed), bool> property) => Prop.ForAll(Failure.ToArbitrary(), property).AssertHolds();
+    private static void Check(Func<(ClusterState State, string Failed), bool> property) =>
+        Prop.ForAll(Failure.ToArbitrary(), property).AssertHolds();
 
     // A state as it can be stored: what a failed node led is led by nobody.
     private static ClusterState Consistent(ClusterState state, IEnumerable<bool> live)
