@@ -95,6 +95,7 @@ internal sealed class ControlPlane : IAsyncDisposable
         var services = new ServiceCollection();
         services.AddLogging(l => l.ClearProviders());
         services.AddCapabilities(configuration).AddKeyedSingleton(MachineTime.Key, time).AddSingleton<Random>(new SeededRandom());
+        services.AddSingleton(TestMachine.Ids);
         services.AddSingleton<IHostApplicationLifetime, ApplicationLifetime>();
         services.Replace(ServiceDescriptor.Singleton(time));
         services.Replace(ServiceDescriptor.Singleton<IMessageQueues>(new SentMessages()));
@@ -199,7 +200,8 @@ internal sealed class ControlPlane : IAsyncDisposable
         var read = await Configurations.ReadAsync(default);
         var meta = read.Meta with { Configuration = configuration, ForceUpdated = false };
         var happened = PairEvent.Of(configuration, Get<ClusterOptions>().Id);
-        await Configurations.PutInForceAsync(read, read with { ChangeId = Guid.NewGuid().ToString("N"), Meta = meta }, happened, default);
+        await Configurations.PutInForceAsync(
+            read, read with { ChangeId = $"{TestMachine.Ids.NewGuid():N}", Meta = meta }, happened, default);
     }
 
     public async Task ApplyAsync(PairEvent happened) =>

@@ -98,6 +98,7 @@ public sealed class HookDeliveryTests(ModelAccounts storage) : IClassFixture<Mod
         await using var receiver = await HookReceiver.StartAsync();
         receiver.Answer(400);
         await using var plane = await FollowingAsync(receiver);
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(1));
         await plane.PutInForceAsync(Clusters.BToA);
 
         await plane.TurnAsync();

@@ -12,7 +12,7 @@ namespace Baton.Functions.Tests.Reconcile;
 internal static class Passes
 {
     public static string Message() => JsonSerializer.Serialize(
-        new RoutineReconcileMessage(Guid.NewGuid().ToString("N"), "test", TestMachine.Time.GetUtcNow()), BatonJson.Options);
+        new RoutineReconcileMessage($"{TestMachine.Ids.NewGuid():N}", "test", TestMachine.Time.GetUtcNow()), BatonJson.Options);
 
     public static Task<RoutineReconcileOutputs> AskAsync(this ControlPlane plane, string? body = null) =>
         plane.RunAsync<RoutineReconcile, RoutineReconcileOutputs>(f => f.RunAsync(Encoding.UTF8.GetBytes(body ?? Message()), plane.Engine, default));

@@ -110,7 +110,7 @@ public sealed class ReconcileTests(ModelAccounts storage) : IClassFixture<ModelA
 
     internal static Task<UrgentFailoverOutputs> FailAsync(ControlPlane plane, string nodeId) => plane.RunAsync<UrgentFailover, UrgentFailoverOutputs>(f => f.RunAsync(
         JsonSerializer.SerializeToUtf8Bytes(
-            new UrgentFailoverMessage(Guid.NewGuid().ToString("N"), nodeId, "test", plane.Time.GetUtcNow()), BatonJson.Options),
+            new UrgentFailoverMessage($"{TestMachine.Ids.NewGuid():N}", nodeId, "test", plane.Time.GetUtcNow()), BatonJson.Options),
         plane.Engine,
         default));
 

@@ -30,7 +30,7 @@ public class NodeFixture : IAsyncLifetime
     public Task DisposeAsync() => _accounts.DisposeAsync();
 
     /// <summary>A channel name that no other test uses.</summary>
-    internal static string NewChannel() => $"ch-{Guid.NewGuid():N}"[..15];
+    internal static string NewChannel() => $"ch-{TestMachine.Ids.NewGuid():N}"[..15];
 
     internal static BatonStorage OpenAccount(string account) =>
         BatonStorage.Open(new StorageOptions { ConnectionString = account }, setup: client => Connect(client, account));

@@ -1,6 +1,7 @@
 using System.Net;
 using Azure.Core;
 using Azure.Core.Pipeline;
+using Baton.Core.Ids;
 using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
 using Microsoft.AspNetCore.Builder;
@@ -27,6 +28,9 @@ internal static class TestMachine
 
     /// <summary>Do not keep it in a static field: the next class has another.</summary>
     public static TimeProvider Time { get; private set; } = TimeProvider.System;
+
+    /// <summary>Rows that are written at one virtual instant are ordered by their ids. So on one thread the seed decides them.</summary>
+    public static IdSource Ids { get; private set; } = IdSource.Secure;
 
     public static ITransport Transport => _clock is null ? new TcpTransport() : Loopback.Shared;
 
@@ -64,7 +68,7 @@ internal static class TestMachine
     /// <summary>Puts a program or a web server on this machine. Call it after <c>UseKestrelCore</c>, if there is one.</summary>
     public static IServiceCollection AddTestMachine(this IServiceCollection services, TimeProvider? time = null)
     {
-        services.AddKeyedSingleton(MachineTime.Key, time ?? Time).AddSingleton(Transport);
+        services.AddKeyedSingleton(MachineTime.Key, time ?? Time).AddSingleton(Transport).AddSingleton(Ids);
         if (_clock is not null)
         {
             services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory>(Loopback.Shared);
@@ -101,6 +105,7 @@ internal static class TestMachine
         _clock = new VirtualClock(isExact: true);
         var process = NewProcess();
         Time = process;
+        Ids = VirtualClock.HasOneThread ? IdSource.Seeded(Seeds.First) : IdSource.Secure;
         BeginTest();
         WatchDeadline();
         return _clock.RunAsync(tests, process.Kill);

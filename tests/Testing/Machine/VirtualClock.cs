@@ -31,6 +31,8 @@ internal sealed class VirtualClock(bool isExact)
     private int _turns;
     private Exception? _failure;
 
+    public static bool HasOneThread => _threads == 1;
+
     public TimeSpan Elapsed { get; private set; }
 
     public DateTimeOffset Now => Start + Elapsed;
