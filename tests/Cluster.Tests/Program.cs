@@ -25,6 +25,9 @@ internal static class Program
                 return await RunAsync(Number(first), Number(count), step is [var given] ? Number(given) : 1);
             case [var command and ("trace" or "debug"), var seed, .. var events]:
                 return await TraceAsync(PlanOf(seed, events), command == "debug" ? LogLevel.Debug : LogLevel.Information);
+            case ["trace-as-child", var seed]:
+                VirtualRunner.ExitWithParent();
+                return await TraceAsync(PlanOf(seed, []), LogLevel.Information);
             default:
                 await Console.Error.WriteLineAsync(Usage);
                 return 2;

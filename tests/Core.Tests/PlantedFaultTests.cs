@@ -1,6 +1,6 @@
 namespace Baton.Core.Tests;
 
-/// <summary>The faults in <c>tests/PlantedFaults</c> run only at night. This tells whoever changes their code at once.</summary>
+/// <summary>The faults in <c>tests/PlantedFaults</c> run only at night. This fails at once when their code changes.</summary>
 public sealed class PlantedFaultTests
 {
     // With the edits so far, in the runner's order: one fault may remove or repeat the text that another looks for.

@@ -16,9 +16,9 @@ public sealed class ProducerIdIssuer
     /// <param name="head">The metadata, with everything that was appended.</param>
     /// <param name="hasPeers">Other clusters are configured. Without a slot, this one's ids could be the same as theirs.</param>
     /// <param name="now">The present.</param>
-    /// <param name="ids">The source of a random id; the secure one by default.</param>
+    /// <param name="ids">The source of a random id.</param>
     public (long ProducerId, Prepared<WriteAnswer> Record) Prepare(
-        ChannelMachine log, MetadataState head, bool hasPeers, Moment now, IdSource? ids = null)
+        ChannelMachine log, MetadataState head, bool hasPeers, Moment now, IdSource ids)
     {
         // A topic has its time in milliseconds, so an id that follows its creation takes a later millisecond.
         var step = ReferenceEquals(head.Topics, _topicsAtLastId) ? IssuedId.TicksPerId : TimeTicks.PerMillisecond;
@@ -26,6 +26,6 @@ public sealed class ProducerIdIssuer
         var record = log.PrepareAlignedTick(step, now);
         var issuer = hasPeers && head.Mirror is null ? null : IssuedId.IssuerOf(log.ClusterId, head.Mirror);
         var issued = issuer is null ? null : IssuedId.ProducerIdOf(issuer.Value, record.Answer!.TimeTick);
-        return (issued ?? KafkaStamp.NewProducerId(ids ?? IdSource.Secure), record);
+        return (issued ?? KafkaStamp.NewProducerId(ids), record);
     }
 }

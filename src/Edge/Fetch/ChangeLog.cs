@@ -6,14 +6,14 @@ namespace Baton.Edge.Fetch;
 /// The last changes of the channels that a gateway watches at a node. Reading it removes nothing, so calls may overlap and responses may be
 /// lost. A caller that is too far behind, or knows another session, gets only the position.
 /// </summary>
-public sealed class ChangeLog(TimeProvider time, IdSource? ids = null)
+public sealed class ChangeLog(TimeProvider time, IdSource ids)
 {
     /// <summary>When it has this many changes, it drops the older half.</summary>
     public const int Capacity = 32_768;
 
     private readonly Lock _gate = new();
     private readonly List<string> _channels = [];
-    private SessionPosition _position = new((ids ?? IdSource.Secure).NewGuid(), 0);
+    private SessionPosition _position = new(ids.NewGuid(), 0);
     private TaskCompletionSource? _moved;
 
     /// <summary>A channel has changed. Null stands for all of them, and starts a new session.</summary>
@@ -23,7 +23,7 @@ public sealed class ChangeLog(TimeProvider time, IdSource? ids = null)
         {
             _channels.RemoveRange(0, _channels.Count == Capacity ? Capacity / 2 : 0);
             _channels.Add(channel ?? "");
-            _position = new(channel is null ? (ids ?? IdSource.Secure).NewGuid() : _position.Session, _position.Changes + 1);
+            _position = new(channel is null ? ids.NewGuid() : _position.Session, _position.Changes + 1);
             _moved?.SetResult();
             _moved = null;
         }

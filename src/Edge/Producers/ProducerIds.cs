@@ -9,11 +9,11 @@ namespace Baton.Edge.Producers;
 /// for.
 /// </summary>
 /// <param name="kind">What the ids begin with, for whoever reads a log.</param>
-/// <param name="ids">The source of their random part; the secure one by default.</param>
-public sealed class ProducerIds(string kind, IdSource? ids = null)
+/// <param name="ids">The source of their random part.</param>
+public sealed class ProducerIds(string kind, IdSource ids)
 {
     /// <summary>Drawn at the start: what an earlier process left half sent must not meet the sequences of this one.</summary>
-    private readonly string _process = (ids ?? IdSource.Secure).NewGuid().ToString("N")[..16];
+    private readonly string _process = ids.NewGuid().ToString("N")[..16];
     private long _given;
 
     /// <summary>An id that nobody has.</summary>

@@ -23,7 +23,7 @@ public sealed class FailureMessages : IDisposable
 
     private readonly TimeProvider _time;
     private readonly IMessageQueues? _queues;
-    private readonly IdSource? _ids;
+    private readonly IdSource _ids;
     private readonly PeerClient _client;
     private readonly Peer _controlPlane;
     private readonly string _apiPath;
@@ -33,8 +33,8 @@ public sealed class FailureMessages : IDisposable
         IOptions<ControlPlaneSettings> controlPlane,
         Connector connector,
         TimeProvider time,
-        IMessageQueues? queues = null,
-        IdSource? ids = null)
+        IdSource ids,
+        IMessageQueues? queues = null)
     {
         ArgumentNullException.ThrowIfNull(controlPlane);
         ArgumentNullException.ThrowIfNull(connector);
@@ -47,7 +47,7 @@ public sealed class FailureMessages : IDisposable
 
     /// <summary>The message that says what <paramref name="report"/> says of a node.</summary>
     /// <exception cref="ApiException"><see cref="ApiErrorCode.InvalidArgument"/>: it says nothing that can be acted on.</exception>
-    public static UrgentFailoverMessage MessageOf(string nodeId, NodeFailedRequest report, DateTimeOffset now, IdSource? ids = null)
+    public static UrgentFailoverMessage MessageOf(string nodeId, NodeFailedRequest report, DateTimeOffset now, IdSource ids)
     {
         ArgumentNullException.ThrowIfNull(report);
         if (!Names.IsValidId(nodeId))
@@ -60,7 +60,7 @@ public sealed class FailureMessages : IDisposable
             throw Invalid($"'reason' must say in 1 to {MaxReason} characters what was observed.");
         }
 
-        var eventId = report.EventId ?? (ids ?? IdSource.Secure).NewGuid().ToString("N");
+        var eventId = report.EventId ?? ids.NewGuid().ToString("N");
         if (!Names.IsValidId(eventId) || report.ObservedBy?.Length > MaxObserver)
         {
             throw Invalid(
@@ -100,7 +100,7 @@ public sealed class FailureMessages : IDisposable
 
     /// <summary>A message as it is sent, of a node that there is not.</summary>
     public static string Example() =>
-        Text(MessageOf("example", new NodeFailedRequest("example", "example", Incarnation: 1), DateTimeOffset.UnixEpoch));
+        Text(MessageOf("example", new NodeFailedRequest("example", "example", Incarnation: 1), DateTimeOffset.UnixEpoch, IdSource.Secure));
 
     /// <summary>Returns when the report was taken. One attempt: whoever reports knows whether it still holds.</summary>
     /// <exception cref="ApiException">It may not have been taken.</exception>

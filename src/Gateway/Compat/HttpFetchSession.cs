@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Ids;
 using Baton.Edge.Answers;
 using Baton.Edge.Fetch;
 using Baton.Edge.Links;
@@ -13,14 +14,14 @@ namespace Baton.Gateway.Compat;
 /// The fetch session of a node before 0.5.0, on <c>POST /channels/fetch</c>. A poll finds changes by comparing ends. That may be after a
 /// producer has heard of them, so every fetch reads all its partitions once.
 /// </summary>
-internal sealed class HttpFetchSession(LinkPeer node, NodeConnections nodes, TimeProvider time)
+internal sealed class HttpFetchSession(LinkPeer node, NodeConnections nodes, TimeProvider time, IdSource ids)
 {
     /// <summary>A channel that is read during a poll joins the next.</summary>
     private const int PollMs = 50;
 
     private const int JsonBytesPerChannel = 512;
 
-    private readonly ChangeLog _changes = new(time);
+    private readonly ChangeLog _changes = new(time, ids);
     private readonly ConcurrentDictionary<FetchedChannel, long> _watchedTerms = new();
 
     public async Task<ReadOnlyMemory<byte>> SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)

@@ -1,11 +1,12 @@
 using System.Runtime.CompilerServices;
+using Baton.Core.Ids;
 using Baton.Edge.Links;
 using Baton.Gateway.Forwarding;
 
 namespace Baton.Gateway.Compat;
 
 /// <summary>The gateway's links. Calls to a node before 0.5.0, which declines the link, are translated to that node's routes.</summary>
-internal sealed class ReleasedNodeLinks(NodeConnections nodes, TimeProvider time) : ILinks
+internal sealed class ReleasedNodeLinks(NodeConnections nodes, TimeProvider time, IdSource ids) : ILinks
 {
     private readonly Dictionary<LinkPeer, ProduceStream> _streams = [];
     private readonly ConditionalWeakTable<ILink, HttpFetchSession> _fetches = [];
@@ -27,7 +28,7 @@ internal sealed class ReleasedNodeLinks(NodeConnections nodes, TimeProvider time
         catch (LinkException e) when (e.Fault == LinkFault.Declined && api == LinkApi.Fetch)
         {
             // As on a node, a session lasts as long as its link.
-            return await _fetches.GetValue(link, _ => new HttpFetchSession(node, nodes, time)).SendAsync(request, ct);
+            return await _fetches.GetValue(link, _ => new HttpFetchSession(node, nodes, time, ids)).SendAsync(request, ct);
         }
     }
 

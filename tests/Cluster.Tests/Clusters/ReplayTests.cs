@@ -32,16 +32,19 @@ public sealed class ReplayTests
 
     private static async Task<string[]> TraceAsync(int seed)
     {
-        string[] arguments = [typeof(ReplayTests).Assembly.Location, "trace", seed.ToString(CultureInfo.InvariantCulture)];
+        string[] arguments = [typeof(ReplayTests).Assembly.Location, "trace-as-child", seed.ToString(CultureInfo.InvariantCulture)];
         using var life = Process.Start(new ProcessStartInfo("dotnet", arguments)
         {
             UseShellExecute = false,
+            RedirectStandardInput = true,
             RedirectStandardOutput = true,
         })!;
         using var timeout = new CancellationTokenSource(Timeout);
         try
         {
             var log = await life.StandardOutput.ReadToEndAsync(timeout.Token);
+            await life.WaitForExitAsync(timeout.Token);
+            Assert.True(life.ExitCode == 0, $"The life of seed {seed} failed:\n{string.Join('\n', log.Split('\n').TakeLast(20))}");
             return [.. log.Split('\n').Select(line => line.Split(RealMeasurements)[0])];
         }
         finally

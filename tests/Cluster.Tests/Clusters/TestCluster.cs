@@ -1,4 +1,3 @@
-using System.Net;
 using Azure.Storage.Blobs;
 using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Runtime;
@@ -49,9 +48,6 @@ internal sealed class TestCluster
     private readonly List<Region> _regions = [];
     private readonly List<string> _lines = [];
 
-    // The machine's proxy is not on this network.
-    static TestCluster() => HttpClient.DefaultProxy = new WebProxy();
-
     private TestCluster(ClusterPlan plan)
     {
         (Plan, Random, Ids) = (plan, new Random(plan.Seed), IdSource.Seeded(plan.Seed));
@@ -101,7 +97,6 @@ internal sealed class TestCluster
     {
         // A program's main thread would run beside the pool's.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        using var timers = RealTimers.Suspend();
         var cluster = new TestCluster(plan);
         try
         {

@@ -1,6 +1,5 @@
 using System.Net;
 using Azure.Core;
-using Azure.Core.Pipeline;
 using Baton.Cluster.Tests.Runtime;
 
 namespace Baton.Cluster.Tests.Platform;
@@ -52,12 +51,8 @@ internal sealed class StorageService
     public Func<HttpRequestMessage, Task> Before { get; set; } = _ => Task.CompletedTask;
 
     /// <summary>Sends a client's calls over the network. The SDK's own timers are real, so its timeout moves to the transport.</summary>
-    public static void Connect(ClientOptions client, VirtualProcess caller, IReadOnlyList<StorageService> accounts)
-    {
-        var transport = new Transport(caller, accounts, client.Retry.NetworkTimeout);
-        client.Transport = new HttpClientTransport(new HttpClient(transport) { Timeout = Timeout.InfiniteTimeSpan });
-        (client.Retry.NetworkTimeout, client.Retry.Delay, client.Retry.MaxDelay) = (Timeout.InfiniteTimeSpan, TimeSpan.Zero, TimeSpan.Zero);
-    }
+    public static void Connect(ClientOptions client, VirtualProcess caller, IReadOnlyList<StorageService> accounts) =>
+        TestMachine.ConnectThrough(new Transport(caller, accounts, client.Retry.NetworkTimeout), client);
 
     private static HttpResponseMessage Error(HttpStatusCode status, string code) =>
         new(status) { Headers = { { "x-ms-error-code", code } } };

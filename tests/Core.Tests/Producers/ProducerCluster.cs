@@ -34,7 +34,7 @@ internal sealed class ProducerCluster(string id)
 
     public long IssueId(bool hasPeers = false)
     {
-        var (producerId, prepared) = _issuer.Prepare(_metadataLog, Metadata, hasPeers, new(MetadataClock, default));
+        var (producerId, prepared) = _issuer.Prepare(_metadataLog, Metadata, hasPeers, new(MetadataClock, default), TestMachine.Ids);
         _metadataLog.Apply(prepared.DurableLsn, prepared.Records.Single());
         Metadata = Metadata.Skip(prepared.DurableLsn);
         return producerId;

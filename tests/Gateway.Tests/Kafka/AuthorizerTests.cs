@@ -14,7 +14,7 @@ public sealed class AuthorizerTests
     public async Task A_request_without_a_rule_does_not_reach_its_handler()
     {
         await using var gateway = await TestGateway.StartAsync(("Kafka:Port", "0"));
-        using var client = new KafkaClient("", gateway.Services.GetRequiredService<LoginSecrets>().NewClient());
+        using var client = new KafkaClient("", gateway.Services.GetRequiredService<LoginSecrets>().NewClient(), TestMachine.Ids);
         var call = new KafkaCall(new RequestHeader(0, 0, 0, null), client, null!, default);
         var authorizer = new Authorizer(call, null!, true, _ => Task.FromResult<object?>("served"));
 

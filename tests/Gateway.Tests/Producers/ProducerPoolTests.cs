@@ -13,7 +13,7 @@ public sealed class ProducerPoolTests
     [Fact]
     public void The_producer_that_was_used_last_is_taken_first_with_the_next_sequence()
     {
-        var pool = new ProducerPool(new ProducerIds("p"), 10);
+        var pool = new ProducerPool(new ProducerIds("p", TestMachine.Ids), 10);
         var (a, b) = (pool.TryTake()!, pool.TryTake()!);
         var (first, second) = (Producer(a.Stamp), Producer(b.Stamp));
         Assert.NotEqual(first, second);
@@ -29,7 +29,7 @@ public sealed class ProducerPoolTests
     [Fact]
     public void No_stamp_is_given_out_twice_by_the_pools_of_a_process_nor_by_another_process()
     {
-        ProducerIds[] processes = [new("p"), new("p")];
+        ProducerIds[] processes = [new("p", TestMachine.Ids), new("p", TestMachine.Ids)];
         var pools = processes.SelectMany(ids => Enumerable.Range(0, 20).Select(_ => new ProducerPool(ids, 10))).ToList();
         var stamps = new List<string>();
         for (var round = 0; round < 5; round++)
@@ -49,7 +49,7 @@ public sealed class ProducerPoolTests
     [Fact]
     public async Task Where_all_are_taken_one_waits_for_the_next_and_who_gives_up_takes_none()
     {
-        var pool = new ProducerPool(new ProducerIds("p"), 1);
+        var pool = new ProducerPool(new ProducerIds("p", TestMachine.Ids), 1);
         var only = pool.TryTake()!;
         Assert.Null(pool.TryTake());
         using var end = new CancellationTokenSource();
@@ -68,7 +68,7 @@ public sealed class ProducerPoolTests
     {
         using var host = new HostBuilder().Build();
         var stopping = new Stopping(host.Services.GetRequiredService<IHostApplicationLifetime>(), TestMachine.Time);
-        var pool = new ProducerPool(new ProducerIds("p"), 1);
+        var pool = new ProducerPool(new ProducerIds("p", TestMachine.Ids), 1);
         for (var i = 0; i < 1_000; i++)
         {
             var only = pool.TryTake();

@@ -57,7 +57,7 @@ public sealed class QueuedReportsTests
     public void What_the_control_plane_would_refuse_becomes_no_message(string nodeId, string report, string named)
     {
         var request = JsonSerializer.Deserialize<NodeFailedRequest>(report, BatonJson.Options)!;
-        var e = Assert.Throws<ApiException>(() => FailureMessages.MessageOf(nodeId, request, DateTimeOffset.UnixEpoch));
+        var e = Assert.Throws<ApiException>(() => FailureMessages.MessageOf(nodeId, request, DateTimeOffset.UnixEpoch, TestMachine.Ids));
         Assert.Equal(ApiErrorCode.InvalidArgument, e.Error.Code);
         Assert.Contains(named, e.Message, StringComparison.Ordinal);
     }

@@ -82,7 +82,7 @@ public sealed class FetchSessionTests(NodeFixture fixture) : IClassFixture<NodeF
     [Fact]
     public async Task A_caller_that_is_too_far_behind_gets_only_the_position()
     {
-        var log = new ChangeLog(TestMachine.Time);
+        var log = new ChangeLog(TestMachine.Time, TestMachine.Ids);
         var start = (await log.ReadAsync(default, 0, default)).Position;
         Enumerable.Range(0, ChangeLog.Capacity + 1).ToList().ForEach(i => log.Add($"{i}"));
 

@@ -123,8 +123,8 @@ public sealed class CannotLeadReportsTests
         {
             var node = Options.Create(new NodeSettings { Id = "node-1" });
             var controlPlane = Options.Create(new ControlPlaneSettings { Url = new Uri("http://control.example"), Key = "key" });
-            _failures = new FailureMessages(
-            controlPlane, new Connector(TestMachine.Transport, TlsTrust.Public, TestMachine.Time), TestMachine.Time, this);
+            var connector = new Connector(TestMachine.Transport, TlsTrust.Public, TestMachine.Time);
+            _failures = new FailureMessages(controlPlane, connector, TestMachine.Time, TestMachine.Ids, this);
             CannotLead = new CannotLead(_failures, node, NullLogger<CannotLead>.Instance);
         }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Baton.Core.Ids;
 using Baton.Edge.Hosting;
 using Baton.Edge.Peers;
 using Baton.Edge.Queues;
@@ -60,6 +61,7 @@ internal static class NodeServices
             Spill = new SpillFiles(node.Real.SpillDisk, node.Actor, new NodeLog(world, node.Id)),
         });
         services.PerNode((world, _) => world.Scheduler.Random);
+        services.AddSingleton(IdSource.Secure);
         services.PerNode<ICluster>((world, node) => new ClusterPorts(world, node));
         services.PerNode<IMessageQueues>((world, node) => new ClusterPorts(world, node));
         services.PerNode<IPeerRoles>((_, node) => new PeerRoles(node));

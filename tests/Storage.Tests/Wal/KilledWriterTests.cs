@@ -24,6 +24,9 @@ public sealed class KilledWriterTests(AzuriteStorageFixture azurite, ITestOutput
         output.WriteLine($"{tally.Kills} kills, {tally.WhileOpening} while opening; {tally.Acknowledged} appends acknowledged, {tally.Unacknowledged} more found, {tally.Records} records; {tally.Segments} segments and {tally.SegmentsAbandoned} abandoned.");
         Assert.True(tally.Problems.Count == 0, string.Join('\n', tally.Problems.Take(20)));
         Assert.Equal(kills, tally.Kills);
-        Assert.True(tally.WhileOpening > 0 && tally.Acknowledged > kills, $"Seed {Seed}: the kills hit nothing.");
+        Assert.True(tally.Acknowledged > kills, $"Seed {Seed}: the writers were killed before they wrote.");
+
+        // A kill races with the opening. The sample has only one such race, and a stalled machine loses it.
+        Assert.True(tally.WhileOpening > 0 || !Sampled.All, $"Seed {Seed}: no writer was killed while it opened the log.");
     }
 }

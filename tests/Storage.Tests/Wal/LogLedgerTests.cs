@@ -2,7 +2,6 @@ using Baton.Core.Wal;
 using Baton.KilledWriters;
 using Baton.Storage.Wal;
 using Baton.WalApp;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -64,7 +63,7 @@ public sealed class LogLedgerTests
 
     private static async Task<LogVerdict> CheckAsync(Acknowledged[] acknowledged, params WalRecord[][] appends)
     {
-        var store = new WalStore(new ModelWalStorage().Direct(), new WalOptions(), TestMachine.Time, NullLoggerFactory.Instance);
+        var store = TestWalStore.On(new ModelWalStorage().Direct(), new WalOptions());
         await using var writer = await store.OpenAsync(Channel, 1);
         foreach (var append in appends)
         {

@@ -2,7 +2,6 @@ using Baton.KilledWriters;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 using Baton.WalApp;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -103,5 +102,5 @@ public sealed class PausedWriterTests(AzuriteStorageFixture azurite) : IClassFix
         return append.FirstLsn;
     }
 
-    private WalStore NewStore() => new(azurite.Open(), new WalOptions(), TestMachine.Time, NullLoggerFactory.Instance);
+    private WalStore NewStore() => TestWalStore.On(azurite.Open(), new WalOptions());
 }

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -49,7 +48,7 @@ internal sealed class TamperedLog
 
     public WalVerifier NewVerifier() => new(Storage, WalTestExtensions.Quick, TestMachine.Time);
 
-    public WalStore NewStore() => new(Storage, WalTestExtensions.Quick, TestMachine.Time, NullLoggerFactory.Instance);
+    public WalStore NewStore() => TestWalStore.On(Storage, WalTestExtensions.Quick);
 
     public byte[] Bytes(WalSegment segment)
     {

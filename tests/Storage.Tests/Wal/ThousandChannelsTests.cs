@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Azure.Core;
 using Azure.Core.Pipeline;
 using Baton.Storage.Wal;
-using Microsoft.Extensions.Logging.Abstractions;
 using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
@@ -86,7 +85,7 @@ public sealed class ThousandChannelsTests(StorageFixture fixture, ITestOutputHel
         Assert.InRange(now.Threads - before.Threads, int.MinValue, MostThreads);
     }
 
-    private static WalStore NewStore(BatonStorage storage) => new(storage, new WalOptions(), TestMachine.Time, NullLoggerFactory.Instance);
+    private static WalStore NewStore(BatonStorage storage) => TestWalStore.On(storage, new WalOptions());
 
     /// <summary>What the process holds.</summary>
     private sealed record Footprint(int Sockets, long Timers, int Threads)

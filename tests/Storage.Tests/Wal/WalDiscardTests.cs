@@ -1,5 +1,4 @@
 using Baton.Storage.Wal;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -130,7 +129,7 @@ public sealed class WalDiscardTests(StorageFixture fixture) : IClassFixture<Stor
             tables => Configure(tables, faults),
             blobs => Configure(blobs, faults));
         var options = new WalOptions { MaxSegmentBlocks = 3, RetryDelayMs = 0, MaxAttempts = faults is null ? 10 : 1 };
-        var store = new WalStore(storage, options, _time, NullLoggerFactory.Instance);
+        var store = TestWalStore.On(storage, options, _time);
         await store.PrepareAsync(CancellationToken.None);
         return store;
     }

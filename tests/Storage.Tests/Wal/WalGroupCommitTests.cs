@@ -1,6 +1,5 @@
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -174,7 +173,7 @@ public sealed class WalGroupCommitTests
     private static WalRecord[] Messages(int count) => [.. Enumerable.Range(0, count).Select(n => WalTestExtensions.Message($"message {n}"))];
 
     private static WalStore Store(IWalStorage storage, WalOptions options) =>
-        new(storage, options, TestMachine.Time, NullLoggerFactory.Instance);
+        TestWalStore.On(storage, options);
 
     private static Task<WalWriter> OpenAsync(HeldStorage storage, WalOptions options) => Store(storage, options).OpenAsync(Channel, 1);
 }

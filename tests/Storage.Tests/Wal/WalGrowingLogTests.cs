@@ -1,5 +1,4 @@
 using Baton.Storage.Wal;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -62,5 +61,5 @@ public sealed class WalGrowingLogTests
     }
 
     private static WalStore Open(HeldStorage storage) =>
-        new(storage, WalTestExtensions.Quick, TestMachine.Time, NullLoggerFactory.Instance);
+        TestWalStore.On(storage, WalTestExtensions.Quick);
 }

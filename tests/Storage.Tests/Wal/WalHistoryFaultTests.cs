@@ -1,6 +1,5 @@
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -111,7 +110,7 @@ public sealed class WalHistoryFaultTests(StorageFixture fixture) : IClassFixture
     }
 
     private static WalStore Store(IWalStorage storage, int attempts = 10) =>
-        new(storage, Options(attempts), TestMachine.Time, NullLoggerFactory.Instance);
+        TestWalStore.On(storage, Options(attempts));
 
     private static async Task CheckAsync(IWalStorage storage, string channel, WalManifest manifest, string retained)
     {

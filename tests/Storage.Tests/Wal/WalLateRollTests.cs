@@ -1,5 +1,4 @@
 using Baton.Storage.Wal;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -23,5 +22,5 @@ public sealed class WalLateRollTests
         Assert.Equal(WalEndReason.Fenced, (await old.Ended).Reason);
     }
 
-    private WalStore Store(WalOptions options) => new(_model.Direct(), options, TestMachine.Time, NullLoggerFactory.Instance);
+    private WalStore Store(WalOptions options) => TestWalStore.On(_model.Direct(), options);
 }

@@ -3,7 +3,6 @@ using Azure.Storage.Blobs.Models;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -135,7 +134,7 @@ public sealed class WalLimitsTests
     }
 
     private static WalStore NewStore(LimitedStorage storage) =>
-        new(storage, new WalOptions(), TestMachine.Time, NullLoggerFactory.Instance);
+        TestWalStore.On(storage, new WalOptions());
 
     private sealed class LimitedStorage : IWalStorage
     {

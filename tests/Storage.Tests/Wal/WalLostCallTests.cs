@@ -1,5 +1,4 @@
 using Baton.Storage.Wal;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -78,7 +77,7 @@ public sealed class WalLostCallTests(StorageFixture fixture) : IClassFixture<Sto
     {
         var azurite = await AzuriteStorageFixture.StartAsync();
         var storage = BatonStorage.Open(new StorageOptions { ConnectionString = azurite.ConnectionString.Replace(azurite.Account.Key, Convert.ToBase64String("wrong"u8), StringComparison.Ordinal) });
-        var store = new WalStore(storage, WalTestExtensions.Quick, TestMachine.Time, NullLoggerFactory.Instance);
+        var store = TestWalStore.On(storage, WalTestExtensions.Quick);
 
         var failure = await Assert.ThrowsAsync<WalFaultedException>(() => store.OpenAsync("ch", 1));
 

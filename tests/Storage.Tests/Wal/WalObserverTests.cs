@@ -1,5 +1,4 @@
 using Baton.Storage.Wal;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -74,7 +73,7 @@ public sealed class WalObserverTests
     }
 
     private static WalStore NewStore(IWalStorage storage) =>
-        new(storage, WalTestExtensions.Quick, TestMachine.Time, NullLoggerFactory.Instance);
+        TestWalStore.On(storage, WalTestExtensions.Quick);
 
     private sealed class Observer : IWalBatchObserver
     {

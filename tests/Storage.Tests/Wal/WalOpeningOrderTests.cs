@@ -1,6 +1,5 @@
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -106,7 +105,7 @@ public sealed class WalOpeningOrderTests
     {
         for (var term = from; term <= terms; term++)
         {
-            var store = new WalStore(_model.Direct(), new WalOptions(), TestMachine.Time, NullLoggerFactory.Instance);
+            var store = TestWalStore.On(_model.Direct(), new WalOptions());
             await using var writer = await store.OpenAsync("ch", term, "before", null, CancellationToken.None);
             await writer.AppendAsync($"{term}");
             if (term == snapshotAt)
@@ -125,7 +124,7 @@ public sealed class WalOpeningOrderTests
         {
             try
             {
-                var store = new WalStore(storage, new WalOptions(), TestMachine.Time, NullLoggerFactory.Instance);
+                var store = TestWalStore.On(storage, new WalOptions());
                 opened.SetResult(await store.OpenAsync("ch", term, Opener, _state.Replay, CancellationToken.None));
             }
             catch (WalDamagedException damage)

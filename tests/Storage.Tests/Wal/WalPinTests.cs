@@ -1,6 +1,5 @@
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -155,7 +154,7 @@ public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageF
         return (pinned, (await direct.ReadManifestAsync("ch", CancellationToken.None))!.FirstLsn, choices);
     }
 
-    private static WalStore Store(IWalStorage storage) => new(storage, KeepNothing, TestMachine.Time, NullLoggerFactory.Instance);
+    private static WalStore Store(IWalStorage storage) => TestWalStore.On(storage, KeepNothing);
 
     private Task<WalWriter> FillAsync(WalStore store) => FillAsync(store, _channel);
 

@@ -3,7 +3,6 @@ using Azure.Core;
 using Azure.Core.Pipeline;
 using Azure.Storage.Blobs.Specialized;
 using Baton.Storage.Wal;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -152,8 +151,8 @@ public sealed class WalReadTests(StorageFixture fixture) : IClassFixture<Storage
                 await writer.AppendAsync("more");
             }
         });
-        var reader = new WalStore(
-            fixture.Open(blobs: options => Add(options, cut)), WalTestExtensions.Quick, TestMachine.Time, NullLoggerFactory.Instance);
+        var reader = TestWalStore.On(
+            fixture.Open(blobs: options => Add(options, cut)), WalTestExtensions.Quick);
 
         Assert.Equal(expected, await reader.ReadTextsAsync(_channel));
 

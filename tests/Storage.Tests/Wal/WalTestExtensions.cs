@@ -1,7 +1,6 @@
 using System.Text;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -29,7 +28,7 @@ internal static class WalTestExtensions
             tables => Add(tables, faults),
             blobs => Add(blobs, faults));
         await fixture.PrepareLogsAsync();
-        return new WalStore(storage, options ?? Quick, TestMachine.Time, NullLoggerFactory.Instance);
+        return TestWalStore.On(storage, options ?? Quick);
     }
 
     public static Task<WalWriter> OpenAsync(this WalStore store, string channel, long term, List<(long Lsn, string Text)>? replayed = null) => store.OpenAsync(

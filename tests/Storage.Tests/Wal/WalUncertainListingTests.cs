@@ -1,7 +1,6 @@
 using Azure;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -32,7 +31,7 @@ public sealed class WalUncertainListingTests
     }
 
     private static WalStore Store(IWalStorage storage) =>
-        new(storage, WalTestExtensions.Quick, TestMachine.Time, NullLoggerFactory.Instance);
+        TestWalStore.On(storage, WalTestExtensions.Quick);
 
     /// <summary>The listing lands and its response is lost, or it is sent only after the release.</summary>
     private sealed class HeldListing(IWalStorage inner, bool lands) : IWalStorage

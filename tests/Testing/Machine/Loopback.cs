@@ -15,6 +15,8 @@ internal sealed class Loopback : ITransport, IConnectionListenerFactory
 
     public static Loopback Shared { get; } = new();
 
+    public bool RenewsConnections => false;
+
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         var port = endpoint is IPEndPoint { Port: > 0 } wanted ? wanted.Port : Interlocked.Increment(ref _lastPort);

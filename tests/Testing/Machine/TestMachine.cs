@@ -1,4 +1,3 @@
-using System.Net;
 using Azure.Core;
 using Azure.Core.Pipeline;
 using Baton.Core.Ids;
@@ -86,22 +85,26 @@ internal static class TestMachine
         kestrel.Limits.MinRequestBodyDataRate = kestrel.Limits.MinResponseDataRate = null;
     }
 
-    /// <summary>Puts a client of an Azure SDK on this machine. The SDK's timers are real, so in virtual time it has none.</summary>
+    /// <summary>Puts a client of an Azure SDK on this machine.</summary>
     public static void Connect(ClientOptions client)
     {
         if (_clock is not null)
         {
-            client.Transport = new HttpClientTransport(NewClient());
-            client.Retry.NetworkTimeout = Timeout.InfiniteTimeSpan;
-            client.Retry.Delay = client.Retry.MaxDelay = TimeSpan.Zero;
+            ConnectThrough(NewHandler(), client);
         }
+    }
+
+    /// <summary>For a client in virtual time. The SDK's timers are real, so it gets none.</summary>
+    public static void ConnectThrough(HttpMessageHandler handler, ClientOptions client)
+    {
+        client.Transport = new HttpClientTransport(new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan });
+        client.Retry.NetworkTimeout = Timeout.InfiniteTimeSpan;
+        client.Retry.Delay = client.Retry.MaxDelay = TimeSpan.Zero;
     }
 
     /// <summary>Runs the tests of one class, with their fixtures.</summary>
     public static Task RunAsync(Func<Task> tests)
     {
-        // The real machine's proxy is not on this network.
-        HttpClient.DefaultProxy = new WebProxy();
         _clock = new VirtualClock(isExact: true);
         var process = NewProcess();
         Time = process;

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Runtime.ExceptionServices;
 
 namespace Baton.Testing;
@@ -89,6 +90,9 @@ internal sealed class VirtualClock(bool isExact)
             throw new InvalidOperationException("Virtual time needs a process of its own: add [assembly: VirtualTime].");
         }
 
+        // Networks in virtual time are in memory, and do not have the real machine's proxy.
+        HttpClient.DefaultProxy = new WebProxy();
+        using var timers = RealTimers.Suspend();
         await Task.Run(async () =>
         {
             await RunEventsAsync(main());

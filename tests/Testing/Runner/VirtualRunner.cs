@@ -16,7 +16,7 @@ internal static class VirtualRunner
     public static async Task<int> Main(string[] args)
     {
         var cases = JsonSerializer.Deserialize<string[]>((await Console.In.ReadLineAsync())!)!;
-        new Thread(ExitWithParent) { IsBackground = true }.Start();
+        ExitWithParent();
         var reports = Console.Out;
         Console.SetOut(Console.Error);
         try
@@ -32,7 +32,10 @@ internal static class VirtualRunner
         }
     }
 
-    private static void ExitWithParent()
+    /// <summary>Ends this process when its standard input closes.</summary>
+    public static void ExitWithParent() => new Thread(ExitAtEndOfInput) { IsBackground = true }.Start();
+
+    private static void ExitAtEndOfInput()
     {
         Console.In.ReadToEnd();
         Environment.Exit(1);

@@ -8,10 +8,10 @@ namespace Baton.Gateway.Kafka.Connections;
 /// <summary>What the gateway knows of a client while its connection lasts.</summary>
 /// <param name="host">Its address.</param>
 /// <param name="login">How far it has logged in.</param>
-/// <param name="ids">The source of the connection's id; the secure one by default.</param>
-internal sealed class KafkaClient(string host, ClientLogin login, IdSource? ids = null) : IDisposable
+/// <param name="ids">The source of the connection's id.</param>
+internal sealed class KafkaClient(string host, ClientLogin login, IdSource ids) : IDisposable
 {
-    private readonly Guid _id = (ids ?? IdSource.Secure).NewGuid();
+    private readonly Guid _id = ids.NewGuid();
     private readonly CancellationTokenSource _closing = new();
     private Quirks _quirks = ClientQuirks.Of(new());
     private long _sequence;

@@ -2,7 +2,6 @@ using Azure.Core.Pipeline;
 using Baton.Storage.Tests.Wal.Journals;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal.HttpFaults;
 
@@ -100,5 +99,5 @@ internal sealed class FaultyScenario(StorageFixture fixture, WalStore clean)
         Assert.Equal(read.Select((text, i) => (i + 1L, text)), replayed);
     }
 
-    private static WalStore NewStore(BatonStorage storage) => new(storage, Options, TestMachine.Time, NullLoggerFactory.Instance);
+    private static WalStore NewStore(BatonStorage storage) => TestWalStore.On(storage, Options);
 }

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Baton.Storage.Wal;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal.Interleaving;
 
@@ -218,7 +217,7 @@ internal sealed class LogActors(WalOptions options)
         }
     }
 
-    private WalStore Store(IWalStorage storage) => new(storage, options, TestMachine.Time, NullLoggerFactory.Instance);
+    private WalStore Store(IWalStorage storage) => TestWalStore.On(storage, options);
 
     private sealed record Appended(long Lsn, End End);
 }

@@ -1,5 +1,4 @@
 using Baton.Storage.Wal;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal.Interleaving;
 
@@ -140,7 +139,7 @@ internal sealed class LogSchedule
 
         Assert.Equal(log, await OpenAsync(1_001));
         await CheckNowAsync();
-        var store = new WalStore(_model.Direct(), _options, TestMachine.Time, NullLoggerFactory.Instance);
+        var store = TestWalStore.On(_model.Direct(), _options);
         Assert.Equal(log.Skip((int)FirstLsn - 1), await store.ReadTextsAsync(Channel, FirstLsn));
         Assert.Equal(
             new WalHistory(FirstLsn, log.Count, log.Count, _manifest!.SnapshotLsn),
@@ -168,7 +167,7 @@ internal sealed class LogSchedule
     private async Task<IReadOnlyList<string>> OpenAsync(long term)
     {
         var state = new LogState();
-        var store = new WalStore(_model.Direct(), _options, TestMachine.Time, NullLoggerFactory.Instance);
+        var store = TestWalStore.On(_model.Direct(), _options);
         await store.OpenAsync(Channel, term, "check", state.Replay, CancellationToken.None);
         _actors.See("check", state);
         Assert.Equal((await ManifestAsync())!.SnapshotLsn, state.RestoredLsn);

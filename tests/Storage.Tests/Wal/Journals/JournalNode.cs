@@ -12,7 +12,7 @@ internal sealed class JournalNode : IAsyncDisposable
 
     public JournalNode(IWalStorage storage, WalOptions? options = null)
     {
-        Store = new WalStore(storage, options ?? WalTestExtensions.Quick, TestMachine.Time, NullLoggerFactory.Instance);
+        Store = TestWalStore.On(storage, options ?? WalTestExtensions.Quick);
         Journal = new NodeJournal(Store, "node", opensAtOnce: 32);
     }
 

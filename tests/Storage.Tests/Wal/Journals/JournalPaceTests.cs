@@ -1,6 +1,5 @@
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Storage.Tests.Wal.Journals;
@@ -75,7 +74,7 @@ public sealed class JournalPaceTests
         Assert.Contains("Wal:WritesPerSecond", failure.Message, StringComparison.Ordinal);
     }
 
-    private WalStore Store(WalOptions options) => new(new ModelWalStorage().Direct(), options, _time, NullLoggerFactory.Instance);
+    private WalStore Store(WalOptions options) => TestWalStore.On(new ModelWalStorage().Direct(), options, _time);
 
     private double MeanIntervalMs(WalStore store, string blocks, bool isInTable = false)
     {

@@ -1,7 +1,6 @@
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Repair;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
@@ -17,7 +16,7 @@ public sealed class JournalSurveyTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         (_storage, _leader) = await LongJournal.WriteAsync(writesStates: true);
-        _reader = new WalStore(_storage, LongJournal.SmallMemory, TestMachine.Time, NullLoggerFactory.Instance);
+        _reader = TestWalStore.On(_storage, LongJournal.SmallMemory);
     }
 
     public async Task DisposeAsync() => await _leader.DisposeAsync();

@@ -2,7 +2,6 @@ using Azure.Data.Tables;
 using Baton.Storage.Tables;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Storage.Tests.Wal.Journals;
@@ -228,7 +227,7 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
         new(storage, new WalOptions { LowLatency = true, RetryDelayMs = 0, RetryMaxDelayMs = 0 });
 
     // No journal runs on it, so only the test reads its clock.
-    private WalStore NewIdleStore(WalOptions options) => new(_storage, options, _idleTime, NullLoggerFactory.Instance);
+    private WalStore NewIdleStore(WalOptions options) => TestWalStore.On(_storage, options, _idleTime);
 
     // Ends early if the journal leaves the table.
     private void Append(SegmentChoice choice, int appendMs, int count, int idleMs = 0)

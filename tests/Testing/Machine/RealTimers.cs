@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Reflection;
 
-namespace Baton.Cluster.Tests.Runtime;
+namespace Baton.Testing;
 
 /// <summary>Keeps every real timer of this process from firing until it is disposed.</summary>
 /// <remarks>
