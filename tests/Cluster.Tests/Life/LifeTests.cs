@@ -31,6 +31,16 @@ public sealed class LifeTests
     public Task A_fixed_life_keeps_every_promise_and_skips_no_event(int seed) =>
         AssertKeptAsync(FixedLives.All[seed], summary => Assert.Empty(summary.Skipped));
 
+    [Fact, Tier(Tier.Gate)]
+    public Task A_rebalance_while_the_regions_are_apart_is_not_undone_by_a_lossless_promotion()
+    {
+        // The zombies commit before the cut, and their sessions expire during it.
+        var zombies = new LifeEvent(0, EventKind.ZombieMembers, AtSecondary: false, 0, TimeSpan.Zero, Wait: TimeSpan.FromSeconds(6));
+        var cut = zombies with { Number = 1, Kind = EventKind.CutRegionsApart, Duration = TimeSpan.FromSeconds(10) };
+        var loss = zombies with { Number = 2, Kind = EventKind.LoseRegion, Duration = TimeSpan.FromSeconds(25) };
+        return AssertKeptAsync(new LifePlan(0, Shape.Rpo0, [], [zombies, cut, loss]));
+    }
+
     [Theory, Tier(Tier.Nightly)]
     [MemberData(nameof(NightlyLives))]
     public Task Many_lives_keep_every_promise(int number) =>

@@ -54,6 +54,24 @@ public sealed class PromotedGroupTests(NodeFixture fixture) : IClassFixture<Node
         Assert.Equal(KafkaError.None, await HeartbeatAsync(_a));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_member_gets_no_assignment_that_the_secondary_lacks_even_by_a_retry(bool hasRestarted)
+    {
+        await _b.Cluster.LoseAsync(_b.Cluster.Leader.Id, noticed: false);
+        var joined = await _a.JoinAsync(CoordinatorScene.Join(hasRestarted ? "" : _member.MemberId) with { InstanceId = Instance });
+        Assert.NotEqual((_member.Generation, _member.MemberId), (joined.Generation, joined.MemberId));
+        var sync = new SyncGroupRequest(CoordinatorScene.Group, joined.Generation, joined.MemberId, Instance, null, null, []);
+
+        await TestNode.ProblemAsync(_a.Client.PostAsync("groups/sync", sync), Core.Api.ApiErrorCode.Unavailable);
+        await TestNode.ProblemAsync(_a.Client.PostAsync("groups/sync", sync), Core.Api.ApiErrorCode.Unavailable);
+
+        _a.ChangeMirroring(standing => standing with { MaxLagMs = null });
+        await Eventually.HoldsAsync(() => _a.State.Mirror!.Sync!.Phase == SyncPhase.Unconfirmed, "a has stopped waiting");
+        await JoinAsync(joined.MemberId);
+    }
+
     private async Task JoinAsync(string memberId)
     {
         _member = await _a.JoinAsync(CoordinatorScene.Join(memberId) with { InstanceId = Instance });

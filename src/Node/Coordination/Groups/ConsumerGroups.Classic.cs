@@ -69,12 +69,6 @@ internal sealed partial class ConsumerGroups
 
         var synced = ClassicRules(state, groupId).Sync(group, sync);
         await HeardAsync(groupId, sync.MemberId, synced.Error, ct);
-        if (synced.Error == GroupError.None)
-        {
-            // The upgrade may have written this assignment, and may not have been confirmed yet.
-            await store.ReadConfirmedAsync(Confirmation.Replicated, ct);
-        }
-
         return synced;
     }
 

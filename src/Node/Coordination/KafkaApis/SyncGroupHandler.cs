@@ -1,10 +1,11 @@
 using Baton.Core.Groups;
 using Baton.Kafka.Messages;
 using Baton.Node.Coordination.Groups;
+using Baton.Node.Coordination.Store;
 
 namespace Baton.Node.Coordination.KafkaApis;
 
-/// <summary>SyncGroup. The assignments are persisted before it returns.</summary>
+/// <summary>SyncGroup. The assignments are persisted before it returns, under RPO 0 at the secondaries too.</summary>
 internal sealed class SyncGroupHandler : IKafkaHandler<SyncGroupRequest>
 {
     public async Task<object> HandleAsync(Coordinator coordinator, SyncGroupRequest request, RequestContext context, CancellationToken ct)
@@ -13,15 +14,18 @@ internal sealed class SyncGroupHandler : IKafkaHandler<SyncGroupRequest>
             .ToDictionary(a => a.MemberId, a => (ReadOnlyMemory<byte>)a.Assignment.ToArray(), StringComparer.Ordinal);
         var sync = new GroupSync(
             request.MemberId, request.InstanceId, request.Generation, request.ProtocolType, request.ProtocolName, assignments);
-        if (await coordinator.ConsumerGroups.SyncAsync(request.GroupId, sync, ct) is { } synced)
+        var synced = await coordinator.ConsumerGroups.SyncAsync(request.GroupId, sync, ct)
+            ?? await SyncClassicAsync(coordinator, request.GroupId, sync, ct);
+        if (synced.Error == GroupError.None)
         {
-            return Respond(synced);
+            // Otherwise a lossless promotion would bring back the previous owners. The wait is not part of the write, because an earlier
+            // request or coordinator may have made that.
+            await coordinator.Store.ReadConfirmedAsync(Confirmation.Replicated, ct);
         }
 
-        var group = coordinator.ClassicGroups.Find(request.GroupId);
-        return Respond(group is null ? new GroupSynced(ClassicGroups.ErrorWithout(request.GroupId)) : await group.SyncAsync(sync, ct));
+        return new SyncGroupResponse(0, synced.Error.ToKafka(), synced.ProtocolType, synced.Protocol, synced.Assignment);
     }
 
-    private static SyncGroupResponse Respond(GroupSynced synced) =>
-        new(0, synced.Error.ToKafka(), synced.ProtocolType, synced.Protocol, synced.Assignment);
+    private static async Task<GroupSynced> SyncClassicAsync(Coordinator coordinator, string name, GroupSync sync, CancellationToken ct) =>
+        coordinator.ClassicGroups.Find(name) is { } group ? await group.SyncAsync(sync, ct) : new(ClassicGroups.ErrorWithout(name));
 }
