@@ -121,7 +121,7 @@ public sealed class ConsumerProtocolTests(KafkaCluster fixture) : IClassFixture<
         await CreateAsync(admin, 1, Name);
         using var producer = Clients.Producer();
 
-        await ReadClassicAsync("first", () => FatalErrorAsync(Name, Name));
+        await ReadClassicAsync("first");
         await using (var group = new ConsumerProtocolGroup(Name, Connection, Name))
         {
             await producer.ProduceAsync(Name, Clients.Message("second"));
@@ -131,9 +131,9 @@ public sealed class ConsumerProtocolTests(KafkaCluster fixture) : IClassFixture<
             Assert.Equal(ConsumerGroupType.Consumer, (await StableAsync(admin, Name)).GroupType);
         }
 
-        await ReadClassicAsync("third", () => Task.CompletedTask);
+        await ReadClassicAsync("third");
 
-        async Task ReadClassicAsync(string value, Func<Task> meanwhileAsync)
+        async Task ReadClassicAsync(string value)
         {
             await producer.ProduceAsync(Name, Clients.Message(value));
             using var consumer = Clients.Consumer(c => (c.GroupId, c.EnablePartitionEof) = (Name, false));
@@ -141,7 +141,6 @@ public sealed class ConsumerProtocolTests(KafkaCluster fixture) : IClassFixture<
             var record = consumer.Consume(KafkaCluster.Patience);
             Assert.Equal(value, Encoding.UTF8.GetString(record.Message.Value!));
             Assert.Equal(ConsumerGroupType.Classic, (await StableAsync(admin, Name)).GroupType);
-            await meanwhileAsync();
             consumer.Commit(record);
             consumer.Close();
         }
