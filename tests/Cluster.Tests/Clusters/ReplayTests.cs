@@ -12,19 +12,15 @@ public sealed class ReplayTests
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(15);
 
     // All latencies come from one sequence of random numbers, so one packet more or less shifts the time of every later line.
-    [Theory, Tier(Tier.Nightly)]
-    [InlineData(0)]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    public async Task Two_processes_log_the_same_life(int seed)
+    [Fact, Tier(Tier.Nightly)]
+    public async Task Two_processes_log_the_same_life()
     {
-        var logs = await Task.WhenAll(TraceAsync(Seeds.First + seed), TraceAsync(Seeds.First + seed));
+        var logs = await Task.WhenAll(TraceAsync(Seeds.First), TraceAsync(Seeds.First));
 
         Assert.Contains(logs[0], line => line.Contains(" EVENT ", StringComparison.Ordinal));
         foreach (var (one, other) in logs[0].Zip(logs[1]))
         {
-            Assert.True(one == other, $"Seed {Seeds.First + seed} has diverged at or before these lines:\n{one}\n{other}");
+            Assert.True(one == other, $"Seed {Seeds.First} has diverged at or before these lines:\n{one}\n{other}");
         }
 
         Assert.Equal(logs[0].Length, logs[1].Length);

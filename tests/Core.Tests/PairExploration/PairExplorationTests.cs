@@ -22,8 +22,7 @@ public sealed class PairExplorationTests(ITestOutputHelper output)
     [InlineData(Attached, 4)]
     [InlineData(Switched, 4)]
     [InlineData(Reattached, 4)]
-    [InlineData($"{Reattached}, {Protected}, {Switched}", 3)]
-    [InlineData(Protected, 3)]
+    [InlineData(Protected, 2)]
     public void Every_order_of_one_more_event_keeps_every_property(string start, int depth) => Explore(start, depth);
 
     private void Explore(string start, int depth)

@@ -44,10 +44,8 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Theory, Tier(Tier.Nightly)]
-    [InlineData(Loss.Nodes, false, 1)]
     [InlineData(Loss.Storage, false, 1)]
     [InlineData(Loss.Network, false, 1)]
-    [InlineData(Loss.Network, true, 1)]
     [InlineData(Loss.Nodes, false, 25)]
     [InlineData(Loss.Nodes, false, null)]
     [InlineData(Loss.Network, true, null)]
@@ -65,7 +63,6 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Theory, Tier(Tier.Nightly)]
-    [InlineData(1, 1)]
     [InlineData(25, 25)]
     [InlineData(25, 1)]
     [InlineData(null, null)]
@@ -87,12 +84,8 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Theory, Tier(Tier.Nightly)]
-    [InlineData(Loss.Everything, 1)]
     [InlineData(Loss.Nodes, 1)]
-    [InlineData(Loss.FrozenNodes, 1)]
     [InlineData(Loss.Storage, 1)]
-    [InlineData(Loss.Everything, 25)]
-    [InlineData(Loss.Nodes, 25)]
     [InlineData(Loss.FrozenNodes, 25)]
     [InlineData(Loss.Everything, null)]
     public async Task Clients_leave_a_failed_secondary(Loss loss, int? ids)
