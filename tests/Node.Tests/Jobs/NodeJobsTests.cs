@@ -65,7 +65,7 @@ public sealed class NodeJobsTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     {
         var responds = new TaskCompletionSource();
         using var disk = new ModelReplicaDisk { Gate = responds.Task };
-        using var store = new ReplicaStore(disk, new ReplicaLogOptions(), new HastyTime(), NullLogger.Instance);
+        using var store = new ReplicaStore(disk, new ReplicaLogOptions(), TestMachine.Time, NullLogger.Instance);
         await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane, "n1", b => b.Services.AddSingleton(store));
 
@@ -88,13 +88,6 @@ public sealed class NodeJobsTests(NodeFixture fixture) : IClassFixture<NodeFixtu
 
     private static Task<List<ServiceProblem>> ProblemsAsync(TestNode node) =>
         TestNode.OkAsync<List<ServiceProblem>>(node.Client.GetAsync("status/problems"));
-
-    /// <summary>Timeouts take a tenth of their time.</summary>
-    private sealed class HastyTime : TimeProvider
-    {
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            base.CreateTimer(callback, state, dueTime > TimeSpan.Zero ? dueTime / 10 : dueTime, period);
-    }
 
     private sealed class FailingJob : IJobSource
     {
