@@ -151,8 +151,7 @@ public sealed class WalReadTests(StorageFixture fixture) : IClassFixture<Storage
                 await writer.AppendAsync("more");
             }
         });
-        var reader = TestWalStore.On(
-            fixture.Open(blobs: options => Add(options, cut)), WalTestExtensions.Quick);
+        var reader = TestWalStore.On(fixture.Open(blobs: options => Add(options, cut)), WalTestExtensions.Quick);
 
         Assert.Equal(expected, await reader.ReadTextsAsync(_channel));
 
