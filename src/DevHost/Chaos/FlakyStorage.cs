@@ -159,7 +159,9 @@ public sealed class FlakyStorage : IAsyncDisposable
         using var request = Copy(context.Request, origin, target);
         using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, context.RequestAborted);
         var blocks = service == StorageService.Blob ? _blocks.Observe(context.Request, response) : 0;
-        var readTime = profile.PerBlockRead * blocks;
+        var readTime = service == StorageService.Table
+            ? profile.TimeOfTableResponse(await response.Content.ReadAsByteArrayAsync(context.RequestAborted))
+            : profile.PerBlockRead * blocks;
         Answered?.Invoke(new StorageCall(context.Request.Method, target, began, DateTimeOffset.UtcNow + readTime, blocks));
         if (isAppend && Random.Shared.NextDouble() < profile.LostAppendShare)
         {

@@ -16,6 +16,8 @@ public sealed record StorageProfile(string Name)
         PerMiBWritten = TimeSpan.FromMilliseconds(16),
         PerBlockRead = TimeSpan.FromMilliseconds(5.7),
         Table = TimeSpan.FromMilliseconds(8),
+        PerTableMiB = TimeSpan.FromMilliseconds(64),
+        PerTableRow = TimeSpan.FromMicroseconds(50),
         Queue = TimeSpan.FromMilliseconds(30),
         Tail = TimeSpan.FromMilliseconds(70),
         TailShare = 0.01,
@@ -35,6 +37,12 @@ public sealed record StorageProfile(string Name)
     /// <summary>The latency of a table call.</summary>
     public TimeSpan Table { get; init; }
 
+    /// <summary>Added for each MiB of a table call's request and response.</summary>
+    public TimeSpan PerTableMiB { get; init; }
+
+    /// <summary>Added for each row that a table call returns, and for each operation of a transaction.</summary>
+    public TimeSpan PerTableRow { get; init; }
+
     /// <summary>The latency of a storage queue call, and of a Service Bus send.</summary>
     public TimeSpan Queue { get; init; }
 
@@ -50,7 +58,7 @@ public sealed record StorageProfile(string Name)
     /// <summary>A larger append is rejected with 413.</summary>
     public long MaxBlockBytes { get; init; } = long.MaxValue;
 
-    /// <summary>The latency of a call, without the blocks that it reads.</summary>
+    /// <summary>The latency of a call, without the blocks or rows that it reads.</summary>
     /// <param name="service">What is called.</param>
     /// <param name="bodyBytes">The size of the request's body.</param>
     /// <param name="draw">A random number from 0 to 1.</param>
@@ -59,11 +67,15 @@ public sealed record StorageProfile(string Name)
         var (usual, transfer) = service switch
         {
             StorageService.Blob => (Blob, PerMiBWritten * ((double)bodyBytes / MiB)),
-            StorageService.Table => (Table, TimeSpan.Zero),
+            StorageService.Table => (Table, PerTableMiB * ((double)bodyBytes / MiB)),
             _ => (Queue, TimeSpan.Zero),
         };
         return (draw < TailShare ? Tail : usual) + transfer;
     }
+
+    /// <summary>What the response of a table call adds. Rows that a query scans and does not return cannot be seen in it.</summary>
+    public TimeSpan TimeOfTableResponse(ReadOnlySpan<byte> body) =>
+        (PerTableMiB * ((double)body.Length / MiB)) + (PerTableRow * (body.Count("\"odata.etag\":"u8) + body.Count("\nHTTP/1.1 "u8)));
 }
 
 /// <summary>The services of a storage account, named as in its connection string.</summary>

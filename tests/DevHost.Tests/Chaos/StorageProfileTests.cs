@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Azure;
+using Azure.Data.Tables;
 using Azure.Storage.Blobs;
 using Azure.Storage.Blobs.Models;
 using Azure.Storage.Blobs.Specialized;
@@ -34,10 +35,10 @@ public sealed class StorageProfileTests(AzuriteFixture azurite) : IClassFixture<
     [InlineData(StorageService.Blob, 0, 0.5, 10)]
     [InlineData(StorageService.Blob, 4 * MiB, 0.5, 74)]
     [InlineData(StorageService.Blob, MiB, 0.009, 86)]
-    [InlineData(StorageService.Table, MiB, 0.01, 8)]
+    [InlineData(StorageService.Table, MiB, 0.01, 72)]
     [InlineData(StorageService.Table, 0, 0, 70)]
     [InlineData(StorageService.Queue, 0, 0.5, 30)]
-    public void A_call_takes_its_service_s_latency_or_the_tail_and_a_blob_write_also_its_transfer(
+    public void A_call_takes_its_service_s_latency_or_the_tail_and_a_write_also_its_transfer(
         StorageService service, int bytes, double draw, int expectedMs) =>
         Assert.Equal(expectedMs, StorageProfile.Azure.LatencyOf(service, bytes, draw).TotalMilliseconds);
 
@@ -84,6 +85,22 @@ public sealed class StorageProfileTests(AzuriteFixture azurite) : IClassFixture<
 
         Assert.InRange(clock.ElapsedMilliseconds, 380, long.MaxValue);
         Assert.Equal((await _direct.DownloadContentAsync()).Value.Content.ToArray(), read.Value.Content.ToArray());
+    }
+
+    [Fact]
+    public async Task A_table_call_is_charged_for_its_rows_and_their_bytes()
+    {
+        var table = new TableClient(_proxy.ConnectionString, "rows");
+        await table.CreateAsync();
+        var rows = Enumerable.Range(0, 4).Select(i => new TableEntity("p", $"{i}") { ["Text"] = new string('x', 16 * 1024) });
+
+        _proxy.Profile = new("rows") { PerTableRow = TimeSpan.FromMilliseconds(100) };
+        await table.SubmitTransactionAsync(rows.Select(row => new TableTransactionAction(TableTransactionActionType.Add, row)));
+        Assert.Equal(4, await table.QueryAsync<TableEntity>().CountAsync());
+        _proxy.Profile = new("bytes") { PerTableMiB = TimeSpan.FromMilliseconds(6_400) };
+        Assert.Equal(4, await table.QueryAsync<TableEntity>().CountAsync());
+
+        Assert.All(_calls.TakeLast(3), call => Assert.InRange((call.Ended - call.Began).TotalMilliseconds, 400, double.MaxValue));
     }
 
     [Fact]
