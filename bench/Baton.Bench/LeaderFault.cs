@@ -8,4 +8,10 @@ internal enum LeaderFault
 
     /// <summary>SIGSTOP: its connections stay open and silent, like those of a crashed host.</summary>
     Freeze,
+
+    /// <summary>SIGTERM: it serves until its successor has fenced it.</summary>
+    Stop,
+
+    /// <summary>SIGKILL to a leader that has just taken over, and has flushed nothing of what it inherited.</summary>
+    SecondKill,
 }

@@ -15,16 +15,26 @@ internal sealed class AgedPart(LocalMachine machine, FailoverRun run, Budgets bu
 {
     public const string ClusterId = "aged";
     public const int DefaultPartitions = 100;
+    public const int SecondKillAfterSeconds = 10;
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(30);
     private readonly List<AgedOutage> _outages = [];
     private readonly Random _random = new(run.Seed);
 
-    public static string SignalOf(LeaderFault fault) => fault == LeaderFault.Kill ? "SIGKILL" : "SIGSTOP";
+    public static string SignalOf(LeaderFault fault) => fault switch
+    {
+        LeaderFault.Kill => "SIGKILL",
+        LeaderFault.Freeze => "SIGSTOP",
+        LeaderFault.Stop => "SIGTERM",
+        _ => "a second SIGKILL",
+    };
 
     public async Task RunAsync()
     {
         var conditions = run.Conditions.Paced();
         run.Say($"Starting a cluster with {run.AgedPartitions} partitions, {conditions.DescribePace()} …");
+
+        // A node's default. Local clusters shorten it, and with it the time in which a stopping leader checks its journal.
+        Environment.SetEnvironmentVariable("Node__DrainTimeoutMs", "10000");
         var topic = await ReplicatedTopic.StartAsync(machine, ClusterId, run.AgedPartitions, o => conditions.Apply(machine, o), ct);
         try
         {
@@ -49,28 +59,43 @@ internal sealed class AgedPart(LocalMachine machine, FailoverRun run, Budgets bu
 
     private async Task FailLeadersAsync(AgedCluster cluster)
     {
-        // In turns, so that a run that is out of time has both kinds.
-        var faults = Enumerable.Repeat(LeaderFault.Kill, run.Kills).Index()
-            .Concat(Enumerable.Repeat(LeaderFault.Freeze, run.Freezes).Index()).OrderBy(f => f.Index).Select(f => f.Item);
+        // In turns, so that a run that is out of time has all kinds.
+        (LeaderFault Fault, int Count)[] kinds =
+        [
+            (LeaderFault.Kill, run.Kills), (LeaderFault.Freeze, run.Freezes), (LeaderFault.Stop, run.Stops),
+            (LeaderFault.SecondKill, run.SecondKills),
+        ];
+        var faults = kinds.SelectMany(k => Enumerable.Repeat(k.Fault, k.Count).Index()).OrderBy(f => f.Index).Select(f => f.Item);
         var clock = Stopwatch.StartNew();
         try
         {
             foreach (var fault in faults.TakeWhile(_ => clock.Elapsed < run.Time))
             {
-                await AgeAsync(since: _outages is [.., var last] ? last.Ended : DateTimeOffset.UtcNow);
+                if (fault == LeaderFault.SecondKill && _outages is [.., var first])
+                {
+                    await AgeAsync(until: first.Began.AddSeconds(SecondKillAfterSeconds));
+                }
+                else
+                {
+                    // Checkpoints are periodic: at a fixed age, every leader would fail at the same distance from one.
+                    var (since, age) = _outages is [.., var last] ? (last.Ended, run.Age) : (DateTimeOffset.UtcNow, run.FirstAge);
+                    await AgeAsync(until: since + age + TimeSpan.FromSeconds(_random.NextDouble()));
+                    await cluster.WaitUntilHealthyAsync(ct);
+                }
+
                 _outages.Add(await cluster.FailLeaderAsync(fault, ct));
             }
         }
         finally
         {
             Report();
+            budgets.Add("the write to all partitions without a fault", cluster.HealthyWrites);
+            budgets.Add("the lagging consumer's read without a fault", cluster.HealthyReads);
         }
     }
 
-    // Checkpoints are periodic: at a fixed age, every leader would fail at the same distance from one.
-    private async Task AgeAsync(DateTimeOffset since)
+    private async Task AgeAsync(DateTimeOffset until)
     {
-        var until = since + (run.Age * (1 + (_random.NextDouble() / 30)));
         for (var left = until - DateTimeOffset.UtcNow; left > TimeSpan.Zero; left -= ProgressInterval)
         {
             run.Say($"Ageing the logs under load, {left.TotalSeconds:0} s more …");
@@ -83,14 +108,27 @@ internal sealed class AgedPart(LocalMachine machine, FailoverRun run, Budgets bu
         foreach (var outages in _outages.GroupBy(o => o.Fault))
         {
             var fault = $"{SignalOf(outages.Key)}, aged logs →";
-            double? goalMs = run.AgedPartitions <= DefaultPartitions ? FailoverRun.GoalMs : null;
+            var goalMs = GoalMs(outages.Key);
             Add($"{fault} all {run.AgedPartitions} partitions have accepted a write", [.. outages.Select(o => o.Write)], goalMs);
+            foreach (var (index, step) in FailoverCalls.Steps.Index())
+            {
+                budgets.Add($"  {step}", Samples.Of(outages.Where(o => o.StepsMs.Count > 0).Select(o => o.StepsMs[index])));
+            }
+
             Add($"{fault} a consumer {run.Age.TotalSeconds} s behind has data again", [.. outages.Select(o => o.LaggingRead)]);
             Add($"{fault} a new metadata leader has committed an offset", [.. outages.Where(o => o.LedMetadata).Select(o => o.Commit)]);
         }
-
-        budgets.Add("the lagging consumer's read without a fault", Samples.Of(_outages.Select(o => o.HealthyReadMs)));
     }
+
+    private double? GoalMs(LeaderFault fault) => (fault, run.AgedPartitions) switch
+    {
+        (LeaderFault.Stop, <= DefaultPartitions) => 300,
+        (LeaderFault.Kill, <= DefaultPartitions) => 600,
+        (LeaderFault.Freeze, <= DefaultPartitions) => 900,
+        (LeaderFault.Kill, <= 1_000) => 1_000,
+        (LeaderFault.Kill, _) => 2_000,
+        _ => null,
+    };
 
     private void Add(string what, List<Wait> waits, double? goalMs = null)
     {

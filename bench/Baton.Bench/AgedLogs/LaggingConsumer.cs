@@ -7,6 +7,9 @@ namespace Baton.Bench.AgedLogs;
 /// <summary>A connected consumer that is far behind. It has prefetched nothing, so no buffer hides how long its next fetch takes.</summary>
 internal sealed class LaggingConsumer(ReplicatedTopic topic) : IDisposable
 {
+    /// <summary>librdkafka takes time in proportion to its assignment for each partition that it gives up.</summary>
+    private const int MaxPartitions = 100;
+
     private readonly IConsumer<Ignore, Ignore> _consumer = new ConsumerBuilder<Ignore, Ignore>(new ConsumerConfig(topic.ClientConfig())
     {
         GroupId = "lagging",
@@ -18,12 +21,13 @@ internal sealed class LaggingConsumer(ReplicatedTopic topic) : IDisposable
         MaxPartitionFetchBytes = 16 * 1024,
     }).Build();
 
-    /// <summary>Reads the message at <paramref name="offset"/> of each partition.</summary>
+    /// <summary>Reads the message at <paramref name="offset"/> of each of its partitions.</summary>
     /// <returns>When the last one arrived.</returns>
-    public Task<DateTimeOffset> ReadAsync(IEnumerable<int> partitions, long offset, CancellationToken ct) => ClientThread.RunAsync(() =>
+    public Task<DateTimeOffset> ReadAsync(long offset, CancellationToken ct) => ClientThread.RunAsync(() =>
     {
-        var (waiting, clock) = (partitions.ToHashSet(), Stopwatch.StartNew());
-        _consumer.IncrementalAssign(waiting.Select(p => new TopicPartitionOffset(ReplicatedTopic.Name, p, offset)));
+        var partitions = Math.Min(topic.Partitions, MaxPartitions);
+        var (waiting, clock) = (Enumerable.Range(0, partitions).Select(ReplicatedTopic.Locate).ToHashSet(), Stopwatch.StartNew());
+        _consumer.IncrementalAssign(waiting.Select(p => new TopicPartitionOffset(p, offset)));
         while (waiting.Count > 0)
         {
             ct.ThrowIfCancellationRequested();
@@ -32,7 +36,7 @@ internal sealed class LaggingConsumer(ReplicatedTopic topic) : IDisposable
                 throw new TimeoutException($"{waiting.Count} partitions returned no data within {AgedCluster.Timeout.TotalSeconds} s.");
             }
 
-            if (_consumer.Consume(TimeSpan.FromMilliseconds(100)) is { } message && waiting.Remove(message.Partition))
+            if (_consumer.Consume(TimeSpan.FromMilliseconds(100)) is { } message && waiting.Remove(message.TopicPartition))
             {
                 _consumer.IncrementalUnassign([message.TopicPartition]);
                 if (message.Offset != offset)

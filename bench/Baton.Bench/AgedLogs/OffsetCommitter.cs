@@ -19,7 +19,8 @@ internal sealed class OffsetCommitter(ReplicatedTopic topic)
     public async Task AddIdleGroupsAsync(CancellationToken ct)
     {
         var commands = Enumerable.Range(0, StoredOffsets / topic.Partitions).SelectMany(group => Enumerable.Range(0, topic.Partitions)
-            .Select(MetadataCommand (partition) => new CommitOffset($"idle-{group}", ReplicatedTopic.Name, partition, 1))
+            .Select(ReplicatedTopic.Locate)
+            .Select(MetadataCommand (at) => new CommitOffset($"idle-{group}", at.Topic, at.Partition, 1))
             .Prepend(new CreateConsumerGroup($"idle-{group}")));
         foreach (var some in commands.Chunk(MetadataLimits.MaxCommandsPerRequest))
         {
@@ -41,7 +42,7 @@ internal sealed class OffsetCommitter(ReplicatedTopic topic)
             var (offset, partition) = Math.DivRem(commit, topic.Partitions);
             try
             {
-                consumer.Commit([new TopicPartitionOffset(ReplicatedTopic.Name, partition, offset)]);
+                consumer.Commit([new TopicPartitionOffset(ReplicatedTopic.Locate(partition), offset)]);
                 awaited?.TrySetResult(DateTimeOffset.UtcNow);
             }
             catch (KafkaException e) when (e.Error.Code is ErrorCode.GroupCoordinatorNotAvailable or ErrorCode.GroupLoadInProgress

@@ -25,11 +25,12 @@ internal sealed class TailingGroup(ReplicatedTopic topic)
     {
         var config = new ConsumerConfig(topic.ClientConfig()) { GroupId = "tailing", AutoOffsetReset = AutoOffsetReset.Earliest };
         using var consumer = new ConsumerBuilder<Ignore, Ignore>(config).Build();
-        consumer.Subscribe(ReplicatedTopic.Name);
+        var indexes = Enumerable.Range(0, topic.Partitions).ToDictionary(ReplicatedTopic.Locate);
+        consumer.Subscribe(indexes.Keys.Select(p => p.Topic).Distinct(StringComparer.Ordinal));
         while (!stop.IsCancellationRequested)
         {
             if (consumer.Consume(TimeSpan.FromMilliseconds(100)) is { } message
-                && Interlocked.Exchange(ref _nextOffsets[message.Partition], message.Offset + 1) != message.Offset)
+                && Interlocked.Exchange(ref _nextOffsets[indexes[message.TopicPartition]], message.Offset + 1) != message.Offset)
             {
                 Interlocked.Increment(ref _outOfOrder);
             }

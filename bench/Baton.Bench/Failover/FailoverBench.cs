@@ -14,19 +14,24 @@ internal static class FailoverBench
 {
     public static Command Command()
     {
-        var kills = WholeNumber.Option("--kills", "Leaders killed by SIGKILL", 1, 10_000, () => 30);
+        var kills = WholeNumber.Option("--kills", "Leaders killed by SIGKILL", 0, 10_000, () => 30);
         var freezes = DevHost.Commands.WholeNumber.Optional(
             "--freezes", "Leaders of partitions frozen by SIGSTOP, 0 to 10000. Default: a third of --kills.", least: 0, most: 10_000);
+        var stops = WholeNumber.Option("--stops", "Leaders of aged logs stopped by SIGTERM; needs a storage profile", 0, 10_000, () => 0);
+        var secondKills = WholeNumber.Option(
+            "--second-kills", $"Leaders of aged logs killed {AgedPart.SecondKillAfterSeconds} s after another fault", 0, 10_000, () => 0);
         var blackHoles = DevHost.Commands.WholeNumber.Optional(
             "--black-holes", "Black holes of each kind, 0 to 10000. Default: a third of --kills.", least: 0, most: 10_000);
         var partitions = DevHost.Commands.WholeNumber.Optional(
             "--partitions",
-            "Partitions of the Kafka client's topic, 1 to 1000. "
+            "Partitions of the Kafka client's topic, 1 to 5000. "
                 + $"Default: {ReplicatedTopic.DefaultPartitions}, and {AgedPart.DefaultPartitions} with aged logs.",
             least: 1,
-            most: 1_000);
+            most: 5_000);
         var age = WholeNumber.Option(
             "--age", "Seconds of load before each fault, and the consumer's lag; 0 skips that part", 0, 3_600, () => 300);
+        var firstAge = DevHost.Commands.WholeNumber.Optional(
+            "--first-age", "Seconds of load before the first fault, 1 to 3600. Default: --age.", least: 1, most: 3_600);
         var conditions = new ConditionsOptions("with aged logs or --as-deployed");
         var seed = WholeNumber.Option("--seed", "Random seed that picks each round's target", 0, int.MaxValue, () => 1121);
         var seconds = WholeNumber.Option("--seconds", "Seconds after which a part starts no further round", 1, 100_000, () => 1_200);
@@ -40,7 +45,7 @@ internal static class FailoverBench
         var only = new Option<string?>("--only")
         {
             Description = $"{FailoverRun.OnlyPartitions}: SIGKILL, SIGSTOP and black holes under a Kafka client, compared with etcd. "
-                + $"{FailoverRun.OnlyAged}: SIGKILL and SIGSTOP, each after --age seconds of a producer and its consumers. "
+                + $"{FailoverRun.OnlyAged}: SIGKILL, SIGSTOP and SIGTERM, each after --age seconds of a producer and its consumers. "
                 + $"{FailoverRun.OnlyFirst}: each SIGKILL in a new cluster, which no other run includes. "
                 + $"{FailoverRun.OnlyKills}: SIGKILL under HTTP clients, step by step. "
                 + $"{FailoverRun.OnlyLeaders}: the same, plus leaders that hang, hand over and are removed. "
@@ -51,10 +56,17 @@ internal static class FailoverBench
             FailoverRun.OnlyKills, FailoverRun.OnlyLeaders, FailoverRun.OnlyStandIns);
         var command = new Command("failover", "Failover times, compared with etcd.")
         {
-            kills, freezes, blackHoles, partitions, seed, seconds, routine, pause, delay, only, etcd, age,
+            kills, freezes, stops, secondKills, blackHoles, partitions, seed, seconds, routine, pause, delay, only, etcd, age, firstAge,
             conditions.Pace, conditions.Policy, conditions.Profile, conditions.AsDeployed,
         };
-        command.Validators.Add(given => RefuseUnused(given, only, age, conditions));
+        command.Validators.Add(given => RefuseUnused(given, only, age, [firstAge, stops, secondKills], conditions));
+        command.Validators.Add(given =>
+        {
+            if (IsGiven(given, stops) && !IsGiven(given, conditions.Profile) && !IsGiven(given, conditions.AsDeployed))
+            {
+                given.AddError("--stops finds the hand-over in the storage proxy's calls: add --as-deployed or --storage-profile azure.");
+            }
+        });
         command.SetAction((parsed, cancellationToken) =>
         {
             var clock = Stopwatch.StartNew();
@@ -64,10 +76,13 @@ internal static class FailoverBench
             {
                 Kills = parsed.GetValue(kills),
                 Freezes = parsed.GetValue(freezes) ?? third,
+                Stops = parsed.GetValue(stops),
+                SecondKills = parsed.GetValue(secondKills),
                 BlackHoles = parsed.GetValue(blackHoles) ?? third,
                 Partitions = parsed.GetValue(partitions) ?? ReplicatedTopic.DefaultPartitions,
                 AgedPartitions = parsed.GetValue(partitions) ?? AgedPart.DefaultPartitions,
                 Age = TimeSpan.FromSeconds(parsed.GetValue(age)),
+                FirstAge = TimeSpan.FromSeconds(parsed.GetValue(firstAge) ?? parsed.GetValue(age)),
                 Conditions = conditions.Read(parsed),
                 Seed = parsed.GetValue(seed),
                 Time = TimeSpan.FromSeconds(parsed.GetValue(seconds)),
@@ -84,16 +99,18 @@ internal static class FailoverBench
         return command;
     }
 
-    private static void RefuseUnused(CommandResult given, Option<string?> only, Option<int> age, ConditionsOptions conditions)
+    private static bool IsGiven(CommandResult given, Option option) => given.GetResult(option) is { Implicit: false };
+
+    private static void RefuseUnused(CommandResult given, Option<string?> only, Option<int> age, Option[] aged, ConditionsOptions conditions)
     {
         string? Text(Option option) => given.GetResult(option)?.Tokens is [var token] ? token.Value : null;
         Option[] unused = Text(only) switch
         {
             null or FailoverRun.OnlyAged => [],
-            FailoverRun.OnlyStandIns => [age, conditions.Pace, conditions.Policy, conditions.AsDeployed],
-            _ => [age],
+            FailoverRun.OnlyStandIns => [age, .. aged, conditions.Pace, conditions.Policy, conditions.AsDeployed],
+            _ => [age, .. aged],
         };
-        foreach (var option in unused.Where(o => given.GetResult(o) is { Implicit: false }))
+        foreach (var option in unused.Where(o => IsGiven(given, o)))
         {
             given.AddError($"{option.Name} has no effect with --only {Text(only)}: leave one of them out.");
         }

@@ -14,7 +14,7 @@ internal sealed record FailoverRun
     /// <summary>One leader killed in each of several new clusters. No other run includes it.</summary>
     public const string OnlyFirst = "first";
 
-    /// <summary>Leaders killed and frozen after minutes of load, with a lagging consumer.</summary>
+    /// <summary>Leaders killed, frozen and stopped after minutes of load, with a lagging consumer.</summary>
     public const string OnlyAged = "aged";
 
     /// <summary>Leaders killed, and nothing else.</summary>
@@ -32,6 +32,12 @@ internal sealed record FailoverRun
     /// <summary>Leaders of partitions frozen by SIGSTOP.</summary>
     public required int Freezes { get; init; }
 
+    /// <summary>Leaders of aged logs stopped by SIGTERM.</summary>
+    public required int Stops { get; init; }
+
+    /// <summary>Leaders of aged logs killed soon after they have taken over.</summary>
+    public required int SecondKills { get; init; }
+
     /// <summary>Leaders of partitions black-holed, for each kind of black hole.</summary>
     public required int BlackHoles { get; init; }
 
@@ -43,6 +49,9 @@ internal sealed record FailoverRun
 
     /// <summary>The least time under load before a fault with aged logs, and the consumer's lag; zero skips that part.</summary>
     public required TimeSpan Age { get; init; }
+
+    /// <summary>Takes the place of <see cref="Age"/> before the first fault.</summary>
+    public required TimeSpan FirstAge { get; init; }
 
     /// <summary>The storage of every part, and pacing and TLS of those with Kafka clients.</summary>
     public required Conditions Conditions { get; init; }

@@ -31,7 +31,7 @@ internal sealed class PacedProducer(ReplicatedTopic topic, bool idempotent, int 
             for (; sent < clock.Elapsed.TotalSeconds * messagesPerSecond; sent++)
             {
                 var sentAt = Stopwatch.GetTimestamp();
-                _producer.Produce(Partition((int)(sent % topic.Partitions)), Message(), report =>
+                _producer.Produce(ReplicatedTopic.Locate((int)(sent % topic.Partitions)), Message(), report =>
                 {
                     Count(report.Error.IsError);
                     lock (latencies)
@@ -54,7 +54,7 @@ internal sealed class PacedProducer(ReplicatedTopic topic, bool idempotent, int 
         var (left, last) = (topic.Partitions, new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously));
         for (var partition = 0; partition < topic.Partitions; partition++)
         {
-            _producer.Produce(Partition(partition), Message(), report =>
+            _producer.Produce(ReplicatedTopic.Locate(partition), Message(), report =>
             {
                 Count(report.Error.IsError);
                 if (report.Error.IsError)
@@ -84,16 +84,10 @@ internal sealed class PacedProducer(ReplicatedTopic topic, bool idempotent, int 
     {
         var config = new ConsumerConfig(topic.ClientConfig()) { GroupId = ReplicatedTopic.Name };
         using var consumer = new ConsumerBuilder<Ignore, Ignore>(config).Build();
-        return Enumerable.Range(0, topic.Partitions).Sum(p => consumer.QueryWatermarkOffsets(Partition(p), Timeout).High);
+        return Enumerable.Range(0, topic.Partitions).Sum(p => consumer.QueryWatermarkOffsets(ReplicatedTopic.Locate(p), Timeout).High);
     }
 
     public void Dispose() => _producer.Dispose();
-
-    private static TopicPartition Partition(int index)
-    {
-        var (name, partition) = ReplicatedTopic.Locate(index);
-        return new TopicPartition(name, partition);
-    }
 
     private Message<Null, byte[]> Message() => new() { Value = _value };
 

@@ -56,10 +56,10 @@ internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partit
     }
 
     /// <summary>The topic that has partition <paramref name="index"/> of all, and its number there.</summary>
-    public static (string Topic, int Partition) Locate(int index)
+    public static TopicPartition Locate(int index)
     {
         var (topic, partition) = Math.DivRem(index, MetadataLimits.MaxPartitionsPerTopic);
-        return (topic == 0 ? Name : string.Create(CultureInfo.InvariantCulture, $"{Name}{topic}"), partition);
+        return new(topic == 0 ? Name : string.Create(CultureInfo.InvariantCulture, $"{Name}{topic}"), partition);
     }
 
     /// <summary>Waits until every node is alive and every partition has a leader and two replicas in sync.</summary>

@@ -349,11 +349,14 @@ public sealed class LocalCluster : IAsyncDisposable
             ["Storage__ConnectionString"] = _options.StorageConnectionString,
             ["Replicas__Folder"] = Path.Combine(_options.ReplicaFolder, id),
             ["ExitWhenStdinCloses"] = "true",
-
-            // All nodes are stopped together, perhaps without a control plane: none must wait for long to be taken over from.
-            ["Node__DrainTimeoutMs"] = "3000",
         };
+
+        // All nodes are stopped together, perhaps without a control plane: none must wait for long to be taken over from.
+        SetUnlessInherited(environment, "Node__DrainTimeoutMs", "3000");
         SetUnlessInherited(environment, "Node__RehearseOpening", _options.WarmsUp ? null : "false");
+
+        // As in the node's Dockerfile. With the runtime's 6 MB, a takeover spends a quarter of its CPU on collections.
+        SetUnlessInherited(environment, "DOTNET_GCgen0size", _options.WarmsUp ? "1000000" : null);
         SetUnlessInherited(environment, "Wal__PaceMs", _options.PaceMs?.ToString(CultureInfo.InvariantCulture));
         SetUnlessInherited(environment, "Wal__WritesPerSecond", _options.WritesPerSecond?.ToString(CultureInfo.InvariantCulture));
         _options.Tls?.ConfigureNode(environment);
