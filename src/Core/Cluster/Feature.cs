@@ -10,7 +10,7 @@ namespace Baton.Core.Cluster;
 public sealed record Feature(string Name, FeatureLevel Level)
 {
     /// <summary>The level with which a node of this version joins.</summary>
-    public const FeatureLevel LatestLevel = FeatureLevel.Version05;
+    public const FeatureLevel LatestLevel = FeatureLevel.Version06;
 
     /// <summary>Metadata commands for users and ACLs.</summary>
     public static Feature Users { get; } = new("users and ACLs", FeatureLevel.Version03);
@@ -53,6 +53,9 @@ public sealed record Feature(string Name, FeatureLevel Level)
 
     /// <summary>Importing topics. An older leader would let producers write to one.</summary>
     public static Feature Imports { get; } = new("imports", FeatureLevel.Version05);
+
+    /// <summary>Topic names in columns of their own in the state's row. An older node would show hashed names.</summary>
+    public static Feature SeparateTopicNames { get; } = new("separate topic names", FeatureLevel.Version06);
 
     /// <summary>The ids of the members below <see cref="Level"/>, running ones first.</summary>
     public IReadOnlyList<string> FindOlderNodes(ClusterState state)

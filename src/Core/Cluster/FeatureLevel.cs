@@ -17,4 +17,7 @@ public enum FeatureLevel
 
     /// <summary>0.5.0, the first release that sends its number. Flags of the join tell the earlier ones apart.</summary>
     Version05 = 5,
+
+    /// <summary>0.6.0.</summary>
+    Version06 = 6,
 }

@@ -8,7 +8,7 @@ namespace Baton.Core.Cluster;
 /// </summary>
 public static class StateTopicNames
 {
-    /// <summary>The most that names take, uncompressed. Every failover reads and writes them.</summary>
+    /// <summary>The most that names take, uncompressed. Every route carries them.</summary>
     public const int MaxBytes = 256 * 1024;
 
     // Quotes, colon and comma.

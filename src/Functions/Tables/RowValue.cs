@@ -20,11 +20,14 @@ internal static class RowValue
         }
         catch (LargeValueTooLongException e)
         {
-            throw RowBytes.Exceeded(
-                ApiErrorCode.PayloadTooLarge,
-                $"The value takes {e.StoredBytes} bytes after compression; the limit is {LargeValue.MaxStoredBytes}.").ToException();
+            throw e.ToApiException();
         }
     }
+
+    /// <summary>413, with the limit.</summary>
+    public static ApiException ToApiException(this LargeValueTooLongException e) => RowBytes.Exceeded(
+        ApiErrorCode.PayloadTooLarge,
+        $"The value takes {e.StoredBytes} bytes after compression; the limit is {LargeValue.MaxStoredBytes}.").ToException();
 
     /// <summary>The value of the row.</summary>
     /// <exception cref="InvalidDataException">It has none, or a damaged one.</exception>

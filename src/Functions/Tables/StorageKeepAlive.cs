@@ -3,7 +3,7 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Tables;
 
 /// <summary>
-/// Keeps the connection and the access token of the failover's table client ready, so that a failover waits for neither.
+/// Keeps the connection and the access token of the failover's table client ready, and the state decoded.
 /// It runs in the worker process and is no function, so it is not billed as an execution and keeps no instance from being scaled in.
 /// </summary>
 internal sealed class StorageKeepAlive(ClusterStateStore states, TimeProvider time, ILogger<StorageKeepAlive> logger) : BackgroundService
@@ -22,7 +22,7 @@ internal sealed class StorageKeepAlive(ClusterStateStore states, TimeProvider ti
             await Task.Delay(Interval, time, stoppingToken);
             try
             {
-                await states.ReadVersionOnceAsync(stoppingToken);
+                await states.RefreshAsync(stoppingToken);
             }
             catch (Exception e) when (!stoppingToken.IsCancellationRequested)
             {

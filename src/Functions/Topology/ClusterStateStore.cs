@@ -8,6 +8,7 @@ using Baton.Edge.Telemetry;
 using Baton.Functions.Settings;
 using Baton.Functions.Tables;
 using Baton.Storage.Cluster;
+using Baton.Storage.Tables;
 
 namespace Baton.Functions.Topology;
 
@@ -16,6 +17,9 @@ internal sealed class ClusterStateStore(
     ControlPlaneTables tables, ClusterOptions cluster, ConditionalWrite conditional, KnownNames names, ILogger<ClusterStateStore> logger)
 {
     private Action<ClusterState> _written = _ => { };
+
+    // Only saves work: every read still asks storage, and uses this where the row is the same.
+    private volatile StoredClusterState? _last;
 
     /// <summary>From now on tells <paramref name="listener"/> of every state that this process writes, as soon as it is written.</summary>
     public void WhenWritten(Action<ClusterState> listener) => _written += listener;
@@ -30,6 +34,15 @@ internal sealed class ClusterStateStore(
     /// <summary>The state's version alone, by a single attempt: what a waiting watcher reads again and again.</summary>
     public Task<long> ReadVersionOnceAsync(CancellationToken cancellationToken) =>
         ClusterStateRow.ReadVersionAsync(tables.ClusterStateOnce, cluster.Id, cancellationToken);
+
+    /// <summary>Reads the version, and the state if another instance has changed it, so that a failover finds it decoded.</summary>
+    public async Task RefreshAsync(CancellationToken cancellationToken)
+    {
+        if (await ReadVersionOnceAsync(cancellationToken) != (_last?.State.Version ?? 0))
+        {
+            await ReadOnceAsync(cancellationToken);
+        }
+    }
 
     /// <summary>
     /// Writes <paramref name="next"/> if nobody has written since <paramref name="read"/>, by a single attempt. After a <see cref="StorageFault"/> it may have been written all the same: read
@@ -67,7 +80,7 @@ internal sealed class ClusterStateStore(
 
     private async Task<StoredClusterState> ReadAsync(TableClient table, CancellationToken cancellationToken)
     {
-        var read = await ClusterStateRow.ReadAsync(table, cluster.Id, cancellationToken);
+        var read = _last = await ClusterStateRow.ReadAsync(table, cluster.Id, _last, cancellationToken);
         names.Learn(read.State);
         return read;
     }
@@ -88,25 +101,23 @@ internal sealed class ClusterStateStore(
             next = next with { Trace = new FailoverMark(next.Version, span) };
         }
 
-        var row = new TableEntity(ClusterStateRow.Partition, cluster.Id) { [ClusterStateRow.VersionColumn] = next.Version };
         try
         {
-            row.SetValue(next);
+            _last = await ClusterStateRow.WriteAsync(table, cluster.Id, read, next, cancellationToken);
         }
-        catch (ApiException e) when (e.Error.Code == ApiErrorCode.PayloadTooLarge && next.Channels.Values.Any(c => c.Declined is not null))
+        catch (LargeValueTooLongException) when (next.Channels.Values.Any(c => c.Declined is not null))
         {
             // StateSize reserves nothing for these lists, which can name every node for every channel. They only rank candidates.
             logger.LogWarning("The cluster state does not fit its row; dropping the lists of nodes that declined to lead a channel");
-            next = next with
-            {
-                Channels = next.Channels.ToDictionary(c => c.Key, c => c.Value with { Declined = null }, StringComparer.Ordinal),
-            };
-            row.SetValue(next);
+            var channels = next.Channels.ToDictionary(c => c.Key, c => c.Value with { Declined = null }, StringComparer.Ordinal);
+            await WriteAsync(table, read, next with { Channels = channels }, cancellationToken);
+            return;
+        }
+        catch (LargeValueTooLongException e)
+        {
+            throw e.ToApiException();
         }
 
-        await (read.ETag == default
-            ? table.AddEntityAsync(row, cancellationToken)
-            : table.UpdateEntityAsync(row, read.ETag, TableUpdateMode.Replace, cancellationToken));
         names.Learn(next);
         _written(next);
     }

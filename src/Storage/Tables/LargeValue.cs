@@ -83,6 +83,17 @@ public static class LargeValue
         };
     }
 
+    /// <summary>Every property that a value without a prefix may have, for a read that leaves the others out.</summary>
+    public static IEnumerable<string> Properties() =>
+        ["Chunks", "Encoding", .. Enumerable.Range(0, MaxStoredBytes / ChunkSizeBytes).Select(i => $"Data{i}")];
+
+    /// <summary>The size of the pieces under <paramref name="prefix"/>.</summary>
+    public static int StoredBytes(TableEntity entity, string prefix = "")
+    {
+        ArgumentNullException.ThrowIfNull(entity);
+        return Enumerable.Range(0, entity.GetInt32($"{prefix}Chunks") ?? 0).Sum(i => entity.GetBinary($"{prefix}Data{i}").Length);
+    }
+
     private static byte[] Compress(byte[] json)
     {
         using var target = new MemoryStream();
