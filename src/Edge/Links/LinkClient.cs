@@ -28,20 +28,27 @@ public sealed class LinkClient(TimeSpan pingInterval, TimeSpan silence, TimeProv
     public LinkFault? Fault => _end?.Fault;
 
     /// <inheritdoc/>
-    public async Task<ReadOnlyMemory<byte>> CallAsync(LinkApi api, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
+    /// <remarks>Not async: a link that ends fails thousands of calls, and each would throw its failure once more here.</remarks>
+    public Task<ReadOnlyMemory<byte>> CallAsync(LinkApi api, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
     {
-        ct.ThrowIfCancellationRequested();
-        Call call;
-        long id;
-        lock (_gate)
+        if (ct.IsCancellationRequested)
         {
-            id = _end is null ? ++_lastCall : throw CopyOf(_end);
-            _calls[id] = call = new Call(new(FrameKind.Request, api, id, request));
-            _connection.Send(call.Request);
+            return Task.FromCanceled<ReadOnlyMemory<byte>>(ct);
         }
 
-        using var registration = ct.UnsafeRegister((_, token) => Cancel(id, token), null);
-        return await call.Task;
+        lock (_gate)
+        {
+            if (_end is not null)
+            {
+                return Task.FromException<ReadOnlyMemory<byte>>(CopyOf(_end));
+            }
+
+            var id = ++_lastCall;
+            var call = _calls[id] = new Call(new(FrameKind.Request, api, id, request));
+            _connection.Send(call.Request);
+            call.Cancellation = ct.UnsafeRegister((_, token) => Cancel(id, token), null);
+            return call.Task;
+        }
     }
 
     /// <summary>Runs the link on a connection, which the caller closes afterwards. Returns why it has ended.</summary>
@@ -95,6 +102,7 @@ public sealed class LinkClient(TimeSpan pingInterval, TimeSpan silence, TimeProv
     {
         if (_calls.Remove(id, out var call))
         {
+            call.Cancellation.Unregister();
             _connection.Withdraw(call.Request);
         }
 
@@ -131,9 +139,11 @@ public sealed class LinkClient(TimeSpan pingInterval, TimeSpan silence, TimeProv
     }
 
     private sealed class Call(FrameConnection.Message request)
-        : TaskCompletionSource<byte[]>(TaskCreationOptions.RunContinuationsAsynchronously)
+        : TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public FrameConnection.Message Request => request;
+
+        public CancellationTokenRegistration Cancellation { get; set; }
 
         public byte[]? Response { get; set; }
 

@@ -63,9 +63,14 @@ internal sealed class FeedClient(ILink link, LinkApi api, FollowSettings setting
     }
 
     /// <inheritdoc cref="FeedSession.SubscribeAsync"/>
-    public async Task SubscribeAsync(FeedRequest request, CancellationToken ct)
+    /// <remarks>All subscriptions end with their leader, just when this node may have to take over. So nothing is thrown here.</remarks>
+    public Task SubscribeAsync(FeedRequest request, CancellationToken ct)
     {
-        using var response = await CallAsync(FeedCall.Subscribe, Write, (request.Channel, request.LastLsn + 1), ct);
+        return Send(FeedCall.Subscribe, Write, ct).ContinueWith(Translated, TaskScheduler.Default).Unwrap();
+
+        Task Translated(Task call) => call.Exception?.InnerException is (ApiException or LinkException) and var failure
+            ? Task.FromException(Translate(failure, (request.Channel, request.LastLsn + 1)))
+            : call;
 
         void Write(FeedWriter writer)
         {
@@ -97,20 +102,26 @@ internal sealed class FeedClient(ILink link, LinkApi api, FollowSettings setting
 
     private async Task<FeedReader> CallAsync(FeedCall call, Action<FeedWriter> write, (string Channel, long Lsn) from, CancellationToken ct)
     {
-        await using var request = new FeedWriter();
-        request.Numbers((long)call, _sessionId);
-        write(request);
         try
         {
-            return new FeedReader(await link.CallAsync(api, request.Pieces(), ct));
-        }
-        catch (ApiException e) when (e.FirstAvailable is { } firstLsn)
-        {
-            throw new WalTrimmedException(from.Channel, from.Lsn, firstLsn);
+            return new FeedReader(await Send(call, write, ct));
         }
         catch (Exception e) when (e is ApiException or LinkException)
         {
-            throw new FeedException(e.Message, e);
+            throw Translate(e, from);
         }
     }
+
+    private Task<ReadOnlyMemory<byte>> Send(FeedCall call, Action<FeedWriter> write, CancellationToken ct)
+    {
+        using var request = new FeedWriter();
+        request.Numbers((long)call, _sessionId);
+        write(request);
+        return link.CallAsync(api, request.Pieces(), ct);
+    }
+
+    private static Exception Translate(Exception failure, (string Channel, long Lsn) from) =>
+        failure is ApiException { FirstAvailable: { } firstLsn }
+            ? new WalTrimmedException(from.Channel, from.Lsn, firstLsn)
+            : new FeedException(failure.Message, failure);
 }

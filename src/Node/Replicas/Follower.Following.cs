@@ -10,7 +10,7 @@ namespace Baton.Node.Replicas;
 internal sealed partial class Follower
 {
     /// <summary>Follows until it is stopped, or until only an order or another assignment can help.</summary>
-    private Task<bool> FollowAsync(Assignment assignment, CancellationToken ct) => RetryAsync(
+    private Task<bool?> FollowAsync(Assignment assignment, CancellationToken ct) => RetryAsync(
         async log =>
         {
             if (_state == FollowState.Following)
@@ -27,6 +27,11 @@ internal sealed partial class Follower
 
     private async Task<bool?> FollowAsync(ReplicaLog log, Leader leader, CancellationToken ct)
     {
+        if (!await leader.Loop.ConnectedAsync(ct))
+        {
+            return null;
+        }
+
         var state = await CompareAsync(log, leader, ct);
         SetState(state);
         if (state != FollowState.CatchingUp)

@@ -62,7 +62,8 @@ internal sealed partial class Follower
     private async Task<bool> PullAsync(PullOrder order, CancellationToken ct)
     {
         // This throws only when it is cancelled. The caller that cancels it drops or resumes the request.
-        var done = await RetryAsync(log => FromLeaderAsync((leader, token) => PullAsync(order, log, leader, token), ct), ct);
+        var done = await RetryAsync(log => FromLeaderAsync((leader, token) => PullAsync(order, log, leader, token), ct), ct)
+            ?? throw new OperationCanceledException(ct);
 
         // Also when it is being stopped now: it is over, and nobody would carry it on.
         order.End(done, order.Refusal);

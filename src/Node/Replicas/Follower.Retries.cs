@@ -11,10 +11,11 @@ internal sealed partial class Follower
     private int _retries;
 
     /// <summary>Tries until there is a result. Every failure has a pause behind it, which doubles until something succeeds.</summary>
-    private async Task<bool> RetryAsync(Func<ReplicaLog, Task<bool?>> attempt, CancellationToken ct)
+    /// <returns>Null if it is cancelled.</returns>
+    private async Task<bool?> RetryAsync(Func<ReplicaLog, Task<bool?>> attempt, CancellationToken ct)
     {
         _retries = 0;
-        while (true)
+        while (!ct.IsCancellationRequested)
         {
             try
             {
@@ -25,7 +26,7 @@ internal sealed partial class Follower
             }
             catch (OperationCanceledException) when (ct.IsCancellationRequested)
             {
-                throw;
+                return null;
             }
             catch (FeedException e)
             {
@@ -51,9 +52,15 @@ internal sealed partial class Follower
                 }
             }
 
-            SetState(FollowState.Disconnected);
-            await Task.Delay(loops.Backoff(_retries++), loops.Time, ct);
+            // An order that interrupts a replica finds it in the state that it had.
+            if (!ct.IsCancellationRequested)
+            {
+                SetState(FollowState.Disconnected);
+                await Task.Delay(loops.Backoff(_retries++), loops.Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
+
+        return null;
     }
 
     private async Task<ReplicaLog> OpenLogAsync(CancellationToken ct)

@@ -309,7 +309,7 @@ internal sealed partial class Follower(string channel, FollowerLoops loops) : ID
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Following channel {Channel} at term {Term}: leader {Leader}, {Mode}")]
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Following channel {Channel} at term {Term}: leader {Leader}, {Mode}")]
     private static partial void LogFollows(ILogger log, string channel, long term, Uri? leader, ReplicaMode mode);
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "Channel {Channel}: an assignment of term {Term} is below term {KnownTerm} and is ignored")]

@@ -34,11 +34,21 @@ internal sealed partial class FollowerLoop(Uri leader, FollowerLoops loops)
     /// <summary>Replicas that need this loop. <see cref="FollowerLoops"/> counts them.</summary>
     public int Users { get; set; }
 
+    /// <summary>Waits for a connection. False if <paramref name="ct"/> is cancelled.</summary>
+    public async Task<bool> ConnectedAsync(CancellationToken ct)
+    {
+        await ((Task)Volatile.Read(ref _connected).Task).WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !ct.IsCancellationRequested;
+    }
+
     /// <summary>Waits for a connection, and asks the leader.</summary>
     public async Task<LogResult> QueryAsync(LogQuery query, CancellationToken ct) =>
         await (await Volatile.Read(ref _connected).Task.WaitAsync(ct)).QueryAsync(query, ct);
 
-    /// <summary>Appends a channel's new batches to its log. It ends only by failing, and leaves the log alone afterwards.</summary>
+    /// <summary>
+    /// Appends a channel's new batches to its log, and leaves the log alone afterwards. It returns when the feed or the connection ends,
+    /// or on cancellation. Those meet all replicas at once, and their exceptions would take more CPU than the takeover does.
+    /// </summary>
     /// <param name="assignment">The channel, its term and mode.</param>
     /// <param name="log">A verified log that lacks little.</param>
     /// <param name="applied">Gets each entry, once its batch is stored.</param>
@@ -58,9 +68,22 @@ internal sealed partial class FollowerLoop(Uri leader, FollowerLoops loops)
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         try
         {
-            var ended = Task.WhenAny(replica.Failure.Task, lost);
-            await await Task.WhenAny((await connected.WaitAsync(ct)).SubscribeAsync(request, stop.Token), ended);
-            throw await ended.WaitAsync(ct) == lost ? new FeedException("the replica has lost records") : await replica.Failure.Task;
+            var ended = Task.WhenAny(replica.Ended.Task, lost);
+            var subscribed = (await connected.WaitAsync(ct)).SubscribeAsync(request, stop.Token);
+            await Task.WhenAny(subscribed, ended);
+            if (subscribed.Exception?.InnerException is { } failure)
+            {
+                await (failure.InnerException is LinkException ? Task.CompletedTask : subscribed);
+                return;
+            }
+
+            await ((Task)ended).WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (lost.IsCompleted)
+            {
+                throw new FeedException("the replica has lost records");
+            }
+
+            await (replica.Ended.Task.IsFaulted ? replica.Ended.Task : Task.CompletedTask);
         }
         finally
         {
@@ -86,6 +109,7 @@ internal sealed partial class FollowerLoop(Uri leader, FollowerLoops loops)
             {
                 var client = await connector.OpenAsync(leader, LinkApi.Replicate, session.Token);
                 _connected.SetResult(client);
+                LogConnected(loops.Log, leader);
                 await PollAsync(client, isNeeded, ct);
                 return;
             }
@@ -93,7 +117,7 @@ internal sealed partial class FollowerLoop(Uri leader, FollowerLoops loops)
             {
                 var isExpected = e is FeedException || ct.IsCancellationRequested;
                 LogInterrupted(loops.Log, isExpected ? LogLevel.Information : LogLevel.Error, isExpected ? null : e, leader, e.Message);
-                Disconnect(e.Message);
+                Disconnect();
             }
             finally
             {
@@ -143,9 +167,13 @@ internal sealed partial class FollowerLoop(Uri leader, FollowerLoops loops)
             var rejections = await loops.Store.AppendAsync(batches);
             foreach (var (entry, replica) in wanted)
             {
-                if (rejections.TryGetValue(replica.Log, out var rejection) || entry.Event == FeedEvent.Ended)
+                if (rejections.TryGetValue(replica.Log, out var rejection))
                 {
-                    replica.Failure.TrySetResult((Exception?)rejection ?? new FeedException("the leader ended the feed"));
+                    replica.Ended.TrySetException(rejection);
+                }
+                else if (entry.Event == FeedEvent.Ended)
+                {
+                    replica.Ended.TrySetResult();
                 }
                 else
                 {
@@ -161,20 +189,23 @@ internal sealed partial class FollowerLoop(Uri leader, FollowerLoops loops)
         }
     }
 
-    private void Disconnect(string reason)
+    private void Disconnect()
     {
         lock (_gate)
         {
             if (_connected.Task.IsCompleted)
             {
                 _connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
-                _replicas.Values.ToList().ForEach(replica => replica.Failure.TrySetResult(new FeedException(reason)));
+                _replicas.Values.ToList().ForEach(replica => replica.Ended.TrySetResult());
             }
         }
     }
 
+    [LoggerMessage(Level = LogLevel.Information, Message = "Replicating from leader {Leader}")]
+    private static partial void LogConnected(ILogger log, Uri leader);
+
     [LoggerMessage(Message = "Replication from leader {Leader} was interrupted; retrying while it is assigned: {Reason}")]
     private static partial void LogInterrupted(ILogger log, LogLevel level, Exception? exception, Uri leader, string reason);
 
-    private sealed record Replica(ReplicaLog Log, Action<FeedEntry> Applied, TaskCompletionSource<Exception> Failure);
+    private sealed record Replica(ReplicaLog Log, Action<FeedEntry> Applied, TaskCompletionSource Ended);
 }
