@@ -34,6 +34,8 @@ internal sealed class AzureWalStorage : IWalStorage
     /// <summary>More manifests than these are read by a range query, which may pass over many others.</summary>
     private const int MaxPointReads = 16;
 
+    private const int RowsPerPage = 1_000;
+
     private static readonly TimeSpan QueryTimePerRow = TimeSpan.FromMilliseconds(1);
 
     private readonly Hedge _hedge;
@@ -172,13 +174,21 @@ internal sealed class AzureWalStorage : IWalStorage
             return (await Task.WhenAll(channels.Select(c => ReadRowAsync(c, ManifestRow, ct))).ConfigureAwait(false)).OfType<TableEntity>();
         }
 
+        // The pages of one query would come one after the other.
+        var queries = channels.Order(StringComparer.Ordinal).Chunk(RowsPerPage)
+            .Select(some => QueryRowsAsync(some, QueryTimePerRow * channels.Count, ct));
+        return (await Task.WhenAll(queries).ConfigureAwait(false)).SelectMany(rows => rows);
+    }
+
+    private async Task<List<TableEntity>> QueryRowsAsync(string[] channels, TimeSpan expected, CancellationToken ct)
+    {
         var wanted = new SortedSet<string>(channels, StringComparer.Ordinal);
         var range = TableClient.CreateQueryFilter(
             $"PartitionKey ge {wanted.Min} and PartitionKey le {wanted.Max} and RowKey eq {ManifestRow}");
         return await _hedge.RunAsync(
             token => _manifests.QueryAsync<TableEntity>(range, cancellationToken: token).Where(row => wanted.Contains(row.PartitionKey))
                 .ToListAsync(token).AsTask(),
-            QueryTimePerRow * channels.Count,
+            expected,
             ct).ConfigureAwait(false);
     }
 

@@ -8,7 +8,8 @@ namespace Baton.Storage.Wal;
 /// <param name="likelyBytes">What it grows to at once, when it has to: each growth is a copy.</param>
 internal sealed class WalBatchBuffer(long firstLsn, int likelyBytes) : IBufferWriter<byte>
 {
-    private const int FirstSizeBytes = 16 * 1024;
+    // Small, since a block of a thousand channels has more batches than the pool has arrays.
+    private const int FirstSizeBytes = 2 * 1024;
     private readonly Lock _gate = new();
     private List<Action>? _unpublished = [];
     private byte[] _bytes = ArrayPool<byte>.Shared.Rent(FirstSizeBytes);

@@ -29,7 +29,8 @@ internal sealed class WalRangeReader(
     private const int Growth = 4;
 
     private readonly CancellationTokenSource _stop = new();
-    private Fetch? _ahead;
+    private readonly Queue<Fetch> _ahead = new();
+    private int _rangesAhead = 1;
     private int _rangeBytes = Math.Min(firstRangeBytes, maxRangeBytes);
     private long _next = offset;
     private bool _hasRead;
@@ -37,8 +38,14 @@ internal sealed class WalRangeReader(
     private byte[]? _buffer;
     private ReadOnlyMemory<byte> _left;
 
+    /// <summary>Above 1, the ranges in flight grow fourfold up to this, from the first full range on.</summary>
+    public int MaxRangesAhead { get; init; } = 1;
+
+    /// <summary>Gives the size of the next ranges, which then do not grow by themselves.</summary>
+    public Func<int>? NextRangeBytes { get; init; }
+
     /// <summary>Asks for the next range before it is needed. A failure shows when it is.</summary>
-    public void BeginAhead() => _ahead = Begin(_rangeBytes, _stop.Token);
+    public void BeginAhead() => _ahead.Enqueue(Begin(_rangeBytes, _stop.Token));
 
     /// <summary>Fills <paramref name="target"/> as far as the blob goes; returns how many bytes there were. After a failure it cannot be used any more, only disposed of.</summary>
     /// <exception cref="WalStorageUncertainException">A range did not come; one that was fetched ahead says so here, where it is needed.</exception>
@@ -65,9 +72,8 @@ internal sealed class WalRangeReader(
     public async ValueTask DisposeAsync()
     {
         Release();
-        if (_ahead is { } ahead)
+        while (_ahead.TryDequeue(out var ahead))
         {
-            _ahead = null;
             await _stop.CancelAsync().ConfigureAwait(false);
 
             // Nobody needs these bytes any more, so nobody needs to know why they did not come.
@@ -89,11 +95,11 @@ internal sealed class WalRangeReader(
             return false;
         }
 
-        if (_ahead is { } fetch)
+        if (_ahead.TryPeek(out var fetch))
         {
             await ((Task)fetch.Read).WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
-            _ahead = null;
+            _ahead.Dequeue();
         }
         else
         {
@@ -112,8 +118,9 @@ internal sealed class WalRangeReader(
         }
 
         _isThrough = read < fetch.AskedBytes;
-        _rangeBytes = readsAhead ? Math.Min(Growth * _rangeBytes, maxRangeBytes) : 0;
-        if (readsAhead && _hasRead && !_isThrough && _next < endOffset)
+        _rangeBytes = readsAhead ? Math.Min(NextRangeBytes?.Invoke() ?? (Growth * _rangeBytes), maxRangeBytes) : 0;
+        _rangesAhead = Math.Min(Growth * _rangesAhead, MaxRangesAhead);
+        while (readsAhead && (_hasRead || _rangesAhead > 1) && !_isThrough && _next < endOffset && _ahead.Count < _rangesAhead)
         {
             BeginAhead();
         }

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Baton.Core.Cluster;
 using Baton.Core.Wal;
 using Microsoft.Extensions.Logging;
 
@@ -154,7 +155,9 @@ internal sealed class WalRecovery(
             start = place.Offset > start.Offset ? place : start;
         }
 
-        yield return ReaderOf(segment, manifest.RecentPlaces is null ? WalRangeReader.FirstRangeBytes : LastRangeBytes);
+        // A failover waits for the metadata. Other logs are opened by the thousand, and mostly have little to read.
+        var isAwaited = manifest.RecentPlaces is not null || MetadataChannel.Is(manifest.Channel);
+        yield return ReaderOf(segment, isAwaited ? LastRangeBytes : WalRangeReader.FirstRangeBytes);
 
         WalSegmentReader ReaderOf(WalSegment part, int firstBytes) =>
             new(storage, retry, manifest.Channel, part, start, rangeBytes) { FirstRangeBytes = firstBytes };

@@ -6,6 +6,9 @@ namespace Baton.Storage.Wal;
 /// the state had; null to rebuild from records alone.</param>
 public sealed record WalReplay(Func<WalEntry, ValueTask> OnRecord, Func<WalSnapshot, ValueTask<bool>>? OnSnapshot = null)
 {
+    /// <summary>What it rebuilds, for <see cref="Journals.JournalledWriter.Restored"/>.</summary>
+    public object? Target { get; init; }
+
     /// <summary>Gives the <see cref="IWalWriter.CaptureSeekIndex"/> that the accepted snapshot carried.</summary>
     public Func<WalSeekIndex?>? SeekIndex { get; init; }
 

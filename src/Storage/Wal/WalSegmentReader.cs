@@ -18,6 +18,12 @@ internal sealed class WalSegmentReader(
     /// <summary>Larger for a reader that expects much, and goes to the end.</summary>
     public int FirstRangeBytes { get; init; } = WalRangeReader.FirstRangeBytes;
 
+    /// <inheritdoc cref="WalRangeReader.MaxRangesAhead"/>
+    public int MaxRangesAhead { get; init; } = 1;
+
+    /// <inheritdoc cref="WalRangeReader.NextRangeBytes"/>
+    public Func<int>? NextRangeBytes { get; init; }
+
     /// <summary>The next batch's LSN and offset; offset 0 is before the header.</summary>
     public WalSegmentPlace Place { get; private set; } = start;
 
@@ -67,7 +73,11 @@ internal sealed class WalSegmentReader(
     }
 
     private WalRangeReader Bytes() =>
-        new(storage.Segments, _blob, Place.Offset, rangeBytes, segment.LengthBytes ?? long.MaxValue, ReadsAhead, FirstRangeBytes);
+        new(storage.Segments, _blob, Place.Offset, rangeBytes, segment.LengthBytes ?? long.MaxValue, ReadsAhead, FirstRangeBytes)
+        {
+            MaxRangesAhead = MaxRangesAhead,
+            NextRangeBytes = NextRangeBytes,
+        };
 
     private async Task<T?> ReadNextAsync<T>(WalBatchForm<T> form, CancellationToken cancellationToken)
         where T : class

@@ -10,6 +10,9 @@ namespace Baton.Storage.Wal.Journals;
 /// <param name="ct">Gives up.</param>
 internal sealed class CheckpointReader(WalStore store, JournalDirectory directory, BatchBudget budget, CancellationToken ct)
 {
+    /// <summary>Has ranges that need not be read again.</summary>
+    public JournalStandby? Standby { get; init; }
+
     /// <summary>Reads one tenure of each channel, all journals at once.</summary>
     /// <param name="tenures">The tenures.</param>
     /// <param name="isIncremental">False to begin at the full checkpoints.</param>
@@ -21,6 +24,36 @@ internal sealed class CheckpointReader(WalStore store, JournalDirectory director
         return ends.SelectMany(ofJournal => ofJournal).ToDictionary(end => end.Tail.Channel, StringComparer.Ordinal);
     }
 
+    /// <summary>Whether all that a takeover would read of a journal is readable now. It seals nothing, and keeps nothing.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task<bool> IsIntactAsync(JournalInfo journal)
+    {
+        var row = await FindRowAsync(journal).ConfigureAwait(false);
+        var start = row?.Place ?? journal.Checkpoint;
+
+        // A scan verifies every block, whoever has entries in it.
+        var nobody = new JournalTail("", [new Tenure(Term: 0, journal.Id, Math.Max(1, start?.Segment ?? 0), journal.LastSegment)]);
+        var scanning = store.Journals.ScanAsync([nobody], _ => start, skipsTrimmed: true, ct);
+        var reading = ReadRangesAsync(journal.Id, row);
+        await Task.WhenAll(scanning, reading).ConfigureAwait(false);
+        return await scanning.ConfigureAwait(false) is null && await reading.ConfigureAwait(false) is not null;
+    }
+
+    /// <summary>The journal's row, whatever its revision; null if it has none.</summary>
+    public async Task<CheckpointRow?> ReadRowAsync(JournalInfo journal)
+    {
+        var row = await store.Retry.RunAsync("read a checkpoint", token => store.Storage.Checkpoints.ReadAsync(journal.Id, token), ct)
+            .ConfigureAwait(false);
+        return row?.OpenId == journal.OpenId ? row : null;
+    }
+
+    /// <summary>All ranges of a row, at once. Null if one is damaged or deleted.</summary>
+    public async Task<RangeEntries[]?> ReadRangesAsync(long journal, CheckpointRow? row)
+    {
+        var ranges = await Task.WhenAll((row?.Ranges ?? []).Select(range => ReadRangeAsync(journal, range))).ConfigureAwait(false);
+        return ranges.Contains(null) ? null : [.. ranges.OfType<RangeEntries>()];
+    }
+
     private async Task<TenureEnd[]> ReadAsync(JournalInfo journal, List<(string Channel, Tenure Tenure)> tenures, bool isIncremental)
     {
         var finding = isIncremental ? FindRowAsync(journal) : Task.FromResult<CheckpointRow?>(null);
@@ -28,13 +61,12 @@ internal sealed class CheckpointReader(WalStore store, JournalDirectory director
         if (await finding.ConfigureAwait(false) is { } row)
         {
             var scanning = ScanAsync(tenures, row.Place);
-            var reading = Task.WhenAll(row.Ranges.Select(range => ReadRangeAsync(journal.Id, range)));
+            var reading = ReadRangesAsync(journal.Id, row);
             await Task.WhenAll(scanning, reading).ConfigureAwait(false);
             var (tails, ranges) = (await scanning.ConfigureAwait(false), await reading.ConfigureAwait(false));
-            if (Array.TrueForAll(ranges, range => range is not null))
+            if (ranges is not null)
             {
-                var entries = ranges.SelectMany(range => range!).ToLookup(e => (e.Channel, e.Term));
-                return [.. tails.Select(t => new TenureEnd(t, [.. entries[(t.Channel, t.Tenures[0].Term)]], IsWhole: true))];
+                return [.. tails.Select(tail => TenureEnd.Of(tail, ranges))];
             }
 
             store.Logger.LogWarning("Failed to read the incremental checkpoint of journal {Journal}; using its full one", journal.Id);
@@ -47,9 +79,8 @@ internal sealed class CheckpointReader(WalStore store, JournalDirectory director
 
     private async Task<CheckpointRow?> FindRowAsync(JournalInfo journal)
     {
-        var row = await store.Retry.RunAsync("read a checkpoint", token => store.Storage.Checkpoints.ReadAsync(journal.Id, token), ct)
-            .ConfigureAwait(false);
-        return row is null || row.OpenId != journal.OpenId || row.Revision > directory.Revision
+        var row = await ReadRowAsync(journal).ConfigureAwait(false);
+        return row is null || row.Revision > directory.Revision
             || (journal.Checkpoint is { } full && (row.Place.Segment, row.Place.Block).CompareTo((full.Segment, full.Block)) < 0)
             ? null
             : row;
@@ -69,13 +100,21 @@ internal sealed class CheckpointReader(WalStore store, JournalDirectory director
     }
 
     /// <summary>Null if it is damaged or deleted.</summary>
-    private async Task<List<JournalEntry>?> ReadRangeAsync(long journal, JournalRange range)
+    private async Task<RangeEntries?> ReadRangeAsync(long journal, JournalRange range)
     {
+        if (Standby?.Find(journal, range) is { } known)
+        {
+            return known;
+        }
+
         var blob = JournalFormat.Segment(range.Segment).BlobName(JournalFormat.NameOf(journal));
         try
         {
             var bytes = await store.Retry.RunAsync("read a checkpoint", FetchAsync, ct).ConfigureAwait(false);
-            return bytes.Length == range.LengthBytes && Crc32C.Compute(bytes.Span) == range.Crc ? JournalFormat.ReadRange(bytes) : null;
+            return bytes.Length == range.LengthBytes && Crc32C.Compute(bytes.Span) == range.Crc
+                && JournalFormat.ReadRange(bytes) is { } entries
+                ? new RangeEntries(entries)
+                : null;
         }
         catch (WalBlobMissingException)
         {

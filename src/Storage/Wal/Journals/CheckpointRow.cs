@@ -10,6 +10,14 @@ internal sealed record CheckpointRow(string OpenId, long Revision, JournalPlace 
 /// <summary>The entries of one block that follow its batches. They have their own CRC, so that the batches need not be read.</summary>
 internal sealed record JournalRange(long Segment, long Offset, int LengthBytes, uint Crc);
 
+/// <summary>What a <see cref="JournalRange"/> holds, by channel.</summary>
+internal sealed class RangeEntries(IEnumerable<JournalEntry> entries)
+{
+    private readonly ILookup<string, JournalEntry> _byChannel = entries.ToLookup(e => e.Channel, StringComparer.Ordinal);
+
+    public IEnumerable<JournalEntry> Of(string channel) => _byChannel[channel];
+}
+
 /// <summary>One table row for each journal, which no other node contends for. What may be thrown: see <see cref="IWalStorage"/>.</summary>
 internal interface ICheckpointRows
 {

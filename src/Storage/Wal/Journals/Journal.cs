@@ -39,6 +39,7 @@ internal sealed class Journal : IAsyncDisposable
         _pace = new JournalPace(store);
         Appender = new JournalAppender(id, store);
         Checkpoints = new IncrementalCheckpoints(this, store);
+        Rescue = new JournalRescue(this, store);
         Upkeep = new JournalUpkeep(this, store);
     }
 
@@ -47,6 +48,8 @@ internal sealed class Journal : IAsyncDisposable
     public JournalAppender Appender { get; }
 
     public IncrementalCheckpoints Checkpoints { get; }
+
+    public JournalRescue Rescue { get; }
 
     public JournalUpkeep Upkeep { get; }
 

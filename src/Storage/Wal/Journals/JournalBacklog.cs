@@ -10,6 +10,9 @@ internal sealed class JournalBacklog(Journal journal, WalStore store, JournalFlu
 {
     private const int ChecksAtOnce = 32;
 
+    /// <summary>Few, since this node serves clients meanwhile.</summary>
+    private const int ReadsAtOnce = 4;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<JournalledWriter, Load> _loads = [];
 
@@ -23,6 +26,13 @@ internal sealed class JournalBacklog(Journal journal, WalStore store, JournalFlu
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
     public async Task LoadAsync(JournalledWriter wanted)
     {
+        if (wanted is { BacklogLoss: WalDamagedException, Unflushed.Backlog.AfterLsn: var afterLsn })
+        {
+            // The last leader may have rescued it from its memory since.
+            await NoteOwnLogAsync(wanted).ConfigureAwait(false);
+            wanted.BacklogLoss = wanted.Unflushed.FlushedLsn > afterLsn ? null : wanted.BacklogLoss;
+        }
+
         Load? load;
         lock (_gate)
         {
@@ -94,7 +104,8 @@ internal sealed class JournalBacklog(Journal journal, WalStore store, JournalFlu
     private async Task ScanAsync(List<Load> loads)
     {
         var tails = loads.ConvertAll(load => load.TakeNext());
-        await store.Journals.ScanAsync(tails, startOf: null, skipsTrimmed: false, journal.Stop).ConfigureAwait(false);
+        await store.Journals.InParallel(ReadsAtOnce).ScanAsync(tails, startOf: null, skipsTrimmed: false, journal.Stop)
+            .ConfigureAwait(false);
         foreach (var (load, tail) in loads.Zip(tails))
         {
             load.Writer.Unflushed.Fill(tail.Batches);
@@ -113,8 +124,7 @@ internal sealed class JournalBacklog(Journal journal, WalStore store, JournalFlu
             if (load.Missing is not null && (load.Next is null || load is { HasSkipped: true, HasReadOwnLog: false }))
             {
                 // The last leader may have flushed and trimmed since it wrote its state.
-                var (own, _) = await store.ReadOwnHistoryAsync(writer.Channel, journal.Stop).ConfigureAwait(false);
-                writer.Unflushed.Flushed(own?.CommittedLsn ?? 0);
+                await NoteOwnLogAsync(writer).ConfigureAwait(false);
                 load.HasReadOwnLog = true;
             }
 
@@ -133,6 +143,12 @@ internal sealed class JournalBacklog(Journal journal, WalStore store, JournalFlu
         {
             End(load, failure);
         }
+    }
+
+    private async Task NoteOwnLogAsync(JournalledWriter writer)
+    {
+        var (own, _) = await store.ReadOwnHistoryAsync(writer.Channel, journal.Stop).ConfigureAwait(false);
+        writer.Unflushed.Flushed(own?.CommittedLsn ?? 0);
     }
 
     private void End(Load load, Exception? failure)

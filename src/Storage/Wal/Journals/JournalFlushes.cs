@@ -64,9 +64,9 @@ internal sealed class JournalFlushes
     /// <summary>Whether a block with batches of these channels has made work due.</summary>
     public bool IsDueAfter(IEnumerable<JournalledWriter> written) => IsHalfFull || written.Any(w => w.Unflushed.Bytes >= FlushBytes);
 
-    /// <summary>Flushes every channel. A failure is logged.</summary>
-    public Task FlushAllAsync(CancellationToken ct) => Parallel.ForEachAsync(
-        _journal.Writers.Where(w => w.Unflushed.FlushedLsn < w.LastDurableLsn),
+    /// <summary>Flushes these channels. A failure is logged.</summary>
+    public Task FlushAllAsync(IEnumerable<JournalledWriter> writers, CancellationToken ct) => Parallel.ForEachAsync(
+        writers.Where(w => w.Unflushed.FlushedLsn < w.LastDurableLsn),
         new ParallelOptions { MaxDegreeOfParallelism = RescuesAtOnce, CancellationToken = ct },
         (writer, _) => new ValueTask(WatchAsync(writer, writer.FlushAsync(CancellationToken.None))));
 

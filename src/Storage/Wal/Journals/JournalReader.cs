@@ -1,8 +1,11 @@
 namespace Baton.Storage.Wal.Journals;
 
 /// <summary>Reads the entries of many channels in one pass over the journals.</summary>
-internal sealed class JournalReader(IWalStorage storage, WalRetry retry, DirectoryClient directory)
+internal sealed class JournalReader(IWalStorage storage, WalRetry retry, DirectoryClient directory, int readsAtOnce = 1)
 {
+    /// <summary>A reader for whole segments. See <see cref="JournalSegmentScan.ReadsAtOnce"/>.</summary>
+    public JournalReader InParallel(int reads) => new(storage, retry, directory, reads);
+
     /// <summary>The tails that wait for the lowest segment, one of each channel. None if all have been read.</summary>
     public static List<JournalTail> NextOf(IReadOnlyList<JournalTail> tails) => tails.Min(t => t.NextSegment) is { } segment
         ? [.. tails.Where(t => t.NextSegment == segment).DistinctBy(t => t.Channel, StringComparer.Ordinal)]
@@ -68,7 +71,11 @@ internal sealed class JournalReader(IWalStorage storage, WalRetry retry, Directo
         var start = startOf?.Invoke(journal) is { } place && place.Segment == segment ? place : new JournalPlace(segment, 1, 0);
         var byChannel = tails.ToDictionary(t => t.Channel, StringComparer.Ordinal);
         tails.ForEach(t => t.BeginSegment());
-        return new JournalSegmentScan(storage, retry, journal, segment, known.Find(journal)?.Checkpoint, byChannel).RunAsync(
+        var scan = new JournalSegmentScan(storage, retry, journal, segment, known.Find(journal)?.Checkpoint, byChannel)
+        {
+            ReadsAtOnce = readsAtOnce,
+        };
+        return scan.RunAsync(
             new WalSegmentPlace(start.Block, start.Offset),
             async () => skipsTrimmed && (await directory.ReadAsync(ct).ConfigureAwait(false)).IsObsolete(journal, segment),
             ct);

@@ -9,10 +9,23 @@ internal sealed class JournalSegmentScan(
     /// <summary>After so many damaged blocks the rest of the segment counts as unreadable.</summary>
     private const int DamagedBlocksPassed = 100;
 
+    private const int BlocksPerRange = 64;
+
     private static readonly int[] ReadSizes = [256 * 1024, WalBatchCodec.MaxSizeBytes];
 
     private readonly string _name = JournalFormat.NameOf(journal);
     private JournalWindow? _window;
+    private long _meanBlockBytes = 4 * 1024;
+
+    /// <summary>
+    /// Azure takes milliseconds for each appended block, however small, so ten minutes of a journal take 100 s in sequence. Above 1,
+    /// ranges are sized by blocks. A takeover has few blocks to read, and does better with one call.
+    /// </summary>
+    public int ReadsAtOnce { get; init; } = 1;
+
+    private int RangeBytes => ReadsAtOnce == 1
+        ? WalOptions.DefaultReadRangeBytes
+        : (int)Math.Clamp(BlocksPerRange * _meanBlockBytes, WalRangeReader.FirstRangeBytes, WalOptions.DefaultReadRangeBytes);
 
     /// <summary>Returns the first damage that it met, whether or not a record was lost to it.</summary>
     /// <param name="from">Where to begin.</param>
@@ -46,7 +59,9 @@ internal sealed class JournalSegmentScan(
     {
         var reader = new WalSegmentReader(storage, retry, _name, JournalFormat.Segment(segment), from)
         {
-            FirstRangeBytes = maxBytes ?? WalOptions.DefaultReadRangeBytes,
+            FirstRangeBytes = maxBytes ?? RangeBytes,
+            NextRangeBytes = () => RangeBytes,
+            MaxRangesAhead = ReadsAtOnce,
             ReadsAhead = maxBytes is null,
         };
         await using var closing = reader.ConfigureAwait(false);
@@ -56,6 +71,7 @@ internal sealed class JournalSegmentScan(
                 && await reader.NextAsync(JournalFormat.Blocks, ct).ConfigureAwait(false) is { } block)
             {
                 Add(at, reader.Place.Offset, block.Entries, damage: null);
+                _meanBlockBytes = reader.Place.Offset / at.Lsn;
             }
 
             return null;

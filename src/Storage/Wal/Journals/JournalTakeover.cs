@@ -10,7 +10,8 @@ internal sealed class OpenRequest(string channel, long term, string openId, WalR
 
     public long Term => term;
 
-    public WalReplay Replay => replay;
+    /// <summary>The caller's, unless the standby's has taken its place.</summary>
+    public WalReplay Replay { get; set; } = replay;
 
     public CancellationToken Withdrawn => withdrawn;
 
@@ -94,10 +95,10 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
     private async Task<List<(OpenRequest Request, WalManifest? Manifest)>> FromCheckpointsAsync(IReadOnlyList<OpenRequest> requests)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(node.Stop);
-        var reader = new CheckpointReader(store, directory, _budget, stop.Token);
+        var reader = new CheckpointReader(store, directory, _budget, stop.Token) { Standby = node.Standby };
+        List<Task<Dictionary<string, TenureEnd>>> reads = [ReadAsync(requests, 0)];
         var reading = store.Retry.RunAsync(
             "read manifests", ct => store.Storage.ReadManifestsAsync([.. requests.Select(r => r.Channel)], ct), node.Stop);
-        List<Task<Dictionary<string, TenureEnd>>> reads = [ReadAsync(requests, 0)];
         try
         {
             await Task.WhenAll(reading, reads[0]).ConfigureAwait(false);
@@ -172,7 +173,9 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
             return false;
         }
 
-        var (steps, lsn) = (new List<ReplayStep>(), state.LastLsn);
+        var standby = node.Standby.Take(ends[0]);
+        var restoredLsn = standby?.LastLsn ?? state.LastLsn;
+        var (steps, lsn) = (new List<ReplayStep>(), restoredLsn);
         Tenure[] unread = [];
         foreach (var end in ends)
         {
@@ -190,12 +193,13 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
             }
         }
 
-        if (!await restore(new WalSnapshot(state.LastLsn, state.Body)).ConfigureAwait(false))
+        request.Replay = standby?.Replay ?? request.Replay;
+        if (standby is null && !await restore(new WalSnapshot(state.LastLsn, state.Body)).ConfigureAwait(false))
         {
             return false;
         }
 
-        var log = await ReplayStepsAsync(request, manifest, state.FirstLsn - 1, state.LastLsn, steps).ConfigureAwait(false);
+        var log = await ReplayStepsAsync(request, manifest, state.FirstLsn - 1, restoredLsn, steps, standby?.Windows).ConfigureAwait(false);
         if (unread.Length > 0)
         {
             _overBudget.Add(log with { Unread = unread });
@@ -329,17 +333,19 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
     }
 
     private async Task<Replayed> ReplayStepsAsync(
-        OpenRequest request, WalManifest manifest, long flushedLsn, long lastLsn, List<ReplayStep> steps)
+        OpenRequest request, WalManifest manifest, long flushedLsn, long lastLsn, List<ReplayStep> steps, JournalWindows? windows = null)
     {
         var index = request.Replay.SeekIndex?.Invoke();
         store.Reader.Index.Restore(request.Channel, index);
+        windows ??= new JournalWindows(index?.Windows);
         foreach (var step in steps)
         {
             await step.ReplayAsync(request.Replay, lastLsn).ConfigureAwait(false);
+            windows.AddRead(step.Windows);
             lastLsn = Math.Max(lastLsn, step.LastLsn);
         }
 
-        return new Replayed(request, manifest, flushedLsn, lastLsn, new JournalWindows(index?.Windows, steps.SelectMany(s => s.Windows)));
+        return new Replayed(request, manifest, flushedLsn, lastLsn, windows);
     }
 
     private void Open(Replayed replayed, IEnumerable<WalRawBatch> batches)
@@ -347,7 +353,7 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
         var (request, manifest, flushedLsn, lastLsn, windows) = replayed;
         Tenure[] earlier = [.. Earlier(request).Where(t => t.Term >= manifest.JournalTerm)];
         var log = new RecoveredLog(manifest, request.Term, node.Owner, request.OpenId, flushedLsn, lastLsn, earlier, windows);
-        var writer = new JournalledWriter(store, journal, log) { Outline = request.Replay.Outline };
+        var writer = new JournalledWriter(store, journal, log) { Outline = request.Replay.Outline, Restored = request.Replay.Target };
         journal.Attach(writer);
         if (journal.UnflushedBytes < store.Options.MaxUnflushedBytes)
         {

@@ -33,7 +33,6 @@ internal sealed class JournalUpkeep
     private long _lastCheckpointBytes;
     private JournalMark? _firstInSegment;
     private string? _sweptAt;
-    private long _rescuedSegment;
 
     public JournalUpkeep(Journal journal, WalStore store)
     {
@@ -163,26 +162,6 @@ internal sealed class JournalUpkeep
         }
     }
 
-    /// <summary>See <see cref="NodeJournal.RescueAsync"/>.</summary>
-    public async Task<WalDamagedException?> RescueAsync(CancellationToken ct)
-    {
-        var (known, missed) = (_store.Directory.Known, _journal.Appender.MissedSegment);
-        JournalTail[] tails = [.. _journal.Writers.Select(w => new JournalTail(w.Channel, known.TenuresOf(w.Channel), long.MaxValue))];
-        var damage = await _store.Journals.ScanAsync(tails, startOf: null, skipsTrimmed: true, ct).ConfigureAwait(false);
-        if (damage is not null)
-        {
-            _store.Logger.LogError(damage, "A journal is damaged; flushing {Channels} channels from memory", tails.Length);
-
-            // The roll comes first, so that no later batch keeps the damaged segment.
-            await CheckpointAsync(rolls: true).ConfigureAwait(false);
-            await Flushes.FlushAllAsync(ct).ConfigureAwait(false);
-            await CheckpointAsync(rolls: false).ConfigureAwait(false);
-        }
-
-        _rescuedSegment = missed;
-        return damage;
-    }
-
     private Func<JournalDirectory, JournalDirectory> TrimOf(JournalPlace? checkpoint)
     {
         FlushProgress[] progress = [.. _journal.Writers.Select(w => w.Progress)];
@@ -219,9 +198,9 @@ internal sealed class JournalUpkeep
 
     private Func<Task>? DueTidying()
     {
-        if (_journal.Appender.MissedSegment > _rescuedSegment)
+        if (_journal.Rescue.IsDue)
         {
-            return () => RescueAsync(_journal.Stop);
+            return () => _journal.Rescue.RunAsync(_journal.Stop);
         }
 
         // Deleted records must not stay in a quiet journal for ever.

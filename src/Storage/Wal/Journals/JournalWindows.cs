@@ -30,14 +30,19 @@ internal sealed class JournalWindows
     private readonly Lock _gate = new();
     private readonly List<(long FirstLsn, JournalWindow Window)> _windows = [];
 
-    /// <summary>Begins with what a state carried, and what a takeover has read behind that.</summary>
-    public JournalWindows(string? stored, IEnumerable<(long FirstLsn, JournalWindow Window)> read)
+    /// <summary>Begins with what a state carried.</summary>
+    public JournalWindows(string? stored) => AddRead(WalSeekIndex.DecodeRows(stored, width: 6)
+        .Select(row => (row[0], new JournalWindow(row[1], new JournalPlace(row[2], row[3], row[4]), row[5]))));
+
+    /// <summary>Notes batches that were read, in order. Those before the last window are known already.</summary>
+    public void AddRead(IEnumerable<(long FirstLsn, JournalWindow Window)> read)
     {
-        var restored = WalSeekIndex.DecodeRows(stored, width: 6)
-            .Select(row => (FirstLsn: row[0], Window: new JournalWindow(row[1], new JournalPlace(row[2], row[3], row[4]), row[5])));
-        foreach (var (firstLsn, window) in restored.Concat(read).OrderBy(w => w.FirstLsn))
+        lock (_gate)
         {
-            Add(firstLsn, window, flushedLsn: 0);
+            foreach (var (firstLsn, window) in read.Where(r => _windows.Count == 0 || r.FirstLsn >= _windows[^1].FirstLsn))
+            {
+                Add(firstLsn, window, flushedLsn: 0);
+            }
         }
     }
 

@@ -5,7 +5,7 @@ public sealed partial class JournalledWriter
 {
     internal JournalWindows Windows => _log.Windows;
 
-    /// <summary>Why the backlog can never be loaded at this term, once a load has found that out.</summary>
+    /// <summary>Why the journals cannot give the backlog at this term, once a load has found that out.</summary>
     internal Exception? BacklogLoss { get; set; }
 
     /// <summary>The next batch to flush is not backlog.</summary>
@@ -110,6 +110,7 @@ public sealed partial class JournalledWriter
                 _ => new WalFaultedException($"Channel '{Channel}' could not be flushed: {failure.Message}", failure),
             };
             End(cause);
+            _isKeptForRescue = false;
             throw cause;
         }
         finally

@@ -19,6 +19,7 @@ public sealed partial class JournalledWriter : IWalWriter
     private long _lastDurableLsn;
     private long _closedAt;
     private volatile Exception? _failure;
+    private volatile bool _isKeptForRescue;
     private volatile IWalBatchObserver? _observer;
     private volatile Func<CancellationToken, Task<WalSnapshot?>>? _captureState;
 
@@ -52,6 +53,9 @@ public sealed partial class JournalledWriter : IWalWriter
     /// <summary>Its journal has written a block. An opening appends nothing, so it does not show that this node can write.</summary>
     public bool HasJournalWritten => _journal.Appender.HasWritten;
 
+    /// <summary>The <see cref="WalReplay.Target"/> that has the log's state: the opener's own, or that of the standby.</summary>
+    public object? Restored { get; internal init; }
+
     internal long OpenedAt { get; }
 
     /// <summary>When its owner closed it, with every append settled.</summary>
@@ -67,11 +71,13 @@ public sealed partial class JournalledWriter : IWalWriter
 
     /// <summary>Has the channel's state written to the journal, now and whenever a checkpoint needs it.</summary>
     /// <param name="capture">The state as of a durable LSN that covers every append before the call; null if there is none.</param>
+    /// <param name="after">Delays the first state. Until it is written, a successor reads the previous leader's journal too.</param>
     /// <returns>Completes when the first state is settled. Never fails.</returns>
-    public Task ProvideState(Func<CancellationToken, Task<WalSnapshot?>> capture)
+    public async Task ProvideState(Func<CancellationToken, Task<WalSnapshot?>> capture, Task? after = null)
     {
         _captureState = capture;
-        return WriteStateAsync();
+        await (after ?? Task.CompletedTask).ConfigureAwait(false);
+        await WriteStateAsync().ConfigureAwait(false);
     }
 
     /// <summary>Halves the wait of the journal's next block, for a producer that can send no more until that is written.</summary>
@@ -241,9 +247,14 @@ public sealed partial class JournalledWriter : IWalWriter
             batch.Durable.SetException(cause);
         }
 
+        _isKeptForRescue = reason == WalEndReason.Fenced && _journal.Rescue.TryKeep(this);
         _journal.Detach(this);
         _store.Reader.Forget(Cached);
-        Unflushed.Clear();
+        if (!_isKeptForRescue)
+        {
+            Unflushed.Clear();
+        }
+
         _journal.Unpark();
     }
 

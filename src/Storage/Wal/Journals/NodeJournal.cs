@@ -52,6 +52,9 @@ public sealed class NodeJournal(WalStore store, string owner, int opensAtOnce) :
     /// <summary>Bytes that are in memory and in the journal, and not yet in their channels' own logs.</summary>
     public long UnflushedBytes => Current?.UnflushedBytes ?? 0;
 
+    /// <summary>Prepares takeovers, if somebody refreshes it.</summary>
+    public JournalStandby Standby { get; } = new(store);
+
     internal string Owner => owner;
 
     internal CancellationToken Stop => _stop.Token;
@@ -71,7 +74,7 @@ public sealed class NodeJournal(WalStore store, string owner, int opensAtOnce) :
     /// <summary>Takes a channel over. Calls that are made at about the same time share their storage calls.</summary>
     /// <param name="channel">The channel.</param>
     /// <param name="term">The term; must be above the channel's present one.</param>
-    /// <param name="replay">Is given a state and every record after it, before this completes.</param>
+    /// <param name="replay">Is given a state and every record after it, unless the <see cref="Standby"/> has the channel.</param>
     /// <param name="withdrawn">Cancels an opening that waits behind others for storage calls of its own. Its term may be spent.</param>
     /// <exception cref="WalTermRefusedException">The channel's term is not below <paramref name="term"/>.</exception>
     /// <exception cref="WalFencedException">A later term came in between.</exception>
@@ -105,7 +108,14 @@ public sealed class NodeJournal(WalStore store, string owner, int opensAtOnce) :
     /// </summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
     public Task<WalDamagedException?> RescueAsync(CancellationToken ct) =>
-        Current?.Upkeep.RescueAsync(ct) ?? Task.FromResult<WalDamagedException?>(null);
+        Current?.Rescue.RunAsync(ct) ?? Task.FromResult<WalDamagedException?>(null);
+
+    /// <summary>
+    /// The same for only what a takeover reads, before the node stops. Channels that are handed over from now on keep their batches for
+    /// <see cref="RescueAsync"/>.
+    /// </summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public Task PrepareHandOverAsync(CancellationToken ct) => Current?.Rescue.PrepareHandOverAsync(ct) ?? Task.CompletedTask;
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

@@ -7,8 +7,16 @@ namespace Baton.Storage.Wal.Journals;
 internal sealed record TenureEnd(JournalTail Tail, IReadOnlyList<JournalEntry>? Checkpointed, bool IsWhole)
 {
     /// <summary>The newest state. Of two at one LSN, the one that was written later.</summary>
-    public JournalEntry? State =>
+    public JournalEntry? State => field ??=
         Of(JournalEntryKind.State).Append(Tail.State).OfType<JournalEntry>().OrderBy(s => s.LastLsn).LastOrDefault();
+
+    /// <summary>A tenure in the ranges of an incremental checkpoint, which come oldest first.</summary>
+    public static TenureEnd Of(JournalTail tail, IEnumerable<RangeEntries> ranges)
+    {
+        var (entries, term) = (ranges.SelectMany(range => range.Of(tail.Channel)).ToList(), tail.Tenures[0].Term);
+        entries.RemoveAll(e => e.Term != term);
+        return new TenureEnd(tail, entries, IsWhole: true);
+    }
 
     /// <summary>The outlines after <paramref name="lsn"/>, which the batches of <see cref="Tail"/> follow. Null at a gap.</summary>
     public List<BatchOutline>? OutlinesAfter(long lsn)

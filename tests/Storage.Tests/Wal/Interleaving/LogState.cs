@@ -21,6 +21,7 @@ internal sealed class LogState
     /// <summary>This state needs whole batches as outlines, so it leaves large ones out.</summary>
     public WalReplay Replay => new(OnRecord, OnSnapshot)
     {
+        Target = this,
         Outline = batch => batch.Length <= 64 * 1024 ? batch.ToArray() : [],
         OnOutline = (_, batch) => OnOutline(batch),
     };

@@ -26,8 +26,8 @@ internal sealed class JournalNode : IAsyncDisposable
 
     public async Task<LedLog> OpenAsync(string channel, long term, bool writesState = true)
     {
-        var state = new LogState();
-        var led = new LedLog(await Journal.OpenAsync(channel, term, state.Replay), state);
+        var writer = await Journal.OpenAsync(channel, term, new LogState().Replay);
+        var led = new LedLog(writer, (LogState)writer.Restored!);
         await (writesState ? led.Writer.ProvideState(led.CaptureAsync) : Task.CompletedTask);
         return led;
     }

@@ -89,7 +89,7 @@ public sealed class JournalSurveyTests : IAsyncLifetime
     public async Task What_the_leader_flushes_or_deletes_between_the_passes_is_no_damage(bool isDeleted)
     {
         var remains = (await (await LogRemains.OfAsync(_reader, LongJournal.Channels, null, default))("p0"))!;
-        await _leader.Upkeep.Flushes.FlushAllAsync(default);
+        await _leader.Upkeep.Flushes.FlushAllAsync(_leader.Journal.Current!.Writers, default);
         await _leader.Upkeep.CheckpointAsync(rolls: true);
         if (isDeleted)
         {
