@@ -16,13 +16,21 @@ namespace Baton.Gateway.Reports;
 /// Without any, it sleeps.
 /// </summary>
 internal sealed class NodeMonitor(
-    RouteTable routes, RouteClient client, FailureReports reports, IOptions<GatewaySettings> settings, TimeProvider time, Random random)
-    : IJobSource
+    RouteTable routes,
+    RouteClient client,
+    RouteDemand demand,
+    FailureReports reports,
+    IOptions<GatewaySettings> settings,
+    TimeProvider time,
+    Random random) : IJobSource
 {
     private const int Witnesses = 2;
 
     /// <summary>A gateway that was held up for this long may have missed a response.</summary>
     private static readonly TimeSpan Stall = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>After this, the nodes' heartbeats have brought the route.</summary>
+    private static readonly TimeSpan FailoverWait = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
     private readonly FailureDetector _detector = new(settings.Value.Id);
@@ -192,6 +200,11 @@ internal sealed class NodeMonitor(
         if (report is not null)
         {
             reports.Send(report);
+
+            // Requests to a silent node are in flight and not held, so none of them asks for the new route.
+            demand.Enter();
+            await Task.Delay(FailoverWait, time, end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            demand.Leave();
         }
 
         await Task.WhenAll(witnesses.Keys);

@@ -34,7 +34,7 @@ internal sealed partial class RouteFollower(
     /// <summary>
     /// After which one more node looks, since the one before may hang. Most failovers are over by then, and need the storage themselves.
     /// </summary>
-    private static readonly TimeSpan NextLookAfter = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan NextLookAfter = TimeSpan.FromMilliseconds(250);
 
     /// <summary>For those who waited to find that a newer route is what they wanted.</summary>
     private static readonly TimeSpan AfterNews = TimeSpan.FromMilliseconds(20);
