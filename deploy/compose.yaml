@@ -5,7 +5,7 @@ services:
     image: baton-node
     build: { context: .., dockerfile: src/Node/Dockerfile }
     restart: unless-stopped
-    # Node:DrainTimeoutMs, and the half minute in which it finishes what it has.
+    # 3.5 times Node:DrainTimeoutMs for the hand-over and the checks of its journal, and then its last requests.
     stop_grace_period: 45s
     ports: ["7301:7301"]
     volumes: ["node:/home/app"]

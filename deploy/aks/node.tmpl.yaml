@@ -122,7 +122,7 @@ spec:
     spec:
       serviceAccountName: node
       priorityClassName: baton-node
-      # Node:DrainTimeoutMs, and the half minute in which it finishes what it has.
+      # 3.5 times Node:DrainTimeoutMs for the hand-over and the checks of its journal, and then its last requests.
       terminationGracePeriodSeconds: 45
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname

@@ -166,7 +166,13 @@ public sealed class TimeIndex
     }
 
     /// <summary>Forgets the ranges that end below <paramref name="lsn"/>.</summary>
-    public void ForgetBelow(long lsn) => Set([.. _ranges.SkipWhile(r => r.LastLsn < lsn)]);
+    public void ForgetBelow(long lsn)
+    {
+        if (_ranges is [var first, ..] && first.LastLsn < lsn)
+        {
+            Set([.. _ranges.SkipWhile(r => r.LastLsn < lsn)]);
+        }
+    }
 
     /// <summary>The ranges from the one that has <paramref name="lsn"/> on.</summary>
     public IEnumerable<TimeRange> From(long lsn)

@@ -25,6 +25,9 @@ internal sealed class FastPath(
     /// </summary>
     public static readonly TimeSpan RoutineDelay = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>The same after a large failover, which takes a second, and another until a heartbeat reports the channels open.</summary>
+    public static readonly TimeSpan LongRoutineDelay = TimeSpan.FromSeconds(2);
+
     /// <summary>Moves the channels that <paramref name="evidence"/> is about away from its node, if the evidence stands.</summary>
     /// <param name="evidence">The report.</param>
     /// <param name="eventId">Its id: the same again is the same happening on the timeline.</param>
@@ -66,7 +69,7 @@ internal sealed class FastPath(
         var message = JsonSerializer.Serialize(routine, BatonJson.Options);
         try
         {
-            await queues.SendAsync(QueueNames.Routine, message, RoutineDelay, cancellationToken);
+            await queues.SendAsync(QueueNames.Routine, message, routine.AwaitsLeaders ? LongRoutineDelay : RoutineDelay, cancellationToken);
         }
         catch (ApiException) when (routine.Failover is { } report)
         {

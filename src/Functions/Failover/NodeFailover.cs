@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Azure;
 using Baton.Core.Cluster;
 using Baton.Core.Hooks;
@@ -41,11 +42,36 @@ internal sealed class NodeFailover(
     // Retry-After is ignored on purpose: channels take no writes until the state is written, and these few calls add little load.
     private static readonly ExponentialBackoff Backoff = new(FirstMs: 10, MaxMs: 80);
 
+    private static readonly TimeSpan DuplicateWait = TimeSpan.FromMilliseconds(500);
+
+    private readonly ConcurrentDictionary<string, Task> _inFlight = new(StringComparer.Ordinal);
+
     /// <summary>Moves the channels that <paramref name="evidence"/> is about away from its node, if the evidence stands.</summary>
     /// <exception cref="RequestFailedException">
     /// The state cannot be read or written, for <see cref="StorageRetryTime"/>; or two other writers came first, one after the other (412).
     /// </exception>
     public async Task<FailoverDone> RunAsync(FailureEvidence evidence, CancellationToken cancellationToken)
+    {
+        // Every gateway and node reports a dead leader in the same moment. Side by side, all would encode the state and all but one would
+        // lose the write. It is no lock: a report that has waited goes on, and the conditional write still decides.
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        try
+        {
+            if (_inFlight.GetOrAdd(evidence.NodeId, done.Task) is var first && first != done.Task)
+            {
+                await first.WaitAsync(DuplicateWait, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            return await DecideAsync(evidence, cancellationToken);
+        }
+        finally
+        {
+            _inFlight.TryRemove(KeyValuePair.Create(evidence.NodeId, done.Task));
+            done.SetResult();
+        }
+    }
+
+    private async Task<FailoverDone> DecideAsync(FailureEvidence evidence, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
         Round? round = null;

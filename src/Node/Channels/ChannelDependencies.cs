@@ -21,6 +21,7 @@ internal sealed class ChannelDependencies(
     ImportGuard imports,
     CleanupLimits cleanup,
     SnapshotTurns snapshotTurns,
+    TakeoverWindow takeover,
     ControlPlaneClient controlPlane,
     AckTurns ackTurns,
     NodeMetrics metrics,
@@ -46,6 +47,8 @@ internal sealed class ChannelDependencies(
     public ImportGuard Imports => imports;
 
     public SnapshotTurns SnapshotTurns => snapshotTurns;
+
+    public TakeoverWindow Takeover => takeover;
 
     public NodeMetrics Metrics => metrics;
 

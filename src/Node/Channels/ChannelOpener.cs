@@ -28,6 +28,10 @@ internal sealed partial class ChannelOpener(
     /// <summary>Drops the recorded read failures of a deleted channel.</summary>
     public void Forget(string channel) => shared.Store.ReadFailures.Forget(channel);
 
+    /// <summary>An empty state of a channel, for an opening or for the standby.</summary>
+    public ChannelRecovery NewRecovery(string channel) =>
+        new(cluster.Value.Id, channel, shared.Logger) { OpenedAt = shared.Time.GetUtcNow() };
+
     /// <summary>Opens the channel with this node as its leader.</summary>
     /// <exception cref="WalTermRefusedException">The log has seen this term or a higher one.</exception>
     /// <exception cref="WalDamagedException">The log cannot be read.</exception>
@@ -40,9 +44,10 @@ internal sealed partial class ChannelOpener(
         // This node or another may have repaired the log since a read failed.
         shared.Store.ReadFailures.Forget(channel);
         var started = shared.Time.GetTimestamp();
-        var recovery = new ChannelRecovery(cluster.Value.Id, channel, shared.Logger) { OpenedAt = shared.Time.GetUtcNow() };
+        var recovery = NewRecovery(channel);
         var replay = recovery.Replay with { Resume = recovery.Metadata is null ? null : held => recovery.Resume(shared.Metadata, held) };
         var writer = await ClaimAsync(channel, term, replay, withdrawn);
+        recovery = (writer as JournalledWriter)?.Restored as ChannelRecovery ?? recovery;
         var machine = recovery.Machine;
         recovery.Sizes.Keep([.. machine.OpenTransactions.Select(t => t.TxnId)]);
         var led = await LeadAsync(recovery, writer);

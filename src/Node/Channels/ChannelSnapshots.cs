@@ -39,7 +39,7 @@ internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependenci
     {
         var isLong = _log.Storage.SegmentsBehind(recovery.SnapshotLsn) >= MaxSegmentsRead;
         _worker.Grown(isLong ? shared.Settings.SnapshotEveryRecords : recovery.Records + recovery.ResumedRecords, recovery.PayloadBytes);
-        _ = (_log.Storage as JournalledWriter)?.ProvideState(CaptureStateAsync);
+        _ = (_log.Storage as JournalledWriter)?.ProvideState(CaptureStateAsync, after: shared.Takeover.Ended);
     }
 
     public void OnAppended(IReadOnlyList<WalRecord> records) => _worker.Grown(records.Count, records.Sum(r => (long)r.Payload.Length));

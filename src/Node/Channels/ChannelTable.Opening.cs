@@ -16,6 +16,11 @@ internal sealed partial class ChannelTable
     /// <summary>Channels of an order whose opening is traced: a node may take over ten thousand.</summary>
     private const int MostTraced = 32;
 
+    private static readonly TimeSpan FollowerWait = TimeSpan.FromMinutes(1);
+
+    // Bounded by the calls that links admit.
+    private readonly TermWaits _followers = new(int.MaxValue, time);
+
     // What was ordered before a CloseAllAsync must not be opened after it.
     private CancellationTokenSource _lifetime = new();
 
@@ -62,6 +67,7 @@ internal sealed partial class ChannelTable
     /// <param name="trace">The span that has them opened, where that is traced.</param>
     public int Order(IReadOnlyList<ChannelAtTerm> channels, string? trace = null)
     {
+        window.Begin(channels.Count(c => c.Term > Math.Max(1, TermOrdered(c.Channel))));
         var news = new HashSet<string>(StringComparer.Ordinal);
         var lifetime = Volatile.Read(ref _lifetime).Token;
         foreach (var (channel, term) in channels)
@@ -95,6 +101,18 @@ internal sealed partial class ChannelTable
             return TermSeen(channel) >= term;
         },
         ct);
+
+    /// <summary>Waits until this node leads the channel at <paramref name="term"/> or above, through any failed opening.</summary>
+    public async Task<LedChannel> OpenedAsync(string channel, long term, CancellationToken ct)
+    {
+        LedChannel? led;
+        while ((led = Find(channel, term)) is null)
+        {
+            await _followers.WaitAsync(channel, term, FollowerWait, () => Find(channel, term) is not null, ct);
+        }
+
+        return led;
+    }
 
     private TimeSpan GiveUp => TimeSpan.FromMilliseconds(settings.Value.OpenGiveUpMs);
 
@@ -155,6 +173,7 @@ internal sealed partial class ChannelTable
             slot.Current = led;
             slot.SeenTerm = term;
             slot.Watch = WatchAsync(slot, led);
+            _followers.Settled(channel, term);
             _opened.Pulse();
             return led;
         }

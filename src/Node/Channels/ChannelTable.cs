@@ -23,6 +23,7 @@ internal sealed partial class ChannelTable(
     ChannelOpener opener,
     OpenOrders orders,
     TermWaits waits,
+    TakeoverWindow window,
     CannotLead cannotLead,
     ICluster cluster,
     NodeMetrics metrics,

@@ -35,13 +35,14 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
     private readonly string _nodeId;
     private readonly WalStore _store;
     private readonly EarlyBeat _early;
+    private readonly TakeoverWindow _takeover;
     private readonly Outage _outage;
     private readonly NodeMetrics _metrics;
     private readonly KnownNames _names;
     private readonly AgreedTime _time;
     private readonly ILogger<ClusterTables> _log;
     private readonly TimeSpan _timeout;
-    private ClusterState? _known;
+    private StoredClusterState? _known;
     private long _reads;
 
     public ClusterTables(
@@ -50,6 +51,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
         IOptions<NodeSettings> node,
         IOptions<ClusterSettings> cluster,
         EarlyBeat early,
+        TakeoverWindow takeover,
         Outage outage,
         NodeMetrics metrics,
         KnownNames names,
@@ -63,10 +65,11 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
         (_clusterId, _nodeId) = (cluster.Value.Id, node.Value.Id);
         _timeout = TimeSpan.FromMilliseconds(node.Value.ControlPlaneTimeoutMs);
         (_store, _early, _outage, _metrics, _names, _time, _log) = (store, early, outage, metrics, names, time, log);
+        _takeover = takeover;
     }
 
     /// <inheritdoc/>
-    public ClusterState? Known => Volatile.Read(ref _known);
+    public ClusterState? Known => Volatile.Read(ref _known)?.State;
 
     /// <summary>Completes when a later state is known than at the call. Take it before <see cref="Known"/>.</summary>
     public Task Changed => _changes.Moved;
@@ -118,7 +121,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
     {
         var before = Known;
         var now = await ReadAsync(isNews, ct);
-        if (before is not null && now.Version > before.Version)
+        if (before is not null && now.Version > before.Version && !_takeover.IsOpen)
         {
             _early.AskSoon();
         }
@@ -204,9 +207,11 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
             var known = Known;
             if (known is null || isNews || await ClusterStateRow.ReadVersionAsync(_states, _clusterId, ct) != known.Version)
             {
-                known = (await ClusterStateRow.ReadAsync(_states, _clusterId, ct)).State;
+                var stored = await ClusterStateRow.ReadAsync(_states, _clusterId, _known, ct);
+                _takeover.Begin(stored.State.Channels.Count(c => c.Value.Term > known?.Channels.GetValueOrDefault(c.Key)?.Term));
+                known = stored.State;
                 _names.Learn(known);
-                Volatile.Write(ref _known, known);
+                Volatile.Write(ref _known, stored);
                 _changes.Pulse();
             }
 

@@ -15,6 +15,9 @@ internal sealed partial class MetadataLeader(ICluster cluster, TimeProvider time
     /// </summary>
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>The other polls use the state that this node has read anyway, for the control plane's call or for a gateway.</summary>
+    private const int LooksPerRead = 5;
+
     /// <summary>Looks at the route after which heartbeats alone are left to tell.</summary>
     private const int MaxLooks = 200;
 
@@ -96,15 +99,15 @@ internal sealed partial class MetadataLeader(ICluster cluster, TimeProvider time
     // Owned by the flag that it takes back; never fails.
     private async Task LookAsync()
     {
-        for (var looks = 0; looks < MaxLooks && StillMissed(); looks++)
+        for (var looks = 1; looks <= MaxLooks && StillMissed(); looks++)
         {
             await Task.Delay(LookPause, time);
             try
             {
-                var route = await cluster.RouteAsync(CancellationToken.None);
-                if (route.Channels.TryGetValue(MetadataChannel.Name, out var entry))
+                var state = looks % LooksPerRead == 0 ? await cluster.StateAsync(CancellationToken.None) : cluster.Known;
+                if (state is not null && MetadataChannel.LeaderIn(state) is { } leader)
                 {
-                    Hear(new LeaderHint(entry.NodeId, entry.Endpoint, entry.Term));
+                    Hear(leader);
                 }
             }
             catch (ControlPlaneException e)

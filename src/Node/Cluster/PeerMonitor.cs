@@ -32,6 +32,9 @@ internal sealed partial class PeerMonitor(
     ILogger<PeerMonitor> log,
     IMessageQueues? queues = null)
 {
+    /// <summary>Up to so many rows, one query costs less than the two reads that a node needs of them.</summary>
+    private const int FewNodes = 5;
+
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan ReplicaCheckInterval = TimeSpan.FromSeconds(5);
 
@@ -88,7 +91,9 @@ internal sealed partial class PeerMonitor(
     {
         var (began, all) = (time.GetElapsedTime(0), _detector.MonitorsAll(state));
         var timeout = TimeSpan.FromMilliseconds(rules.HeartbeatTimeoutMs);
-        var heartbeats = await (all ? NodeRow.ReadMarksAsync(Rows, ct) : NodeRow.ReadMarksAsync(Rows, [node.Value.Id, .. monitored], ct));
+        var heartbeats = await (all || state.Nodes.Count <= FewNodes
+            ? NodeRow.ReadMarksAsync(Rows, ct)
+            : NodeRow.ReadMarksAsync(Rows, [node.Value.Id, .. monitored], ct));
         var check = _detector.Polled(state, heartbeats, timeout, Interval, began, agreed.StorageNow);
         foreach (var report in check.Reports)
         {
@@ -96,7 +101,12 @@ internal sealed partial class PeerMonitor(
         }
 
         store.OtherWritesPerSecond = all ? WritesOfOtherLeaders(state, heartbeats) : double.PositiveInfinity;
-        if (all && (_replicasCheckedAt is not { } last || time.GetElapsedTime(last) >= ReplicaCheckInterval))
+        if (!all)
+        {
+            // A new metadata leader finds all replicas behind. Its failover has requested a reconciliation, for after the takeover.
+            _replicasCheckedAt = time.GetTimestamp();
+        }
+        else if (_replicasCheckedAt is not { } last || time.GetElapsedTime(last) >= ReplicaCheckInterval)
         {
             _replicasCheckedAt = time.GetTimestamp();
             await CheckReplicasAsync(state, timeout, rules.ReadyLag, ct);

@@ -6,13 +6,14 @@ using Baton.Core.Status;
 using Baton.Edge.Jobs;
 using Baton.Edge.Status;
 using Baton.Node.Channels;
+using Baton.Node.Cluster;
 using Baton.Node.Coordination.Topics;
 using Baton.Node.Metadata;
 
 namespace Baton.Node.Coordination;
 
 /// <summary>Creates the <see cref="Coordinator"/> of each term in which this node leads the metadata, and runs its jobs.</summary>
-internal sealed class Coordinators(ChannelTable channels, IServiceProvider services) : IJobSource, IProblemSource
+internal sealed class Coordinators(ChannelTable channels, TakeoverWindow window, IServiceProvider services) : IJobSource, IProblemSource
 {
     private const string Move = "Fix the cause, or try `baton move __metadata`.";
     private const string PlacementFix = "Run `baton doctor`. Topics may lack leaders, and deleted ones keep their channels meanwhile.";
@@ -48,7 +49,7 @@ internal sealed class Coordinators(ChannelTable channels, IServiceProvider servi
 
     public IEnumerable<Job> Jobs() =>
     [
-        JobOfTerm("metadata-sync", PlacementFix, (c, run) => c.Placement.RunAsync(run)) with
+        JobOfTerm("metadata-sync", PlacementFix, SyncPlacementAsync) with
         {
             Interval = PlacementSync.Interval,
             Backoff = new ExponentialBackoff(FirstMs: 200, MaxMs: 5_000),
@@ -76,6 +77,13 @@ internal sealed class Coordinators(ChannelTable channels, IServiceProvider servi
     {
         coordinator.ClassicGroups.TakeOver();
         return coordinator.ConsumerGroups.ExpireAsync(run.Token).WaitAsync(run.Token);
+    }
+
+    private async Task SyncPlacementAsync(Coordinator coordinator, JobRun run)
+    {
+        // Gateways follow the route, so no client waits for the new leaders to be in the metadata.
+        await window.Ended.WaitAsync(run.Token);
+        await coordinator.Placement.RunAsync(run);
     }
 
     private JobScope Term()

@@ -88,7 +88,7 @@ internal static class NodeServices
         services.Configure<HostOptions>(host =>
         {
             var settings = builder.Configuration.ReadUncheckedSettings<NodeSettings>(NodeSettings.Section);
-            host.ShutdownTimeout += TimeSpan.FromMilliseconds(settings.DrainTimeoutMs);
+            host.ShutdownTimeout += TimeSpan.FromMilliseconds(3.5 * settings.DrainTimeoutMs);
         });
         StdinWatch.Add(services, builder.Configuration);
     }
@@ -155,6 +155,7 @@ internal static class NodeServices
         });
         services.AddSingleton<ChannelDependencies>();
         services.AddSingleton<ChannelOpener>();
+        services.AddSingleton<TakeoverWindow>();
         services.AddSingleton(s => new TermWaits(TermHeader.MaxWaiting, s.GetRequiredService<TimeProvider>()));
         services.AddSingleton(s => new OpenOrders(
             s.GetRequiredService<IOptions<NodeSettings>>().Value.OpensAtOnce, s.GetRequiredService<TermWaits>()));
@@ -167,6 +168,7 @@ internal static class NodeServices
         services.AddSingleton<Drain>();
         services.AddJobs<AuditTrail>();
         services.AddJobs<Membership>();
+        services.AddJobs<StandbyRefresh>();
         services.AddJobs<FailureReports>();
         services.AddSingleton<PeerMonitor>();
         AddLinks(services);

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Baton.Core.Api;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
+using Baton.Node.Repair;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Options;
@@ -22,7 +23,15 @@ namespace Baton.Node.Leadership;
 /// over in time, is served until requests are taken no more, and is then closed. A crash at any line is the same as none of it: the channels that the control plane has
 /// moved are opened by their new leaders, and the others are moved when this node's heartbeats stay away.
 /// </summary>
-internal sealed partial class Drain(ControlPlaneClient controlPlane, ChannelTable channels, WalStore store, IOptions<NodeSettings> settings, TimeProvider time, ILogger<Drain> log) : IDisposable
+internal sealed partial class Drain(
+    ControlPlaneClient controlPlane,
+    ChannelTable channels,
+    WalStore store,
+    MemoryRescue rescue,
+    TakeoverWindow takeover,
+    IOptions<NodeSettings> settings,
+    TimeProvider time,
+    ILogger<Drain> log) : IDisposable
 {
     /// <summary>How often the logs are looked at.</summary>
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(50);
@@ -66,6 +75,12 @@ internal sealed partial class Drain(ControlPlaneClient controlPlane, ChannelTabl
 
         LogLeft(log, settings.Value.Id, taken.Count, served.Count, string.Join(", ", served.Keys.Order(StringComparer.Ordinal).Take(NamesLogged)));
         await _over.CancelAsync();
+
+        // The successor reads the same blob, and clients wait for it.
+        takeover.Begin(taken.Count);
+        await takeover.Ended.WaitAsync(any.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var checking = CancellationTokenSource.CreateLinkedTokenSource(_atOnce.Token, cancellationToken);
+        await rescue.AfterHandOverAsync(checking.Token);
     }
 
     /// <summary>Requests wait no longer, drained or not.</summary>

@@ -45,6 +45,7 @@ internal sealed partial class Membership(
     Drain drain,
     MemoryRescue rescue,
     EarlyBeat early,
+    TakeoverWindow takeover,
     StateFollower follower,
     PeerMonitor monitor,
     CannotLead cannotLead,
@@ -115,8 +116,8 @@ internal sealed partial class Membership(
     /// <summary>Runs before the host stops anything, so that this node serves meanwhile.</summary>
     private async Task LeaveAsync(CancellationToken ct)
     {
-        // While heartbeats go on: a successor ends this node's writers, and their memory with them.
-        await rescue.BeforeStopAsync(ct);
+        // While heartbeats go on, so that no successor begins before it.
+        await rescue.BeforeHandOverAsync(ct);
         await _leave.CancelAsync();
         await _stayed.Task.WaitAsync(ct);
         channels.TakeNothingOn();
@@ -283,7 +284,11 @@ internal sealed partial class Membership(
                 metadata.Hear(answer.Metadata);
                 follower.Follow(answer.Assignments);
                 channels.Release(held, answer.Assignments);
-                replicas.Follow(answer.Assignments);
+                if (!takeover.IsOpen)
+                {
+                    replicas.Follow(answer.Assignments);
+                }
+
                 if (cluster.Known is { } state)
                 {
                     channels.ForgetDeleted(state);

@@ -17,17 +17,32 @@ internal sealed partial class MemoryRescue(
     public async Task<IReadOnlyList<string>> RunAsync(CancellationToken ct) =>
         [.. (await Task.WhenAll(journal.RescueAsync(ct), RescueMetadataAsync(ct))).OfType<WalDamagedException>().Select(d => d.Segment)];
 
-    /// <summary>Runs for half of <c>Node:DrainTimeoutMs</c> at most. No failure keeps the node from stopping.</summary>
-    public async Task BeforeStopAsync(CancellationToken ct)
+    /// <summary>
+    /// Makes sure of what a takeover reads, for half of <c>Node:DrainTimeoutMs</c> at most. The metadata gets a new snapshot, which is
+    /// faster than reading its log since the last one.
+    /// </summary>
+    public Task BeforeHandOverAsync(CancellationToken ct) => TryAsync(
+        "the newest blocks and the metadata",
+        node.Value.DrainTimeoutMs / 2,
+        limit => Task.WhenAll(
+            journal.PrepareHandOverAsync(limit),
+            channels.Find(MetadataChannel.Name)?.Snapshots.SaveStateAsync(limit) ?? Task.CompletedTask),
+        ct);
+
+    /// <summary>Checks the whole journal, for twice <c>Node:DrainTimeoutMs</c> at most.</summary>
+    public Task AfterHandOverAsync(CancellationToken ct) => TryAsync("the journal", 2 * node.Value.DrainTimeoutMs, journal.RescueAsync, ct);
+
+    // No failure keeps the node from stopping.
+    private async Task TryAsync(string what, int timeoutMs, Func<CancellationToken, Task> check, CancellationToken ct)
     {
-        using var limit = new Deadline(TimeSpan.FromMilliseconds(node.Value.DrainTimeoutMs / 2), time, ct);
+        using var limit = new Deadline(TimeSpan.FromMilliseconds(timeoutMs), time, ct);
         try
         {
-            await RunAsync(limit.Token).WaitAsync(limit.Token);
+            await check(limit.Token).WaitAsync(limit.Token);
         }
         catch (Exception e)
         {
-            LogUnchecked(log, e.Message);
+            LogUnchecked(log, what, e.Message);
         }
     }
 
@@ -51,8 +66,8 @@ internal sealed partial class MemoryRescue(
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Stopping without having checked the journal for damage: {Reason}")]
-    private static partial void LogUnchecked(ILogger log, string reason);
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Stopping without having checked {What} for damage: {Reason}")]
+    private static partial void LogUnchecked(ILogger log, string what, string reason);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "The metadata log is damaged; writing a snapshot from memory")]
     private static partial void LogMetadataDamaged(ILogger log, Exception exception);

@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using Baton.Core.Api;
 using Baton.Node.Channels;
 using Baton.Node.Log.Feed;
-using Baton.Node.Runtime;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Replicas;
@@ -14,10 +13,6 @@ internal sealed partial class LeaderLogs(ChannelTable channels, WalStore store, 
     private const int MaxLogReads = 16;
 
     private readonly SemaphoreSlim _logReads = new(MaxLogReads);
-    private readonly Lock _gate = new();
-    private readonly Dictionary<TaskCompletionSource<LedChannel>, LogQuery> _waiting = [];
-    private readonly Signal _noneWaits = new();
-    private bool _isWatching;
 
     public Task<IFeed> SubscribeAsync(FeedSession.Subscription subscription, CancellationToken ct) =>
         Task.FromResult(channels.Led(subscription.Request.Channel).Replicas.Subscribe(subscription));
@@ -30,13 +25,14 @@ internal sealed partial class LeaderLogs(ChannelTable channels, WalStore store, 
         }
 
         // A read holds one of the follower's few slots, so it must not wait.
-        var led = Find(query);
+        var led = channels.Find(query.Channel, query.Term);
         if (led is null && query.Call == FeedCall.Read)
         {
             throw new ApiException(ApiErrorCode.NotLeader, $"the node does not lead it at term {query.Term}");
         }
 
-        led ??= await OpenedAsync(query, ct);
+        // A follower may hear of a new leader before that node has opened the channel. It waits here, so it need not poll.
+        led ??= await channels.OpenedAsync(query.Channel, query.Term, ct);
         var bounds = led.History.Bounds;
         var throughLsn = Math.Min(query.ThroughLsn, bounds.CommittedLsn);
         return query.Call switch
@@ -73,65 +69,6 @@ internal sealed partial class LeaderLogs(ChannelTable channels, WalStore store, 
         finally
         {
             _logReads.Release();
-        }
-    }
-
-    private LedChannel? Find(LogQuery query) => channels.Find(query.Channel, query.Term);
-
-    /// <summary>A follower may hear of a new leader before that node has opened the channel. It waits here, so it need not poll.</summary>
-    private async Task<LedChannel> OpenedAsync(LogQuery query, CancellationToken ct)
-    {
-        var opened = new TaskCompletionSource<LedChannel>(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_gate)
-        {
-            _waiting.Add(opened, query);
-            if (!_isWatching)
-            {
-                _ = WatchOpeningsAsync();
-            }
-        }
-
-        try
-        {
-            return Find(query) ?? await opened.Task.WaitAsync(ct);
-        }
-        finally
-        {
-            lock (_gate)
-            {
-                if (_waiting.Remove(opened) && _waiting.Count == 0)
-                {
-                    _noneWaits.Pulse();
-                }
-            }
-        }
-    }
-
-    // One loop: if each query waited for the next opening itself, every opening would wake all of them. Never fails.
-    private async Task WatchOpeningsAsync()
-    {
-        while (true)
-        {
-            Task changed;
-            lock (_gate)
-            {
-                _isWatching = _waiting.Count > 0;
-                if (!_isWatching)
-                {
-                    return;
-                }
-
-                changed = Task.WhenAny(channels.Opened, _noneWaits.Moved);
-                foreach (var (opened, query) in _waiting)
-                {
-                    if (Find(query) is { } led)
-                    {
-                        opened.TrySetResult(led);
-                    }
-                }
-            }
-
-            await changed;
         }
     }
 

@@ -35,6 +35,7 @@ internal sealed partial class MetadataFollower(
     MetadataLeader leader,
     PeerMonitor monitor,
     ChannelTable channels,
+    TakeoverWindow takeover,
     WalStore store,
     FeedConnector feeds,
     MetadataMetrics metrics,
@@ -108,7 +109,7 @@ internal sealed partial class MetadataFollower(
 
             // Nobody pushes: what a leader that this node does not know of has written is seen in the log.
             await Task.WhenAny(heard, opened, Task.Delay(LookPause, time, run.Token));
-            if (!heard.IsCompleted && channels.Find(MetadataChannel.Name) is null)
+            if (!heard.IsCompleted && !takeover.IsOpen && channels.Find(MetadataChannel.Name) is null)
             {
                 await ReadAsync(run.Token);
             }
@@ -131,7 +132,12 @@ internal sealed partial class MetadataFollower(
             if (followed is { } silent)
             {
                 monitor.CallFailed(MetadataChannel.Name, silent, e);
-                leader.Missed(silent);
+
+                // Otherwise this node has just read the state, and the new leader is still opening the log.
+                if (!takeover.IsOpen)
+                {
+                    leader.Missed(silent);
+                }
             }
 
             throw;

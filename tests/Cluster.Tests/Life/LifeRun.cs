@@ -10,6 +10,9 @@ namespace Baton.Cluster.Tests.Life;
 /// <param name="Skipped">The events that did not apply when their time came, or had no effect.</param>
 internal sealed record LifeSummary(TimeSpan Length, int Facts, IReadOnlyList<LifeEvent> Skipped)
 {
+    /// <inheritdoc cref="Standbys.Records"/>
+    public int StandbyRecords { get; init; }
+
     public override string ToString() =>
         $"{Length.TotalMinutes:F1} minutes, {Facts} facts, skipped [{string.Join(',', Skipped.Select(e => e.Number))}]";
 }
@@ -41,6 +44,7 @@ internal sealed partial class LifeRun
     private readonly Rights _rights;
     private readonly Retries _retries;
     private readonly Zombies _zombies;
+    private readonly Standbys _standbys;
     private readonly Auditor _auditor;
     private readonly List<Task> _running = [];
     private readonly List<LifeEvent> _skipped = [];
@@ -59,6 +63,7 @@ internal sealed partial class LifeRun
         _importer = new Importer(cluster, _ledger);
         (_rights, _retries) = (new Rights(cluster, _ledger, _topics, _pace), new Retries(cluster, _ledger, _topics));
         _zombies = new Zombies(cluster, _ledger);
+        _standbys = new Standbys(cluster);
         _auditor = new Auditor(cluster, _ledger, _topics, _applications, _importer);
         _pair = shape == Shape.OneRegion ? null : new PairOperator(cluster, shape, _ledger);
     }
@@ -100,7 +105,7 @@ internal sealed partial class LifeRun
             await SettleAsync();
         }
 
-        return new LifeSummary(_cluster.Now, _ledger.Count, _skipped);
+        return new LifeSummary(_cluster.Now, _ledger.Count, _skipped) { StandbyRecords = _standbys.Records };
     }
 
     private async Task SetUpAsync()
@@ -176,6 +181,8 @@ internal sealed partial class LifeRun
         await Task.WhenAll(_retries.AuditAsync(primary), _users.AuditAsync(), _rights.AuditAsync(primary));
         _waitingFor = "the audit of logs and offsets";
         await _auditor.AuditAsync(primary, mark);
+        _waitingFor = "the audit of standbys";
+        await _standbys.AuditAsync();
         _ledger.Secure(mark);
         _cluster.Log.Write("AUDIT", $"passed at {primary}");
     }

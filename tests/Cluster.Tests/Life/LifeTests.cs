@@ -28,8 +28,11 @@ public sealed class LifeTests
 
     [Theory, Tier(Tier.Gate)]
     [MemberData(nameof(FixedSeeds))]
-    public Task A_fixed_life_keeps_every_promise_and_skips_no_event(int seed) =>
-        AssertKeptAsync(FixedLives.All[seed], summary => Assert.Empty(summary.Skipped));
+    public Task A_fixed_life_keeps_every_promise_and_skips_no_event(int seed) => AssertKeptAsync(FixedLives.All[seed], summary =>
+    {
+        Assert.Empty(summary.Skipped);
+        Assert.NotEqual(0, summary.StandbyRecords);
+    });
 
     [Fact, Tier(Tier.Gate)]
     public Task A_rebalance_while_the_regions_are_apart_is_not_undone_by_a_lossless_promotion()

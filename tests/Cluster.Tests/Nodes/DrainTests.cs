@@ -3,6 +3,7 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
+using Baton.Storage.Wal.Journals;
 using static Baton.Cluster.Tests.Nodes.NodeControls;
 
 namespace Baton.Cluster.Tests.Nodes;
@@ -60,6 +61,29 @@ public sealed class DrainTests
             await cluster.UntilAsync("the other node leads", () => next.Leads("ch"), AtOnce);
             Assert.Equal(texts, await next.TextsAsync("ch"));
             Assert.Empty(joins.Requests);
+        });
+
+    [Theory]
+    [InlineData(1, 10)]
+    [InlineData(2, 10)]
+    [InlineData(2, 59)]
+    public Task It_saves_a_record_that_is_damaged_before_or_after_its_journal_s_checkpoint(int nodes, int damaged) =>
+        RunAsync(nodes, [], async (cluster, node) =>
+        {
+            List<string> texts = [.. Enumerable.Range(0, 60).Select(n => $"record {n}.")];
+            foreach (var text in texts)
+            {
+                await node.AppendAsync("ch", text);
+            }
+
+            await cluster.DamageMessageAsync(JournalFormat.NameOf(1), texts[damaged]);
+
+            await node.TerminateAsync();
+
+            // The next leader has flushed what it inherited by then.
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(40));
+            Assert.Equal(texts, await cluster.A.BusiestNode.TextsAsync("ch"));
+            await cluster.Operator.InsistAsync("status");
         });
 
     [Fact]

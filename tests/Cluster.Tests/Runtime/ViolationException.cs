@@ -42,6 +42,9 @@ internal enum Promise
     /// <summary>A rolling restart of static members moves no partition.</summary>
     StaticMembership,
 
+    /// <summary>A standby has the state that a restore from the log's records gives.</summary>
+    TrueStandby,
+
     /// <summary>No process throws an exception that only a bug explains.</summary>
     NoCrash,
 }

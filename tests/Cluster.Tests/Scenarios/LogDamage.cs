@@ -14,6 +14,7 @@ internal static class LogDamage
     public static string[] Settings => ["Node:UseJournal=false", "Node:MaxRecentBytes=0"];
 
     /// <summary>Flips a bit of a message in the first segment of a channel of region a.</summary>
+    /// <remarks>A journal's name may stand for the channel.</remarks>
     public static async Task DamageMessageAsync(this TestCluster cluster, string channel, string text)
     {
         var options = new BlobClientOptions();

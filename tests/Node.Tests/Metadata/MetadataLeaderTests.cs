@@ -10,8 +10,8 @@ namespace Baton.Node.Tests.Metadata;
 public sealed class MetadataLeaderTests
 {
     [Theory]
-    [InlineData(2, 1)]
-    [InlineData(1, 10)]
+    [InlineData(2, 0)]
+    [InlineData(1, 2)]
     public async Task The_route_is_polled_until_the_missed_leader_responds_at_its_term(long respondsAt, int polls)
     {
         var cluster = new CountedRoutes();
@@ -32,15 +32,14 @@ public sealed class MetadataLeaderTests
 
         public ClusterState? Known => null;
 
-        public Task<RouteView> RouteAsync(CancellationToken ct) =>
-            Task.FromResult(new RouteView(++Reads, new Dictionary<string, RouteEntry>(StringComparer.Ordinal)));
+        public Task<RouteView> RouteAsync(CancellationToken ct) => throw new NotSupportedException();
 
         public Task<HeartbeatResponse> BeatAsync(HeartbeatRequest beat, CancellationToken ct) => throw new NotSupportedException();
 
         public Task<IReadOnlyList<Assignment>> AssignmentsAsync(long incarnation, CancellationToken ct) =>
             throw new NotSupportedException();
 
-        public Task<ClusterState> StateAsync(CancellationToken ct) => throw new NotSupportedException();
+        public Task<ClusterState> StateAsync(CancellationToken ct) => Task.FromResult(ClusterState.Empty("a") with { Version = ++Reads });
 
         public Task<TopologyView> TopologyAsync(CancellationToken ct) => throw new NotSupportedException();
 

@@ -11,8 +11,8 @@ namespace Baton.Node.Channels.Upkeep;
 /// reports a different configuration, or when a channel has been opened. One loop makes all requests. It retries if a response has an
 /// older configuration than the reported one. A late response loses nothing: a channel deletes none of its log until it has its tasks.
 /// </summary>
-internal sealed class CdcTasks(HeardStanding heard, ChannelTable channels, ControlPlaneClient controlPlane, CdcSurroundings around)
-    : IJobSource
+internal sealed class CdcTasks(
+    HeardStanding heard, ChannelTable channels, TakeoverWindow window, ControlPlaneClient controlPlane, CdcSurroundings around) : IJobSource
 {
     private static readonly CdcTasksView None = new(0, []);
 
@@ -27,6 +27,8 @@ internal sealed class CdcTasks(HeardStanding heard, ChannelTable channels, Contr
 
     private async Task RunAsync(JobRun run)
     {
+        // Otherwise each opening would start a run over all channels.
+        await window.Ended.WaitAsync(run.Token);
         if (heard.Now is not { } standing || channels.PChannels() is not { Count: > 0 } held)
         {
             return;

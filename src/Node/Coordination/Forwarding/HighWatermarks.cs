@@ -13,7 +13,8 @@ namespace Baton.Node.Coordination.Forwarding;
 /// repeats a lost report. A late report changes nothing, because the metadata keeps the highest value.
 /// </summary>
 internal sealed class HighWatermarks(
-    ChannelTable channels, MetadataCopy copy, MetadataForwarder forwarder, IOptions<MetadataSettings> settings) : IJobSource
+    ChannelTable channels, MetadataCopy copy, MetadataForwarder forwarder, TakeoverWindow takeover, IOptions<MetadataSettings> settings)
+    : IJobSource
 {
     public IEnumerable<Job> Jobs() =>
     [
@@ -26,6 +27,7 @@ internal sealed class HighWatermarks(
 
     private async Task RunAsync(JobRun run)
     {
+        await takeover.Ended.WaitAsync(run.Token);
         foreach (var some in Moved().Chunk(MetadataLimits.MaxCommandsPerRequest))
         {
             await TellAsync(some, run, run.Token);

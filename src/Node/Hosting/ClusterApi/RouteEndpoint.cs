@@ -20,10 +20,10 @@ namespace Baton.Node.Hosting.ClusterApi;
 internal static class RouteEndpoint
 {
     /// <summary>
-    /// Between reads of the stored version. Later ones are further apart: a failover is decided at once or takes
-    /// its time, and the storage has better things to do meanwhile.
+    /// Between reads of the stored version. They are the fallback: a new leader hears from the control plane, and ends the long
+    /// polls that wait at it.
     /// </summary>
-    private static readonly ExponentialBackoff Backoff = new(FirstMs: 20, MaxMs: 250);
+    private static readonly ExponentialBackoff Backoff = new(FirstMs: 100, MaxMs: 250);
 
     /// <summary>Looks for one request. Later it waits like any other.</summary>
     private static readonly TimeSpan LooksFor = TimeSpan.FromSeconds(5);
@@ -57,7 +57,7 @@ internal static class RouteEndpoint
         {
             var changed = cluster.Changed;
             var looking = look && time.GetElapsedTime(began) < LooksFor;
-            if (!isTold && (looking || cluster.Known is null))
+            if (!isTold && (cluster.Known is not { } known || (looking && known.Version <= since)))
             {
                 try
                 {

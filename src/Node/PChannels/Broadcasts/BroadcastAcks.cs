@@ -44,12 +44,13 @@ internal sealed partial class BroadcastAcks : IChannelObserver, IAsyncDisposable
     private readonly SortedDictionary<long, PendingAck> _pending = [];
     private readonly Signal _progress = new();
     private readonly CancellationTokenSource _stop = new();
-    private readonly Task _senders;
+
+    // Started by the first ack: a takeover opens thousands of partitions that never have one.
+    private Task? _senders;
 
     public BroadcastAcks(string channel, ControlPlaneClient controlPlane, AckTurns turns, TimeProvider time, Random random, ILogger log)
     {
         (_channel, _controlPlane, _turns, _time, _random, _log) = (channel, controlPlane, turns, time, random, log);
-        _senders = Task.WhenAll(Enumerable.Range(0, Senders).Select(_ => Task.Run(SendAsync)));
     }
 
     /// <summary>Acks on their way.</summary>
@@ -79,6 +80,10 @@ internal sealed partial class BroadcastAcks : IChannelObserver, IAsyncDisposable
         lock (_pending)
         {
             _pending[ack.Lsn] = ack;
+            using (ExecutionContext.SuppressFlow())
+            {
+                _senders ??= Task.WhenAll(Enumerable.Range(0, Senders).Select(_ => Task.Run(SendAsync)));
+            }
         }
 
         _queue.Writer.TryWrite(ack);
@@ -111,6 +116,11 @@ internal sealed partial class BroadcastAcks : IChannelObserver, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _queue.Writer.TryComplete();
+        lock (_pending)
+        {
+            _senders ??= Task.CompletedTask;
+        }
+
         await _stop.CancelAsync();
         await _senders;
         _stop.Dispose();

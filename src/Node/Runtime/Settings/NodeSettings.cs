@@ -112,7 +112,7 @@ internal sealed class NodeSettings
 
     /// <summary>
     /// Milliseconds that a node which is told to stop serves on until others have taken its channels over. Longer suits channels that take long to open; whoever stops the process must wait
-    /// for that long, and for the closing after it, before killing it.
+    /// for 3.5 times as long, which includes the checks of its journal, and for the closing after it, before killing it.
     /// </summary>
     public int DrainTimeoutMs { get; set; } = 10_000;
 

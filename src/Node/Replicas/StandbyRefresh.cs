@@ -1,0 +1,49 @@
+using Baton.Edge.Jobs;
+using Baton.Node.Channels;
+using Baton.Node.Cluster;
+using Baton.Node.Runtime.Settings;
+using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Replicas;
+
+/// <summary>Keeps the <see cref="JournalStandby"/> up to date for this node's replicas. While they are idle it makes no call.</summary>
+internal sealed class StandbyRefresh(
+    NodeJournal journal,
+    ChannelOpener opener,
+    ICluster cluster,
+    ReplicaTable replicas,
+    TakeoverWindow takeover,
+    IOptions<NodeSettings> node) : IJobSource
+{
+    private (long Version, long Messages) _refreshed;
+
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("standby", "Restart the node. A failover to it takes longer meanwhile.", RunAsync) { Interval = TimeSpan.FromSeconds(2) },
+    ];
+
+    private async Task RunAsync(JobRun run)
+    {
+        await takeover.Ended.WaitAsync(run.Token);
+        var messages = replicas.Messages;
+        if (cluster.Known is not { UsesJournal: true } state || (state.Version, messages) == _refreshed)
+        {
+            return;
+        }
+
+        var terms = state.PChannels.Where(c => !c.Value.Offline && c.Value.Replicas.Any(r => r.NodeId == node.Value.Id))
+            .ToDictionary(c => c.Key, c => c.Value.Term, StringComparer.Ordinal);
+        try
+        {
+            await journal.Standby.RefreshAsync(terms, channel => opener.NewRecovery(channel).Replay, run.Token);
+            _refreshed = (state.Version, messages);
+        }
+        catch (WalFaultedException e)
+        {
+            // Status shows a storage outage by itself.
+            run.BackOff(e.Message);
+        }
+    }
+}

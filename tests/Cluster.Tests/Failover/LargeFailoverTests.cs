@@ -1,0 +1,113 @@
+using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Nodes;
+using Baton.Cluster.Tests.Platform;
+using Baton.Core.Cluster;
+using Baton.Node.Channels;
+using Baton.Storage.Wal.Journals;
+
+namespace Baton.Cluster.Tests.Failover;
+
+/// <summary>Failovers of so many partitions that background work waits for them.</summary>
+public sealed class LargeFailoverTests
+{
+    private const int Partitions = 40;
+    private const string Topic = "Orders";
+
+    private static readonly TimeSpan Downtime = TimeSpan.FromSeconds(5);
+
+    [Fact]
+    public Task The_successor_leads_with_its_standby_after_at_most_60_storage_calls_and_so_does_the_next() => RunAsync(0, async load =>
+    {
+        var region = load.Cluster.A;
+        for (var round = 0; round < 2; round++)
+        {
+            await load.AgeAsync();
+            var (leader, calls) = (region.BusiestNode, 0);
+            var standbys = region.Nodes.SelectMany(n => n.Service<NodeJournal>().Standby.Logs).Select(log => log.Replay.Target).ToList();
+            region.Storage.Faults = (_, _) =>
+            {
+                calls++;
+                return StorageFault.None;
+            };
+
+            leader.Kill(Downtime);
+            await load.WriteToAllAsync();
+
+            Assert.InRange(calls, 1, 60);
+            var led = region.Nodes.Where(n => n != leader).SelectMany(n => n.Service<ChannelTable>().Partitions());
+            Assert.Equal(Partitions, led.Count(p => standbys.Contains(((JournalledWriter)p.Log.Storage).Restored)));
+        }
+    });
+
+    [Fact]
+    public Task A_successor_that_dies_before_it_has_written_its_states_loses_nothing() => RunAsync(0, async load =>
+    {
+        await load.AgeAsync();
+        for (var kills = 0; kills < 2; kills++)
+        {
+            load.Cluster.A.BusiestNode.Kill(Downtime);
+            await load.WriteToAllAsync();
+        }
+
+        await load.AgeAsync();
+    });
+
+    // The seed decides which two nodes a gateway polls for the route.
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public Task A_silent_leader_is_replaced_within_a_second(int seed) => RunAsync(seed, async load =>
+    {
+        await load.UntilInSyncAsync();
+        await load.WriteToAllAsync();
+        var began = load.Cluster.Now;
+
+        load.Cluster.A.BusiestNode.Pause(Downtime);
+        await load.WriteToAllAsync();
+
+        Assert.InRange((load.Cluster.Now - began).TotalMilliseconds, 0, 1_000);
+    });
+
+    private static Task RunAsync(int seed, Func<Load, Task> test) => TestCluster.RunAsync(new() { Seed = seed }, async cluster =>
+    {
+        var client = new KafkaClient(cluster, "producer", new ClientOptions());
+        await cluster.Operator.InsistAsync("status");
+        await new AdminClient(client).CreateTopicAsync(Topic, Partitions);
+        await test(new Load(cluster, (await Producer.InitAsync(client)).Producer));
+    });
+
+    private sealed record Load(TestCluster Cluster, Producer Producer)
+    {
+        private int _rounds;
+
+        /// <summary>Each message gets the next offset, so none before it was lost or written twice.</summary>
+        public async Task WriteToAllAsync()
+        {
+            var sent = Enumerable.Range(0, Partitions).Select(p => Producer.SendAsync(Topic, p, new Message(-1, "key", $"{_rounds}")));
+            Assert.All(await Task.WhenAll(sent), delivery => Assert.Equal(_rounds, delivery.Offset));
+            _rounds++;
+        }
+
+        public async Task UntilInSyncAsync()
+        {
+            while ((await Cluster.A.StateAsync()).PChannels.Any(c => c.Value.Replicas.Count(r => r.State == ReplicaProgress.InSync) < 2))
+            {
+                await Cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+            }
+        }
+
+        /// <summary>Until the journal has a checkpoint, and the standbys have read it.</summary>
+        public async Task AgeAsync()
+        {
+            await UntilInSyncAsync();
+            for (var block = 0; block < 30; block++)
+            {
+                await WriteToAllAsync();
+            }
+
+            await Cluster.AdvanceAsync(Downtime);
+        }
+    }
+}
