@@ -3874,7 +3874,7 @@ components:
             so it was wrongly suspected. A new id shows that it restarted.'}
         knowsJournal: {type: boolean, default: false, description: It can lead journalled channels.}
         knowsConsumerProtocol: {type: boolean, description: It supports Kafka's consumer protocol (KIP-848).}
-        level: {type: integer, format: int32, description: 'Its feature level: 5 for 0.5.0. Earlier versions omit it.'}
+        level: {type: integer, format: int32, description: 'Its feature level: 5 for 0.5.0, 6 for 0.6.0. Earlier versions omit it.'}
     JoinNodeResponse:
       description: The node's incarnation, its current assignments, and the cluster's replication status.
       type: object

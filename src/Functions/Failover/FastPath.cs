@@ -25,9 +25,6 @@ internal sealed class FastPath(
     /// </summary>
     public static readonly TimeSpan RoutineDelay = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The same after a large failover, which takes a second, and another until a heartbeat reports the channels open.</summary>
-    public static readonly TimeSpan LongRoutineDelay = TimeSpan.FromSeconds(2);
-
     /// <summary>Moves the channels that <paramref name="evidence"/> is about away from its node, if the evidence stands.</summary>
     /// <param name="evidence">The report.</param>
     /// <param name="eventId">Its id: the same again is the same happening on the timeline.</param>
@@ -65,11 +62,12 @@ internal sealed class FastPath(
             done.Plan.Outcome == FailoverOutcome.Planned
                 ? new FailoverReport(Summary(evidence, reason, done.Plan), Timings(queued, done, hintMs, missed), Orders.Present)
                 : null,
-            AwaitsLeaders: MayHaveMovedMany(done.Plan));
+            AwaitsLeaders: MayHaveMoved(done.Plan) >= LargeFailover.Channels);
+        var delay = routine.AwaitsLeaders ? LargeFailover.WindowOf(MayHaveMoved(done.Plan)) : RoutineDelay;
         var message = JsonSerializer.Serialize(routine, BatonJson.Options);
         try
         {
-            await queues.SendAsync(QueueNames.Routine, message, routine.AwaitsLeaders ? LongRoutineDelay : RoutineDelay, cancellationToken);
+            await queues.SendAsync(QueueNames.Routine, message, delay, cancellationToken);
         }
         catch (ApiException) when (routine.Failover is { } report)
         {
@@ -82,8 +80,8 @@ internal sealed class FastPath(
     }
 
     // Gateways and nodes all report the same failure. The later reports move nothing, and do not know how much the first one has moved.
-    private static bool MayHaveMovedMany(FailoverPlan plan) =>
-        (plan.Outcome == FailoverOutcome.Planned ? plan.Moves.Count : plan.State.Channels.Count) >= OpeningLeaders.ManyChannels;
+    private static int MayHaveMoved(FailoverPlan plan) =>
+        plan.Outcome == FailoverOutcome.Planned ? plan.Moves.Count : plan.State.Channels.Count;
 
     private static string Summary(FailureEvidence evidence, string reason, FailoverPlan plan)
     {

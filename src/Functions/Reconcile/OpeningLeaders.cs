@@ -15,9 +15,6 @@ namespace Baton.Functions.Reconcile;
 internal sealed class OpeningLeaders(
     ClusterStateStore states, HeartbeatStore heartbeats, IMessageQueues queues, FailoverOptions failover, TimeProvider time)
 {
-    /// <summary>From this many channels on, a failover is large.</summary>
-    public const int ManyChannels = 32;
-
     /// <summary>A leader that takes longer needs the reconciliation.</summary>
     public static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(10);
 

@@ -1,3 +1,5 @@
+using Baton.Core.Cluster;
+
 namespace Baton.Node.Cluster;
 
 /// <summary>
@@ -6,8 +8,6 @@ namespace Baton.Node.Cluster;
 /// </summary>
 internal sealed class TakeoverWindow(TimeProvider time)
 {
-    private const int ManyChannels = 32;
-
     private volatile Task _ended = Task.CompletedTask;
 
     public Task Ended => _ended;
@@ -17,9 +17,9 @@ internal sealed class TakeoverWindow(TimeProvider time)
     /// <summary>So many channels have got a new leader. A few open no window, and an open one is not extended.</summary>
     public void Begin(int channels)
     {
-        if (channels >= ManyChannels && !IsOpen)
+        if (channels >= LargeFailover.Channels && !IsOpen)
         {
-            _ended = Task.Delay(TimeSpan.FromMilliseconds(1_000 + channels), time);
+            _ended = Task.Delay(LargeFailover.WindowOf(channels), time);
         }
     }
 }

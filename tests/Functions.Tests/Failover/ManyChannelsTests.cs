@@ -37,6 +37,22 @@ public sealed class ManyChannelsTests(ModelAccounts storage) : IClassFixture<Mod
         Assert.InRange(Encoding.UTF8.GetByteCount(outputs.Reconcile!), 1, 2_000);
     }
 
+    [Theory]
+    [InlineData(10, 1)]
+    [InlineData(600, 3)]
+    public async Task Simultaneous_reports_of_one_node_make_one_write_unless_that_is_slow(int writeMs, int writes)
+    {
+        await using var plane = await StartAsync(Channels);
+        plane.Storage.Before = call => Task.Delay(TimeSpan.FromMilliseconds(call == "PUT ClusterState" ? writeMs : 0), TestMachine.Time);
+
+        var handled = Task.WhenAll(Enumerable.Range(0, 3).Select(_ => plane.HandleAsync(UrgentQueue.Report("n1"))));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(2));
+        await handled;
+
+        Assert.Equal(writes, plane.Storage.Calls.Count(call => call == "PUT ClusterState"));
+        Assert.DoesNotContain((await plane.StateAsync()).Channels.Values, c => c.Leader == "n1");
+    }
+
     [Fact]
     public async Task After_a_lost_race_they_are_two_reads_and_two_writes_and_the_leaders_hear_only_of_the_plan_that_won()
     {

@@ -158,7 +158,7 @@ internal sealed class JournalFlushes
         var settleTime = maxAge < SettleTime ? maxAge : SettleTime;
         return (writer.Unflushed.Oldest is { } oldest && (Since(oldest.Timestamp) >= maxAge || oldest.Position <= duePosition))
             || writer.Unflushed is { Drops: > 0, Backlog: not null }
-            || (progress.NeedsEarlierTenures && (Since(writer.OpenedAt) >= settleTime || writer.HasManyTenures))
+            || (progress.NeedsEarlierTenures && Since(writer.OpenedAt) >= (writer.HasManyTenures ? settleTime / 6 : settleTime))
             || (writer.ClosedAt is { } closedAt && !progress.IsReleased && Since(closedAt) >= settleTime);
     }
 

@@ -58,7 +58,7 @@ internal sealed class JournalRescue(Journal journal, WalStore store)
         var (known, missed) = (store.Directory.Known, journal.Appender.MissedSegment);
         var writers = journal.Writers.Union(_handedOver).ToList();
         var tails = writers.ConvertAll(
-            w => new JournalTail(w.Channel, [.. known.TenuresOf(w.Channel).Where(t => t.Term <= w.Term)], afterLsn: long.MaxValue));
+            w => new JournalTail(w.Channel, [.. known.TenuresOf(w.Channel).Where(t => IsChecked(t, w))], afterLsn: long.MaxValue));
         var damage = await store.Journals.InParallel(ReadsAtOnce).ScanAsync(tails, startOf: null, skipsTrimmed: true, ct)
             .ConfigureAwait(false);
         if (damage is not null)
@@ -71,6 +71,10 @@ internal sealed class JournalRescue(Journal journal, WalStore store)
         _checkedSegment = missed;
         return damage;
     }
+
+    // A stopping node has little time, and could not save a backlog that it has not loaded.
+    private bool IsChecked(Tenure tenure, JournalledWriter writer) =>
+        tenure.Term == writer.Term || (tenure.Term < writer.Term && (!_isLeaving || writer.CanFlush));
 
     private async Task FlushAsync(List<JournalledWriter> writers, WalDamagedException? damage, CancellationToken ct)
     {

@@ -8,7 +8,7 @@ namespace Baton.Storage.Wal.Journals;
 /// </content>
 public sealed partial class JournalledWriter
 {
-    /// <summary>A channel that changes hands this often without a flush is flushed at once, which bounds the directory.</summary>
+    /// <summary>A channel that changes hands this often without a flush is flushed within seconds, which bounds the directory.</summary>
     private const int ManyTenures = 4;
 
     private readonly RecoveredLog _log;
