@@ -186,7 +186,7 @@ internal sealed class JournalBacklog(Journal journal, WalStore store, JournalFlu
 
         public TaskCompletionSource<Exception?> Failure { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public UnflushedPart? Missing => Writer.Unflushed.FirstBacklog(_drops);
+        public UnflushedPart? Missing => Writer.MayFlush ? Writer.Unflushed.FirstBacklog(_drops) : null;
 
         public (long Journal, long Segment)? Next => _segments is [var next, ..] ? (next.Journal, next.FirstSegment) : null;
 

@@ -22,10 +22,14 @@ internal sealed class JournalRescue(Journal journal, WalStore store)
 
     private readonly ConcurrentQueue<JournalledWriter> _handedOver = new();
     private volatile bool _isLeaving;
+    private volatile bool _hasFoundDamage;
     private long _checkedSegment;
 
     /// <summary>An append has found its segment missing since the last run.</summary>
     public bool IsDue => journal.Appender.MissedSegment > _checkedSegment;
+
+    /// <summary>Damage was found. Only then do the writers that were handed over load and flush again.</summary>
+    public bool HasFoundDamage => _hasFoundDamage;
 
     /// <summary>Takes a writer that was fenced. False unless the node is stopping: the writer then frees its batches.</summary>
     public bool TryKeep(JournalledWriter writer)
@@ -72,13 +76,14 @@ internal sealed class JournalRescue(Journal journal, WalStore store)
         return damage;
     }
 
-    // A stopping node has little time, and could not save a backlog that it has not loaded.
+    // A stopping node has little time, and has verified what it has of earlier terms when it loaded that.
     private bool IsChecked(Tenure tenure, JournalledWriter writer) =>
-        tenure.Term == writer.Term || (tenure.Term < writer.Term && (!_isLeaving || writer.CanFlush));
+        tenure.Term == writer.Term || (tenure.Term < writer.Term && !_isLeaving);
 
     private async Task FlushAsync(List<JournalledWriter> writers, WalDamagedException? damage, CancellationToken ct)
     {
         store.Logger.LogError(damage, "A journal is damaged; flushing {Channels} channels from memory", writers.Count);
+        _hasFoundDamage = true;
 
         // The roll comes first, so that no later batch keeps the damaged segment.
         await CheckpointAsync(rolls: true).ConfigureAwait(false);

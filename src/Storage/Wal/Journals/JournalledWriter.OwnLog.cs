@@ -165,7 +165,7 @@ public sealed partial class JournalledWriter
 
     private void ThrowIfFailed()
     {
-        if (_failure is not null && !_isKeptForRescue)
+        if (!MayFlush)
         {
             _queue.ThrowIfClosed();
         }

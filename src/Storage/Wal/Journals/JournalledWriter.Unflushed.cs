@@ -11,6 +11,9 @@ public sealed partial class JournalledWriter
     /// <summary>The next batch to flush is not backlog.</summary>
     internal bool CanFlush => !IsBacklog(Unflushed.FlushedLsn + 1);
 
+    /// <summary>False once it has failed, unless a stopping node rescues its batches.</summary>
+    internal bool MayFlush => _failure is null || (_isKeptForRescue && _journal.Rescue.HasFoundDamage);
+
     private JournalFlushes Flushes => _journal.Upkeep.Flushes;
 
     /// <summary>
@@ -110,7 +113,11 @@ public sealed partial class JournalledWriter
                 _ => new WalFaultedException($"Channel '{Channel}' could not be flushed: {failure.Message}", failure),
             };
             End(cause);
-            _isKeptForRescue = false;
+            if (cause is not WalFencedException)
+            {
+                _isKeptForRescue = false;
+            }
+
             throw cause;
         }
         finally

@@ -9,7 +9,6 @@ public sealed class JournalRescueTests
 {
     private const int Blocks = 110;
 
-    private static readonly string Segment = JournalFormat.Segment(1).BlobName(JournalFormat.NameOf(1));
     private readonly ModelWalStorage _model = new();
 
     [Theory]
@@ -39,6 +38,24 @@ public sealed class JournalRescueTests
         Assert.Equal(taken.State.Texts, await second.Store.ReadTextsAsync("ch"));
         await taken.Writer.FlushAsync(default);
         Assert.Equal(taken.State.Texts, await reader.Store.ReadTextsAsync("ch"));
+    }
+
+    [Fact]
+    public async Task In_a_rolling_restart_the_second_leader_loads_what_it_inherited_to_save_its_own_records()
+    {
+        await using JournalNode first = new(_model.Direct()), second = new(_model.Direct()), third = new(_model.Direct());
+        await WriteAsync(first);
+        var log = await WriteAsync(second, term: 2);
+        Damage(50, journal: 2);
+        await second.Journal.PrepareHandOverAsync(default);
+        await third.OpenAsync("ch", 3);
+        await Assert.ThrowsAsync<WalFencedException>(() => log.Append("too late").Durable);
+        await Assert.ThrowsAsync<WalFencedException>(() => log.Writer.FlushAsync(default));
+        Assert.NotNull(log.Writer.Unflushed.Backlog);
+
+        await second.Journal.RescueAsync(default);
+
+        Assert.Equal(log.State.Texts.Take(2 * Blocks), await third.Store.ReadTextsAsync("ch"));
     }
 
     [Fact]
@@ -90,21 +107,23 @@ public sealed class JournalRescueTests
         Assert.Equal(16, storage.MostInFlight);
     }
 
-    private static async Task<LedLog> WriteAsync(JournalNode node)
+    private static string SegmentOf(long journal) => JournalFormat.Segment(1).BlobName(JournalFormat.NameOf(journal));
+
+    private static async Task<LedLog> WriteAsync(JournalNode node, long term = 1)
     {
-        var log = await node.OpenAsync("ch", 1);
+        var log = await node.OpenAsync("ch", term);
         for (var block = 0; block < Blocks; block++)
         {
-            await log.Append($"record {block}.").Durable;
+            await log.Append($"record {term}.{block}.").Durable;
         }
 
         await node.Journal.Current!.Checkpoints.Published;
         return log;
     }
 
-    private void Damage(int record) => _model.Tamper(Segment, bytes =>
+    private void Damage(int record, long journal = 1) => _model.Tamper(SegmentOf(journal), bytes =>
     {
-        bytes[bytes.AsSpan().IndexOf(Encoding.UTF8.GetBytes($"record {record}."))] ^= 1;
+        bytes[bytes.AsSpan().IndexOf(Encoding.UTF8.GetBytes($"record {journal}.{record}."))] ^= 1;
         return bytes;
     });
 
