@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Node.Cluster;
 using Baton.Node.Runtime;
 using Baton.Node.Runtime.Settings;
@@ -22,7 +23,13 @@ namespace Baton.Node.Channels;
 /// Only heartbeats close channels and redirect replicas, so that this work does not compete with a takeover.
 /// </remarks>
 internal sealed partial class StateFollower(
-    ICluster cluster, ChannelTable channels, WalStore store, IOptions<NodeSettings> settings, TimeProvider time, ILogger<StateFollower> log)
+    ICluster cluster,
+    ChannelTable channels,
+    MetadataLeader metadata,
+    WalStore store,
+    IOptions<NodeSettings> settings,
+    TimeProvider time,
+    ILogger<StateFollower> log)
 {
     /// <summary>The least time between a read and one that requests cause.</summary>
     public static readonly TimeSpan ReadInterval = TimeSpan.FromMilliseconds(50);
@@ -85,6 +92,12 @@ internal sealed partial class StateFollower(
             {
                 channels.UseJournal(state.UsesJournal);
                 store.Leaders = state.FindLeaders().Count();
+
+                // Or a new coordinator would forward its first requests to its silent predecessor, and wait until the next heartbeat.
+                if (MetadataChannel.LeaderIn(state) is { } leader)
+                {
+                    metadata.Hear(leader);
+                }
             }
 
             channels.Follow(assignments, state?.Trace is { } failover && failover.Version > _followedVersion ? failover.Traceparent : null);

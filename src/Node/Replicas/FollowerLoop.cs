@@ -47,7 +47,7 @@ internal sealed partial class FollowerLoop(Uri leader, FollowerLoops loops)
 
     /// <summary>
     /// Appends a channel's new batches to its log, and leaves the log alone afterwards. It returns when the feed or the connection ends,
-    /// or on cancellation. Those meet all replicas at once, and their exceptions would take more CPU than the takeover does.
+    /// or on cancellation. A failover does that to all replicas at once, and exceptions would take the CPU from the takeover.
     /// </summary>
     /// <param name="assignment">The channel, its term and mode.</param>
     /// <param name="log">A verified log that lacks little.</param>
@@ -71,10 +71,14 @@ internal sealed partial class FollowerLoop(Uri leader, FollowerLoops loops)
             var ended = Task.WhenAny(replica.Ended.Task, lost);
             var subscribed = (await connected.WaitAsync(ct)).SubscribeAsync(request, stop.Token);
             await Task.WhenAny(subscribed, ended);
-            if (subscribed.Exception?.InnerException is { } failure)
+            if (subscribed.Exception?.InnerException is FeedException { InnerException: LinkException })
             {
-                await (failure.InnerException is LinkException ? Task.CompletedTask : subscribed);
                 return;
+            }
+
+            if (subscribed.IsFaulted)
+            {
+                await subscribed;
             }
 
             await ((Task)ended).WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -83,7 +87,10 @@ internal sealed partial class FollowerLoop(Uri leader, FollowerLoops loops)
                 throw new FeedException("the replica has lost records");
             }
 
-            await (replica.Ended.Task.IsFaulted ? replica.Ended.Task : Task.CompletedTask);
+            if (replica.Ended.Task.IsFaulted)
+            {
+                await replica.Ended.Task;
+            }
         }
         finally
         {
