@@ -66,7 +66,7 @@ internal sealed class FeedClient(ILink link, LinkApi api, FollowSettings setting
     /// <remarks>All subscriptions end with their leader, just when this node may have to take over. So nothing is thrown here.</remarks>
     public Task SubscribeAsync(FeedRequest request, CancellationToken ct)
     {
-        return Send(FeedCall.Subscribe, Write, ct).ContinueWith(Translated, TaskScheduler.Default).Unwrap();
+        return link.CallAsync(api, Encode(FeedCall.Subscribe, Write), ct).ContinueWith(Translated, TaskScheduler.Default).Unwrap();
 
         Task Translated(Task call) => call.Exception?.InnerException is (ApiException or LinkException) and var failure
             ? Task.FromException(Translate(failure, (request.Channel, request.LastLsn + 1)))
@@ -104,7 +104,7 @@ internal sealed class FeedClient(ILink link, LinkApi api, FollowSettings setting
     {
         try
         {
-            return new FeedReader(await Send(call, write, ct));
+            return new FeedReader(await link.CallAsync(api, Encode(call, write), ct));
         }
         catch (Exception e) when (e is ApiException or LinkException)
         {
@@ -112,12 +112,12 @@ internal sealed class FeedClient(ILink link, LinkApi api, FollowSettings setting
         }
     }
 
-    private Task<ReadOnlyMemory<byte>> Send(FeedCall call, Action<FeedWriter> write, CancellationToken ct)
+    private List<ReadOnlyMemory<byte>> Encode(FeedCall call, Action<FeedWriter> write)
     {
         using var request = new FeedWriter();
         request.Numbers((long)call, _sessionId);
         write(request);
-        return link.CallAsync(api, request.Pieces(), ct);
+        return request.Pieces();
     }
 
     private static Exception Translate(Exception failure, (string Channel, long Lsn) from) =>
