@@ -101,7 +101,8 @@ internal static class FailoverBench
 
     private static bool IsGiven(CommandResult given, Option option) => given.GetResult(option) is { Implicit: false };
 
-    private static void RefuseUnused(CommandResult given, Option<string?> only, Option<int> age, Option[] aged, ConditionsOptions conditions)
+    private static void RefuseUnused(
+        CommandResult given, Option<string?> only, Option<int> age, Option[] aged, ConditionsOptions conditions)
     {
         string? Text(Option option) => given.GetResult(option)?.Tokens is [var token] ? token.Value : null;
         Option[] unused = Text(only) switch
