@@ -7,7 +7,7 @@ namespace Baton.Bench.AgedLogs;
 /// <summary>A connected consumer that is far behind. It has prefetched nothing, so no buffer hides how long its next fetch takes.</summary>
 internal sealed class LaggingConsumer(ReplicatedTopic topic) : IDisposable
 {
-    /// <summary>librdkafka takes time in proportion to its assignment for each partition that it gives up.</summary>
+    /// <summary>Its load is the same for every larger topic.</summary>
     private const int MaxPartitions = 100;
 
     private readonly IConsumer<Ignore, Ignore> _consumer = new ConsumerBuilder<Ignore, Ignore>(new ConsumerConfig(topic.ClientConfig())

@@ -4,7 +4,7 @@ namespace Baton.Node.Cluster;
 
 /// <summary>
 /// The seconds after a large failover in which clients have the processors and the storage to themselves. Work that grows with the
-/// channels, and that no client waits for, begins when the window has ended. It only orders work: no result depends on its length.
+/// channels, and that no client waits for, begins when the window has ended. That includes a stopping node's check of its journal.
 /// </summary>
 internal sealed class TakeoverWindow(TimeProvider time)
 {

@@ -31,7 +31,7 @@ internal sealed class CheckpointReader(WalStore store, JournalDirectory director
         var row = await FindRowAsync(journal).ConfigureAwait(false);
         var start = row?.Place ?? journal.Checkpoint;
 
-        // A scan verifies every block, whoever has entries in it.
+        // A scan verifies every block, so the tail needs no channel.
         var nobody = new JournalTail("", [new Tenure(Term: 0, journal.Id, Math.Max(1, start?.Segment ?? 0), journal.LastSegment)]);
         var scanning = store.Journals.ScanAsync([nobody], _ => start, skipsTrimmed: true, ct);
         var reading = ReadRangesAsync(journal.Id, row);

@@ -13,7 +13,7 @@ namespace Baton.Storage.Wal.Journals;
 /// a range that was read here, with the same CRC        does not read it again
 /// the very state from which a channel was restored     continues after the last outline that was applied here
 /// another state, term or journal                       restores the channel as if there were no standby
-/// a channel that is being refreshed, or has failed     the same: whoever removes a channel from the table owns it
+/// a channel that is being refreshed, or has failed     the same: a refresh removes the channel while it changes it
 /// </code>
 /// </remarks>
 public sealed class JournalStandby(WalStore store)
