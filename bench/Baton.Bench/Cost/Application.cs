@@ -22,7 +22,7 @@ internal sealed record Application(string Name, string Description)
         new("commit", "a producer, and consumers that commit after each poll") { Consumption = Consumption.CommitEachPoll },
         new("eos", "a producer, and consumers that copy to a second topic exactly once") { Consumption = Consumption.CopyInTransactions },
         new("compacted", "a producer that updates a few keys of a compacted topic") { IsCompacted = true },
-        new("bulk", "a producer with 16 KB batches at full speed") { IsBulk = true },
+        new("bulk", "a producer with 16 KB batches at full speed") { IsBulk = true, HasSmallBatches = true },
     ];
 
     public Consumption Consumption { get; init; }
@@ -35,6 +35,8 @@ internal sealed record Application(string Name, string Description)
     public bool IsCompacted { get; init; }
 
     public bool IsBulk { get; init; }
+
+    public bool HasSmallBatches { get; init; }
 
     public bool Copies => Consumption == Consumption.CopyInTransactions;
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Baton.Bench.Kafka;
 using Baton.Bench.Promotion;
@@ -21,7 +20,8 @@ internal sealed class ApplicationRun(LocalMachine machine, ReplicatedTopic topic
     public async Task<ApplicationResult> MeasureAsync(Application application)
     {
         plan.Say($"{application.Name}: {application.Description}");
-        using var producer = new NumberedProducer(topic, application);
+        var partitions = Enumerable.Range(0, topic.Partitions).Select(ReplicatedTopic.Locate).ToList();
+        using var producer = new NumberedProducer(topic.ClientConfig(), partitions, application);
         var outputStart = await PrepareAsync(application, producer);
         await using var group = application.Consumption == Consumption.None ? null : new ConsumerGroup(topic, application, plan.Consumers);
         await (group?.WaitUntilAssignedAsync(ct) ?? Task.CompletedTask);
@@ -33,7 +33,9 @@ internal sealed class ApplicationRun(LocalMachine machine, ReplicatedTopic topic
         await ClientThread.RunAsync(producer.Flush);
         await (group?.WaitUntilProcessedAsync(producer.Acknowledged, ct) ?? Task.CompletedTask);
         var leaderChanges = await TermsAsync() - terms;
-        var output = group is null || application.Copies ? await ClientThread.RunAsync(() => ReadBack(outputStart)) : group.Deliveries;
+        var output = group is null || application.Copies
+            ? await ClientThread.RunAsync(() => ReadBack.Run(topic.ClientConfig(), outputStart, Timeout + plan.WarmUp + plan.Counted, ct))
+            : group.Deliveries;
         var topics = application.Copies ? 2 : 1;
         return new ApplicationResult
         {
@@ -106,42 +108,4 @@ internal sealed class ApplicationRun(LocalMachine machine, ReplicatedTopic topic
     }
 
     private async Task<long> TermsAsync() => (await topic.Cluster.Client.TopologyAsync(ct)).Channels.Sum(c => c.Term);
-
-    private Deliveries ReadBack(List<TopicPartitionOffset> start)
-    {
-        var config = new ConsumerConfig(topic.ClientConfig())
-        {
-            GroupId = "check",
-            EnableAutoCommit = false,
-            EnablePartitionEof = true,
-            AutoOffsetReset = AutoOffsetReset.Error,
-            IsolationLevel = IsolationLevel.ReadCommitted,
-            CheckCrcs = true,
-            FetchQueueBackoffMs = 10,
-        };
-        using var consumer = new ConsumerBuilder<Ignore, byte[]>(config).Build();
-        consumer.Assign(start);
-        var (output, unfinished) = (new Deliveries(start.Count), start.Select(p => p.Partition).ToHashSet());
-        var (clock, timeout) = (Stopwatch.StartNew(), Timeout + plan.WarmUp + plan.Counted);
-        while (unfinished.Count > 0)
-        {
-            ct.ThrowIfCancellationRequested();
-            if (clock.Elapsed > timeout)
-            {
-                throw new TimeoutException($"{unfinished.Count} partitions were not read to their end within {timeout.TotalSeconds} s.");
-            }
-
-            switch (consumer.Consume(TimeSpan.FromSeconds(1)))
-            {
-                case { IsPartitionEOF: true } end:
-                    unfinished.Remove(end.Partition);
-                    break;
-                case { } message:
-                    output.Add(message.Partition, NumberedMessage.Read(message.Message.Value).Sequence);
-                    break;
-            }
-        }
-
-        return output;
-    }
 }

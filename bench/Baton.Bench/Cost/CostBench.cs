@@ -36,10 +36,22 @@ internal static class CostBench
         var linger = DevHost.Commands.WholeNumber.Optional(
             "--linger-ms", "The producer's linger.ms, 0 to 1000. Default: librdkafka's 5.", least: 0, most: 1_000);
         var lowLatency = new Option<bool>("--low-latency") { Description = "Run the nodes with Wal:LowLatency." };
+        var sharing = new Option<bool>("--sharing")
+        {
+            Description = "Instead of the applications: many small topics, backlogs, and an application beside bulk producers and replays.",
+        };
         var command = new Command("cost", "Storage calls, their bill in Azure, CPU, connections and latency of Kafka applications.")
         {
-            names, partitions, rate, consumers, seconds, warmUp, idempotent, linger, brokerIds, lowLatency,
+            names, partitions, rate, consumers, seconds, warmUp, idempotent, linger, brokerIds, lowLatency, sharing,
         };
+        command.Validators.Add(result =>
+        {
+            Option[] ofApplications = [names, partitions, consumers, idempotent, linger];
+            if (result.GetValue(sharing) && Array.Find(ofApplications, o => result.GetResult(o) is { Implicit: false }) is { } given)
+            {
+                result.AddError($"--sharing has its own topics and clients: leave out {given.Name}.");
+            }
+        });
         var conditions = ConditionsOptions.AddTo(command, isPaced: true);
         command.SetAction((parsed, ct) =>
         {
@@ -55,6 +67,11 @@ internal static class CostBench
             {
                 IsLowLatency = parsed.GetValue(lowLatency),
             };
+            if (parsed.GetValue(sharing))
+            {
+                return SharingRun.RunAsync(plan, ct);
+            }
+
             var applications = Select(parsed.GetValue(names) ?? [], parsed.GetValue(idempotent))
                 .ConvertAll(a => a with { LingerMs = parsed.GetValue(linger) });
             return RunAsync(applications, parsed.GetValue(partitions)!, plan, ct);

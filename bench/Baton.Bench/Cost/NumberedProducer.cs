@@ -22,22 +22,25 @@ internal sealed class NumberedProducer : IDisposable
     private int _acknowledged;
     private int _failed;
 
-    public NumberedProducer(ReplicatedTopic topic, Application application)
+    public NumberedProducer(ClientConfig client, IReadOnlyList<TopicPartition> partitions, Application application)
     {
-        var config = new ProducerConfig(topic.ClientConfig())
+        Partitions = partitions;
+        var config = new ProducerConfig(client)
         {
             EnableIdempotence = application.IsIdempotent,
             LingerMs = application.LingerMs,
             DeliveryReportFields = "none",
         };
-        if (application.IsBulk)
+        if (application.HasSmallBatches)
         {
             (config.BatchSize, config.QueueBufferingMaxMessages) = (16_384, 8_000);
         }
 
-        (_producer, _application, _sent) = (new ProducerBuilder<int, byte[]>(config).Build(), application, new int[topic.Partitions]);
+        (_producer, _application, _sent) = (new ProducerBuilder<int, byte[]>(config).Build(), application, new int[partitions.Count]);
         new Random(1).NextBytes(_value);
     }
+
+    public IReadOnlyList<TopicPartition> Partitions { get; }
 
     /// <summary>Messages sent to each partition.</summary>
     public IReadOnlyList<int> Sent => _sent;
@@ -111,8 +114,7 @@ internal sealed class NumberedProducer : IDisposable
         var key = _application.IsCompacted ? numbered.Sequence % CompactedKeysPerPartition : numbered.Sequence;
         try
         {
-            _producer.Produce(
-                new TopicPartition(ReplicatedTopic.Name, partition), new() { Key = key, Value = _value }, r => Count(numbered, r.Error));
+            _producer.Produce(Partitions[partition], new() { Key = key, Value = _value }, r => Count(numbered, r.Error));
         }
         catch (KafkaException e) when (e.Error.Code == ErrorCode.Local_QueueFull)
         {

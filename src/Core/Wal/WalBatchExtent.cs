@@ -25,6 +25,19 @@ public readonly record struct WalBatchExtent(long FirstLsn, long LastLsn, uint L
             : throw reader.Wrong($"{reader.Left} bytes follow the last record");
     }
 
+    /// <summary>The <see cref="LastRecordCrc"/> of a batch that this process has just encoded, and need not verify.</summary>
+    public static uint LastRecordCrcOfOwn(ReadOnlySpan<byte> batch)
+    {
+        var reader = new WireReader(batch[WalBatchCodec.HeaderSizeBytes..], WalBatchCodec.HeaderSizeBytes);
+        var record = ReadOnlySpan<byte>.Empty;
+        while (reader.Left > 0)
+        {
+            WalBatchCodec.Pass(ref reader, long.MaxValue, out record);
+        }
+
+        return Crc32C.Compute(record);
+    }
+
     /// <summary><see cref="WalRecordChecksum"/> of the record of a batch that holds an LSN.</summary>
     /// <exception cref="WalFormatException">It is not one whole, undamaged batch.</exception>
     /// <exception cref="ArgumentOutOfRangeException">The batch has no such record.</exception>

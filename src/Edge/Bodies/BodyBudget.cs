@@ -50,6 +50,12 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
         }
     }
 
+    /// <summary>
+    /// Whether a sender that holds so much must leave the rest to others. The bound falls as the budget fills, so that heavy senders never
+    /// take all of it (dynamic thresholds; Choudhury and Hahne, 1998). One alone gets four fifths.
+    /// </summary>
+    public bool ExceedsShare(long heldBytes) => heldBytes > Math.Max(BodyLimits.SmallBytes, 4 * (maxBytes - UsedBytes));
+
     /// <summary>Takes the first room of a body, up to <see cref="BodyLimits.SmallBytes"/>; whoever got it gives it back once.</summary>
     /// <param name="bytes">How much.</param>
     /// <param name="anyway">Over the bound if need be: for the few and short orders that must not be refused for the many others.</param>

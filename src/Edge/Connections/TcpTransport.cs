@@ -13,7 +13,7 @@ public sealed class TcpTransport : ITransport
         try
         {
             await socket.ConnectAsync(endpoint, cancellationToken);
-            return new NetworkStream(socket, ownsSocket: true);
+            return new ReadAheadStream(socket);
         }
         catch
         {

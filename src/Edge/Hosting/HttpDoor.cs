@@ -32,13 +32,19 @@ public static class HttpDoor
     /// </summary>
     private const int UnwantedBytes = 256 * 1024 * 1024;
 
+    /// <summary>
+    /// What a connection holds before its writer waits. TLS writes record by record, and with Kestrel's 64 KiB every few of them cost a
+    /// system call and two changes of thread. Without TLS one write of a link is as large.
+    /// </summary>
+    private const int UnsentBytes = 256 * 1024;
+
     /// <summary>Gives <paramref name="builder"/> its server.</summary>
     /// <param name="builder">The application.</param>
     /// <param name="where">Where it listens. Asked while the application is built, before settings are checked: what cannot be listened on is left to the check, which names it.</param>
     public static void Add(WebApplicationBuilder builder, Func<(string Address, int Port, ConnectionLimit Limit)> where)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Services.Configure<SocketTransportOptions>(sockets => sockets.Backlog = Backlog);
+        builder.Services.Configure<SocketTransportOptions>(sockets => (sockets.Backlog, sockets.MaxWriteBufferSize) = (Backlog, UnsentBytes));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             var (text, port, limit) = where();

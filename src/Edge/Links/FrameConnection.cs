@@ -1,9 +1,10 @@
 using System.Threading.Channels;
+using Baton.Core.Fairness;
 
 namespace Baton.Edge.Links;
 
 /// <summary>
-/// Either end of a link: a read loop, a write loop and a timer. Sending never waits. The write loop takes one frame of each queue in
+/// Either end of a link: a read loop, a write loop and a timer. Sending never waits. The write loop takes one frame of each API in
 /// turn, and frames that have queued up share a write.
 /// </summary>
 internal sealed class FrameConnection(TimeSpan interval, TimeSpan silence, TimeProvider time)
@@ -11,9 +12,9 @@ internal sealed class FrameConnection(TimeSpan interval, TimeSpan silence, TimeP
     private const int BufferBytes = 4 * (Frame.HeaderBytes + Frame.MaxLength);
 
     private readonly Lock _gate = new();
-    private readonly Queue<Message>[] _queues = [.. Enum.GetValues<LinkApi>().Select(_ => new Queue<Message>())];
+    private readonly Lane[] _lanes = [.. Enum.GetValues<LinkApi>().Select(_ => new Lane())];
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(1);
-    private int _nextQueue;
+    private int _nextLane;
 
     // Counted in ticks, so that a pause of this process does not look like the peer's silence.
     private int _ticksSinceRead;
@@ -26,10 +27,10 @@ internal sealed class FrameConnection(TimeSpan interval, TimeSpan silence, TimeP
     public void Send(Message message)
     {
         // Responses have no order, so a small one overtakes the large ones of its API.
-        var isUrgent = message is { Kind: FrameKind.Response or FrameKind.Error, Left: <= Frame.MaxLength };
+        var isUrgent = message is { IsResponse: true, Left: <= Frame.MaxLength };
         lock (_gate)
         {
-            _queues[isUrgent ? 0 : (int)message.Api].Enqueue(message);
+            _lanes[isUrgent ? 0 : (int)message.Api].Add(message);
             (QueuedMessages, QueuedBytes) = (QueuedMessages + 1, QueuedBytes + message.Left);
         }
 
@@ -112,16 +113,25 @@ internal sealed class FrameConnection(TimeSpan interval, TimeSpan silence, TimeP
         {
             while (QueuedMessages > 0 && buffer.Length - filled >= Frame.HeaderBytes + Frame.MaxLength)
             {
-                var queue = _queues[_queues[0].Count > 0 && filled < Frame.MaxLength ? 0 : _nextQueue = (_nextQueue + 1) % _queues.Length];
-                if (queue.TryPeek(out var message) && message.Pieces is not null)
+                var lane = _lanes[!_lanes[0].IsEmpty && filled < Frame.MaxLength ? 0 : _nextLane = (_nextLane + 1) % _lanes.Length];
+                if (lane.IsEmpty)
+                {
+                    continue;
+                }
+
+                var message = lane.Take();
+                if (message.Pieces is not null)
                 {
                     var length = message.WriteFrame(buffer[filled..]);
                     (filled, QueuedBytes) = (filled + Frame.HeaderBytes + length, QueuedBytes - length);
                 }
 
-                if (message is { Left: 0 })
+                if (message.Left > 0)
                 {
-                    queue.Dequeue();
+                    lane.Continue(message);
+                }
+                else
+                {
                     QueuedMessages--;
                 }
             }
@@ -141,13 +151,47 @@ internal sealed class FrameConnection(TimeSpan interval, TimeSpan silence, TimeP
         throw new LinkException(LinkFault.Abandoned, $"the peer has been silent for {silence.TotalMilliseconds} ms");
     }
 
+    /// <summary>The messages of one API. Responses alternate by frames. Requests cannot: a node takes those of an API one by one.</summary>
+    private sealed class Lane
+    {
+        private readonly FairScheduler<Message> _waiting = new();
+        private Message? _begun;
+
+        public bool IsEmpty => _begun is null && _waiting.Count == 0;
+
+        public void Add(Message message) => _waiting.Enqueue(message, message.Flow, message.Left);
+
+        /// <summary>The message whose frame is next.</summary>
+        public Message Take()
+        {
+            (var message, _begun) = (_begun ?? _waiting.Dequeue(), null);
+            return message;
+        }
+
+        /// <summary>Takes back a message that has more frames.</summary>
+        public void Continue(Message message)
+        {
+            if (message.IsResponse)
+            {
+                Add(message);
+            }
+            else
+            {
+                _begun = message;
+            }
+        }
+    }
+
     /// <summary>A message on its way out. Once it is queued, it changes only under the connection's lock.</summary>
     internal sealed class Message(FrameKind kind, LinkApi api, long call, IReadOnlyList<ReadOnlyMemory<byte>> pieces)
     {
         private ReadOnlyMemory<byte> _piece;
         private int _nextPiece;
 
-        public FrameKind Kind => kind;
+        public bool IsResponse => kind is FrameKind.Response or FrameKind.Error;
+
+        /// <summary>See <see cref="FlowRequest"/>.</summary>
+        public long Flow { get; init; }
 
         public LinkApi Api => api;
 

@@ -27,9 +27,9 @@ public enum LinkApi : byte
 /// <summary>Calls to one node. The node sends only responses, so a caller bounds what it receives by what it asks for.</summary>
 public interface ILink
 {
-    /// <summary>Queues a request before it returns. The requests of one API reach their handler in that order.</summary>
+    /// <summary>Queues a request before it returns. The requests of one API and flow reach their handler in that order.</summary>
     /// <param name="api">Selects the handler.</param>
-    /// <param name="request">Its bytes, in pieces. They are not read after the task has ended.</param>
+    /// <param name="request">Its bytes, in pieces, or a <see cref="FlowRequest"/>. They are not read after the task has ended.</param>
     /// <param name="ct">Ends the call at once, and cancels its handler. The request may have taken effect.</param>
     /// <returns>The response, in an array of its own.</returns>
     /// <exception cref="ApiException">The handler failed, or the node rejected the request.</exception>

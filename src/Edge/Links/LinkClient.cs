@@ -44,7 +44,7 @@ public sealed class LinkClient(TimeSpan pingInterval, TimeSpan silence, TimeProv
             }
 
             var id = ++_lastCall;
-            var call = _calls[id] = new Call(new(FrameKind.Request, api, id, request));
+            var call = _calls[id] = new Call(new(FrameKind.Request, api, id, request) { Flow = (request as FlowRequest)?.Flow ?? 0 });
             _connection.Send(call.Request);
             call.Cancellation = ct.UnsafeRegister((_, token) => Cancel(id, token), null);
             return call.Task;

@@ -1,13 +1,16 @@
+using Baton.Core.Fairness;
+
 namespace Baton.Gateway.Forwarding;
 
 /// <summary>
 /// Bounds the memory of the node responses in flight. A response to an HTTP client that finds no room is streamed. A Kafka fetch cannot be
-/// streamed, so a batch that exceeds its share waits for room, in the order of arrival.
+/// streamed, so a batch that exceeds its share waits for room. Small batches overtake large ones, but not for ever.
 /// </summary>
 internal sealed class AnswerMemory(long maxBytes)
 {
     private readonly Lock _lock = new();
-    private readonly LinkedList<(int Bytes, TaskCompletionSource Granted)> _waiting = [];
+    private readonly FairScheduler<(int Bytes, TaskCompletionSource Granted)> _waiting = new();
+    private long _waits;
     private long _takenBytes;
 
     public long TakenBytes => Volatile.Read(ref _takenBytes);
@@ -15,15 +18,24 @@ internal sealed class AnswerMemory(long maxBytes)
     /// <summary>Half is taken. A fetch then does not hold records to wait for more.</summary>
     public bool IsScarce => TakenBytes > maxBytes / 2;
 
-    /// <summary>
-    /// Takes room for a read of unknown size, without waiting. That is at most a sixteenth of what is free, so that slow reads and
-    /// consumers make the responses of others smaller instead of late.
-    /// </summary>
+    /// <summary>A sixteenth of what is free, so that slow consumers make the responses of others smaller instead of late.</summary>
+    public long ShareBytes
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _waiting.Count == 0 ? (maxBytes - _takenBytes) / 16 : 0;
+            }
+        }
+    }
+
+    /// <summary>Takes <see cref="ShareBytes"/> for a read of unknown size, without waiting.</summary>
     public int TakeShare(int mostBytes, int leastBytes)
     {
         lock (_lock)
         {
-            var bytes = (int)Math.Clamp(_waiting.Count == 0 ? (maxBytes - _takenBytes) / 16 : 0, leastBytes, mostBytes);
+            var bytes = (int)Math.Clamp(ShareBytes, leastBytes, mostBytes);
             _takenBytes += bytes;
             return bytes;
         }
@@ -56,19 +68,19 @@ internal sealed class AnswerMemory(long maxBytes)
     public async Task<bool> TakeAsync(int bytes, CancellationToken giveUp)
     {
         var granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        LinkedListNode<(int, TaskCompletionSource)> place;
+        var flow = Interlocked.Increment(ref _waits);
         lock (_lock)
         {
-            place = _waiting.AddLast((bytes, granted));
+            _waiting.Enqueue((bytes, granted), flow, bytes);
             Grant();
         }
 
         await granted.Task.WaitAsync(giveUp).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_lock)
         {
-            if (place.List is not null)
+            if (!granted.Task.IsCompleted)
             {
-                _waiting.Remove(place);
+                _waiting.Remove((bytes, granted), flow, bytes);
                 Grant();
             }
 
@@ -91,9 +103,9 @@ internal sealed class AnswerMemory(long maxBytes)
 
     private void Grant()
     {
-        while (_waiting.First?.Value is var (bytes, granted) && (_takenBytes == 0 || _takenBytes + bytes <= maxBytes))
+        while (_waiting.TryPeek(out var next) && (_takenBytes == 0 || _takenBytes + next.Bytes <= maxBytes))
         {
-            _waiting.RemoveFirst();
+            var (bytes, granted) = _waiting.Dequeue();
             _takenBytes += bytes;
             granted.SetResult();
         }

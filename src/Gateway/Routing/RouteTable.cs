@@ -19,6 +19,9 @@ internal sealed class RouteTable(TimeProvider time, Random random)
     /// <summary>How many channels it has.</summary>
     public int Channels => _known.Channels.Count;
 
+    /// <summary>Their names.</summary>
+    public IEnumerable<string> ChannelNames => _known.Channels.Keys;
+
     /// <summary>How many live nodes there are.</summary>
     public int Nodes => _known.Nodes.Length;
 

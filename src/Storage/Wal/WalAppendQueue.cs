@@ -25,6 +25,9 @@ internal sealed class WalAppendQueue(string channel, WalOptions options, TimePro
     private bool _taking;
     private Func<Exception>? _closed;
 
+    /// <summary>A batch of this size takes no more appends, although it is not full.</summary>
+    public Func<int>? EnoughBytes { get; init; }
+
     /// <summary>The last LSN that was given; 0 when none ever was.</summary>
     public long LastLsn => Volatile.Read(ref _nextLsn) - 1;
 
@@ -258,7 +261,8 @@ internal sealed class WalAppendQueue(string channel, WalOptions options, TimePro
     {
         var maxBytes = Math.Min(options.MaxBatchBytes, options.MaxBlockBodyBytes);
         if (_filling is { Count: > 0 } filling
-            && (filling.Count + (long)count > options.MaxBatchRecords || filling.LengthBytes + (long)sizeBytes > maxBytes))
+            && (filling.Count + (long)count > options.MaxBatchRecords || filling.LengthBytes + (long)sizeBytes > maxBytes
+                || filling.LengthBytes >= EnoughBytes?.Invoke()))
         {
             // Its checksum now, and not between two calls while the storage waits.
             filling.Complete();

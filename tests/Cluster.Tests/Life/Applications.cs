@@ -78,6 +78,15 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
         client.Process.Kill();
     }
 
+    public async Task LoadInBulkAsync()
+    {
+        var client = new KafkaClient(cluster, $"job{_started++}", Java with { PointedAt = () => ledger.Acknowledging });
+        var (producer, _) = await Producer.InitAsync(client);
+        var messages = Enumerable.Range(0, 10).Select(n => ledger.Send(client.Name, isIdempotent: true, Topics.Orders, n % 2, 600_000));
+        await Task.WhenAll(messages.Select(sent => SendAsync(client, producer, [sent])));
+        client.Process.Kill();
+    }
+
     public bool AddMember()
     {
         if (_members.Count == MaxMembers)

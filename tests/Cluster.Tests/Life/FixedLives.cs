@@ -44,7 +44,7 @@ internal static class FixedLives
             Event(CutNodeFromStorage, lasts: 6, wait: 4), Event(PauseGateway, lasts: 12), Event(CutNodeFromPeers, lasts: 5, wait: 6),
             Event(StorageOutage, lasts: 4, wait: 5), Event(QueueOutage, lasts: 3), Event(PauseControlPlane, lasts: 3, wait: 4),
             Event(KillControlPlane, lasts: 2, wait: 5), Event(ReplaceLiveLeader, lasts: 8, wait: 10, choice: 1), Event(StopMember),
-            Event(RollingRestart),
+            Event(RollingRestart), Event(Settle), Event(BulkLoad, wait: 0), Event(KillNode, lasts: 3),
         ]),
         Life(5, Shape.Asynchronous, [Spread],
         [

@@ -52,10 +52,10 @@ internal sealed partial class Ledger(TestCluster cluster)
 
     public int Count => _facts.Values.Sum(facts => facts.Count);
 
-    public Sent Send(string producer, bool isIdempotent, string topic, int index)
+    public Sent Send(string producer, bool isIdempotent, string topic, int index, int valueBytes = 0)
     {
         var number = _sent.Count;
-        var message = new Message(-1, $"key{cluster.Random.Next(4)}", $"{producer}#{number}");
+        var message = new Message(-1, $"key{cluster.Random.Next(4)}", $"{producer}#{number}".PadRight(valueBytes));
         return _sent[message.Value] = new Sent(message, topic, index, isIdempotent ? producer : null, number, cluster.Now);
     }
 

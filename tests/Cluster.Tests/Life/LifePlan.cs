@@ -42,6 +42,9 @@ internal enum EventKind
     // These disturb.
     PauseClient,
 
+    /// <summary>More than a journal block arrives at once, beside the other applications.</summary>
+    BulkLoad,
+
     /// <summary>Two transactions stay open through the next events, and then one commits and one aborts. A third times out.</summary>
     LongTransactions,
     RollingRestart,

@@ -75,13 +75,23 @@ public sealed class BrokerViewTests
     [InlineData(11, "49:11")]
     [InlineData(12, "49:6 57:6")]
     [InlineData(23, "49:6 57:6 65:11")]
-    public void Automatic_ids_lead_whole_runs_and_leave_small_topics_on_the_first(int partitions, string expected)
+    public void Automatic_ids_lead_whole_runs(int partitions, string expected)
     {
         var view = new BrokerView(new("a", "a", A, "a", []), new Broker(A, "a.example", 9092), 16) { IsAutomatic = true };
 
         var leaders = Enumerable.Range(0, partitions).CountBy(p => view.LeaderId("clicks", p, partitions, needsPrimary: true));
 
         Assert.Equal(expected, string.Join(' ', leaders.Select(l => $"{l.Key}:{l.Value}")));
+    }
+
+    [Fact]
+    public void Small_topics_join_into_runs_by_name_and_none_is_split()
+    {
+        (string Name, int Partitions)[] topics = [("e", 1), ("d", 5), ("c", 6), ("b", 4), ("a", 4), ("f", 1)];
+
+        var runs = SmallTopics.Join(topics.SelectMany(t => Enumerable.Range(0, t.Partitions), (t, p) => $"{t.Name}-{p}").Append("a-ch0"));
+
+        Assert.Equal(["a0", "b0", "d1", "e1", "f2"], runs.Select(r => $"{r.Key[0]}{r.Value}").Distinct(StringComparer.Ordinal));
     }
 
     [Fact]

@@ -70,7 +70,22 @@ public sealed class LinkTests
     }
 
     [Fact]
-    public async Task A_small_response_overtakes_the_queued_megabytes_of_its_own_api()
+    public async Task A_request_overtakes_the_queued_megabytes_of_another_flow_and_never_those_of_its_own()
+    {
+        (int Flow, byte[] Bytes)[] requests = [(7, new byte[MiB]), (7, [1]), (8, [2])];
+        var calls = Task.WhenAll(requests.Select(r => _client.CallAsync(LinkApi.Produce, new FlowRequest(r.Flow, [r.Bytes]), default)));
+        var running = RunAsync();
+
+        await calls.AtOnceAsync();
+
+        Assert.Equal([2, 0, 1], _echo.FirstBytes);
+        await CloseAsync(running);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(200_000)]
+    public async Task A_small_response_overtakes_the_queued_megabytes_of_its_own_api(int bytes)
     {
         // The node's bytes go to a pipe that is not read until both responses are queued.
         var stalled = new Pipe();
@@ -78,7 +93,7 @@ public sealed class LinkTests
         var running = Task.WhenAll(
             server.RunAsync(new Duplex(_up, stalled), _ => _echo, default, default), _client.RunAsync(new Duplex(_down, _up), default));
         var large = _client.CallAsync(LinkApi.Fetch, [new byte[8 * MiB]], default);
-        var small = _client.CallAsync(LinkApi.Fetch, [new byte[1]], default);
+        var small = _client.CallAsync(LinkApi.Fetch, [new byte[bytes]], default);
         _ = _client.CallAsync(LinkApi.Fetch, [], default);
         await _echo.Holding.Task.AtOnceAsync();
 

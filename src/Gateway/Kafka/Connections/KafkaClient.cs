@@ -52,6 +52,8 @@ internal sealed class KafkaClient(string host, ClientLogin login, IdSource ids) 
     /// <summary>The end LSNs in its last fetch response. Its fetches run one at a time.</summary>
     public Dictionary<KnownPartition, long?> ToldEnds { get; } = [];
 
+    public FetchRotation Rotation => field ??= new();
+
     /// <summary>Whether it is shown the automatic broker ids.</summary>
     public bool SeesAllBrokers { get; set; }
 

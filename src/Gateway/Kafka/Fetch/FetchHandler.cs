@@ -46,7 +46,6 @@ internal sealed class FetchHandler(
             wanted = await ReadAsync(request, call, wait - time.GetElapsedTime(began));
         }
 
-        Fit(wanted, request.MaxBytes);
         if (wanted.Exists(w => !w.Records.IsEmpty))
         {
             call.Client.ReadAt = time.GetTimestamp();
@@ -62,7 +61,7 @@ internal sealed class FetchHandler(
     private async Task<List<PartitionFetch>> ReadAsync(FetchRequest request, KafkaCall call, TimeSpan wait)
     {
         var wanted = await FindAsync(request, call.Header.Version >= FetchTopic.FirstVersionById, call.Client, call.Aborted);
-        var known = wanted.FindAll(w => w.Partition is not null);
+        var known = InServingOrder(wanted.FindAll(w => w.Partition is not null), request, call.Client.Rotation);
         if (call.Client.HasWritten)
         {
             await reads.AwaitRoutesAsync(known.Select(w => w.Partition!.Channel), call.Aborted);
@@ -72,12 +71,25 @@ internal sealed class FetchHandler(
         var fetch = new PendingFetch(request, known, call, SessionOf, routes, demand, memory, attempts.Timeout, time);
         call.Keep(fetch);
         await fetch.RunAsync(waits ? wait : TimeSpan.Zero, stopping.Token);
+        Fit(known, request.MaxBytes);
         foreach (var stale in known.Where(w => w.IsTopicGone))
         {
             topics.Forget(stale.Partition!);
         }
 
         return wanted;
+    }
+
+    /// <summary>Where the gateway has less room than the client allows, the partitions that have waited longest get it.</summary>
+    private List<PartitionFetch> InServingOrder(List<PartitionFetch> partitions, FetchRequest request, FetchRotation rotation)
+    {
+        if (request.MaxBytes <= Math.Min(PendingFetch.MaxBytes, memory.ShareBytes))
+        {
+            return partitions;
+        }
+
+        rotation.Begin();
+        return [.. partitions.OrderBy(p => rotation.MovedAt(p.Partition!.Channel, p.NextLsn))];
     }
 
     // Each leader has kept to the bound by itself, and has given its first batch whole.

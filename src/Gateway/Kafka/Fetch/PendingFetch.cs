@@ -25,7 +25,7 @@ internal sealed class PendingFetch(
     TimeProvider time) : IDisposable
 {
     /// <summary>Bytes of one read: each is held in memory, and clients ask again.</summary>
-    private const int MaxBytes = 6 * 1024 * 1024;
+    public const int MaxBytes = 6 * 1024 * 1024;
 
     /// <summary>The room of a fetch that has waited. It is at the end, and one block may wake thousands like it.</summary>
     private const int TailBytes = 256 * 1024;

@@ -44,6 +44,9 @@ internal sealed partial class KafkaConnections(
     /// </summary>
     private const int MaxBytesUnderWay = 16 * 1024 * 1024;
 
+    /// <summary>The same beside other heavy producers: five full requests, which is all that most clients send.</summary>
+    private const int SharedWindowBytes = 5 * 1024 * 1024;
+
     /// <summary>
     /// For responses in flight when a password is revoked, such as to the request that replaced it. No request starts meanwhile, and a
     /// fetch returns nothing.
@@ -154,7 +157,7 @@ internal sealed partial class KafkaConnections(
             await underWay.WriteAsync(answered, CancellationToken.None);
             begun.Enqueue((answered, request.Bytes.Length));
             bytes += request.Bytes.Length;
-            while (begun.TryPeek(out var oldest) && (oldest.Answered.IsCompleted || isLoginStep || bytes > MaxBytesUnderWay))
+            while (begun.TryPeek(out var oldest) && (oldest.Answered.IsCompleted || isLoginStep || IsWindowFull(bytes)))
             {
                 // Whoever sends its answer sees its failure.
                 await oldest.Answered.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -162,6 +165,10 @@ internal sealed partial class KafkaConnections(
             }
         }
     }
+
+    // Several full windows would be seconds of a journal's work, and their batches would time out in its queue.
+    private bool IsWindowFull(int bytes) =>
+        bytes > Math.Clamp((2 * MaxBytesUnderWay) - budget.UsedBytes, SharedWindowBytes, MaxBytesUnderWay) || budget.ExceedsShare(bytes);
 
     private async Task<KafkaCall> AnswerAsync(
         RequestBuffer request, KafkaClient client, ConnectionRequests requests, CancellationToken gone)

@@ -102,6 +102,7 @@ internal static partial class KafkaDoor
         services.AddSingleton<BatchSender>();
         services.AddSingleton<WriteProbes>();
         services.AddSingleton<PartitionQueueFactory>();
+        services.AddSingleton<SmallTopics>();
         services.AddSingleton<ProducerSpread>();
         services.AddSingleton<ProduceHandler>();
         services.AddSingleton<InitProducerIdHandler>();

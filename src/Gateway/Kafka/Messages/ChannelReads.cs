@@ -37,8 +37,8 @@ internal sealed class ChannelReads(
     }
 
     /// <summary>
-    /// The results, in order; null where no leader has given one within <c>Gateway:HoldMs</c>. Such a channel is not waited for again until
-    /// it has recovered.
+    /// The results, in order; null where no leader has given one, <c>Gateway:HoldMs</c> after the last result of any. Such a channel is not
+    /// waited for again until it has recovered.
     /// </summary>
     /// <param name="wanted">The lookups.</param>
     /// <param name="isolation">What counts as a channel's end.</param>
@@ -79,7 +79,8 @@ internal sealed class ChannelReads(
 
     private async Task<FoundOffset?[]> HoldAsync(List<ChannelTime> wanted, Isolation isolation, bool delaysFetches, CancellationToken ct)
     {
-        var (began, hold, stall) = (time.GetTimestamp(), TimeSpan.FromMilliseconds(settings.Value.HoldMs), settings.Value.StallTimeout());
+        var (hold, stall) = (TimeSpan.FromMilliseconds(settings.Value.HoldMs), settings.Value.StallTimeout());
+        var progressedAt = time.GetTimestamp();
         var found = new FoundOffset?[wanted.Count];
         var (wantsRoute, left) = (false, TimeSpan.MaxValue);
         try
@@ -91,7 +92,7 @@ internal sealed class ChannelReads(
                     .GroupBy(w => w.Route.Leader!.NodeId, StringComparer.Ordinal);
                 await Task.WhenAll(byLeader.SelectMany(ofNode => ofNode.Chunk(FetchRequest.MaxChannels)).Select(AskAsync));
                 var delaysOthers = delaysFetches || Array.Exists(found, offset => offset is not null);
-                left = Left(began, (delaysOthers && stall < hold ? stall : hold) + ReadTimeOf(wanted));
+                left = Left(progressedAt, (delaysOthers && stall < hold ? stall : hold) + ReadTimeOf(wanted));
                 if (Array.TrueForAll(found, offset => offset is not null) || left == TimeSpan.Zero)
                 {
                     return found;
@@ -120,7 +121,11 @@ internal sealed class ChannelReads(
             var body = new OffsetsRequest([.. asked.Select(w => wanted[w.Index] with { Term = w.Route.Leader!.Term })], isolation);
             foreach (var ((index, _), offset) in asked.Zip((await SendAsync(asked[0].Route, body, left, ct))?.Channels ?? []))
             {
-                found[index] = offset.Error is null or ApiErrorCode.CorruptMessage or ApiErrorCode.NotFound ? offset : null;
+                if (offset.Error is null or ApiErrorCode.CorruptMessage or ApiErrorCode.NotFound)
+                {
+                    found[index] = offset;
+                    Volatile.Write(ref progressedAt, time.GetTimestamp());
+                }
             }
         }
     }

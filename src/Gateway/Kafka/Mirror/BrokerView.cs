@@ -43,9 +43,9 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
 
     /// <summary>
     /// The broker that leads a partition. A secondary serves mirrored topics on its first broker alone, since it knows writers and idle
-    /// readers only by their connection.
+    /// readers only by their connection. <paramref name="sharedRun"/> is that of <see cref="SmallTopics"/>.
     /// </summary>
-    public int LeaderId(string topic, int partition, int partitions, bool needsPrimary)
+    public int LeaderId(string topic, int partition, int partitions, bool needsPrimary, int? sharedRun = null)
     {
         var isCopy = IsCopy(topic);
         if (isCopy && !needsPrimary && !Role.IsSuperseded)
@@ -55,7 +55,7 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
 
         var first = isCopy ? Primary : Self;
         return IsAutomatic
-            ? VirtualBrokers.LeaderIdInWholeRuns(first, IdsPerCluster, topic, partition, partitions)
+            ? VirtualBrokers.LeaderIdInWholeRuns(first, IdsPerCluster, topic, partition, partitions, sharedRun ?? 0)
             : VirtualBrokers.LeaderId(first, IdsPerCluster, topic, partition);
     }
 

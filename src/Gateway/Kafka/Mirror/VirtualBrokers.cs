@@ -51,12 +51,14 @@ internal static class VirtualBrokers
 
     /// <summary>
     /// As <see cref="LeaderId"/>, but no further broker gets less than a whole run, on which its thread would spin. A topic's last run
-    /// takes the remainder, and a topic without a whole run stays on the first broker. Adding partitions can move leaders.
+    /// takes the remainder, and <see cref="SmallTopics"/> share one. Adding partitions or small topics can move leaders.
     /// </summary>
-    public static int LeaderIdInWholeRuns(Broker first, int count, string topic, int partition, int partitions)
+    public static int LeaderIdInWholeRuns(Broker first, int count, string topic, int partition, int partitions, int sharedRun)
     {
         var inWholeRuns = partitions - (partitions % RunLength);
-        return inWholeRuns == 0 ? first.NodeId : LeaderId(first, count, topic, Math.Min(partition, inWholeRuns - 1));
+        return inWholeRuns == 0
+            ? IdOf(first, sharedRun % CountAt(first, count))
+            : LeaderId(first, count, topic, Math.Min(partition, inWholeRuns - 1));
     }
 
     /// <summary>The name whose spellings are the hosts of the further brokers.</summary>

@@ -45,7 +45,7 @@ internal sealed class Pipeline : IDisposable
     public Task<ReadOnlyMemory<byte>> Send(KafkaStamp? stamp, bool isPipelined, long txnId, ReadOnlyMemory<byte> bytes)
     {
         var header = new BatchHeader(_partition.Channel, Leader.Term, stamp, isPipelined, txnId) { TopicId = _partition.TopicId };
-        return _link.CallAsync(LinkApi.Produce, ProduceMessages.Write(header, bytes), _withdrawn.Token);
+        return _link.CallAsync(LinkApi.Produce, new FlowRequest(TopicId, ProduceMessages.Write(header, bytes)), _withdrawn.Token);
     }
 
     /// <summary>Waits for the outcome of <paramref name="batch"/>. The pipeline has one timer for all its batches.</summary>

@@ -11,38 +11,76 @@ namespace Baton.Gateway.Kafka.Produce;
 /// <code>
 /// a connection carries                                            then
 /// an idempotent batch for a topic with a whole run of partitions  its Metadata responses show all brokers
+/// one of a producer that has written to many small topics         the same
 /// such batches for two brokers at once                            one is rejected, so that the producer asks for Metadata
 /// </code>
 /// Gateways share no state. A producer that asks on a new connection, or at an older gateway, is shown one broker again. It then sends all
-/// its batches there, and the second row brings it back. Every connection serves every partition, so that costs only time.
+/// its batches there, and the last row brings it back. Every connection serves every partition, so that costs only time.
 /// </summary>
-internal sealed class ProducerSpread(Brokers brokers, TopicDirectory topics, IOptions<KafkaSettings> settings, TimeProvider time)
+internal sealed class ProducerSpread(
+    Brokers brokers, TopicDirectory topics, SmallTopics smallTopics, IOptions<KafkaSettings> settings, TimeProvider time)
 {
+    /// <summary>Two runs, from which a large topic is split too.</summary>
+    private const int ManyPartitions = 2 * VirtualBrokers.RunLength;
+
+    /// <summary>All are forgotten at this number. A producer's next batches bring it back.</summary>
+    private const int MaxProducers = 10_000;
+
+    private readonly Lock _gate = new();
+
+    /// <summary>The first partitions of each producer. No single connection shows them, once the producer is spread.</summary>
+    private readonly Dictionary<long, HashSet<string>> _channels = [];
+
     /// <summary>Takes note of a batch that has arrived. True if it was rejected, and has its response.</summary>
     public bool TryRedirect(SpreadState state, PartitionQueue queue, QueuedBatch batch, KafkaCall call)
     {
         var (client, topic) = (call.Client, queue.Topic);
         if (!batch.IsIdempotent || !client.Has(Quirks.SendsOnePartitionPerRequest)
             || brokers.Known is not { IsAutomatic: true } view || view.IsCopy(topic)
-            || topics.Cached(topic)?.Partitions.Count is not { } partitions)
+            || topics.Cached(topic) is not { } known || known.Find(queue.Partition) is not { } partition)
         {
             return false;
         }
 
-        if (!client.SeesAllBrokers)
+        var partitions = known.Partitions.Count;
+        if (!client.SeesAllBrokers && !settings.Value.ShowsOneBrokerTo(call.Header.ClientId))
         {
-            client.SeesAllBrokers = partitions >= VirtualBrokers.RunLength && !settings.Value.ShowsOneBrokerTo(call.Header.ClientId);
+            client.SeesAllBrokers = partitions >= VirtualBrokers.RunLength || HasManyPartitions(batch.Records.ProducerId, partition);
         }
 
-        var leaderId = view.LeaderId(topic, queue.Partition, partitions, needsPrimary: true);
+        if (!client.SeesAllBrokers)
+        {
+            return false;
+        }
+
+        var leaderId = view.LeaderId(topic, queue.Partition, partitions, needsPrimary: true, state.RunOf(known, smallTopics));
         var isMisdirected = state.MixesBrokers(leaderId, batch.Response.Task) && leaderId != view.Self.NodeId;
-        if (!isMisdirected || !client.SeesAllBrokers || !queue.IsEmpty || !state.TryBeginRedirect(topic, time))
+        if (!isMisdirected || !queue.IsEmpty || !state.TryBeginRedirect(topic, time))
         {
             return false;
         }
 
         queue.Redirect(batch, leaderId);
         return true;
+    }
+
+    private bool HasManyPartitions(long producerId, KnownPartition partition)
+    {
+        lock (_gate)
+        {
+            if (_channels.Count >= MaxProducers)
+            {
+                _channels.Clear();
+            }
+
+            var channels = _channels.GetValueOrDefault(producerId) ?? (_channels[producerId] = new(StringComparer.Ordinal));
+            if (channels.Count < ManyPartitions)
+            {
+                channels.Add(partition.Channel);
+            }
+
+            return channels.Count == ManyPartitions;
+        }
     }
 }
 
@@ -55,7 +93,15 @@ internal sealed class SpreadState
     /// <summary>By topic, since librdkafka refreshes only the topic that had the error.</summary>
     private readonly Dictionary<string, long> _redirectedAt = new(StringComparer.Ordinal);
 
+    private readonly Dictionary<string, int?> _runs = new(StringComparer.Ordinal);
     private (int LeaderId, Task Response)? _last;
+
+    /// <summary>
+    /// A small topic's run as of its first batch since the last redirect. Runs shift whenever anybody creates a small topic, and a producer
+    /// that is spread by the earlier ones loses nothing.
+    /// </summary>
+    public int? RunOf(KnownTopic topic, SmallTopics smallTopics) =>
+        _runs.GetValueOrDefault(topic.Name) ?? (_runs[topic.Name] = smallTopics.RunOf(topic));
 
     /// <summary>Takes the next batch. True if the one before it is for another broker, and still in flight.</summary>
     public bool MixesBrokers(int leaderId, Task response)
@@ -78,6 +124,7 @@ internal sealed class SpreadState
             _redirectedAt.Remove(expired);
         }
 
+        _runs.Clear();
         _redirectedAt[topic] = time.GetTimestamp();
         return true;
     }

@@ -13,7 +13,13 @@ namespace Baton.Gateway.Kafka.Topics;
 
 /// <summary>Says which topics there are, and creates those that a producer asks for before it writes.</summary>
 internal sealed class TopicAnswers(
-    TopicDirectory topics, Brokers brokers, Redirects redirects, ClusterWatch watch, Catalogue catalogue, IOptions<KafkaSettings> settings)
+    TopicDirectory topics,
+    Brokers brokers,
+    SmallTopics smallTopics,
+    Redirects redirects,
+    ClusterWatch watch,
+    Catalogue catalogue,
+    IOptions<KafkaSettings> settings)
 {
     /// <summary>Of one request. A larger one takes several shared reads, so that it does not hold up the others in them.</summary>
     private const int LookupsAtOnce = 500;
@@ -68,7 +74,11 @@ internal sealed class TopicAnswers(
             request.IncludeClusterOperations ? AllowedOperations.OfCluster : AllowedOperations.NotAsked);
 
         int LeaderOf(Found topic, int partition) => view.LeaderId(
-            topic.Name!, partition, topic.Partitions, needsPrimary || redirects.SendsReader(view, topic.Name!, partition, client));
+            topic.Name!,
+            partition,
+            topic.Known!.Partitions.Count,
+            needsPrimary || redirects.SendsReader(view, topic.Name!, partition, client),
+            client.SeesAllBrokers ? smallTopics.RunOf(topic.Known) : null);
     }
 
     /// <summary>
@@ -94,8 +104,7 @@ internal sealed class TopicAnswers(
 
     private static Found Missing(string name, KafkaError error) => new(name, Guid.Empty, error);
 
-    private Found Described(KnownTopic topic) =>
-        new(topic.Name, topics.IdOf(topic), KafkaError.None, topic.Partitions.Count, topic.View.ReplicationFactor);
+    private Found Described(KnownTopic topic) => new(topic.Name, topics.IdOf(topic), KafkaError.None, topic);
 
     private async Task<Found[]> FindAsync(MetadataRequest request, CancellationToken ct)
     {
@@ -210,15 +219,15 @@ internal sealed class TopicAnswers(
         }
     }
 
-    private sealed record Found(string? Name, Guid Id, KafkaError Error, int Partitions = 0, int ReplicationFactor = 0)
+    private sealed record Found(string? Name, Guid Id, KafkaError Error, KnownTopic? Known = null)
     {
         // A broker stands for its whole cluster, so the leader holds every replica. All replicas count as in sync, since an acknowledged
         // write is in the storage account and any of them can take over without loss.
         public TopicMetadata LedBy(Func<int, int> leaderOf, int epoch)
         {
-            var partitions = from i in Enumerable.Range(0, Partitions)
+            var partitions = from i in Enumerable.Range(0, Known?.Partitions.Count ?? 0)
                              let broker = leaderOf(i)
-                             let replicas = Enumerable.Repeat(broker, ReplicationFactor).ToArray()
+                             let replicas = Enumerable.Repeat(broker, Known!.View.ReplicationFactor).ToArray()
                              select new PartitionMetadata(KafkaError.None, i, broker, epoch, replicas, replicas, []);
             return new TopicMetadata(Error, Name, Id, false, [.. partitions]);
         }

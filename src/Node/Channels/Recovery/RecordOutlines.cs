@@ -28,7 +28,7 @@ internal static class RecordOutlines
         }
 
         var bytes = outline.WrittenSpan.ToArray();
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(sizeof(uint)), WalBatchExtent.Of(batch.Span).LastRecordCrc);
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(sizeof(uint)), WalBatchExtent.LastRecordCrcOfOwn(batch.Span));
         return bytes;
     }
 

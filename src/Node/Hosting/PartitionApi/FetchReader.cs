@@ -6,7 +6,7 @@ using Baton.Node.Partitions;
 namespace Baton.Node.Hosting.PartitionApi;
 
 /// <summary>
-/// One read of several channels. They have the response's room in the order of the request, which clients rotate. They are read side by
+/// One read of several channels. They have the response's room in the order of the request, which gateways rotate. They are read side by
 /// side, and none is read for which there is no room. A channel whose read is slow is unavailable until that has finished.
 /// </summary>
 /// <param name="request">What is wanted.</param>

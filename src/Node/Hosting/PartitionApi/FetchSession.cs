@@ -31,6 +31,9 @@ internal sealed class FetchSession(
     /// <summary>A response up to this size overtakes the queue.</summary>
     private const int SmallBytes = 32 * 1024;
 
+    /// <summary>Responses up to this size have as much room again, so that replays do not keep out the consumers at the end.</summary>
+    private const int TailBytes = 512 * 1024;
+
     private readonly ChangeLog _changes = new(time, ids);
     private readonly Lock _gate = new();
     private readonly Dictionary<Partition, Action> _watches = [];
@@ -79,7 +82,7 @@ internal sealed class FetchSession(
         var reader = new FetchReader(fetch, roomBytes, topics, slowReads, time);
         var bytes = await reader.ReadAsync([.. fetch.Channels!.Select(Watch)], ct);
         return bytes > roomBytes ? changes with { NeededBytes = bytes }
-            : bytes <= SmallBytes || link.QueuedBytes < MaxQueuedBytes
+            : bytes <= SmallBytes || link.QueuedBytes < (bytes <= TailBytes ? 2 : 1) * MaxQueuedBytes
                 ? changes with { Reads = [.. reader.Reads().Zip(fetch.Channels!, Readable)] }
             : throw new ApiException(ApiErrorCode.Overloaded, $"the link has {MaxQueuedBytes} bytes of responses queued");
     }

@@ -26,6 +26,7 @@ internal sealed class ProduceHandler(
     ChannelTable channels,
     TopicGuard topics,
     BatchValidator validator,
+    BodyBudget budget,
     StateFollower follower,
     RequestMetrics metrics,
     LimitMonitor limits,
@@ -33,6 +34,9 @@ internal sealed class ProduceHandler(
 {
     /// <summary>Each channel's latest batch, until it is decided. Its result is the error of a channel that was not ready.</summary>
     private readonly Dictionary<string, Task<ApiError?>> _undecided = new(StringComparer.Ordinal);
+
+    /// <summary>The bytes of the batches in flight, by topic id.</summary>
+    private readonly Dictionary<long, long> _heldBytes = [];
     private readonly Lock _lock = new();
 
     public void OnOverloaded(ReadOnlySpan<byte> start, ApiError error)
@@ -54,9 +58,15 @@ internal sealed class ProduceHandler(
             _undecided[header.Channel] = decided.Task;
         }
 
+        var heldBytes = Hold(header.TopicId, request.Length);
         BatchResponse response;
         try
         {
+            if (budget.ExceedsShare(heldBytes))
+            {
+                throw budget.Overloaded();
+            }
+
             var append = await ValidateAsync(header, request[batchAt..], ct);
 
             // Otherwise each batch behind a full log would wait its own second, one after the other.
@@ -89,6 +99,7 @@ internal sealed class ProduceHandler(
             response = new BatchResponse(null, Problem.From(failure.Error, failure.Leader));
         }
 
+        Hold(header.TopicId, -request.Length);
         metrics.BatchEnded(header.Channel, response.Problem?.Status ?? StatusCodes.Status200OK, ct.IsCancellationRequested, started);
         return ProduceMessages.Write(response);
 
@@ -101,6 +112,21 @@ internal sealed class ProduceHandler(
                     _undecided.Remove(header.Channel);
                 }
             }
+        }
+    }
+
+    /// <summary>Changes what a topic holds, and returns what it held before.</summary>
+    private long Hold(long topicId, int bytes)
+    {
+        lock (_lock)
+        {
+            _heldBytes.Remove(topicId, out var before);
+            if (before + bytes > 0)
+            {
+                _heldBytes[topicId] = before + bytes;
+            }
+
+            return before;
         }
     }
 

@@ -145,7 +145,7 @@ internal sealed class LeaderFeed(ChannelLog log, LogPosition opened, TopicPolici
             _durableLsn = batch.LastLsn;
             if (_subscribers.Count > 0)
             {
-                _newest = new LogPosition(batch.LastLsn, batch.Term, WalBatchExtent.Of(batch.Bytes.Span).LastRecordCrc);
+                _newest = new LogPosition(batch.LastLsn, batch.Term, WalBatchExtent.LastRecordCrcOfOwn(batch.Bytes.Span));
                 _subscribers.ForEach(s => s.Subscription.Push(batch));
             }
         }

@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
+using Baton.Core.Fairness;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Storage.Wal.Journals;
 
 /// <summary>
 /// One journal as its node writes it: group commit across channels, with one call in flight. A block has at most one batch of each
-/// channel, and takes the channels in turn. Writes are paced and not delayed: after a quiet interval a block goes at once, as does a full
-/// one.
+/// channel, in the <see cref="BlockOrder"/>. Writes are paced and not delayed: after a quiet interval a block goes at once, as does a
+/// full one.
 /// </summary>
 internal sealed class Journal : IAsyncDisposable
 {
@@ -15,14 +16,18 @@ internal sealed class Journal : IAsyncDisposable
 
     private readonly WalStore _store;
     private readonly JournalPace _pace;
+    private readonly BlockSize _size = new();
     private readonly ConcurrentDictionary<string, JournalledWriter> _writers = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _gate = new();
-    private readonly Queue<JournalledWriter> _ready = new();
+    private readonly List<JournalledWriter> _ready = [];
     private readonly Queue<(JournalEntry Entry, TaskCompletionSource Settled)> _states = new();
 
     // Writers with a batch that must wait until a flush frees memory.
     private readonly List<JournalledWriter> _parked = [];
+
+    // The writer that had waited longest for the last block, if that had no room for it.
+    private JournalledWriter? _overdue;
     private Task _writing = Task.CompletedTask;
     private TaskCompletionSource? _full;
     private JournalDirectory? _checked;
@@ -32,6 +37,7 @@ internal sealed class Journal : IAsyncDisposable
     private long _queuedStateBytes;
     private long _unflushedBytes;
     private int _holds;
+    private volatile int _shortBlockBytes = int.MaxValue;
 
     public Journal(long id, WalStore store)
     {
@@ -60,6 +66,11 @@ internal sealed class Journal : IAsyncDisposable
     public ICollection<JournalledWriter> Writers => _writers.Values;
 
     public long UnflushedBytes => Volatile.Read(ref _unflushedBytes);
+
+    /// <summary>Where blocks and batches are closed while the <see cref="BlockSize"/> is short; else <see cref="int.MaxValue"/>.</summary>
+    public int ShortBlockBytes => _shortBlockBytes;
+
+    private bool HasFullBlock => _queuedBytes >= _store.Options.MaxBatchBytes && ShortBlockBytes == int.MaxValue;
 
     /// <exception cref="WalFaultedException">The journal has ended.</exception>
     /// <exception cref="WalFencedException">The channel was opened here at a higher term meanwhile.</exception>
@@ -91,14 +102,15 @@ internal sealed class Journal : IAsyncDisposable
     {
         lock (_gate)
         {
-            if ((_queuedBytes += bytes) >= _store.Options.MaxBatchBytes)
+            _queuedBytes += bytes;
+            if (HasFullBlock)
             {
                 _full?.TrySetResult();
             }
 
             if (ready is not null)
             {
-                _ready.Enqueue(ready);
+                _ready.Add(ready);
                 StartWriting();
             }
         }
@@ -250,7 +262,7 @@ internal sealed class Journal : IAsyncDisposable
         lock (_gate)
         {
             _isWriting = _fault is null && _ready.Count + _states.Count > 0;
-            var pause = _queuedBytes < _store.Options.MaxBatchBytes ? _pace.Remaining(Appender.PrefersTable) : TimeSpan.Zero;
+            var pause = HasFullBlock ? TimeSpan.Zero : _pace.Remaining(Appender.PrefersTable);
             _full = pause > TimeSpan.Zero ? new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously) : null;
             return _isWriting ? (pause, _full?.Task ?? Task.CompletedTask) : null;
         }
@@ -260,23 +272,47 @@ internal sealed class Journal : IAsyncDisposable
     {
         var states = TakeStates(block);
         block.ReservedBytes = states.Sum(JournalFormat.SizeOf);
-        while (block.Bytes < _store.Options.MaxBatchBytes && NextWriter(RoomIn(block)) is { } writer)
+        var isBatchLeft = TakeBatches(block);
+
+        // A checkpoint is written alone only if it leaves no room for the next batch.
+        if (block.Entries.Count + block.States.Count > 0 || isBatchLeft)
         {
-            if (writer.TakeBatch(Appender.End.Segment, RoomIn(block)) is { } batch)
+            states.ForEach(block.Add);
+        }
+    }
+
+    /// <summary>Returns whether a batch found no room. Its writer keeps its place in the queue.</summary>
+    private bool TakeBatches(Block block)
+    {
+        List<JournalledWriter> waiting;
+        lock (_gate)
+        {
+            waiting = [.. _ready];
+            _ready.Clear();
+        }
+
+        var fullBytes = Math.Min(_store.Options.MaxBatchBytes, Appender.MaxBodyBytes);
+        _shortBlockBytes = _size.Next(waiting.Select(w => (w.Topic, w.QueuedBytes)), _store.JournalPace.Interval, fullBytes);
+        var (maxBytes, oldest) = (Math.Min(fullBytes, ShortBlockBytes), waiting.FirstOrDefault());
+        var isLeft = new bool[waiting.Count];
+        foreach (var index in BlockOrder.Of(waiting.ConvertAll(w => (w.Topic, w.NextBatchBytes)), maxBytes, oldest == _overdue))
+        {
+            var writer = waiting[index];
+            isLeft[index] = block.Bytes >= maxBytes || writer.NextBatchBytes > RoomIn(block);
+            if (!isLeft[index] && AdmitOrPark(writer) && writer.TakeBatch(Appender.End.Segment, RoomIn(block)) is { } batch)
             {
                 block.Writers.Add(writer);
                 block.Add(batch);
             }
         }
 
+        _overdue = isLeft is [true, ..] ? oldest : null;
         lock (_gate)
         {
-            // A checkpoint is written alone only if it leaves no room for the next batch.
-            if (block.Entries.Count + block.States.Count > 0 || (_ready.TryPeek(out var next) && next.NextBatchBytes > RoomIn(block)))
-            {
-                states.ForEach(block.Add);
-            }
+            _ready.InsertRange(0, waiting.Where((_, index) => isLeft[index]));
         }
+
+        return isLeft.Contains(true);
     }
 
     // Before the batches, so that a busy journal does not starve its checkpoints.
@@ -302,29 +338,24 @@ internal sealed class Journal : IAsyncDisposable
     private long RoomIn(Block block) =>
         block.Bytes + block.ReservedBytes is > 0 and var used ? Appender.MaxBodyBytes - used : long.MaxValue;
 
-    private JournalledWriter? NextWriter(long roomBytes)
+    private bool AdmitOrPark(JournalledWriter writer)
     {
         lock (_gate)
         {
+            // A channel whose own log hangs may take a quarter of the memory, so that the others go on.
             var most = _store.Options.MaxUnflushedBytes;
-            while (_ready.TryPeek(out var writer) && writer.NextBatchBytes <= roomBytes)
+            if (UnflushedBytes < most && writer.Unflushed.Bytes < (most + 3) / 4)
             {
-                _ready.Dequeue();
-
-                // A channel whose own log hangs may take a quarter of the memory, so that the others go on.
-                if (UnflushedBytes < most && writer.Unflushed.Bytes < (most + 3) / 4)
-                {
-                    return writer;
-                }
-
-                if (!writer.TryGoIdle())
-                {
-                    _parked.Add(writer);
-                    Upkeep.Wake();
-                }
+                return true;
             }
 
-            return null;
+            if (!writer.TryGoIdle())
+            {
+                _parked.Add(writer);
+                Upkeep.Wake();
+            }
+
+            return false;
         }
     }
 

@@ -1,3 +1,4 @@
+using Baton.Core.Metadata;
 using Baton.Core.Wal;
 using Baton.Storage.Cache;
 using Microsoft.Extensions.Logging;
@@ -27,7 +28,7 @@ public sealed partial class JournalledWriter : IWalWriter
     {
         (_store, _journal, _log, _manifest, _lastDurableLsn) = (store, journal, log, log.Manifest, log.LastLsn);
         (Channel, Term, OpenedAt) = (log.Manifest.Channel, log.Term, store.Time.GetTimestamp());
-        _queue = new WalAppendQueue(Channel, store.Options, store.Time, log.LastLsn + 1);
+        _queue = new WalAppendQueue(Channel, store.Options, store.Time, log.LastLsn + 1) { EnoughBytes = () => journal.ShortBlockBytes };
 
         // Sealed segments may be compacted or deleted since the state was written, and memory must not bring their records back.
         var flushedLsn = Math.Max(log.FlushedLsn, log.Manifest.FirstLsnAfterSealed - 1);
@@ -63,6 +64,9 @@ public sealed partial class JournalledWriter : IWalWriter
 
     /// <inheritdoc cref="WalReplay.Outline"/>
     internal Func<ReadOnlyMemory<byte>, byte[]>? Outline { get; init; }
+
+    /// <summary>The channels of a topic have one share of a block. Any other channel has its own.</summary>
+    internal string Topic => field ??= PartitionChannels.OwnerOf(Channel)?.Topic ?? Channel;
 
     internal long NextBatchBytes => _queue.NextBatchBytes;
 
@@ -170,7 +174,9 @@ public sealed partial class JournalledWriter : IWalWriter
             return null;
         }
 
-        var batch = new WalRawBatch(Term, buffer.FirstLsn, buffer.LastLsn, buffer.Complete().ToArray());
+        var bytes = GC.AllocateUninitializedArray<byte>(buffer.LengthBytes);
+        buffer.Complete().CopyTo(bytes);
+        var batch = new WalRawBatch(Term, buffer.FirstLsn, buffer.LastLsn, bytes);
         buffer.Release();
         _journal.Queued(WalBatchCodec.HeaderSizeBytes - batch.Bytes.Length, ready: null);
         lock (_gate)

@@ -91,6 +91,32 @@ public sealed class ProducerSpreadTests
         Assert.Equal([KafkaError.None, KafkaError.NotLeaderOrFollower], await ProduceAtOnceAsync(s, client, (0, 2), (6, 3)));
     });
 
+    [Fact]
+    public Task A_producer_of_many_small_topics_is_spread_and_a_new_topic_does_not_redirect_it() => KafkaScenario.RunAsync(async s =>
+    {
+        var topics = Enumerable.Range(10, 18).Select(n => $"table{n}").ToList();
+        foreach (var topic in topics)
+        {
+            await s.CreateTopicAsync(topic);
+        }
+
+        using var first = await ConnectAsync(s);
+        Assert.Contains(KafkaError.NotLeaderOrFollower, await ErrorsOfAsync(topics.Select(t => first.WriteAsync(Idempotent(0), 0, t))));
+
+        // The connection to the second broker carries only one run.
+        using var second = await ConnectAsync(s);
+        await WriteRunAsync(sequence: 1);
+        var metadata = await second.CallAsync<MetadataResponse>(new MetadataRequest(null));
+        Assert.Equal([6, 6, 6], metadata.Topics.CountBy(t => t.Partitions[0].Replicas[0]).Select(leader => leader.Value));
+
+        await s.CreateTopicAsync("another", 3);
+        await WriteRunAsync(sequence: 2);
+
+        async Task WriteRunAsync(int sequence) => Assert.All(
+            await ErrorsOfAsync(topics[6..12].Select(t => second.WriteAsync(Idempotent(sequence), 0, t))),
+            error => Assert.Equal(KafkaError.None, error));
+    });
+
     private static async Task<int> BrokersAsync(KafkaConnection client) =>
         (await client.CallAsync<MetadataResponse>(new MetadataRequest(null))).Brokers.Count;
 
