@@ -46,4 +46,6 @@ store operator "$(f=$function_key a=$admin_key c=$client_secret r=$secret \
   jq -njc '{functionKey: env.f, adminKey: env.a, clientSecret: env.c, replicationSecret: env.r}')"
 
 # Before any gateway or node is replaced: a node that fails during the rollout needs a failover.
+# The wait for the roles may have used up the first deadline.
+reset_deadline
 retry "probe the control plane" probe "$function_key"

@@ -46,6 +46,20 @@ public sealed class HookTests : IAsyncLifetime
     }
 
     [Fact, Needs(Tool.Shell)]
+    public async Task The_probe_has_its_own_time_after_a_slow_start()
+    {
+        // The backoffs of the start add up to the timeout.
+        _host.Variables["BATON_HOOK_TIMEOUT"] = "15";
+        _host.Script("GET /api/health", [.. Enumerable.Repeat((503, ""), 4), (200, "{}")]);
+        _host.Script(ListKeys, (200, Keys));
+        _host.Script("POST /api/probes", (503, ""), (202, """{"id": "p"}"""));
+
+        await _host.PassesAsync("control-plane", "postdeploy");
+
+        Assert.Equal(2, _host.Requests.Count(request => request == "POST /api/probes"));
+    }
+
+    [Fact, Needs(Tool.Shell)]
     public async Task A_new_name_for_the_function_key_creates_that_key()
     {
         _host.Variables["BATON_FUNCTION_KEY_NAME"] = "second";
