@@ -150,6 +150,9 @@ public enum KafkaError : short
     /// <summary>The user lacks a right on the transactional id.</summary>
     TransactionalIdAuthorizationFailed = 53,
 
+    /// <summary>The broker has no authorizer.</summary>
+    SecurityDisabled = 54,
+
     /// <summary>Another part of the request has failed.</summary>
     OperationNotAttempted = 55,
 
@@ -161,6 +164,12 @@ public enum KafkaError : short
 
     /// <summary>The producer must abort, and initialise again.</summary>
     UnknownProducerId = 59,
+
+    /// <summary>The broker issues no delegation tokens.</summary>
+    DelegationTokenAuthDisabled = 61,
+
+    /// <summary>The connection has no login, or one by a delegation token.</summary>
+    DelegationTokenRequestNotAllowed = 64,
 
     /// <summary>The group has members.</summary>
     NonEmptyGroup = 68,

@@ -32,7 +32,11 @@ internal static class AbortCommand
         var (keeps, isDryRun) = (asked.Parsed.GetValue(Keep), asked.Parsed.GetValue(ImportSession.DryRun));
         var target = await ImportTarget.ConnectAsync(asked.Cluster, new CallRetries(ImportSession.Timeout), ct);
         var topics = (await ImportingAsync(target, ct)).FindAll(topic => filter.Matches(KafkaNames.Of(topic)));
-        if (topics.Count > 0 && !isDryRun)
+        if (topics.Count > 0 && isDryRun)
+        {
+            await DryRunChecks.RequireWritableAsync(asked, topics.Select(KafkaNames.Of), endsImport: keeps, ct);
+        }
+        else if (topics.Count > 0)
         {
             var what = keeps ? "will be made writable, complete or not" : "will be deleted in Baton with all records that were copied";
             if (!await Confirmation.AskAsync(asked, "abort", $"{NamesOf(topics)} {what}.", ct))

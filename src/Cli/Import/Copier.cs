@@ -2,6 +2,7 @@ using Baton.Cli.Clusters;
 using Baton.Cli.KafkaClient;
 using Baton.Core.Api;
 using Baton.Kafka;
+using Baton.Kafka.Records;
 
 namespace Baton.Cli.Import;
 
@@ -33,7 +34,7 @@ internal sealed class Copier(ImportSession session) : IAsyncDisposable
 
     public IReadOnlyCollection<PartitionCopy> Partitions => _partitions.Values;
 
-    /// <summary>Of batches that Baton has acknowledged.</summary>
+    /// <summary>Of batches that Baton has acknowledged, or that a dry run has checked.</summary>
     public long CopiedBytes { get; private set; }
 
     /// <summary>Adds the partitions that are new to it, each at the end that Baton has.</summary>
@@ -47,7 +48,7 @@ internal sealed class Copier(ImportSession session) : IAsyncDisposable
         // Baton's ends come first: another import may move them past the source's ends of a moment ago.
         var positions = new WriteOutcome[added.Count];
         await Parallel.ForAsync(0, added.Count, parallel, async (i, end) =>
-            positions[i] = await WriteOutcome.OfAsync(session.Target.PositionAsync(added[i].Topic.Target!, added[i].Id.Index, end)));
+            positions[i] = await WriteOutcome.OfAsync(PositionAsync(added[i].Topic, added[i].Id, end)));
         var bounds = await session.BoundsAsync(added.ConvertAll(partition => partition.Id), ct);
         var copies = new PartitionCopy[added.Count];
         await Parallel.ForAsync(0, added.Count, parallel, async (i, end) =>
@@ -111,15 +112,39 @@ internal sealed class Copier(ImportSession session) : IAsyncDisposable
         _stop.Dispose();
     }
 
+    /// <summary>The checks that a partition's leader makes of a write.</summary>
+    private static ImportPosition Validate(ImportWrite write, byte[] body)
+    {
+        if (write.To > ImportWrite.MaxOffset)
+        {
+            throw new RefusedException($"it reaches offset {write.To}, and Baton imports offsets up to {ImportWrite.MaxOffset}");
+        }
+
+        try
+        {
+            _ = SourceBatches.From(SourceBatches.Parse(body, write.To), Math.Max(write.From, write.Start));
+            return new ImportPosition(write.Start, write.To);
+        }
+        catch (KafkaFormatException e)
+        {
+            throw new RefusedException(e.Message);
+        }
+    }
+
+    // Only a dry run has partitions that Baton lacks.
+    private async Task<ImportPosition?> PositionAsync(PlannedTopic topic, SourcePartition id, CancellationToken ct) =>
+        topic.HasInBaton(id) ? await session.Target.PositionAsync(topic.Target!, id.Index, ct) : new(0, 0);
+
     private async Task<PartitionCopy> OpenAsync(
         PlannedTopic topic, SourcePartition id, WriteOutcome probe, SourceBounds? bounds, CancellationToken ct)
     {
-        var copy = new PartitionCopy(id, topic.Source!.Id, topic.Target!, bounds ?? new(0, 0, 0), probe.Position ?? new(0, 0));
+        var copy = new PartitionCopy(id, topic.Source!.Id, topic.Target, bounds ?? new(0, 0, 0), probe.Position ?? new(0, 0));
         probe.ApplyTo(copy);
         copy.OnBounds(bounds);
 
         // A source that was truncated while no import ran, and has grown again, shows only in its records.
-        if (copy.IsActive && await new PartitionCheck(session, topic, id).CompareTailAsync(probe.Position!, bounds!, ct) is { } difference)
+        if (copy is { IsActive: true, Copied: > 0 }
+            && await new PartitionCheck(session, topic, id).CompareTailAsync(probe.Position!, bounds!, ct) is { } difference)
         {
             copy.Stop($"the source was truncated or created again: {difference}. {PlannedTopic.StartOver}");
         }
@@ -138,9 +163,14 @@ internal sealed class Copier(ImportSession session) : IAsyncDisposable
 
     private async Task<ImportPosition?> WriteAsync(PartitionCopy partition, ImportWrite write, byte[] body, Task<WriteOutcome>? previous)
     {
+        if (session.IsDryRun)
+        {
+            return Validate(write, body);
+        }
+
         try
         {
-            return await session.Target.WriteAsync(partition.Target, partition.Id.Index, write, body, _stop.Token);
+            return await session.Target.WriteAsync(partition.Target!, partition.Id.Index, write, body, _stop.Token);
         }
         catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.OutOfOrderSequence) && previous is not null)
         {
@@ -150,7 +180,7 @@ internal sealed class Copier(ImportSession session) : IAsyncDisposable
                 throw new RefusedException(problem);
             }
 
-            return await session.Target.WriteAsync(partition.Target, partition.Id.Index, write, body, _stop.Token);
+            return await session.Target.WriteAsync(partition.Target!, partition.Id.Index, write, body, _stop.Token);
         }
     }
 

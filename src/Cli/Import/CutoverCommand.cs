@@ -67,45 +67,69 @@ internal sealed class CutoverCommand(ImportSession session)
         Asked.Say($"Checking for {Lines.Span(quietTime.TotalMilliseconds)} that nobody uses {NamesOf(plan)} at the source.");
         var first = await SourceActivity.ReadAsync(session, plan, ct);
         await Task.Delay(quietTime, Machine.Time, ct);
-        var groups = await CheckAsync(plan, first, await SourceActivity.ReadAsync(session, plan, ct), [], ct);
+        first.Groups.Unsupported.ToList().ForEach(Warn);
         foreach (var topic in plan.Topics.Where(topic => topic.ConfigChanges.Count > 0))
         {
             Asked.Say($"{topic.Name} gets the source's present {string.Join(", ", topic.ConfigChanges.Keys)}.");
         }
 
-        var what = $"{NamesOf(plan)} and the offsets of {Lines.Count(groups.Count, "group")}";
-        if (Asked.Parsed.GetValue(ImportSession.DryRun))
+        if (session.IsDryRun)
         {
-            return Print(plan, groups, $"Dry run: nothing was changed. The source is ready for a cutover of {what}.", ExitCode.Clean);
+            return await DryRunAsync(plan, first, ct);
         }
 
+        var what = NamesOf(plan, await CheckAsync(plan, first, await SourceActivity.ReadAsync(session, plan, ct), [], ct));
         return await Confirmation.AskAsync(Asked, "cutover", $"This cuts over {what}. The import cannot be resumed afterwards.", ct)
             ? await CutOverAsync(plan, first, ct)
             : ExitCode.Wrong;
     }
 
-    private async Task<int> CutOverAsync(ImportPlan planned, SourceActivity first, CancellationToken ct)
+    // The applications are checked last, so that other obstacles show while they still run.
+    private async Task<int> DryRunAsync(ImportPlan planned, SourceActivity first, CancellationToken ct)
+    {
+        await DryRunChecks.RequireWritableAsync(Asked, planned.Topics.Select(topic => topic.Name), endsImport: true, ct);
+        Require(await DryRunChecks.NewPartitionProblemsAsync(Asked, planned, ct));
+        var (plan, last, groups) = await CopyRestAsync(planned, first, ct);
+        Require(Overridden(await ChangesSinceAsync(plan, last, ct), IgnoreWrites));
+        var line = $"Dry run: nothing was changed. The source is ready for a cutover of {NamesOf(plan, groups)}.";
+        return Print(plan, groups, line, ExitCode.Clean);
+    }
+
+    /// <summary>Copies the remaining records and the groups' offsets. A dry run reads and checks them.</summary>
+    private async Task<(ImportPlan Plan, SourceActivity Last, List<GroupCopy> Groups)> CopyRestAsync(
+        ImportPlan planned, SourceActivity first, CancellationToken ct)
     {
         await using var run = new ImportRun(session);
         var plan = await run.AddAsync(planned, ct);
         await run.CatchUpAsync(ct);
         Require(run.Skipped.Select(topic => $"{topic.Key}: {topic.Value}"));
         Require(run.Partitions.Where(p => !p.IsActive).Select(p => $"{p.Id}: {p.Problem ?? "another command has ended its import"}"));
+        var overtaken = run.Partitions.Select(p => p.Warning).OfType<string>().ToList();
+
+        // A real run has printed them with its progress.
+        overtaken.ForEach(session.IsDryRun ? Warn : _warnings.Add);
 
         var last = await SourceActivity.ReadAsync(session, plan, ct);
         var unequal = run.Partitions.Where(p => p.Copied != last.Bounds.GetValueOrDefault(p.Id)?.End).ToList();
         var groups = await CheckAsync(plan, first, last, unequal, ct);
+        var existing = plan.Topics.SelectMany(topic => topic.Source!.Partitions.Where(topic.HasInBaton)).ToHashSet();
         await Parallel.ForEachAsync(
             groups.Where(group => !group.IsBlocked),
             new ParallelOptions { MaxDegreeOfParallelism = MaxRunning, CancellationToken = ct },
             async (group, end) =>
             {
-                foreach (var offsets in group.Writes.Chunk(OffsetsPerRequest))
+                // A dry run has not added the source's new partitions.
+                foreach (var offsets in group.Writes.Where(o => existing.Contains(new(o.Topic, o.Partition))).Chunk(OffsetsPerRequest))
                 {
-                    await session.Target.CommitAsync(new OffsetResetRequest(group.Name, offsets), end);
+                    await session.Target.CommitAsync(new OffsetResetRequest(group.Name, offsets, session.IsDryRun), end);
                 }
             });
+        return (plan, last, groups);
+    }
 
+    private async Task<int> CutOverAsync(ImportPlan planned, SourceActivity first, CancellationToken ct)
+    {
+        var (plan, last, groups) = await CopyRestAsync(planned, first, ct);
         await session.Target.FinishAsync(
             plan.Topics.Select(topic => topic.Target!),
             checkAsync: async () => Require(Overridden(await ChangesSinceAsync(plan, last, ct), IgnoreWrites)),
@@ -146,7 +170,8 @@ internal sealed class CutoverCommand(ImportSession session)
         }
 
         var blocked = groups.Where(group => group.IsBlocked).Select(group =>
-            $"group {group.Name} has {Lines.Count(group.Members, "member")} in Baton, so its offsets cannot be copied. Stop them");
+            $"group {group.Name} has {Lines.Count(group.Members, "member")} in Baton, so its offsets cannot be copied. Stop them. "
+            + SourceActivity.MembersExpire);
         List<string> reads = [.. now.ReadsSince(before), .. now.Groups.Failures, .. blocked];
         Require([.. Overridden(writes, IgnoreWrites), .. Overridden(reads, IgnoreGroups)]);
         foreach (var group in groups.Where(group => group.Ahead.Count > 0))
@@ -158,14 +183,17 @@ internal sealed class CutoverCommand(ImportSession session)
         return [.. groups];
     }
 
-    private static string EndsOf(PartitionCopy partition, SourceBounds? source) =>
-        $"{partition.Id} ends at {partition.Copied} in Baton and {(source is null ? "is gone" : $"at {source.End}")} at the source";
+    private string EndsOf(PartitionCopy partition, SourceBounds? source) =>
+        $"{partition.Id} {(session.IsDryRun ? "would end" : "ends")} at {partition.Copied} in Baton "
+        + $"and {(source is null ? "is gone" : $"at {source.End}")} at the source";
 
     private async Task<List<string>> ChangesSinceAsync(ImportPlan plan, SourceActivity before, CancellationToken ct)
     {
         var now = before with { Bounds = await session.BoundsAsync(plan.Partitions, ct) };
-        var topics = SourceTopic.AllOf(await session.ReadAsync((source, end) => source.MetadataAsync(null, end), ct)).ToHashSet();
-        var changed = plan.Topics.Where(topic => !topics.Contains(topic.Source!));
+        var topics = SourceTopic.AllOf(await session.ReadAsync((source, end) => source.MetadataAsync(null, end), ct))
+            .Select(topic => (topic.Name, topic.Mark, topic.PartitionCount))
+            .ToHashSet();
+        var changed = plan.Topics.Where(topic => !topics.Contains((topic.Name, topic.Source!.Mark, topic.Source.PartitionCount)));
         return [.. now.WritesSince(before), .. changed.Select(topic => $"{topic.Name} has been grown or deleted at the source meanwhile")];
     }
 
@@ -229,7 +257,7 @@ internal sealed class CutoverCommand(ImportSession session)
     {
         var result = new
         {
-            DryRun = Asked.Parsed.GetValue(ImportSession.DryRun),
+            DryRun = session.IsDryRun,
             Topics = plan.Topics.Select(topic => topic.Name),
             Groups = groups.Select(group => new { group.Name, WrittenOffsets = group.IsBlocked ? 0 : group.Writes.Count }),
             Warnings = _warnings,
@@ -237,6 +265,9 @@ internal sealed class CutoverCommand(ImportSession session)
         Asked.Print(result, () => Asked.Say(line));
         return exitCode;
     }
+
+    private static string NamesOf(ImportPlan plan, List<GroupCopy> groups) =>
+        $"{NamesOf(plan)} and the offsets of {Lines.Count(groups.Count, "group")}";
 
     private static string NamesOf(ImportPlan plan) =>
         $"{Lines.Count(plan.Topics.Count, "topic")} ({InWords.Few([.. plan.Topics.Select(topic => topic.Name)])})";

@@ -20,6 +20,7 @@ internal static class ImportCommand
             ClusterCommand.Reason);
         command.Subcommands.Add(CutoverCommand.Create());
         command.Subcommands.Add(VerifyImportCommand.Create());
+        command.Subcommands.Add(ImportAclsCommand.Create());
         command.Subcommands.Add(AbortCommand.Create());
         return command;
     }
@@ -34,7 +35,7 @@ internal static class ImportCommand
             throw ImportPlan.NoTopic(session);
         }
 
-        if (asked.Parsed.GetValue(ImportSession.DryRun))
+        if (session.IsDryRun)
         {
             return await ImportPreview.ShowAsync(session, plan, ct);
         }
@@ -52,7 +53,8 @@ internal static class ImportCommand
         var result = new
         {
             run.CopiedBytes,
-            Partitions = run.Partitions.Select(p => new { p.Id.Topic, Partition = p.Id.Index, EndOffset = p.Copied, p.Lag, p.Problem }),
+            Partitions = run.Partitions.Select(p =>
+                new { p.Id.Topic, Partition = p.Id.Index, EndOffset = p.Copied, p.Lag, p.Problem, p.SkippedOffsets }),
             Skipped = run.Skipped.Select(topic => new { Topic = topic.Key, Problem = topic.Value }),
         };
         asked.Print(result, () => asked.Say(run.HasProblems ? "The import is incomplete: see the errors above." : "Done."));

@@ -2,6 +2,7 @@ using Baton.Cli.Clusters;
 using Baton.Cli.KafkaClient;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Mirror;
 using Baton.Core.Topics;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
@@ -41,14 +42,23 @@ internal sealed record PlannedTopic(string Name, SourceTopic? Source, TopicView?
     /// <summary>The configs in which the existing topic differs from the source's.</summary>
     public Dictionary<string, string?> ConfigChanges => Target is null || Configs is null ? [] : Configs.ChangesOf(Target.Config);
 
+    /// <summary>What it has or gets in Baton; null for the cluster's default.</summary>
+    public int? ReplicationFactor => Target?.ReplicationFactor
+        ?? (Source is { ReplicationFactor: > 0 and var factor } ? Math.Min(factor, MetadataLimits.MaxReplicationFactor) : null);
+
+    /// <summary>The source does not show the topic that Baton's was copied from, nor a successor of it.</summary>
+    public bool IsSourceUnknown => Source is null || (Mark is { } mark && SourceTopic.ClusterIdIn(mark) != Source.ClusterId);
+
     private string? Mark => Target is null ? null : TopicImport.SourceOf(Target.Config);
+
+    public bool HasInBaton(SourcePartition partition) => partition.Index < Target?.Partitions.Count;
 }
 
 /// <summary>The selected topics. The two clusters hold all state of an import, so any command can read it anew.</summary>
 /// <param name="Topics">By name.</param>
 /// <param name="Defaults">Baton's.</param>
-/// <param name="ExistingPartitions">Of all topics in Baton.</param>
-internal sealed record ImportPlan(IReadOnlyList<PlannedTopic> Topics, TopicDefaults Defaults, int ExistingPartitions)
+/// <param name="Existing">All topics in Baton.</param>
+internal sealed record ImportPlan(IReadOnlyList<PlannedTopic> Topics, TopicDefaults Defaults, IReadOnlyList<TopicView> Existing)
 {
     private const int MaxRunning = 8;
 
@@ -69,12 +79,15 @@ internal sealed record ImportPlan(IReadOnlyList<PlannedTopic> Topics, TopicDefau
             .Where(session.Filter.Matches)
             .Order(StringComparer.Ordinal)
             .Select(name => new PlannedTopic(name, sources.GetValueOrDefault(name), targets[name].FirstOrDefault()));
-        return new([.. topics], listing.Defaults ?? TopicDefaults.Standard, listing.Topics.Sum(topic => topic.Partitions.Count));
+        return new([.. topics], listing.Defaults ?? TopicDefaults.Standard, listing.Topics);
     }
 
     /// <summary>The refusal for a selection without any topic.</summary>
     public static RefusedException NoTopic(ImportSession session) =>
         new($"the source has no topic that this user may describe and that is selected ({session.Filter}). Patterns take * and ?.");
+
+    /// <summary>The names of the topics; null if the command line selects all, and so also those that do not exist yet.</summary>
+    public List<string>? SelectedNames(ImportSession session) => session.Filter == TopicFilter.All ? null : [.. Topics.Select(t => t.Name)];
 
     public ImportPlan Only(Func<PlannedTopic, bool> keeps) => this with { Topics = [.. Topics.Where(keeps)] };
 
@@ -101,6 +114,11 @@ internal sealed record ImportPlan(IReadOnlyList<PlannedTopic> Topics, TopicDefau
     /// <summary>Gives Baton the topics, partitions and configs of the source. Returns the plan with what Baton has then.</summary>
     public async Task<ImportPlan> ApplyAsync(ImportSession session, CancellationToken ct)
     {
+        if (session.IsDryRun)
+        {
+            return this with { Topics = [.. Topics.Select(topic => topic with { Refusal = RefusalOf(topic) })] };
+        }
+
         var refusals = new string?[Topics.Count];
         await Parallel.ForAsync(
             0,
@@ -128,6 +146,10 @@ internal sealed record ImportPlan(IReadOnlyList<PlannedTopic> Topics, TopicDefau
         return this with { Topics = [.. applied] };
     }
 
+    // A topic that could be created with these partitions and configs can also be changed to have them.
+    private static string? RefusalOf(PlannedTopic topic) =>
+        topic.Problem ?? MetadataRules.CheckAll(MetadataState.Empty, CommandsFor(topic with { Target = null }))?.Detail.TrimEnd('.');
+
     private static List<MetadataCommand> CommandsFor(PlannedTopic topic)
     {
         if (topic is not { Problem: null, Source: { } source })
@@ -147,7 +169,7 @@ internal sealed record ImportPlan(IReadOnlyList<PlannedTopic> Topics, TopicDefau
                 config[KafkaNames.Setting] = topic.Name;
             }
 
-            return [new CreateTopic(stored, source.PartitionCount, Config: config)];
+            return [new CreateTopic(stored, source.PartitionCount, topic.ReplicationFactor, config)];
         }
 
         var commands = new List<MetadataCommand>();

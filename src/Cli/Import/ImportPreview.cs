@@ -1,7 +1,7 @@
+using System.Globalization;
 using Baton.Cli.KafkaClient;
 using Baton.Cli.Text;
 using Baton.Core.Api;
-using Baton.Core.Limits;
 using Spectre.Console;
 
 namespace Baton.Cli.Import;
@@ -9,33 +9,44 @@ namespace Baton.Cli.Import;
 /// <summary><c>import --dry-run</c>: what would be copied, and what Baton cannot take or does differently.</summary>
 internal static class ImportPreview
 {
-    /// <summary>About so many partitions with three replicas fit <see cref="Caps.ClusterStateBytes"/>.</summary>
-    private const int UsualMaxPartitions = 11_000;
+    /// <summary>A preview does not read a large source whole. It says so if there is more.</summary>
+    private const long MaxCheckedBytes = 256 * 1024 * 1024;
 
     private static readonly string[] AlwaysTrue =
     [
-        "Baton deletes and compacts nothing by itself before the cutover. After it, a record's age counts from when it was copied",
-        "group offsets are copied at the cutover",
-        "users, ACLs, quotas, group configs, share groups, producer ids and internal topics are not copied",
+        "Baton deletes and compacts nothing by itself before the cutover",
+        "group offsets are copied at the cutover. Producer ids and Kafka's internal topics are not copied",
+        "records that are written to Baton after the cutover are not copied back to the source",
     ];
 
     /// <summary>What Baton does differently. Each note names the topics that it applies to.</summary>
     public static List<string> NotesOf(ImportPlan plan) =>
     [
-        .. plan.Usable.SelectMany(topic => topic.Configs!.Notes.Select(note => (topic.Name, Note: note)))
+        .. plan.Usable.SelectMany(topic => NotesOf(topic).Select(note => (topic.Name, Note: note)))
             .GroupBy(topic => topic.Note, topic => topic.Name, StringComparer.Ordinal)
             .Select(same => $"{InWords.Few([.. same])}: {same.Key}"),
     ];
 
-    public static async Task<int> ShowAsync(ImportSession session, ImportPlan plan, CancellationToken ct)
+    public static async Task<int> ShowAsync(ImportSession session, ImportPlan planned, CancellationToken ct)
     {
+        await DryRunChecks.RequireWritableAsync(session.Asked, planned.Usable.Select(topic => topic.Name), endsImport: false, ct);
+        await using var run = new ImportRun(session);
+        var plan = await run.AddAsync(planned, ct);
+        await run.CatchUpAsync(ct, MaxCheckedBytes);
         var bounds = await session.BoundsAsync(plan.Partitions, ct);
         var groups = await ImportedGroups.ReadAsync(session, plan, ct);
         var topics = plan.Usable.Select(topic => new Row(topic, [.. topic.Source!.Partitions.Where(bounds.ContainsKey)
             .Select(p => new PartitionRow(p.Index, bounds[p].Start, bounds[p].Stable, bounds[p].End))])).ToList();
-        var problems = plan.Topics.Where(topic => topic.Problem is not null).Select(topic => $"{topic.Name}: {topic.Problem}").ToList();
+        var inventory = await SourceInventory.ReadAsync(session, plan, groups, ct);
+        List<string> problems =
+        [
+            .. run.Skipped.Select(topic => $"{topic.Key}: {topic.Value}"),
+            .. run.Partitions.Where(p => p.Problem is not null).Select(p => $"{p.Id}: {p.Problem}"),
+            .. await DryRunChecks.NewPartitionProblemsAsync(session.Asked, plan, ct),
+        ];
+        List<string> warnings = [.. run.Partitions.Select(p => p.Warning).OfType<string>(), .. inventory.Warnings];
+        List<string> notChecked = [.. UnreadOf(run), .. inventory.NotChecked];
         var notes = NotesOf(plan);
-        CheckSize(plan, problems, notes);
         notes.AddRange(groups.Failures);
         if (bounds.Where(p => p.Value.Stable < p.Value.End).Select(p => p.Key.ToString()).ToList() is { Count: > 0 } open)
         {
@@ -46,31 +57,54 @@ internal static class ImportPreview
         var result = new
         {
             DryRun = true,
-            Topics = topics.Select(t => new { t.Topic.Name, t.Topic.IsImporting, Configs = t.Topic.Configs!.Values, t.Partitions }),
+            Topics = topics.Select(t =>
+                new { t.Topic.Name, t.Topic.IsImporting, Configs = t.Topic.Configs!.Values, t.Partitions, t.Topic.ReplicationFactor }),
             Groups = groups.All.Select(group => new { Name = group.State.Id, group.State.State, group.State.Members, group.Offsets.Count }),
             Problems = problems,
             Notes = notes,
+            Warnings = warnings,
+            NotChecked = notChecked,
         };
         session.Asked.Print(result, () =>
         {
             Print(session.Asked.Output, topics, groups);
             notes.ForEach(note => session.Asked.Say($"Note: {note}."));
+            warnings.ForEach(warning => session.Asked.Say($"Warning: {warning}."));
+            notChecked.ForEach(subject => session.Asked.Say($"Could not check {subject}."));
             problems.ForEach(problem => session.Asked.Say($"Cannot import {problem}."));
             session.Asked.Say("Dry run: nothing was changed.");
         });
         return problems.Count > 0 ? ExitCode.Wrong : ExitCode.Clean;
     }
 
-    private static void CheckSize(ImportPlan plan, List<string> problems, List<string> notes)
+    private static IEnumerable<string> NotesOf(PlannedTopic topic)
     {
-        var total = plan.ExistingPartitions + plan.Usable.Sum(t => t.Source!.PartitionCount - (t.Target?.Partitions.Count ?? 0));
-        if (total > Caps.Channels.Max)
+        yield return (topic.Source!.ReplicationFactor, topic.ReplicationFactor) switch
         {
-            problems.Add($"all topics: Baton would have {total} partitions, and takes at most {Caps.Channels.Max}");
+            (0, _) => "the source lists no replicas, so Baton's default replication factor applies",
+            var (source, own) when source == own => $"the replication factor is {own}, as at the source",
+            var (source, own) => $"the replication factor is {source} at the source and {own} in Baton. Make them agree in a tool "
+                + "that manages the topic",
+        };
+
+        var configs = topic.Configs!.Values;
+        if (configs["cleanup.policy"].Contains("delete", StringComparison.Ordinal)
+            && long.TryParse(configs["retention.ms"], CultureInfo.InvariantCulture, out var retentionMs) && retentionMs > 0)
+        {
+            yield return $"retention starts again at the copy, so a record of any age may be kept for another {Lines.Span(retentionMs)}";
         }
-        else if (total > UsualMaxPartitions)
+
+        foreach (var note in topic.Configs.Notes)
         {
-            notes.Add($"Baton would have {total} partitions. About {UsualMaxPartitions} fit with three replicas, and it refuses the rest");
+            yield return note;
+        }
+    }
+
+    private static IEnumerable<string> UnreadOf(ImportRun run)
+    {
+        if (run.Partitions.Where(p => p.IsActive && p.Copied < p.Goal).Select(p => p.Id.ToString()).ToList() is { Count: > 0 } unread)
+        {
+            yield return $"the size and format of all batches of {InWords.Few(unread)}. A preview reads {Lines.Bytes(MaxCheckedBytes)}";
         }
     }
 

@@ -5,12 +5,13 @@ using Baton.Core.Api;
 
 namespace Baton.Cli.Import;
 
-/// <summary>Prints the lag every few seconds while it changes, and each stopped partition once.</summary>
+/// <summary>Prints the lag every few seconds while it changes, and each stopped or overtaken partition once.</summary>
 internal sealed class ImportProgress(Asked asked, Copier copier)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     private readonly HashSet<SourcePartition> _reported = [];
+    private readonly HashSet<SourcePartition> _warned = [];
     private long _lastTime = Machine.Time.GetTimestamp();
     private long _lastBytes;
     private string? _lastLine;
@@ -22,6 +23,11 @@ internal sealed class ImportProgress(Asked asked, Copier copier)
         foreach (var same in stopped.Where(p => _reported.Add(p.Id)).GroupBy(p => p.Problem, StringComparer.Ordinal))
         {
             await ExitCode.SayAsync(Printable.Plain($"Stopped {InWords.Few([.. same.Select(p => p.Id.ToString())])}: {same.Key}."));
+        }
+
+        foreach (var overtaken in copier.Partitions.Where(p => p.Warning is not null && _warned.Add(p.Id)))
+        {
+            await ExitCode.SayAsync(Printable.Plain($"Warning: {overtaken.Warning}."));
         }
 
         var elapsed = Machine.Time.GetElapsedTime(_lastTime);
@@ -39,6 +45,16 @@ internal sealed class ImportProgress(Asked asked, Copier copier)
         }
 
         (_lastTime, _lastBytes, _lastLine) = (Machine.Time.GetTimestamp(), copier.CopiedBytes, line);
+    }
+
+    /// <summary>A dry run copies nothing, and its command reports the partitions.</summary>
+    public void ReportDryRun()
+    {
+        if (Machine.Time.GetElapsedTime(_lastTime) >= Interval)
+        {
+            _lastTime = Machine.Time.GetTimestamp();
+            asked.Say($"Checked {Lines.Bytes(copier.CopiedBytes)} of what remains to be copied.");
+        }
     }
 
     private string Lag()

@@ -42,11 +42,11 @@ internal sealed class ImportRun : IAsyncDisposable
         foreach (var topic in applied.Topics)
         {
             _seen.Add(topic.Name);
-            if (topic.Problem is null)
+            if (topic is { Problem: null, Target: { } target })
             {
-                _importing[topic.Name] = topic.Target!;
+                _importing[topic.Name] = target;
             }
-            else if (_skipped.TryAdd(topic.Name, topic.Problem))
+            else if (topic.Problem is { } problem && _skipped.TryAdd(topic.Name, problem) && !_session.IsDryRun)
             {
                 await ExitCode.SayAsync(Printable.Plain($"Cannot import {topic.Name}: {topic.Problem}."));
             }
@@ -56,11 +56,18 @@ internal sealed class ImportRun : IAsyncDisposable
         return applied;
     }
 
-    /// <summary>Copies what was committed when the partitions were added.</summary>
-    public async Task CatchUpAsync(CancellationToken ct)
+    /// <summary>Copies what was committed when the partitions were added, or about <paramref name="maxBytes"/> of it.</summary>
+    public async Task CatchUpAsync(CancellationToken ct, long maxBytes = long.MaxValue)
     {
+        if (_session.IsDryRun)
+        {
+            // Only a fetch shows whether the user may read a partition, also one that has nothing to copy yet.
+            await _copier.StepAsync(_ => true, ct);
+        }
+
         var (copied, movedAt) = (0m, Machine.Time.GetTimestamp());
-        while (Partitions.Where(p => p is { IsActive: true, IsBeforeGoal: true }).ToList() is { Count: > 0 } behind)
+        while (CopiedBytes < maxBytes
+            && Partitions.Where(p => p is { IsActive: true, IsBeforeGoal: true }).ToList() is { Count: > 0 } behind)
         {
             if (Partitions.Sum(p => (decimal)p.Copied) is var now && now != copied)
             {
@@ -74,11 +81,11 @@ internal sealed class ImportRun : IAsyncDisposable
             }
 
             await _copier.StepAsync(p => p.IsBeforeGoal, ct);
-            await _progress.ReportAsync();
+            await ReportAsync(isLast: false);
         }
 
         await _copier.FlushAsync(ct);
-        await _progress.ReportAsync(isLast: true);
+        await ReportAsync(isLast: true);
     }
 
     /// <summary>Follows the source, also its new topics and partitions, until every partition has been cut over or has stopped.</summary>
@@ -115,6 +122,18 @@ internal sealed class ImportRun : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _copier.DisposeAsync();
+
+    private async Task ReportAsync(bool isLast)
+    {
+        if (_session.IsDryRun)
+        {
+            _progress.ReportDryRun();
+        }
+        else
+        {
+            await _progress.ReportAsync(isLast);
+        }
+    }
 
     private async Task RefreshAsync(CancellationToken ct)
     {

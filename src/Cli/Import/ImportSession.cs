@@ -38,6 +38,9 @@ internal sealed record ImportSession(Asked Asked, TopicFilter Filter, SourceClus
 
     public static Option<bool> DryRun { get; } = new("--dry-run") { Description = "Show what would be done, and change nothing." };
 
+    /// <summary>The command takes the steps of a real run, and checks each write instead of making it.</summary>
+    public bool IsDryRun => Asked.Parsed.GetValue(DryRun);
+
     /// <summary>Makes a command that connects to both clusters. An address or a secret that is wrong fails it at once.</summary>
     public static Command Command(
         string name, string description, Func<ImportSession, CancellationToken, Task<int>> runAsync, params Option[] options) =>
@@ -70,12 +73,12 @@ internal sealed record ImportSession(Asked Asked, TopicFilter Filter, SourceClus
             return [];
         }
 
-        // In this order, because each only grows and is at most the next.
+        // In this order, because each only grows: a last stable offset below an earlier high watermark proves an open transaction.
         var starts = await ReadAsync((source, end) => source.ListOffsetsAsync(partitions, LogPosition.Start, end), ct);
-        var stable = await ReadAsync((source, end) => source.ListOffsetsAsync(partitions, LogPosition.LastStable, end), ct);
         var ends = await ReadAsync((source, end) => source.ListOffsetsAsync(partitions, LogPosition.HighWatermark, end), ct);
+        var stable = await ReadAsync((source, end) => source.ListOffsetsAsync(partitions, LogPosition.LastStable, end), ct);
         return partitions.Where(p => starts.ContainsKey(p) && stable.ContainsKey(p) && ends.ContainsKey(p))
-            .ToDictionary(p => p, p => new SourceBounds(starts[p], Math.Max(starts[p], stable[p]), ends[p]));
+            .ToDictionary(p => p, p => new SourceBounds(starts[p], Math.Max(starts[p], stable[p]), Math.Max(stable[p], ends[p])));
     }
 
     private static async Task<int> RunAsync(Asked asked, Func<ImportSession, CancellationToken, Task<int>> runAsync, CancellationToken ct)

@@ -60,6 +60,9 @@ internal sealed class ImportTarget(ClusterApi cluster, CallRetries retries)
     public Task<GroupView?> GroupAsync(string name, CancellationToken ct) =>
         retries.RunAsync(end => GroupListing.FindAsync(cluster, name, end), ct);
 
+    public Task<UsersView> UsersAsync(CancellationToken ct) =>
+        retries.RunAsync(end => MetadataClient.AskAsync<UsersView>(cluster, "users", end), ct);
+
     /// <summary>Writes commands, all or none. A refusal may mean that an earlier attempt has succeeded.</summary>
     public Task ChangeAsync(IReadOnlyList<MetadataCommand> commands, CancellationToken ct) =>
         retries.RunAsync(end => MetadataClient.WriteAsync(cluster, commands, end), ct);

@@ -15,6 +15,12 @@ internal sealed record ImportedGroups(IReadOnlyList<ImportedGroup> All, IReadOnl
 {
     private const int MaxRunning = 8;
 
+    /// <summary>Every group that the source lists, whatever its type and its topics.</summary>
+    public IReadOnlyList<ListedGroup> Listed { get; init; } = [];
+
+    /// <summary>A warning for each group whose protocol Baton does not serve.</summary>
+    public IEnumerable<string> Unsupported => Listed.Select(WarningOf).OfType<string>().Order(StringComparer.Ordinal);
+
     public static async Task<ImportedGroups> ReadAsync(ImportSession session, ImportPlan plan, CancellationToken ct)
     {
         IReadOnlyList<ListedGroup> listed;
@@ -49,6 +55,17 @@ internal sealed record ImportedGroups(IReadOnlyList<ImportedGroup> All, IReadOnl
                     failures.Add($"the offsets of group {name} cannot be read: {e.Message} {e.Advice.TrimEnd('.')}");
                 }
             });
-        return new([.. groups.OrderBy(group => group.State.Id, StringComparer.Ordinal)], [.. failures.Order(StringComparer.Ordinal)]);
+        return new([.. groups.OrderBy(group => group.State.Id, StringComparer.Ordinal)], [.. failures.Order(StringComparer.Ordinal)])
+        {
+            Listed = listed,
+        };
     }
+
+    private static string? WarningOf(ListedGroup group) => group.Type.ToUpperInvariant() switch
+    {
+        "CLASSIC" or "CONSUMER" or "" => null,
+        "SHARE" => $"share group {group.GroupId} will stop working: Baton has no share groups, and its position is not copied",
+        "STREAMS" => $"streams group {group.GroupId} will stop working until its application sets group.protocol=classic",
+        _ => $"group {group.GroupId} will stop working: Baton has no groups of type {group.Type}",
+    };
 }

@@ -24,6 +24,14 @@ internal sealed class PartitionCheck(ImportSession session, PlannedTopic topic, 
     /// <summary>Offsets at the beginning that only one side still has.</summary>
     public long Expired { get; private set; }
 
+    /// <summary>The batches that decompress to too much to be compared: their counts of records by their offsets.</summary>
+    public SortedDictionary<long, int> Oversized { get; } = [];
+
+    public long OversizedRecords => Oversized.Values.Sum(count => (long)count);
+
+    /// <summary>Why the comparison ended early. That says nothing about the remaining records.</summary>
+    public string? Failure { get; set; }
+
     /// <summary>The first difference in the last offsets that were copied, if there is one.</summary>
     public async Task<string?> CompareTailAsync(ImportPosition copied, SourceBounds source, CancellationToken ct)
     {
@@ -76,7 +84,7 @@ internal sealed class PartitionCheck(ImportSession session, PlannedTopic topic, 
         }
         catch (Exception e) when (IsUnreadable(e))
         {
-            Records.Differ($"it cannot be compared to its end: {e.Message.TrimEnd('.')}");
+            Failure = e.Message.TrimEnd('.');
         }
     }
 
@@ -154,8 +162,41 @@ internal sealed class PartitionCheck(ImportSession session, PlannedTopic topic, 
 
     private async Task<RecordPage> ReadBatonAsync(long offset, CancellationToken ct)
     {
-        var page = await session.Target.ReadAsync(id.Topic, id.Index, offset, ct);
-        return new(page.Messages.Select(RecordOf), page.NextOffset, IsDeleted: page.Messages.Count == 0 && offset < page.StartOffset);
+        try
+        {
+            var page = await session.Target.ReadAsync(id.Topic, id.Index, offset, ct);
+            return new(page.Messages.Select(RecordOf), page.NextOffset, IsDeleted: page.Messages.Count == 0 && offset < page.StartOffset);
+        }
+        catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.PayloadTooLarge))
+        {
+            // Baton's next batch is oversized. If the source's is too, it tells where to continue.
+            var source = await ReadSourceAsync(offset, FetchBytes, ct);
+            if (source.Batches is not [var first, ..])
+            {
+                return source;
+            }
+
+            if (RecordsOf(first).Any())
+            {
+                throw;
+            }
+
+            return new([], first.BaseOffset + first.LastOffsetDelta + 1);
+        }
+    }
+
+    private IEnumerable<KafkaRecord> RecordsOf(RecordBatch batch)
+    {
+        try
+        {
+            return batch.Records(RecordBatch.MaxUnpackedBytes);
+        }
+        catch (KafkaFormatException e) when (e.Error == KafkaError.MessageTooLarge)
+        {
+            Oversized[batch.BaseOffset] = batch.Count;
+            Records.AddUnreadable(batch.BaseOffset);
+            return [];
+        }
     }
 
     private async Task<RecordPage> ReadSourceAsync(long offset, int fetchBytes, CancellationToken ct)
@@ -179,7 +220,7 @@ internal sealed class PartitionCheck(ImportSession session, PlannedTopic topic, 
         var read = CommittedBatches.Of(fetched, offset);
         return read.Problem is not null && read.Next == offset
             ? throw new InvalidDataException(read.Problem)
-            : new(read.Batches.SelectMany(batch => batch.Records(RecordBatch.MaxUnpackedBytes)), read.Next);
+            : new(read.Batches.SelectMany(RecordsOf), read.Next) { Batches = read.Batches };
     }
 
     private async Task<SourceBounds> SourceBoundsAsync(CancellationToken ct) =>

@@ -8,7 +8,7 @@ namespace Baton.Cli.Import;
 /// How far one partition is copied. It decides what to write and when to stop, and makes no call. Baton's end is the only checkpoint:
 /// <c>copied ≤ sent ≤ next fetch</c>, and after a crash all three begin there.
 /// </summary>
-internal sealed class PartitionCopy(SourcePartition id, Guid sourceTopicId, TopicView target, SourceBounds source, ImportPosition position)
+internal sealed class PartitionCopy(SourcePartition id, Guid sourceTopicId, TopicView? target, SourceBounds source, ImportPosition position)
 {
     /// <summary>With its envelope, a write of this size is one append to the storage account.</summary>
     private const int WriteBytes = 3_500_000;
@@ -21,7 +21,8 @@ internal sealed class PartitionCopy(SourcePartition id, Guid sourceTopicId, Topi
 
     public SourcePartition Id => id;
 
-    public TopicView Target => target;
+    /// <summary>Null in the dry run for a new topic.</summary>
+    public TopicView? Target => target;
 
     /// <summary>The source's offsets, as last seen.</summary>
     public SourceBounds Source { get; private set; } = source;
@@ -45,8 +46,16 @@ internal sealed class PartitionCopy(SourcePartition id, Guid sourceTopicId, Topi
     /// <summary>Whether more must be fetched to reach <see cref="Goal"/>, or to follow the source's start.</summary>
     public bool IsBeforeGoal => _sent.EndOffset < Goal || _sent.StartOffset < Source.Start;
 
-    /// <summary>Until its first write a copy begins wherever the source starts, so retention at the source cannot overtake it.</summary>
-    public FetchPosition Next => new(id, _sent.EndOffset == 0 ? Source.Start : _sent.EndOffset, sourceTopicId, _lastEpoch);
+    /// <summary>Offsets that the source deleted before this run could copy them, not counting those before the first write.</summary>
+    public long SkippedOffsets { get; private set; }
+
+    /// <summary>Names the first of the <see cref="SkippedOffsets"/>.</summary>
+    public string? Warning { get; private set; }
+
+    /// <summary>It skips what the source has deleted: a copy that had kept up would have deleted that too.</summary>
+    public FetchPosition Next => _sent.EndOffset < Source.Start
+        ? new(id, Source.Start, sourceTopicId, NoEpoch)
+        : new(id, _sent.EndOffset, sourceTopicId, _lastEpoch);
 
     public void Stop(string problem) => Problem ??= problem.TrimEnd('.');
 
@@ -70,10 +79,17 @@ internal sealed class PartitionCopy(SourcePartition id, Guid sourceTopicId, Topi
         var hasMoved = read.Next > _sent.EndOffset || Math.Min(Source.Start, read.Next) > _sent.StartOffset;
         if (read.Next > offset || (hasMoved && read.Problem is null))
         {
+            if (_sent.EndOffset > 0 && offset > _sent.EndOffset)
+            {
+                (SkippedOffsets, _lastEpoch) = (SkippedOffsets + offset - _sent.EndOffset, NoEpoch);
+                Warning ??= $"{id}: the source has deleted offsets {_sent.EndOffset} to {offset - 1} before they were copied. "
+                    + "The copy follows the source's start";
+            }
+
             foreach (var (body, to) in read.Join(WriteBytes))
             {
                 var start = Math.Min(Source.Start, to);
-                writes.Add((new ImportWrite(target.TopicId, _sent.EndOffset, to, start), body));
+                writes.Add((new ImportWrite(target?.TopicId ?? 0, _sent.EndOffset, to, start), body));
                 _sent = new ImportPosition(start, to);
             }
         }
@@ -92,7 +108,7 @@ internal sealed class PartitionCopy(SourcePartition id, Guid sourceTopicId, Topi
         }
     }
 
-    /// <summary>Stops unless the next fetch lies within these offsets of the source. Null means that the partition is gone.</summary>
+    /// <summary>Stops if the next fetch lies beyond these offsets of the source. Null means that the partition is gone.</summary>
     public void OnBounds(SourceBounds? bounds)
     {
         // A broker also reports "out of range" for a leader epoch that it no longer knows.
@@ -100,10 +116,6 @@ internal sealed class PartitionCopy(SourcePartition id, Guid sourceTopicId, Topi
         if (bounds is null)
         {
             Stop("the source's topic was deleted. `baton import abort` ends its import");
-        }
-        else if (Next.Offset < bounds.Start)
-        {
-            Stop($"the source has deleted offsets {Next.Offset} to {bounds.Start - 1} before they were copied. {PlannedTopic.StartOver}");
         }
         else if (Next.Offset > bounds.End)
         {

@@ -19,12 +19,14 @@ internal sealed class RecordComparison(bool sourceCompacts, bool batonCompacts)
     /// <summary>By the hash of the key: records that one side lacks, and that nothing has replaced so far.</summary>
     private readonly Dictionary<UInt128, (long Offset, bool IsInBaton)> _open = [];
 
+    private long _lastUnreadable = -1;
+
     public long Equal { get; private set; }
 
     /// <summary>Records that one side has compacted away.</summary>
     public long Compacted { get; private set; }
 
-    /// <summary>Records that one compacting side lacks, and for whose keys there was no room.</summary>
+    /// <summary>Records that one compacting side lacks, and whose replacement could not be searched for.</summary>
     public long Unchecked { get; private set; }
 
     public long Differences { get; private set; }
@@ -77,12 +79,22 @@ internal sealed class RecordComparison(bool sourceCompacts, bool batonCompacts)
         }
     }
 
+    /// <summary>A batch whose keys are unknown, and which may so replace any earlier record.</summary>
+    public void AddUnreadable(long offset) => _lastUnreadable = Math.Max(_lastUnreadable, offset);
+
     /// <summary>Counts what nothing has replaced as differences, unless it lies below <paramref name="start"/> by now.</summary>
     public void Finish(long start)
     {
         foreach (var (offset, isInBaton) in _open.Values.Where(record => record.Offset >= start).OrderBy(record => record.Offset))
         {
-            Differ($"{OnlyIn(offset, isInBaton)}, and no later record has its key");
+            if (offset < _lastUnreadable)
+            {
+                Unchecked++;
+            }
+            else
+            {
+                Differ($"{OnlyIn(offset, isInBaton)}, and no later record has its key");
+            }
         }
 
         _open.Clear();

@@ -6,7 +6,11 @@ namespace Baton.Cli.Import;
 /// <param name="Records">They may begin before the offset that was asked for.</param>
 /// <param name="Next">Where the next read continues.</param>
 /// <param name="IsDeleted">The offset has been deleted, and the log now starts at <paramref name="Next"/>.</param>
-internal sealed record RecordPage(IEnumerable<KafkaRecord> Records, long Next, bool IsDeleted = false);
+internal sealed record RecordPage(IEnumerable<KafkaRecord> Records, long Next, bool IsDeleted = false)
+{
+    /// <summary>On a page of the source, the batches of its records.</summary>
+    public IReadOnlyList<RecordBatch> Batches { get; init; } = [];
+}
 
 /// <summary>Reads one side's committed records from <paramref name="from"/> up to <paramref name="to"/>, a page at a time.</summary>
 internal sealed class RecordCursor(string side, Func<long, CancellationToken, Task<RecordPage>> readAsync, long from, long to) : IDisposable

@@ -7,6 +7,10 @@ namespace Baton.Cli.Import;
 /// <summary>The source's offsets and groups at one time. Two of them show whether applications still use the topics.</summary>
 internal sealed record SourceActivity(IReadOnlyDictionary<SourcePartition, SourceBounds> Bounds, ImportedGroups Groups)
 {
+    /// <summary>No broker tells a stopped member from an idle one, so the advice covers both.</summary>
+    public const string MembersExpire = "A stopped Kafka Streams, static or crashed member stays until its session times out, "
+        + "by default after 45 s: wait for that, and repeat the command";
+
     public static async Task<SourceActivity> ReadAsync(ImportSession session, ImportPlan plan, CancellationToken ct)
     {
         var groups = await ImportedGroups.ReadAsync(session, plan, ct);
@@ -35,7 +39,8 @@ internal sealed record SourceActivity(IReadOnlyDictionary<SourcePartition, Sourc
         {
             if (state.IsActive)
             {
-                yield return $"group {state.Id} is active at the source, with {Lines.Count(state.Members, "member")}. Stop its consumers";
+                var members = state.Members > 0 ? $"with {Lines.Count(state.Members, "member")}" : $"in state {state.State}";
+                yield return $"group {state.Id} is active at the source, {members}. Stop any consumer that still runs. {MembersExpire}";
             }
             else if (offsets.Any(o => o.Value.Offset != earlier.GetValueOrDefault(state.Id)?.GetValueOrDefault(o.Key)?.Offset))
             {

@@ -9,7 +9,8 @@ namespace Baton.Cli.Import;
 /// <param name="ClusterId">Empty if the source reports none.</param>
 /// <param name="Id">Empty before Kafka 2.8.</param>
 /// <param name="PartitionCount">How many partitions it has.</param>
-internal sealed record SourceTopic(string Name, string ClusterId, Guid Id, int PartitionCount)
+/// <param name="ReplicationFactor">The fewest replicas of a partition, since a reassignment adds some. 0 if it lists none.</param>
+internal sealed record SourceTopic(string Name, string ClusterId, Guid Id, int PartitionCount, int ReplicationFactor)
 {
     /// <summary>Brokers do not flag all of these as internal.</summary>
     private static readonly string[] Internal =
@@ -23,7 +24,8 @@ internal sealed record SourceTopic(string Name, string ClusterId, Guid Id, int P
     /// <summary>All but the internal topics, and those that are just being created.</summary>
     public static IEnumerable<SourceTopic> AllOf(MetadataResponse metadata) => metadata.Topics
         .Where(t => t is { Name: not null, IsInternal: false, Partitions.Count: > 0 } && !Internal.Contains(t.Name, StringComparer.Ordinal))
-        .Select(t => new SourceTopic(t.Name!, metadata.ClusterId ?? "", t.TopicId, t.Partitions.Count));
+        .Select(t => new SourceTopic(
+            t.Name!, metadata.ClusterId ?? "", t.TopicId, t.Partitions.Count, t.Partitions.Min(p => p.Replicas.Count)));
 
     public static string ClusterIdIn(string mark) => mark[..Math.Max(0, mark.LastIndexOf('/'))];
 

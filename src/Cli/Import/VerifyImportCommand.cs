@@ -2,6 +2,7 @@ using System.CommandLine;
 using Baton.Cli.Clusters;
 using Baton.Cli.Text;
 using Baton.Core.Api;
+using Baton.Kafka.Records;
 using Spectre.Console;
 
 namespace Baton.Cli.Import;
@@ -39,14 +40,20 @@ internal static class VerifyImportCommand
 
         List<string> differences =
         [
-            .. comparable[false].Select(topic => $"{topic.Name}: {topic.Problem}"),
+            .. comparable[false].Where(topic => !topic.IsSourceUnknown).Select(topic => $"{topic.Name}: {topic.Problem}"),
             .. checks.Where(check => check.Records.Differences > 0).Select(DifferencesOf),
         ];
+        List<string> failures =
+        [
+            .. comparable[false].Where(topic => topic.IsSourceUnknown).Select(topic => $"{topic.Name}: {topic.Problem}"),
+            .. checks.Where(check => check.Failure is not null).Select(check => $"{check.Id} to its end: {check.Failure}"),
+        ];
+        List<string> notChecked = [.. failures, .. checks.SelectMany(UncheckedOf)];
         var topics = checks.GroupBy(check => check.Id.Topic, StringComparer.Ordinal).Select(Row.Of).ToList();
         var missing = selected.Topics.Where(topic => topic.Target is null).Select(topic => topic.Name).ToList();
-        var result = new { Topics = topics, NotImported = missing, Differences = differences };
-        asked.Print(result, () => Print(asked, topics, missing, differences));
-        return differences.Count > 0 ? ExitCode.Wrong : ExitCode.Clean;
+        var result = new { Topics = topics, NotImported = missing, Differences = differences, NotChecked = notChecked };
+        asked.Print(result, () => Print(asked, topics, missing, differences, notChecked));
+        return differences.Count > 0 ? ExitCode.Wrong : failures.Count > 0 ? ExitCode.CannotLook : ExitCode.Clean;
     }
 
     private static async Task CompareAsync(ImportSession session, List<PartitionCheck> checks, CancellationToken ct)
@@ -64,7 +71,7 @@ internal static class VerifyImportCommand
                 }
                 else
                 {
-                    check.Records.Differ("the source's topic was deleted");
+                    check.Failure = "the source's topic was deleted";
                 }
             });
         while (await Task.WhenAny(comparing, Task.Delay(ProgressInterval, Machine.Time, CancellationToken.None)) != comparing)
@@ -79,7 +86,22 @@ internal static class VerifyImportCommand
     private static string DifferencesOf(PartitionCheck check) => $"{check.Id}: {check.Records.FirstDifference}"
         + (check.Records.Differences > 1 ? $", and {Lines.Number(check.Records.Differences - 1)} more" : "");
 
-    private static void Print(Asked asked, List<Row> topics, List<string> missing, List<string> differences)
+    private static IEnumerable<string> UncheckedOf(PartitionCheck check)
+    {
+        if (check.Oversized.Count > 0)
+        {
+            yield return $"{Lines.Count(check.OversizedRecords, "record")} of {check.Id}: a batch decompresses to more than "
+                + $"{Lines.Bytes(RecordBatch.MaxUnpackedBytes)}, at offset {InWords.Few([.. check.Oversized.Keys.Select(Lines.Number)])}";
+        }
+
+        if (check.Records.Unchecked > 0)
+        {
+            yield return $"that compaction explains {Lines.Count(check.Records.Unchecked, "record")} of {check.Id}: "
+                + (check.Oversized.Count > 0 ? "such a batch may replace them" : "it has too many keys");
+        }
+    }
+
+    private static void Print(Asked asked, List<Row> topics, List<string> missing, List<string> differences, List<string> notChecked)
     {
         var table = Lines.Columns("TOPIC", "PARTITIONS", "EQUAL", "COMPACTED", "EXPIRED", "DIFFERENCES");
         foreach (var row in topics)
@@ -89,11 +111,7 @@ internal static class VerifyImportCommand
         }
 
         asked.Output.Rows(table, "topic could be compared");
-        foreach (var row in topics.Where(row => row.Unchecked > 0))
-        {
-            asked.Say($"Note: {row.Topic} has too many keys to check that compaction explains {Lines.Count(row.Unchecked, "record")}.");
-        }
-
+        notChecked.ForEach(subject => asked.Say($"Could not check {subject}."));
         if (missing.Count > 0)
         {
             asked.Say($"Note: not in Baton, and so not compared: {InWords.Few(missing)}.");
@@ -102,7 +120,8 @@ internal static class VerifyImportCommand
         differences.ForEach(difference => asked.Say($"! {difference}."));
         asked.Say(differences.Count > 0
             ? "The source and Baton differ."
-            : $"No difference in {Lines.Count(topics.Sum(row => row.Equal), "record")} of {Lines.Count(topics.Count, "topic")}.");
+            : $"No difference in {Lines.Count(topics.Sum(row => row.Equal), "record")} of {Lines.Count(topics.Count, "topic")}."
+                + (notChecked.Count > 0 ? " The rest could not be checked." : ""));
     }
 
     private sealed record Row(string Topic, int Partitions, long Equal, long Compacted, long Expired, long Unchecked, long Differences)
@@ -113,7 +132,7 @@ internal static class VerifyImportCommand
             checks.Sum(check => check.Records.Equal),
             checks.Sum(check => check.Records.Compacted),
             checks.Sum(check => check.Expired),
-            checks.Sum(check => check.Records.Unchecked),
+            checks.Sum(check => check.Records.Unchecked + check.OversizedRecords),
             checks.Sum(check => check.Records.Differences));
     }
 }

@@ -37,6 +37,11 @@ internal sealed class KafkaConnection : IAsyncDisposable
         [typeof(DescribeGroupsRequest)] = (0, 4),
         [typeof(ConsumerGroupDescribeRequest)] = (0, 0),
         [typeof(OffsetFetchRequest)] = (2, 7),
+        [typeof(DescribeAclsRequest)] = (1, 3),
+        [typeof(DescribeUserScramCredentialsRequest)] = (0, 0),
+        [typeof(DescribeClientQuotasRequest)] = (0, 0),
+        [typeof(DescribeDelegationTokenRequest)] = (0, 1),
+        [typeof(ListConfigResourcesRequest)] = (0, 1),
     };
 
     private readonly byte[] _clientId;
@@ -116,7 +121,7 @@ internal sealed class KafkaConnection : IAsyncDisposable
             known.Highest = FetchTopic.FirstVersionById - 1;
         }
 
-        var api = KafkaApi.All.First(a => a.Request == request.GetType());
+        var api = KafkaApi.All.Append(DescribeDelegationTokenRequest.Api).First(a => a.Request == request.GetType());
         var served = _served.FirstOrDefault(range => range.ApiKey == api.Key);
         if (served is null || served.MaxVersion < known.Lowest || served.MinVersion > known.Highest)
         {

@@ -36,7 +36,10 @@ internal sealed class SourceCluster : IAsyncDisposable
         _router = new SourceRouter(_pool, bootstrap);
         _fetcher = new SourceFetcher(_pool, _router);
         _groups = new SourceGroups(_pool, _router);
+        Admin = new SourceAdmin(_pool, _router);
     }
+
+    public SourceAdmin Admin { get; }
 
     /// <summary>Logs in at one of the servers. It does not retry: a first failure is most likely a mistake.</summary>
     /// <exception cref="CannotLookException">An address is invalid, or no server lets this client in.</exception>

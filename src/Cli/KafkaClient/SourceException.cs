@@ -33,6 +33,7 @@ internal sealed class SourceException(string problem, string advice) : CannotLoo
             KafkaError.TopicAuthorizationFailed => $"Give the user the ACL {operation} on the topic.",
             KafkaError.GroupAuthorizationFailed => $"Give the user the ACL {operation} on the group.",
             KafkaError.ClusterAuthorizationFailed => $"Give the user the ACL {operation} on the cluster.",
+            KafkaError.DelegationTokenRequestNotAllowed => "Log in with a password or a client certificate.",
             KafkaError.UnstableOffsetCommit => "An open transaction has committed offsets for it. Let that transaction end.",
             _ => "Check the source's brokers and their logs.",
         };

@@ -13,15 +13,30 @@ public sealed class PartitionCopyTests
     [Theory]
     [InlineData(0, 50, 60, null)]
     [InlineData(50, 50, 50, null)]
-    [InlineData(49, 50, 60, "the source has deleted offsets 49 to 49 before they were copied")]
+    [InlineData(49, 50, 60, null)]
     [InlineData(61, 50, 60, "the source was truncated: it ends at offset 60, and Baton at 61")]
-    public void A_copy_continues_only_within_the_sources_offsets(long copied, long start, long end, string? problem)
+    public void A_copy_stops_only_beyond_the_sources_offsets(long copied, long start, long end, string? problem)
     {
         var copy = CopyAt(copied);
 
         copy.OnBounds(new SourceBounds(start, end, end));
 
         Assert.Equal(problem, copy.Problem?.Split(". ")[0]);
+    }
+
+    [Theory]
+    [InlineData("48-59", 60)]
+    [InlineData("", 50)]
+    public void A_copy_follows_a_start_that_has_overtaken_it(string batches, long end)
+    {
+        var copy = CopyAt(0);
+        WritesOf(copy, "0-9", start: 0);
+        copy.OnBounds(new SourceBounds(50, end, end));
+
+        Assert.Equal([new ImportWrite(3, 10, end, 50)], WritesOf(copy, batches, start: 50));
+
+        Assert.Equal((true, 40), (copy.IsActive, copy.SkippedOffsets));
+        Assert.Contains("offsets 10 to 49", copy.Warning, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -17,6 +17,33 @@ public sealed class MirroredCutoverTests
     private const string Topic = "orders", Group = "billing", Cutover = "cutover --yes --quiet-time 1";
 
     [Fact]
+    public Task A_dry_run_is_refused_where_the_real_run_would_be() => RunAsync(async move =>
+    {
+        await move.ExpectAsync($"{Cutover} --dry-run", 0, "ready for a cutover");
+        await move.Cluster.ExpectAsync("import abort --dry-run -c b", 1, "takes no writes");
+
+        move.Cluster.B.KillForNow();
+        await move.Cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+
+        await move.ExpectAsync($"{Cutover} --dry-run", 1, "cluster b must confirm");
+        await move.ExpectAsync("abort --keep --dry-run", 1, "cluster b must confirm");
+        await move.ExpectAsync("abort --dry-run");
+    });
+
+    [Fact]
+    public Task The_secondary_follows_a_start_that_has_overtaken_the_import() => RunAsync(async move =>
+    {
+        await move.WriteAsync(Topic, 0, 5);
+        await move.DeleteRecordsAsync(Topic, 0, 13);
+
+        await move.ExpectAsync(Cutover, 0, "deleted offsets 10 to 12");
+
+        await move.Cluster.Pair.UntilEqualAsync();
+        await LosePrimaryAsync(move);
+        await AssertWholeAsync(move, count: 2);
+    });
+
+    [Fact]
     public Task A_cutover_times_out_while_the_secondary_lacks_records_and_a_repeat_continues() => RunAsync(async move =>
     {
         const string reason = "cluster b has not confirmed the imported records of orders-0";

@@ -1,4 +1,5 @@
 using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Kafka;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
@@ -115,7 +116,7 @@ public sealed class CopyTests
         await move.ExpectAsync("--once", 1, Expired, "recreated: the source's topic was deleted and created again", "Cannot import taken");
         await move.UntilEqualAsync("good");
         Assert.Empty((await move.ReadAsync(move.Target, "taken"))[0].Messages);
-        await move.ExpectAsync("cutover --yes --quiet-time 1 --include expired --ignore-writes", 1, "no topic was cut over", Expired);
+        Assert.Equal(5, (await move.UntilEqualAsync("expired"))[0].LogStart);
 
         // Baton itself stands for another source with a topic of the same name.
         var other = Move.OptionFor(move.Cluster, move.Target);
@@ -141,12 +142,33 @@ public sealed class CopyTests
         var lost = RecordBatch.Of([RecordCalls.RecordOf(3) with { Offset = 3 }, RecordCalls.RecordOf(4) with { Offset = 4 }]);
         var path = new ImportWrite(copy.TopicId, 3, 5, 0).PathOf(copy.Partitions[0].Channel);
         Assert.Equal(5, (await move.Target.Client.SendAsync<ImportPosition>(path, new ReadOnlyMemory<byte>(lost))).Value.EndOffset);
-        await move.ExpectAsync("--once", 1, "Stopped Orders-0: the source was truncated or created again: offset 3 differs in its key");
+        const string Truncated = "Orders-0: the source was truncated or created again: offset 3 differs in its key";
+        await move.ExpectAsync("--dry-run", 1, $"Cannot import {Truncated}");
+        await move.ExpectAsync("cutover --dry-run --quiet-time 1", 1, Truncated);
+        await move.ExpectAsync("--once", 1, $"Stopped {Truncated}");
 
         await move.ExpectAsync("abort --keep --yes", 0, "Made 1 topic (Orders) writable.");
         Assert.Equal(KafkaError.None, await move.TryWriteToTargetAsync(Topic));
         await move.DeleteRecordsAsync(Topic, 0, 1);
         (await move.ExpectAsync("verify", 1, "Orders-0: offset 3 differs in its key, and 1 more")).Row("Orders 1 2 0 1 2");
+    });
+
+    [Fact]
+    public Task What_verify_cannot_read_is_no_difference() => Move.RunAsync(async move =>
+    {
+        var id = await move.Admin.CreateTopicAsync(Topic, 1);
+        await move.WriteAsync(Topic, 0, 2);
+        await move.WriteOversizedAsync(Topic);
+        await move.WriteAsync(Topic, 0, 3);
+        await move.ExpectAsync("--once");
+
+        await move.ExpectAsync("verify", 0, "Could not check 1 record of Orders-0", "at offset 2", "No difference in 5 records");
+
+        var tap = Tap.Reject(move.Target.Gateways[0], $"GET /topics/{Topic}/partitions/0/messages", ApiError.Conflict("unreadable"));
+        await move.ExpectAsync("verify", 2, "Could not check Orders-0 to its end", "The rest could not be checked");
+        tap.Remove();
+        await move.Admin.DeleteTopicAsync(id!.Value);
+        await move.ExpectAsync("verify", 2, "Could not check Orders: the source no longer has it");
     });
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class CutoverTests
 
         var member = new GroupMember(move.ClientOf(move.Source), Group, Topic);
         await member.JoinAsync();
-        await move.ExpectAsync(Cutover, 1, "group Billing is active at the source, with 1 member", "--ignore-groups");
+        await move.ExpectAsync(Cutover, 1, "group Billing is active at the source, with 1 member", "session times out", "--ignore-groups");
         await member.LeaveAsync();
 
         member = new GroupMember(move.ClientOf(move.Target), Group, Topic);
@@ -41,6 +41,26 @@ public sealed class CutoverTests
             await useAsync();
             Move.Check(await cutover.Result, 1, refusal);
         }
+    });
+
+    [Fact]
+    public Task A_cutover_follows_a_source_that_has_purged_and_grown_and_its_dry_run_changes_nothing() => RunAsync(async move =>
+    {
+        const string Warning = "Warning: Orders-0: the source has deleted offsets 10 to 14 before they were copied";
+        await move.WriteAsync(Topic, 0, 5);
+        await move.CommitAsync(move.Source, Group, Topic, 15);
+        await move.DeleteRecordsAsync(Topic, 0, 15);
+        await move.Admin.GrowTopicAsync(Topic, 2);
+        await move.WriteAsync(Topic, 1, 1);
+
+        await move.ExpectAsync("--dry-run", 0, Warning);
+        await move.ExpectAsync($"{Cutover} --dry-run", 0, Warning, "ready for a cutover");
+        Assert.Equal(10, Assert.Single(await move.ReadAsync(move.Target, Topic)).Messages.Count);
+
+        await move.ExpectAsync(Cutover, 0, Warning);
+        Assert.Equal(15, (await move.UntilEqualAsync(Topic))[0].LogStart);
+        Assert.Equal(15, (await move.CommittedAsync(Group, Topic)).Offset);
+        await move.ExpectAsync("verify");
     });
 
     [Fact]

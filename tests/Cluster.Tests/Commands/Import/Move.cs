@@ -1,9 +1,13 @@
+using System.Buffers.Binary;
+using System.IO.Compression;
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Gateways;
 using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Wal;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
+using Baton.Kafka.Records;
 
 namespace Baton.Cluster.Tests.Commands.Import;
 
@@ -25,7 +29,7 @@ internal sealed class Move(TestCluster cluster)
         TestCluster.RunAsync(plan ?? Pair.Plan, cluster => test(new Move(cluster)));
 
     /// <summary>Writes a <c>client.properties</c> file for the region, and returns the option that names it.</summary>
-    public static string OptionFor(TestCluster cluster, Region source)
+    public static string OptionFor(TestCluster cluster, Region source, string user = "test", string? password = null)
     {
         var file = cluster.Operator.PathOf($"{source}.properties");
         File.WriteAllText(file, $"""
@@ -33,7 +37,7 @@ internal sealed class Move(TestCluster cluster)
             security.protocol=SASL_PLAINTEXT
             sasl.mechanism=PLAIN
             sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \
-                username="test" password="{Region.ClientSecret}";
+                username="{user}" password="{password ?? Region.ClientSecret}";
             """);
         return $"--command-config {file}";
     }
@@ -69,6 +73,24 @@ internal sealed class Move(TestCluster cluster)
         }
 
         await (await producer).Producer.SendAsync(topic, partition, MessagesOf(count));
+    }
+
+    /// <summary>Writes a record to partition 0 of the source whose batch decompresses to more than Baton reads.</summary>
+    public Task WriteOversizedAsync(string topic)
+    {
+        var plain = RecordBatch.Of([new KafkaRecord(0, 0, null, new byte[RecordBatch.MaxUnpackedBytes], [])]);
+        using var packed = new MemoryStream();
+        packed.Write(plain.AsSpan(0, RecordBatch.HeaderBytes));
+        using (var gzip = new GZipStream(packed, CompressionLevel.Fastest))
+        {
+            gzip.Write(plain.AsSpan(RecordBatch.HeaderBytes));
+        }
+
+        var batch = packed.ToArray();
+        batch[22] = (byte)Compression.Gzip;
+        BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(8), batch.Length - 12);
+        BinaryPrimitives.WriteUInt32BigEndian(batch.AsSpan(17), Crc32C.Compute(batch.AsSpan(21)));
+        return CallAsync(new ProduceRequest(null, -1, 10_000, [new(topic, [new(0, batch)])]));
     }
 
     /// <summary>Writes two messages in a transaction at the source. The result commits or aborts it.</summary>
@@ -139,7 +161,7 @@ internal sealed class Move(TestCluster cluster)
 
     private Message[] MessagesOf(int count) => [.. Enumerable.Range(0, count).Select(i => new Message(-1, $"k{i}", $"m{++_count}"))];
 
-    private async Task CallAsync(object request, Region? region = null)
+    public async Task CallAsync(object request, Region? region = null)
     {
         using var broker = await cluster.ConnectAsync(region ?? Source);
         Assert.Empty(await broker.ErrorsAsync(request));
