@@ -302,7 +302,7 @@ paths:
       summary: Creates the channels of partitions. For the metadata leader.
       description: >-
         One atomic write creates all channels. 409 for a term other than that in the cluster state, or a name that has
-        another owner.
+        another owner. A channel that exists gets the given replication factor.
       tags: [nodes]
       security: [functionKey: []]
       requestBody:
@@ -4142,7 +4142,7 @@ components:
         {$ref: '#/components/schemas/PutTransaction'}, {$ref: '#/components/schemas/DecideTransaction'},
         {$ref: '#/components/schemas/DeleteTransaction'}, {$ref: '#/components/schemas/SetTransactionReport'},
         {$ref: '#/components/schemas/SetKnownTransactions'}, {$ref: '#/components/schemas/StageCommand'},
-        {$ref: '#/components/schemas/SetCut'}]
+        {$ref: '#/components/schemas/SetCut'}, {$ref: '#/components/schemas/SetReplicationFactor'}]
     MetadataCommandsRequest:
       type: object
       additionalProperties: false
@@ -5461,6 +5461,7 @@ components:
       properties:
         storedKey: {type: string}
         serverKey: {type: string}
+        sessionIds: {type: string, description: The sessions taken over from replaced passwords. Write it back unchanged to keep them.}
     ScramVerifier:
       description: Checks a password for one mechanism. During a rotation it accepts the previous one too.
       type: object
@@ -5593,6 +5594,15 @@ components:
         term: {type: integer, format: int64, description: The term of that leadership. A partition that goes offline
           keeps its term.}
         topicId: {type: integer, format: int64, description: Applies only if this is the topic's id.}
+    SetReplicationFactor:
+      description: Changes how many replicas a topic's partitions have. It needs Alter on the cluster.
+      type: object
+      required: [type, name, replicationFactor]
+      additionalProperties: false
+      properties:
+        type: {const: SetReplicationFactor}
+        name: {type: string}
+        replicationFactor: {type: integer, format: int32, minimum: 1, maximum: 7}
     SetTransactionReport:
       type: object
       required: [type, report]

@@ -207,6 +207,9 @@ public enum KafkaError : short
     /// <summary>The partition has its preferred leader.</summary>
     ElectionNotNeeded = 84,
 
+    /// <summary>The partition has no reassignment to cancel.</summary>
+    NoReassignmentInProgress = 85,
+
     /// <summary>The group reads the topic, and so needs its offsets.</summary>
     GroupSubscribedToTopic = 86,
 

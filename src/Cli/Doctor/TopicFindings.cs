@@ -8,13 +8,16 @@ using Baton.Core.Topics;
 namespace Baton.Cli.Doctor;
 
 /// <summary>
-/// Topics that lose records sooner than under the versions that ignored topic configs, and stored values that are not in force. All are
-/// notes: each may be what its owner wants.
+/// Topics that lose records sooner than under the versions that ignored topic configs, and stored values that are not fully in force.
+/// All are notes: each may be what its owner wants.
 /// </summary>
 internal static class TopicFindings
 {
     private const int TopicsPerLine = 20;
     private const long DayMs = 24L * 60 * 60 * 1_000;
+
+    /// <summary>A log's manifest is one table row, which lists about 25,000 segments of up to 256 MiB. This leaves time to act.</summary>
+    private const long LargePartitionBytes = 4L << 40;
 
     /// <summary>A warning lasts for the topic's retention since the upgrade, within these bounds.</summary>
     private const long MinWarningMs = 7 * DayMs, MaxWarningMs = 30 * DayMs;
@@ -25,10 +28,13 @@ internal static class TopicFindings
         {
             var (topics, defaults) = await TopicListing.ReadAsync(cluster, cancellationToken);
             var risks = topics.Select(t => RiskOf(t, defaults)).OfType<Risk>().ToList();
-            var logs = defaults is null ? null : await PartitionLogs.ReadAsync(cluster, risks.Select(r => r.Topic), cancellationToken);
+            var logs = defaults is null ? null : await PartitionLogs.ReadAsync(cluster, topics, cancellationToken);
             var warnings = risks.Select(r => (r.Topic, Note: NoteOf(r, logs, cluster.Now)));
             var invalid = topics.SelectMany(t => TopicConfigRules.Invalid(t.Config).Select(c => (Topic: t, Note: (Note?)Invalid(t, c))));
-            return [.. warnings.Concat(invalid).Where(n => n.Note is not null).GroupBy(n => n.Note!, n => n.Topic).SelectMany(Findings)];
+            var caveats = topics.SelectMany(t => ConfigCaveat.Of(t.Config).Select(c => (Topic: t, Note: (Note?)Caveat(c))));
+            var sizes = topics.Select(t => (Topic: t, Note: SizeNote(t, logs)));
+            var notes = warnings.Concat(invalid).Concat(caveats).Concat(sizes).Where(n => n.Note is not null);
+            return [.. notes.GroupBy(n => n.Note!, n => n.Topic).SelectMany(Findings)];
         }
         catch (Exception e) when (e is CannotLookException or RefusedException)
         {
@@ -100,6 +106,22 @@ internal static class TopicFindings
             + $"{TopicConfigTable.Find(config.Key)!.Own(topic.Config) ?? "the default"} applies",
         $"Set it to {TopicConfigTable.Find(config.Key)!.Valid}, or remove it",
         $"--delete-config {config.Key}");
+
+    private static Note? SizeNote(TopicView topic, PartitionLogs? logs) =>
+        topic.Partitions.Any(p => logs?.Find(p)?.SizeBytes > LargePartitionBytes)
+            ? new(
+                "topic size",
+                $"a partition has more than {Lines.Bytes(LargePartitionBytes)}, and cannot grow beyond about 6 TiB. "
+                    + "Add partitions, or set retention.bytes",
+                null,
+                null)
+            : null;
+
+    private static Note Caveat(ConfigCaveat caveat) => new(
+        "topic config",
+        caveat.ToString(),
+        "To make config and behaviour agree",
+        caveat.Fix is (var name, { } value) ? $"--config {name}={value}" : $"--delete-config {caveat.Fix.Name}");
 
     private static IEnumerable<Finding> Findings(IGrouping<Note, TopicView> topics) =>
         topics.Select(KafkaNames.Of).Chunk(TopicsPerLine).Select(names => new Finding(

@@ -55,6 +55,16 @@ internal static class ConfigChanges
         }
     }
 
+    /// <summary>Names what the changes ask for and Baton does not do in full. It writes to standard error, also with JSON.</summary>
+    public static async Task WarnAsync(string topic, IReadOnlyDictionary<string, string> before, Dictionary<string, string?> changes)
+    {
+        var caveats = ConfigCaveat.Of(TopicConfigRules.After(before, changes));
+        foreach (var caveat in caveats.Except(ConfigCaveat.Of(before).Where(c => !changes.ContainsKey(c.Name))))
+        {
+            await Machine.Error.WriteLineAsync(Printable.Plain($"Warning: topic {topic}: {caveat}."));
+        }
+    }
+
     private static (string Key, string? Value) Pair(string text) => text.Split('=', 2) is [var key, var value]
         ? (key, WithoutUnit(key, value))
         : throw new CannotLookException($"--config is '{Printable.Plain(text)}'.", "Give KEY=VALUE, such as retention.ms=7d.");

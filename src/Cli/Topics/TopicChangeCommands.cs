@@ -29,12 +29,13 @@ internal static class TopicChangeCommands
 
     public static Command Alter() => ClusterCommand.Create(
         "alter",
-        "Change the configs of topics, or give them more partitions.",
+        "Change the configs or the replication factor of topics, or give them more partitions.",
         AlterAsync,
         Topics,
         ConfigChanges.Set,
         ConfigChanges.Delete,
         Partitions,
+        Factor,
         ClusterCommand.Reason);
 
     public static Command Delete() =>
@@ -79,6 +80,7 @@ internal static class TopicChangeCommands
         var config = changes.Count > 0 ? TopicConfigRules.After(TopicConfigRules.None, changes) : null;
         var create = new CreateTopic(stored, asked.Parsed.GetValue(Partitions), asked.Parsed.GetValue(Factor), config);
         await WriteAsync(asked, [create], [name], ct);
+        await ConfigChanges.WarnAsync(name, TopicConfigRules.None, changes);
         asked.Say($"Created topic {name}.");
         return await TopicsCommand.ShowAsync(asked, name, ct);
     }
@@ -86,10 +88,10 @@ internal static class TopicChangeCommands
     private static async Task<int> AlterAsync(Asked asked, CancellationToken ct)
     {
         var changes = ConfigChanges.Of(asked.Parsed.GetValue(ConfigChanges.Set), asked.Parsed.GetValue(ConfigChanges.Delete));
-        var partitions = asked.Parsed.GetValue(Partitions);
-        if (changes.Count == 0 && partitions is null)
+        var (partitions, factor) = (asked.Parsed.GetValue(Partitions), asked.Parsed.GetValue(Factor));
+        if (changes.Count == 0 && partitions is null && factor is null)
         {
-            throw new CannotLookException("Nothing to change.", "Give --config, --delete-config or --partitions.");
+            throw new CannotLookException("Nothing to change.", "Give --config, --delete-config, --partitions or --replication-factor.");
         }
 
         var topics = new List<TopicView>();
@@ -103,11 +105,17 @@ internal static class TopicChangeCommands
         foreach (var topic in topics)
         {
             commands.AddRange(changes.Count > 0 ? [new UpdateTopicConfig(topic.Name, changes)] : []);
+            commands.AddRange(factor is { } replicas ? [new SetReplicationFactor(topic.Name, replicas)] : []);
             commands.AddRange(partitions is { } count ? [new GrowTopic(topic.Name, count)] : []);
         }
 
         var names = topics.ConvertAll(KafkaNames.Of);
         var written = await WriteAsync(asked, commands, names, ct);
+        foreach (var topic in topics)
+        {
+            await ConfigChanges.WarnAsync(KafkaNames.Of(topic), topic.Config, changes);
+        }
+
         asked.Print(written, () => asked.Say($"Altered {(names.Count == 1 ? "topic" : "topics")} {string.Join(", ", names)}."));
         return ExitCode.Clean;
     }

@@ -29,6 +29,9 @@ internal sealed class UserComparison(VerifyRun run)
         .. own.Acls.Except(other.Acls).Select(acl => Of(DifferenceKind.Acl, acl.User, $"only {cluster.Name} has the ACL: {Shown(acl)}")),
     ];
 
+    // A cluster before 0.6.0 stores no session ids.
+    private static ScramVerifier Passwords(ScramVerifier verifier) => verifier.WithoutSessionIds();
+
     private static string Shown(Acl acl) =>
         $"{(acl.Deny ? "deny" : "allow")} {acl.User} {acl.Operation} on {acl.Resource} {acl.Name} ({acl.Pattern})";
 
@@ -39,7 +42,7 @@ internal sealed class UserComparison(VerifyRun run)
         var (a, b) = await VerifyRun.BothAsync(run.A.UsersAsync(ct), run.B.UsersAsync(ct));
         NotCompared = OwnUsers(run.A, a, run.B, b) ?? OwnUsers(run.B, b, run.A, a);
         var passwords = a.Users.Join(b.Users, u => u.Name, u => u.Name, (ofA, ofB) => (A: ofA, B: ofB), StringComparer.Ordinal)
-            .Where(user => !user.A.Verifiers.ToHashSet().SetEquals(user.B.Verifiers))
+            .Where(user => !user.A.Verifiers.Select(Passwords).ToHashSet().SetEquals(user.B.Verifiers.Select(Passwords)))
             .Select(user => Of(DifferenceKind.User, user.A.Name, $"the password verifiers of user {user.A.Name} differ"));
         List<Difference> found = NotCompared is null ? [.. OnlyOn(run.A, a, b), .. OnlyOn(run.B, b, a), .. passwords] : [];
         _differences = [.. found.Intersect(_differences ?? found)];

@@ -46,6 +46,7 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
     {
         CreateTopic c => c.Name,
         GrowTopic c => c.Name,
+        SetReplicationFactor c => c.Name,
         UpdateTopicConfig c => c.Name,
         DeleteTopic c => c.Name,
         RetireTopic c => c.Name,
@@ -78,7 +79,16 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
     {
         var old = before?.Config ?? after.Config.Clear();
         List<string> details = before?.PartitionCount == after.PartitionCount ? [] : [$"partitions={after.PartitionCount}"];
-        details.AddRange(after.Config.Where(c => !old.Contains(c) && (before is not null || c.Key != KafkaNames.Setting)).Select(c =>
+        if (before is not null && before.ReplicationFactor != after.ReplicationFactor)
+        {
+            details.Add($"replication factor {after.ReplicationFactor}");
+        }
+
+        // Before the other configs, since a long list is cut. Kafka's responses have no place for a warning.
+        var caveats = ConfigCaveat.Of(after.Config).Except(ConfigCaveat.Of(old)).ToList();
+        details.AddRange(caveats.Select(c => c.ToString()));
+        var others = after.Config.RemoveRange(caveats.Select(c => c.Name));
+        details.AddRange(others.Where(c => !old.Contains(c) && (before is not null || c.Key != KafkaNames.Setting)).Select(c =>
             TopicConfigTable.Find(c.Key)?.Accepts(c.Value) == true ? $"{c.Key}={Names.Shown(c.Value)}" : $"{Names.Shown(c.Key)} set"));
         details.AddRange(old.Keys.Where(key => !after.Config.ContainsKey(key)).Select(key => $"{Names.Shown(key)} removed"));
         return details;

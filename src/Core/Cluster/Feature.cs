@@ -57,6 +57,12 @@ public sealed record Feature(string Name, FeatureLevel Level)
     /// <summary>Topic names in columns of their own in the state's row. An older node would show hashed names.</summary>
     public static Feature SeparateTopicNames { get; } = new("separate topic names", FeatureLevel.Version06);
 
+    /// <summary>The metadata command <c>SetReplicationFactor</c>.</summary>
+    public static Feature ReplicationFactorChanges { get; } = new("changes of the replication factor", FeatureLevel.Version06);
+
+    /// <summary>Session ids in a password's keys. An older node drops them, so its metadata would differ from its leader's.</summary>
+    public static Feature SessionIds { get; } = new("sessions that outlast their password", FeatureLevel.Version06);
+
     /// <summary>The ids of the members below <see cref="Level"/>, running ones first.</summary>
     public IReadOnlyList<string> FindOlderNodes(ClusterState state)
     {

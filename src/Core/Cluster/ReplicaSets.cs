@@ -101,6 +101,14 @@ public static class ReplicaSets
         return nodes.ToHashSet(StringComparer.Ordinal);
     }
 
+    /// <summary>Whether a channel has more replicas than its factor. <see cref="Repair"/> drops them.</summary>
+    public static bool HasSurplus(ClusterState state)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        var candidates = Placement.Candidates(state).ToHashSet(StringComparer.Ordinal);
+        return state.Channels.Values.Any(c => c.Leader is not null && c.Replicas.Count(r => Counts(r, candidates)) >= c.ReplicationFactor);
+    }
+
     /// <summary>What a replica that is not in sync is, by its own word.</summary>
     internal static ReplicaProgress ProgressOf(FollowState? following) => following switch
     {

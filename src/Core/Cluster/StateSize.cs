@@ -8,7 +8,7 @@ namespace Baton.Core.Cluster;
 /// <remarks>
 /// The row's present size says little. A new channel compresses to a few bytes, and takes ten times as much once its term and the LSNs of
 /// its replicas differ from its neighbours'. So each channel is charged the compressed size that it can reach. The charge depends only on
-/// what never changes, its name and its replication factor. <c>StateRowHeadroomTests</c> checks the numbers against the real encoding, with
+/// its name and its replication factor. <c>StateRowHeadroomTests</c> checks the numbers against the real encoding, with
 /// 100 nodes, terms up to a million, LSNs up to a trillion and one surplus replica in every channel.
 /// </remarks>
 public static class StateSize
@@ -22,20 +22,24 @@ public static class StateSize
     // Node, mode, state and LSN.
     private const int ReplicaBytes = 15;
 
-    /// <summary>Null if the row has room for those of <paramref name="wanted"/> that do not exist yet; else a 409.</summary>
+    /// <summary>Null if the row has room for the new channels of <paramref name="wanted"/> and its raised factors; else a 409.</summary>
     public static ApiError? CheckRoom(ClusterState state, IEnumerable<WantedChannel> wanted)
     {
         ArgumentNullException.ThrowIfNull(state);
-        var added = wanted.Where(w => !state.Channels.ContainsKey(w.Name)).Select(w => (w.Name, w.ReplicationFactor)).ToList();
-        if (added.Count == 0)
+        var exists = wanted.ToLookup(w => state.Channels.ContainsKey(w.Name));
+        var added = exists[false].Select(w => (w.Name, w.ReplicationFactor)).ToList();
+        var raised = exists[true].Where(w => w.TopicId is not null && w.ReplicationFactor > state.Channels[w.Name].ReplicationFactor)
+            .ToDictionary(w => w.Name, w => w.ReplicationFactor, StringComparer.Ordinal);
+        if (added.Count + raised.Count == 0)
         {
             return null;
         }
 
-        var bytes = BytesOf(state.Channels.Select(c => (c.Key, c.Value.ReplicationFactor)).Concat(added));
+        var bytes = BytesOf(state.Channels.Select(c => (c.Key, raised.GetValueOrDefault(c.Key, c.Value.ReplicationFactor))).Concat(added));
+        var more = added.Count > 0 ? string.Create(CultureInfo.InvariantCulture, $"{added.Count} more") : "more replicas";
         return bytes <= MaxChannelBytes ? null : Caps.ClusterStateBytes.Exceeded(ApiErrorCode.Conflict, string.Create(
             CultureInfo.InvariantCulture,
-            $"The cluster has {state.Channels.Count} channels; with {added.Count} more they could take {bytes} bytes of the cluster state, "
+            $"The cluster has {state.Channels.Count} channels; with {more} they could take {bytes} bytes of the cluster state, "
             + $"which has room for {MaxChannelBytes}. Delete topics first, or use fewer partitions, fewer replicas or shorter names."));
     }
 

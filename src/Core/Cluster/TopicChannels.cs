@@ -15,7 +15,7 @@ public sealed record TopicChannelsResult(ClusterState State, IReadOnlyList<strin
 /// </summary>
 public static class TopicChannels
 {
-    /// <summary>The state with all channels that are asked for (<see cref="PartitionInitializer.Initialize"/>).</summary>
+    /// <summary>The state with all channels that are asked for (<see cref="PartitionInitializer.Initialize"/>), at their factors.</summary>
     /// <returns>The state; with a 409 where the metadata is at another term, or a name belongs to another topic or to none.</returns>
     public static TopicChannelsResult Create(
         ClusterState state, CreateTopicChannelsRequest request, LeaderPolicy policy, Suspicions suspicions = default)
@@ -30,7 +30,7 @@ public static class TopicChannels
         var restored = request.Channels
             .Where(c => c.LastTerm is not null && (!state.Channels.TryGetValue(c.Name, out var known) || known.TopicId < c.TopicId))
             .ToDictionary(c => c.Name, StringComparer.Ordinal);
-        var wanted = request.Channels.Where(c => !restored.ContainsKey(c.Name) || !state.Channels.ContainsKey(c.Name));
+        var wanted = request.Channels.Where(c => !restored.ContainsKey(c.Name) || !state.Channels.ContainsKey(c.Name)).ToList();
         var (after, created, error) = PartitionInitializer.Initialize(
             state, [.. wanted.Select(c => new WantedChannel(c.Name, c.ReplicationFactor, c.TopicId))], policy, suspicions);
         if (error is not null)
@@ -38,6 +38,7 @@ public static class TopicChannels
             return new TopicChannelsResult(state, [], error);
         }
 
+        after = WithFactors(after, wanted);
         after = StateTopicNames.Update(restored.Count > 0 ? Reopened(after, restored.Values, state.Version) : after, request.Channels);
         return new TopicChannelsResult(ReferenceEquals(after, state) ? state : after with { Version = state.Version + 1 }, created);
     }
@@ -69,6 +70,20 @@ public static class TopicChannels
 
         var channels = state.Channels.ExceptBy(gone, c => c.Key, StringComparer.Ordinal).ToDictionary(StringComparer.Ordinal);
         return new TopicChannelsResult(StateTopicNames.Update(state with { Version = state.Version + 1, Channels = channels }), gone);
+    }
+
+    // The next repair adds or drops the replicas.
+    private static ClusterState WithFactors(ClusterState state, List<TopicChannel> wanted)
+    {
+        var changed = wanted.FindAll(c => state.Channels[c.Name].ReplicationFactor != c.ReplicationFactor);
+        if (changed.Count == 0)
+        {
+            return state;
+        }
+
+        var channels = new Dictionary<string, ChannelState>(state.Channels, StringComparer.Ordinal);
+        changed.ForEach(c => channels[c.Name] = channels[c.Name] with { ReplicationFactor = c.ReplicationFactor });
+        return state with { Channels = channels };
     }
 
     // Nodes also refuse terms that were assigned and never reached the log. Each of those took a write of the state, so its version

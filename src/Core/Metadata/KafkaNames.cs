@@ -77,6 +77,7 @@ public static class KafkaNames
             { [Setting] = c.Name },
         },
         GrowTopic c => c with { Name = Meant(c.Name) },
+        SetReplicationFactor c => c with { Name = Meant(c.Name) },
         DeleteTopic c => c with { Name = Meant(c.Name) },
         RestoreTopic c => c with { Name = Meant(c.Name) },
         UpdateTopicConfig c => c with { Name = Meant(c.Name) },
@@ -91,6 +92,7 @@ public static class KafkaNames
         {
             CreateTopic c => [c.Name],
             GrowTopic c => [c.Name],
+            SetReplicationFactor c => [c.Name],
             DeleteTopic c => [c.Name],
             RestoreTopic c => [c.Name, c.NewName],
             UpdateTopicConfig c => [c.Name],

@@ -24,6 +24,7 @@ namespace Baton.Core.Metadata;
 [JsonDerivedType(typeof(UpdateModernGroup), nameof(UpdateModernGroup))]
 [JsonDerivedType(typeof(UpdateGroupConfig), nameof(UpdateGroupConfig))]
 [JsonDerivedType(typeof(GrowTopic), nameof(GrowTopic))]
+[JsonDerivedType(typeof(SetReplicationFactor), nameof(SetReplicationFactor))]
 [JsonDerivedType(typeof(SetMirrorState), nameof(SetMirrorState))]
 [JsonDerivedType(typeof(StageCommand), nameof(StageCommand))]
 [JsonDerivedType(typeof(SetCut), nameof(SetCut))]
@@ -83,6 +84,13 @@ public sealed record GrowTopic([property: JsonRequired] string Name, [property: 
     /// <summary>The topic's id. Its importer gives it, and nobody else may grow an importing topic.</summary>
     public long? ImportId { get; init; }
 }
+
+/// <summary>Changes how many replicas a topic's partitions have. The control plane adds or drops them afterwards.</summary>
+/// <param name="Name">The topic.</param>
+/// <param name="ReplicationFactor">Replicas of each partition, the leader's included.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record SetReplicationFactor(
+    [property: JsonRequired] string Name, [property: JsonRequired] int ReplicationFactor) : MetadataCommand;
 
 /// <summary>Ends a topic, with its partitions' places and the groups' offsets on it.</summary>
 /// <param name="Name">The topic.</param>

@@ -19,6 +19,7 @@ internal static class MetadataFit
             : null,
         GrowTopic c => Topic(state, c.Name, null, out var topic) ?? (c.Partitions > topic!.PartitionCount ? null
             : ApiError.Conflict($"Topic '{c.Name}' has {topic.PartitionCount} partitions: the count can only increase.")),
+        SetReplicationFactor c => Topic(state, c.Name, null, out _),
         DeleteTopic c => Topic(state, c.Name, c.TopicId, out _),
         SoftDeleteTopic c => Problem(state, c.Removal()),
         RestoreTopic c => state.Restorable.Find(c.TopicId)?.Name == c.Name

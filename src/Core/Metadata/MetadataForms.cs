@@ -18,6 +18,8 @@ internal static class MetadataForms
                 ?? Range(c.ReplicationFactor ?? 1, 1, MetadataLimits.MaxReplicationFactor, "replicationFactor")
                 ?? (c.Config is null ? null : Config(c.Config!, ref left) ?? (c.Config.Any(e => e.Value is null) ? "A setting of a new topic has no value." : null)),
             GrowTopic c => TopicName(c.Name) ?? Range(c.Partitions, 1, MetadataLimits.MaxPartitionsPerTopic, "partitions"),
+            SetReplicationFactor c =>
+                TopicName(c.Name) ?? Range(c.ReplicationFactor, 1, MetadataLimits.MaxReplicationFactor, "replicationFactor"),
             DeleteTopic c => TopicName(c.Name) ?? Id(c.TopicId),
             UpdateTopicConfig c => TopicName(c.Name) ?? (c.Config is { Count: > 0 } ? Config(c.Config!, ref left) : "config must name a setting."),
             UpdateGroupConfig c => string.IsNullOrEmpty(c.Name) ? "name must name a group."

@@ -10,6 +10,8 @@ public sealed partial record MetadataState
     {
         CreateTopic c => Created(lsn, at, c),
         GrowTopic c => Grown(Topics[c.Name], c.Partitions),
+        SetReplicationFactor c =>
+            this with { Topics = Topics.SetItem(c.Name, Topics[c.Name] with { ReplicationFactor = c.ReplicationFactor }) },
         DeleteTopic c => Removed(lsn, c.Name),
         UpdateTopicConfig c => Configured(c),
         UpdateGroupConfig c => WithGroupConfig(ConfigOfGroup(c.Name).With(c.Config)),

@@ -26,7 +26,8 @@ public static class UserForms
         : verifier.Iterations is < ScramVerifier.MinIterations or > ScramVerifier.MaxIterations
             ? $"iterations must be {ScramVerifier.MinIterations} to {ScramVerifier.MaxIterations}."
         : DecodedLength(verifier.Salt) < 1 ? $"salt must be 1 to {MetadataLimits.MaxSaltBytes} bytes in base64."
-        : Keys(verifier.Mechanism, verifier.Current) ?? (verifier.Previous is null ? null : Keys(verifier.Mechanism, verifier.Previous));
+        : Keys(verifier.Mechanism, verifier.Current) ?? (verifier.Previous is null ? null : Keys(verifier.Mechanism, verifier.Previous))
+            ?? SessionIds(verifier.Current.SessionIds) ?? SessionIds(verifier.Previous?.SessionIds);
 
     internal static string? Check(PutUser command) => CheckName(command.Name)
         ?? command.Verifiers.Select(Check).FirstOrDefault(problem => problem is not null)
@@ -38,6 +39,11 @@ public static class UserForms
     internal static string? Check(IReadOnlyList<Acl> acls) => acls.Count is < 1 or > MetadataLimits.MaxAclsPerCommand
         ? $"acls must have 1 to {MetadataLimits.MaxAclsPerCommand} ACLs. Send more as several commands of one request."
         : acls.Select(Check).FirstOrDefault(problem => problem is not null);
+
+    private static string? SessionIds(string? text) => text?.Split(' ') is not { } ids
+        || (ids.Length <= ScramKeys.MaxSessionIds && ids.All(id => id.Length == ScramKeys.SessionIdLength && id.All(char.IsAsciiHexDigit)))
+            ? null
+            : $"sessionIds must be 1 to {ScramKeys.MaxSessionIds} ids of {ScramKeys.SessionIdLength} hex digits, separated by spaces.";
 
     private static string? Keys(ScramMechanism mechanism, ScramKeys keys)
     {

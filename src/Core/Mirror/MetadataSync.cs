@@ -73,6 +73,12 @@ public sealed class MetadataSync(MetadataState own, PortableMetadata primary, st
             Add(new MirrorTopic(topic));
         }
 
+        // MirrorTopic leaves the factor of an existing topic, and stored logs must replay as they did.
+        foreach (var topic in primary.Topics.Where(t => state.Topics[t.Name].ReplicationFactor != t.ReplicationFactor))
+        {
+            Add(new SetReplicationFactor(topic.Name, topic.ReplicationFactor));
+        }
+
         commands.AddRange(GroupConfigSync.Commands(own, primary));
         return [.. commands, .. primary.State.Sync is null ? GroupsAndTransactions(state, primary) : Staged(state)];
 

@@ -80,6 +80,7 @@ public static class MirrorAccess
         {
             CreateTopic c => topics.Matches(c.Config is null ? c.Name : KafkaNames.Of(c.Name, c.Config)),
             GrowTopic c => IsMirrored(c.Name),
+            SetReplicationFactor c => IsMirrored(c.Name),
             DeleteTopic c => IsMirrored(c.Name),
             SoftDeleteTopic c => ChangesMirrored(c.Removal(), state, topics),
             RestoreTopic c => topics.Matches(c.NewName ?? state.Restorable.Find(c.TopicId)?.KafkaName() ?? c.Name),

@@ -172,7 +172,7 @@ public sealed record PortableMetadata(
     }
 
     private static bool IsChanged(MetadataState before, TopicState topic) => !before.Topics.TryGetValue(topic.Name, out var known)
-        || (known.TopicId, known.PartitionCount) != (topic.TopicId, topic.PartitionCount)
+        || (known.TopicId, known.PartitionCount, known.ReplicationFactor) != (topic.TopicId, topic.PartitionCount, topic.ReplicationFactor)
         || !ReferenceEquals(known.Config, topic.Config);
 
     private static PortableTopic Of(TopicState t, string clusterId) =>

@@ -70,8 +70,7 @@ public sealed class TopicOverview(MetadataState state, Rights rights, UsageSurve
             .Select(c => new EffectiveConfig(c.Key, c.Value, IsDefault: false, HasEffect: c.Key == TopicImport.Setting));
         return [.. known, .. free];
 
-        bool IsSet(TopicConfig config) =>
-            config.Own(stored) is not null || (config.Fallback is { } fallback && IsSet(TopicConfigTable.Find(fallback)!));
+        bool IsSet(TopicConfig config) => (config.Own(stored) ?? config.Implied?.Invoke(stored)) is not null;
     }
 
     private double? FigureOf(TopicState topic, string sort) => sort switch

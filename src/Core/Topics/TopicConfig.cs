@@ -47,8 +47,8 @@ public sealed record TopicConfig(string Name, TopicConfigType Type, Func<TopicDe
     /// <summary>The broker config that Kafka takes its default from; null where there is none.</summary>
     public string? BrokerName { get; init; }
 
-    /// <summary>The config whose value is in force where a topic has none under this name, such as its earlier name.</summary>
-    public string? Fallback { get; init; }
+    /// <summary>The value that a topic's other configs imply where it has none under this name; null where they imply none.</summary>
+    public Func<IReadOnlyDictionary<string, string>, string?>? Implied { get; init; }
 
     /// <summary>Kafka describes it only for a topic that has it.</summary>
     public bool IsInternal { get; init; }
@@ -99,7 +99,7 @@ public sealed record TopicConfig(string Name, TopicConfigType Type, Func<TopicDe
 
     /// <summary>The value in force.</summary>
     public string InForce(IReadOnlyDictionary<string, string> config, TopicDefaults defaults) =>
-        Own(config) ?? (Fallback is null ? null : TopicConfigTable.Find(Fallback)!.Own(config)) ?? Default(defaults);
+        Own(config) ?? Implied?.Invoke(config) ?? Default(defaults);
 
     // Kafka rejects "compact,". Where that is stored it stays in force: the default policy would delete the topic's records.
     private bool HasEmptyWord(string value) =>

@@ -40,6 +40,10 @@ public static partial class TopicConfigTable
         new("retention.bytes", Integer64, d => Digits(d.RetentionBytes), "a partition keeps this many bytes; -1 for no limit")
         {
             Min = long.MinValue,
+
+            // Kafka has no default limit, so its users set only the time to keep a topic for ever.
+            Implied = config => long.TryParse(Find("retention.ms")!.Own(config), CultureInfo.InvariantCulture, out var ms)
+                && ms is -1 or long.MaxValue ? "-1" : null,
         },
         new("delete.retention.ms", Integer64, Is(Day), "a tombstone is kept this long after it was first compacted"),
         new("min.compaction.lag.ms", Integer64, Is(0), "a younger record is not compacted"),
@@ -50,7 +54,7 @@ public static partial class TopicConfigTable
         new("internal.segment.bytes", Integer32, Is(DefaultSegmentBytes), "replaces `segment.bytes`; Kafka has it for tests")
         {
             Min = int.MinValue,
-            Fallback = "segment.bytes",
+            Implied = SameAs("segment.bytes"),
             IsInternal = true,
         },
         new(
@@ -64,11 +68,11 @@ public static partial class TopicConfigTable
         },
         new("message.timestamp.before.max.ms", Integer64, Is(long.MaxValue), "how far a timestamp may be behind the leader's clock")
         {
-            Fallback = TimestampDifference,
+            Implied = SameAs(TimestampDifference),
         },
         new("message.timestamp.after.max.ms", Integer64, Is(long.MaxValue), "how far a timestamp may be ahead of the leader's clock")
         {
-            Fallback = TimestampDifference,
+            Implied = SameAs(TimestampDifference),
         },
         new(TimestampDifference, Integer64, Is(long.MaxValue), "the earlier name for both limits on timestamps"),
     ];
@@ -134,6 +138,8 @@ public static partial class TopicConfigTable
 
     [GeneratedRegex(@"^\s*[0-9]+(\.[0-9]+){1,3}(-IV[0-9]+)?\s*\z", RegexOptions.ExplicitCapture, 1_000)]
     private static partial Regex KafkaVersion();
+
+    private static Func<IReadOnlyDictionary<string, string>, string?> SameAs(string name) => config => Find(name)!.Own(config);
 
     private static Func<TopicDefaults, string> Is(long value) => _ => Digits(value);
 

@@ -33,7 +33,12 @@ public sealed class Identity
     public DateTimeOffset? ExpiresAt { get; private init; }
 
     /// <summary>A named user whose password has matched <paramref name="keys"/>.</summary>
-    public static Identity OfUser(string name, ScramKeys keys) => new(PrincipalKind.User, name, users => users.RightsOf(name, keys));
+    public static Identity OfUser(string name, ScramKeys keys)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        var sessionId = keys.Sessions()[0];
+        return new(PrincipalKind.User, name, users => users.RightsOfSession(name, keys, sessionId));
+    }
 
     /// <summary>The bearer of a valid token.</summary>
     /// <param name="id">Its object id.</param>
@@ -51,7 +56,7 @@ public sealed class Identity
         };
     }
 
-    /// <summary>Its rights by these users and ACLs. Null once its password is no longer accepted.</summary>
+    /// <summary>Its rights by these users and ACLs. Null once the user is removed, or its password is revoked.</summary>
     public Rights? RightsIn(UserDirectory users)
     {
         if (Principal.Kind != PrincipalKind.Token)

@@ -99,6 +99,7 @@ public sealed record RequiredRight(AclOperation Operation, AclResource Resource,
     {
         CreateTopic c => [OnTopic(AclOperation.Create, c.Name, c.Config)],
         GrowTopic c => [OnTopic(AclOperation.Alter, c.Name, state)],
+        SetReplicationFactor => [new(AclOperation.Alter, AclResource.Cluster, Acl.ClusterName)],
         DeleteTopic c => [OnTopic(AclOperation.Delete, c.Name, state)],
         RestoreTopic c => ToRestore(c, state.Restorable.Find(c.TopicId)?.Config),
         UpdateTopicConfig c => OnTopic(AclOperation.AlterConfigs, c.Name, state) is var right

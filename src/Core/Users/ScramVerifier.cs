@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json.Serialization;
 
 namespace Baton.Core.Users;
@@ -18,6 +19,18 @@ public enum ScramMechanism
 /// <param name="ServerKey">Signs the server's last message.</param>
 public sealed record ScramKeys(string StoredKey, string ServerKey)
 {
+    /// <summary>The most <see cref="SessionIds"/>. Only a password that is set during a rotation adds one.</summary>
+    public const int MaxSessionIds = 8;
+
+    /// <summary>The hexadecimal digits of each.</summary>
+    public const int SessionIdLength = 16;
+
+    /// <summary>
+    /// The ids of the sessions that this password has taken over from those it replaced, separated by spaces. Its own logins get the first,
+    /// so any number of replacements needs one id. Versions before 0.6.0 ignore it, and end those sessions.
+    /// </summary>
+    public string? SessionIds { get; init; }
+
     /// <summary>The keys of a password that is already salted, as Kafka's admin clients send it.</summary>
     public static ScramKeys OfSalted(ScramMechanism mechanism, ReadOnlySpan<byte> saltedPassword)
     {
@@ -30,6 +43,10 @@ public sealed record ScramKeys(string StoredKey, string ServerKey)
 
     /// <summary>Keeps the keys out of logs.</summary>
     public override string ToString() => nameof(ScramKeys);
+
+    /// <summary>The ids of the sessions that last as long as this password is accepted. A login gets the first.</summary>
+    internal string[] Sessions() =>
+        SessionIds?.Split(' ') ?? [Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(StoredKey)))[..SessionIdLength]];
 }
 
 /// <summary>
@@ -67,6 +84,25 @@ public sealed record ScramVerifier(ScramMechanism Mechanism, int Iterations, str
 
     /// <summary>Accepts <paramref name="password"/>, and the current password as the previous one.</summary>
     public ScramVerifier RotatedTo(ReadOnlySpan<byte> password) => this with { Current = KeysOf(password), Previous = Current };
+
+    /// <summary>This verifier as a replacement that ends no session of <paramref name="replaced"/>.</summary>
+    public ScramVerifier KeepingSessionsOf(ScramVerifier? replaced)
+    {
+        if (replaced is null || replaced == this)
+        {
+            return this;
+        }
+
+        var ids = replaced.Current.Sessions().Union(replaced.Previous?.Sessions() ?? [], StringComparer.Ordinal);
+        return this with { Current = Current with { SessionIds = string.Join(' ', ids.Take(ScramKeys.MaxSessionIds)) } };
+    }
+
+    /// <summary>This verifier as versions before 0.6.0 store it.</summary>
+    public ScramVerifier WithoutSessionIds() => this with
+    {
+        Current = Current with { SessionIds = null },
+        Previous = Previous is null ? null : Previous with { SessionIds = null },
+    };
 
     /// <summary>The keys that <paramref name="password"/> matches, compared in constant time; null if it is wrong.</summary>
     public ScramKeys? Match(ReadOnlySpan<byte> password)

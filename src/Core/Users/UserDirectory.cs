@@ -25,7 +25,7 @@ public sealed class UserDirectory(IEnumerable<User> users, IEnumerable<Acl> acls
 
     /// <summary>
     /// The rights of a user who has authenticated with <paramref name="keys"/>. Null once that password is no longer accepted: the user was
-    /// removed, or the password was replaced. The user's connections must then end.
+    /// removed, or the password was replaced.
     /// </summary>
     public Rights? RightsOf(string user, ScramKeys keys)
     {
@@ -40,7 +40,7 @@ public sealed class UserDirectory(IEnumerable<User> users, IEnumerable<Acl> acls
         {
             if (verifier.Current == keys || verifier.Previous == keys)
             {
-                return _rights.GetOrAdd(user, static (name, all) => new Rights(all[name].Concat(all[Acl.Wildcard])), _acls);
+                return RightsOfKnown(user);
             }
         }
 
@@ -53,4 +53,24 @@ public sealed class UserDirectory(IEnumerable<User> users, IEnumerable<Acl> acls
     /// </summary>
     public Rights RightsOfToken(IEnumerable<string> names) =>
         new(names.Where(name => !Users.ContainsKey(name)).SelectMany(name => _acls[name]).Concat(_acls[Acl.Wildcard].Where(a => a.Deny)));
+
+    /// <summary>As <see cref="RightsOf"/>, but a password that has taken the session over counts too. On null it must end.</summary>
+    internal Rights? RightsOfSession(string user, ScramKeys keys, string sessionId)
+    {
+        foreach (var verifier in Users.GetValueOrDefault(user)?.Verifiers ?? [])
+        {
+            if (Keeps(verifier.Current) || Keeps(verifier.Previous))
+            {
+                return RightsOfKnown(user);
+            }
+        }
+
+        return null;
+
+        bool Keeps(ScramKeys? accepted) =>
+            accepted?.StoredKey == keys.StoredKey || accepted?.SessionIds?.Contains(sessionId, StringComparison.Ordinal) == true;
+    }
+
+    private Rights RightsOfKnown(string user) =>
+        _rights.GetOrAdd(user, static (name, all) => new Rights(all[name].Concat(all[Acl.Wildcard])), _acls);
 }

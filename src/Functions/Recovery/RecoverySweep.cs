@@ -60,6 +60,7 @@ internal sealed class RecoverySweep(
         // A pass skips a node whose heartbeat is late, and nothing else requests another when that node catches up.
         var free = ReplicaSets.NodesForMissingReplicas(state);
         var isNews = LeavingCopies.CanGo(state) || !ReferenceEquals(plan.WithReadiness(state, state, known), state)
+            || ReplicaSets.HasSurplus(state)
             || free.Any(n => beats.GetValueOrDefault(n)?.Counts(failover.HeartbeatTimeout, now) == true);
         if (isNews)
         {

@@ -36,7 +36,7 @@ internal sealed class TopicChannelsCreate(
             s => TopicRequests.StateOf(TopicChannels.Create(s, body, placement.LeaderPolicy, suspicions)), cancellationToken);
 
         await hints.SendAsync(state, body.Channels.Select(c => new LeaderMove(c.Name, From: null, state.Channels[c.Name].Leader, state.Channels[c.Name].Term)), cancellationToken);
-        if (body.Channels.Any(c => state.Channels[c.Name].Replicas.Count > 0))
+        if (body.Channels.Any(c => state.Channels[c.Name].Replicas.Count > 0) || ReplicaSets.NodesForMissingReplicas(state).Count > 0)
         {
             await looks.AskAsync(LookChain.Soon, cancellationToken);
         }

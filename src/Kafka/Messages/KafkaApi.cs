@@ -54,6 +54,7 @@ public sealed record KafkaApi(short Key, short Lowest, short Highest, short Flex
         new(42, 0, 2, 2, typeof(DeleteGroupsRequest), typeof(DeleteGroupsResponse)),
         new(43, 0, 2, 2, typeof(ElectLeadersRequest), typeof(ElectLeadersResponse)),
         new(44, 0, 1, 1, typeof(IncrementalAlterConfigsRequest), typeof(AlterConfigsResponse)),
+        new(45, 0, 1, 0, typeof(AlterPartitionReassignmentsRequest), typeof(AlterPartitionReassignmentsResponse)),
         new(46, 0, 0, 0, typeof(ListPartitionReassignmentsRequest), typeof(ListPartitionReassignmentsResponse)),
         new(47, 0, 0, Never, typeof(OffsetDeleteRequest), typeof(OffsetDeleteResponse)),
         new(48, 0, 1, 1, typeof(DescribeClientQuotasRequest), typeof(DescribeClientQuotasResponse)),

@@ -16,6 +16,30 @@ public sealed record LogDirTopic(string Name, IReadOnlyList<LogDirPartition> Par
 /// <summary>The size of a partition.</summary>
 public sealed record LogDirPartition(int Index, long SizeBytes, long OffsetLag = 0, bool IsFuture = false);
 
+/// <summary>Gives partitions other replicas. Version 0 always allows another number of them.</summary>
+public sealed record AlterPartitionReassignmentsRequest(
+    int TimeoutMs, [Since(1)] bool AllowReplicationFactorChange, IReadOnlyList<ReassignableTopic> Topics);
+
+/// <summary>Those of a topic.</summary>
+public sealed record ReassignableTopic(string Name, IReadOnlyList<ReassignablePartition> Partitions);
+
+/// <summary>The brokers that a partition should have; null cancels its reassignment.</summary>
+public sealed record ReassignablePartition(int Index, IReadOnlyList<int>? Replicas);
+
+/// <summary>The results of the reassignments.</summary>
+public sealed record AlterPartitionReassignmentsResponse(
+    int ThrottleMs,
+    [Since(1)] bool AllowReplicationFactorChange,
+    KafkaError Error,
+    string? ErrorMessage,
+    IReadOnlyList<ReassignedTopic> Topics);
+
+/// <summary>Those of a topic.</summary>
+public sealed record ReassignedTopic(string Name, IReadOnlyList<ReassignedPartition> Partitions);
+
+/// <summary>The result for a partition.</summary>
+public sealed record ReassignedPartition(int Index, KafkaError Error, string? ErrorMessage);
+
 /// <summary>Asks which partitions are moving between brokers; among all where the list is null.</summary>
 public sealed record ListPartitionReassignmentsRequest(int TimeoutMs, IReadOnlyList<TopicPartitions>? Topics);
 

@@ -26,11 +26,12 @@ internal sealed class Coordinator
         var initializer = Create<TopicInitializer>(Store, namer);
         Mirrored = Create<MirroredWriter>(Store, initializer);
         Placement = Create<PlacementSync>(Store, initializer, namer);
+        Factors = Create<ReplicationFactorSync>(Store);
         ClassicGroups = Create<ClassicGroups>(Store, Sessions);
         ConsumerGroups = Create<ConsumerGroups>(Store, Sessions, ClassicGroups);
         GroupAdmin = Create<GroupAdmin>(Store, Sessions, ClassicGroups, ConsumerGroups);
         _cutover = Create<ImportCutover>(Store, log);
-        Commands = Create<CommandWriter>(Store, initializer, GroupAdmin, _cutover);
+        Commands = Create<CommandWriter>(Store, initializer, GroupAdmin, _cutover, Factors);
         Commits = Create<UnchangedCommits>();
         Transactions = Create<TransactionDecisions>(Store);
         Finisher = Create<TransactionFinisher>(Store, Transactions);
@@ -46,6 +47,9 @@ internal sealed class Coordinator
 
     /// <summary>The commands of <c>POST /metadata/commands</c>: topics, users, ACLs.</summary>
     public CommandWriter Commands { get; }
+
+    /// <summary>Has changed replication factors applied.</summary>
+    public ReplicationFactorSync Factors { get; }
 
     /// <summary>The commands that mirroring derives from the primary's metadata and from the cluster's role.</summary>
     public MirroredWriter Mirrored { get; }

@@ -17,6 +17,7 @@ internal sealed class Coordinators(ChannelTable channels, TakeoverWindow window,
 {
     private const string Move = "Fix the cause, or try `baton move __metadata`.";
     private const string PlacementFix = "Run `baton doctor`. Topics may lack leaders, and deleted ones keep their channels meanwhile.";
+    private const string FactorFix = "Run `baton doctor`. Topics keep their previous number of replicas meanwhile.";
     private const string CompletionFix = "Check the leaders of the transaction's partitions. Committed reads wait for it.";
 
     private readonly Lock _gate = new();
@@ -53,6 +54,12 @@ internal sealed class Coordinators(ChannelTable channels, TakeoverWindow window,
         {
             Interval = PlacementSync.Interval,
             Backoff = new ExponentialBackoff(FirstMs: 200, MaxMs: 5_000),
+        },
+        JobOfTerm("replication-factors", FactorFix, (c, run) => c.Factors.RunAsync(run)) with
+        {
+            Interval = PlacementSync.Interval,
+            DelaysFirstRun = true,
+            Backoff = new ExponentialBackoff(FirstMs: 1_000, MaxMs: 30_000),
         },
         JobOfTerm("idle-expiry", $"{Move} Idle groups and transactional ids stay meanwhile.", SweepAsync) with
         {

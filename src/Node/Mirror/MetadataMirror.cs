@@ -142,7 +142,7 @@ internal sealed class MetadataMirror(
         };
         var (retired, deferred) = (copy.State.Retired, (IReadOnlyList<string>)[]);
         Task<bool>? upgraded = null;
-        var lacksGroupConfigs = false;
+        var (lacksGroupConfigs, lacksFactors) = (false, false);
         while (true)
         {
             // Only the first check holds up the sync.
@@ -162,6 +162,11 @@ internal sealed class MetadataMirror(
             if (lacksGroupConfigs && features.Supports(Feature.GroupConfigs))
             {
                 (request, lacksGroupConfigs) = (request with { SinceLsn = 0 }, false);
+            }
+
+            if (lacksFactors && features.Supports(Feature.ReplicationFactorChanges))
+            {
+                (request, lacksFactors) = (request with { SinceLsn = 0 }, false);
             }
 
             // What was mirrored before this cluster's upgrade lacks the details of classic members.
@@ -192,7 +197,9 @@ internal sealed class MetadataMirror(
                 (news, lacksGroupConfigs) = (news with { GroupConfigs = null }, true);
             }
 
-            deferred = news.IsEmpty ? [] : await ApplyAsync(coordinator, news, standing, (askedAt, retired.Count), ct);
+            (deferred, var skippedFactors) =
+                news.IsEmpty ? ([], false) : await ApplyAsync(coordinator, news, standing, (askedAt, retired.Count), ct);
+            lacksFactors |= skippedFactors;
             var cutLsn = news.IsComplete || copy.State.Cut is null ? 0 : news.Cut?.Changes.Lsn ?? request.CutLsn;
             request = request with { SinceLsn = news.Lsn, CutLsn = request.CutLsn is null ? null : cutLsn };
             var isWaiting = news is { State.Sync: not null, Cut: null };
@@ -212,8 +219,8 @@ internal sealed class MetadataMirror(
     private async Task<bool> SupportsGroupConfigsAsync(CancellationToken ct) =>
         !copy.State.GroupConfigs.IsEmpty || await features.CheckAsync(Feature.GroupConfigs, ct) is null;
 
-    /// <returns><see cref="MetadataSync.Deferred"/>.</returns>
-    private async Task<IReadOnlyList<string>> ApplyAsync(
+    /// <returns><see cref="MetadataSync.Deferred"/>, and whether changed replication factors wait for this cluster's upgrade.</returns>
+    private async Task<(IReadOnlyList<string> Deferred, bool SkippedFactors)> ApplyAsync(
         Coordinator coordinator,
         PortableMetadata news,
         ReplicateStanding standing,
@@ -243,6 +250,10 @@ internal sealed class MetadataMirror(
             IsOnlySecondary = secondary.Peers.Count == 1,
         };
         var commands = sync.Commands(primary, version, await EmptyAsync([.. sync.Namesakes], version, ct));
+        var skipsFactors = commands.Any(c => c is SetReplicationFactor)
+            && await features.CheckAsync(Feature.ReplicationFactorChanges, ct) is not null;
+        commands = skipsFactors ? [.. commands.Where(c => c is not SetReplicationFactor)] : commands;
+        commands = features.Supports(Feature.SessionIds) ? commands : PutUser.WithoutSessionIds(commands);
         await coordinator.Mirrored.CopyAsync(own, commands, version, primary, ct);
         foreach (var retired in commands.OfType<RetireTopic>())
         {
@@ -250,7 +261,7 @@ internal sealed class MetadataMirror(
                 "Retired topic {Topic}, which differs from cluster {Primary}. `baton salvage` lists it", retired.Name, primary);
         }
 
-        return sync.Deferred;
+        return (sync.Deferred, skipsFactors);
     }
 
     // While this cluster is being upgraded, large groups are mirrored without their members.

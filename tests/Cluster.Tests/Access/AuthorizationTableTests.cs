@@ -159,6 +159,7 @@ public sealed class AuthorizationTableTests
 
             new(new DescribeLogDirsRequest(null), Cluster, DescribesCluster),
             new(new ElectLeadersRequest(0, [new("t", [0])], 0), Cluster, "Cluster.Alter"),
+            new(new AlterPartitionReassignmentsRequest(0, true, [new("t", [new(0, null)])]), Cluster, "Cluster.Alter"),
             new(new ListPartitionReassignmentsRequest(0, null), Cluster, DescribesCluster),
             new(new DescribeClientQuotasRequest([], false), Cluster, "Cluster.DescribeConfigs Cluster.AlterConfigs"),
             new(new DescribeAclsRequest(1, null, 1, null, null, 1, 1), Cluster, DescribesCluster),

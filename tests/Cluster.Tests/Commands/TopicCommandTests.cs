@@ -34,10 +34,43 @@ public sealed class TopicCommandTests
             [
                 $"orders 1 3 0 {Lines.Bytes(size)} 7 d, 64 GiB delete",
                 "prices 2 3 0 0 B unlimited compact",
-                "silent 1 3 0 unknown 64 GiB delete",
+                "silent 1 3 0 unknown unlimited delete",
             ],
             run.Rows.Skip(1));
         Assert.Equal((-1, "prices-1"), ((long)json[1]!["retentionMs"]!, (string?)json[1]!["partitions"]![1]!["channel"]));
+    });
+
+    [Theory]
+    [InlineData("max.message.bytes=25000000", "is not applied in full", "--config max.message.bytes=6000000")]
+    [InlineData("compression.type=zstd", "has no effect", "--delete-config compression.type")]
+    [InlineData("retention.ms=31536000000", "may not be reached", "--config retention.bytes=-1")]
+    public Task A_config_that_does_less_than_in_Kafka_is_named_when_set_and_by_doctor(string config, string reason, string fix) =>
+        RunAsync(async (cluster, a) =>
+        {
+            var quiet = await cluster.Operator.RunAsync("topics create u --config min.insync.replicas=2 --config preallocate=false");
+            var created = await cluster.Operator.RunAsync($"topics create t --config {config}");
+            var altered = await cluster.Operator.RunAsync($"topics alter u --config {config} --json");
+            var doctor = (await cluster.Operator.RunAsync("doctor")).Output;
+
+            Assert.Empty(quiet.Error);
+            Assert.All([created.Error, altered.Error, doctor], t => Assert.Contains($"{config} {reason}", t, StringComparison.Ordinal));
+            await a.UntilTimelineSaysAsync($"{config} {reason}");
+            Assert.Contains($"`baton topics alter t u {fix}`", doctor, StringComparison.Ordinal);
+            await cluster.ExpectAsync($"topics alter t u {fix}");
+            Assert.DoesNotContain("topic config", (await cluster.Operator.RunAsync("doctor")).Output, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public Task Doctor_names_a_topic_that_is_kept_for_ever_before_its_manifest_is_full() => RunAsync(async (cluster, _) =>
+    {
+        await cluster.ExpectAsync("topics create kept --config retention.ms=-1");
+        Assert.DoesNotContain("topic size", (await cluster.Operator.RunAsync("doctor")).Output, StringComparison.Ordinal);
+
+        Tap.Rewrite<OffsetsAnswer>(
+            cluster.A.Gateways[0], Sizes, (_, found) => new([.. found.Channels.Select(log => log with { SizeBytes = 5L << 40 })]));
+
+        var doctor = await cluster.Operator.RunAsync("doctor");
+        Assert.Contains("kept: a partition has more than 4 TiB", doctor.Output, StringComparison.Ordinal);
     });
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class ConfigAdminTests
 
         Assert.True(configs["retention.ms"] is { Value: "604800000", Source: 5, Type: 5, Documentation: not null });
         Assert.Equal("log.retention.ms", configs["retention.ms"].Synonyms.Single().Name);
-        Assert.True(configs["message.timestamp.after.max.ms"] is { Value: "500", Source: 1 });
+        Assert.True(configs["message.timestamp.after.max.ms"] is { Value: "500", Source: 5 });
         Assert.True(configs["owner"] is { Value: "me", Source: 1 });
         foreach (var (type, name) in new[] { (Topic, "t"), (Broker, "1") })
         {
@@ -32,6 +32,41 @@ public sealed class ConfigAdminTests
             Assert.Equal((name, KafkaError.None, null), (name, response.Responses[0].Error, response.Responses[0].ErrorMessage));
             Assert.Equal(before, (await DescribeAsync(s, type, name)).Values.Select(c => new ConfigValue(c.Name, c.Value)));
         }
+    });
+
+    [Theory]
+    [InlineData("retention.ms=-1", "-1")]
+    [InlineData("retention.ms=9223372036854775807", "-1")]
+    [InlineData("retention.bytes=5 retention.ms=-1", "5")]
+    [InlineData("max.message.bytes=25000000 message.timestamp.difference.max.ms=5 segment.bytes=100", "68719476736")]
+    public Task Only_what_was_set_is_listed_as_set_and_a_topic_kept_for_ever_has_no_default_size(string set, string bytes) =>
+        KafkaScenario.RunAsync(async s =>
+        {
+            await s.Http.RunAsync(new CreateTopic(
+                "t",
+                Config: $"{set} {TopicImport.Setting}=source/id".Split(' ').Select(c => c.Split('='))
+                    .ToDictionary(c => c[0], c => c[1], StringComparer.Ordinal)));
+
+            var configs = await DescribeAsync(s, Topic, "t");
+
+            Assert.Equal(set, string.Join(' ', configs.Values.Where(c => c.Source == 1).Select(c => $"{c.Name}={c.Value}")));
+            Assert.Equal(bytes, configs["retention.bytes"].Value);
+        });
+
+    [Fact]
+    public Task The_default_size_trims_no_topic_that_is_kept_for_ever() => KafkaScenario.RunAsync(["Wal:RetainBytes=10000"], async s =>
+    {
+        await s.CreateTopicAsync("kept", 1, "retention.ms=-1");
+        await s.CreateTopicAsync("trimmed");
+        foreach (var topic in Enumerable.Repeat("kept", 10).Concat(Enumerable.Repeat("trimmed", 10)))
+        {
+            await s.Http.AppendAsync($"{topic}-0", new string('x', 5_000));
+        }
+
+        await s.Cluster.EventuallyAsync(
+            "the other topic is trimmed", async () => (await s.Client.FetchAsync("trimmed"))[0].Error == KafkaError.OffsetOutOfRange);
+
+        Assert.Equal(KafkaError.None, (await s.Client.FetchAsync("kept"))[0].Error);
     });
 
     [Fact]

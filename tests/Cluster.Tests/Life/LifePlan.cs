@@ -28,6 +28,7 @@ internal enum EventKind
     DeleteTopic,
     RecreateTopic,
     RestoreTopic,
+    ChangeReplicationFactor,
     ChangeUser,
     ChangeRights,
     AddMember,

@@ -84,6 +84,7 @@ internal sealed partial class LifeRun
     private Task<bool> HappenAsync(LifeEvent next, Region region) => next.Kind switch
     {
         <= EventKind.RestoreTopic => Enqueue(ref _administrator, () => _topics.ChangeAsync(next)),
+        EventKind.ChangeReplicationFactor => Enqueue(ref _administrator, () => _topics.ChangeFactorAsync(next)),
         EventKind.ChangeUser => Enqueue(ref _administrator, () => DoAsync(_users.ChangeAsync(next))),
         EventKind.ChangeRights => Enqueue(ref _administrator, () => DoAsync(_rights.ChangeAsync())),
         EventKind.AddMember => Task.FromResult(_applications.AddMember()),

@@ -181,6 +181,8 @@ internal sealed partial class LifeRun
         await Task.WhenAll(_retries.AuditAsync(primary), _users.AuditAsync(), _rights.AuditAsync(primary));
         _waitingFor = "the audit of logs and offsets";
         await _auditor.AuditAsync(primary, mark);
+        _waitingFor = "the audit of replicas";
+        await _topics.AuditReplicasAsync(primary);
         _waitingFor = "the audit of standbys";
         await _standbys.AuditAsync();
         _ledger.Secure(mark);

@@ -1,5 +1,6 @@
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Scenarios;
 using Baton.Kafka.Messages;
 
 namespace Baton.Cluster.Tests.Life;
@@ -38,6 +39,7 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
 
     /// <summary>Names that were changed since the last audit, and those whose state nobody knows until the next.</summary>
     private readonly HashSet<string> _changed = new(StringComparer.Ordinal), _unknown = new(StringComparer.Ordinal);
+    private bool _hasChangedFactor;
 
     public static TimeSpan Retention { get; } = TimeSpan.FromSeconds(30);
 
@@ -86,6 +88,28 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
             _ => _tenures.ContainsKey(name) ? GrowAsync(name) : CreateAsync(name),
         });
         return change.Kind == EventKind.DeleteTopic ? existed : _tenures.ContainsKey(name);
+    }
+
+    /// <summary>Returns whether the change was acknowledged.</summary>
+    public async Task<bool> ChangeFactorAsync(LifeEvent change)
+    {
+        _hasChangedFactor = true;
+        var command = $"topics alter {Orders} --replication-factor {1 + (change.Choice % 3)} -c {ledger.Acknowledging}";
+        return (await cluster.Operator.RunAsync(command)).Succeeded;
+    }
+
+    /// <summary>Waits until every cluster has as many replicas as the primary's factor asks for.</summary>
+    public async Task AuditReplicasAsync(Region primary)
+    {
+        foreach (var region in cluster.Regions.Where(_ => _hasChangedFactor))
+        {
+            await cluster.EventuallyAsync($"{Orders} has its replication factor in {region}", async () =>
+            {
+                var factor = (await primary.Client.TopicsAsync()).Single(t => t.Name == Orders).ReplicationFactor;
+                return (await region.Client.TopicsAsync()).Single(t => t.Name == Orders).Partitions
+                    .All(p => p.Replicas.Count == Math.Min(factor, region.Nodes.Count));
+            });
+        }
     }
 
     /// <summary>How the topics differ from those that the administrator has left; null if they do not.</summary>

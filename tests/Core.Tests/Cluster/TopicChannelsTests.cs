@@ -23,6 +23,24 @@ public sealed class TopicChannelsTests
         Assert.Same(result.State, TopicChannels.Create(result.State, Orders(7, 4), LeaderPolicy.Spread).State);
     }
 
+    [Fact]
+    public void An_existing_channel_gets_another_factor_if_the_state_has_room_and_keeps_its_leader()
+    {
+        var others = Enumerable.Range(0, StateSize.MaxChannelBytes / 64)
+            .Select(i => KeyValuePair.Create($"{i % 2}{i:D39}", States.Led("n1", 1)));
+
+        var raised = Set(Begin, 3).State;
+        var full = raised with { Channels = raised.Channels.Concat(others).ToDictionary(StringComparer.Ordinal) };
+
+        Assert.Equal(Begin.Channels["orders-0"] with { ReplicationFactor = 3 }, raised.Channels["orders-0"]);
+        Assert.Equal(Begin.Version + 1, raised.Version);
+        Assert.Equal("cluster_state_bytes", Set(full, 4).Error?.Limit?.Name);
+        Assert.Equal(2, Set(full, 2).State.Channels["orders-0"].ReplicationFactor);
+
+        static TopicChannelsResult Set(ClusterState state, int factor) =>
+            TopicChannels.Create(state, new(7, [new("orders-0", 4, factor)]), LeaderPolicy.Spread);
+    }
+
     [Theory]
     [InlineData(6, 4)]
     [InlineData(8, 4)]

@@ -18,6 +18,7 @@ public sealed class MetadataCodecTests
         { """{"v":1,"type":"CreateTopic","name":"orders"}""", new CreateTopic("orders") },
         { """{"v":1,"type":"DeleteTopic","name":"orders","topicId":7}""", new DeleteTopic("orders", 7) },
         { """{"v":1,"type":"GrowTopic","name":"orders","partitions":4}""", new GrowTopic("orders", 4) },
+        { """{"v":1,"type":"SetReplicationFactor","name":"orders","replicationFactor":2}""", new SetReplicationFactor("orders", 2) },
         { """{"v":1,"type":"RestoreTopic","name":"orders","topicId":7,"newName":"Old"}""", new RestoreTopic("orders", 7, "Old") },
         { """{"v":1,"type":"ForgetDeletedTopic","topicId":7}""", new ForgetDeletedTopic(7) },
         {

@@ -22,6 +22,7 @@ internal static class RandomCommands
     public static Gen<MetadataCommand> Any { get; } = Gen.Frequency(
         (4, from t in Topic from p in Gen.Choose(1, 3) from c in Config select (MetadataCommand)new CreateTopic(t, p, 2, c.Where(e => e.Value is not null).ToDictionary(e => e.Key, e => e.Value!, StringComparer.Ordinal))),
         (1, from t in Topic from p in Gen.Choose(1, 3) select (MetadataCommand)new GrowTopic(t, p)),
+        (1, from t in Topic from f in Gen.Choose(1, 3) select (MetadataCommand)new SetReplicationFactor(t, f)),
         (2, from t in Topic from i in TopicId select (MetadataCommand)new DeleteTopic(t, i)),
         (1, from t in Topic from c in Config select (MetadataCommand)new UpdateTopicConfig(t, c)),
         (1, from n in Node from i in Gen.Choose(1, 3) from z in Gen.Elements<string?>("z", null) select (MetadataCommand)new RegisterNode(n, new Uri($"http://{n}:{i}"), i, z)),

@@ -110,6 +110,7 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
     [
         (new CreateTopic("t"), [.. With(Topic, Create), .. With(AclResource.Cluster, Create)]),
         (new GrowTopic("t", 1), With(Topic, Alter)),
+        (new SetReplicationFactor("none", 1), With(AclResource.Cluster, Alter)),
         (new DeleteTopic("t", TopicId: 999_999), With(Topic, Delete)),
         (new RestoreTopic("t", TopicId: 999_999), With(Topic)),
         (new UpdateTopicConfig("t", new Dictionary<string, string?>(StringComparer.Ordinal) { ["a"] = "b" }), With(Topic, AlterConfigs)),

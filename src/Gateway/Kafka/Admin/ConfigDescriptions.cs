@@ -28,8 +28,7 @@ internal static class ConfigDescriptions
     /// <summary>Every known config, and the topic's free-form keys. An invalid stored value is not in force, and is not shown.</summary>
     public static IEnumerable<DescribedConfig> OfTopic(IReadOnlyDictionary<string, string> stored, TopicDefaults defaults) =>
         TopicConfigTable.All.Where(c => !c.IsInternal || c.Own(stored) is not null).Select(c => OfTopic(c, stored, defaults)).Concat(
-            stored.Where(c => c.Key != KafkaNames.Setting && TopicConfigTable.Find(c.Key) is null).Select(c => Described(
-                c.Key, [new(c.Key, c.Value, FromTopic)], TopicConfigType.Text, "A free-form key; has no effect", isReadOnly: false)));
+            stored.Where(c => c.Key != KafkaNames.Setting && TopicConfigTable.Find(c.Key) is null).Select(c => OfOtherKey(c.Key, c.Value)));
 
     /// <summary>All are read-only: they follow from Baton's settings.</summary>
     public static IEnumerable<DescribedConfig> OfBroker(
@@ -42,11 +41,17 @@ internal static class ConfigDescriptions
 
     private static DescribedConfig OfTopic(TopicConfig config, IReadOnlyDictionary<string, string> stored, TopicDefaults defaults)
     {
-        var own = new[] { config, config.Fallback is null ? null : TopicConfigTable.Find(config.Fallback) }
-            .Where(c => c?.Own(stored) is not null)
-            .Select(c => new ConfigSynonym(c!.Name, c.Own(stored), FromTopic));
-        return Described(config.Name, [.. own, .. Defaults(config, defaults)], config.Type, config.Effect ?? NoEffect, isReadOnly: false);
+        // An implied value is a default: Terraform and Strimzi take a config that they did not set for drift.
+        ConfigSynonym[] own = config.Own(stored) is { } value ? [new(config.Name, value, FromTopic)] : [];
+        var inherited = config.Implied?.Invoke(stored) is { } implied
+            ? [new(config.Name, implied, FromDefault)]
+            : Defaults(config, defaults);
+        return Described(config.Name, [.. own, .. inherited], config.Type, config.Effect ?? NoEffect, isReadOnly: false);
     }
+
+    private static DescribedConfig OfOtherKey(string key, string value) => key == TopicImport.Setting
+        ? Described(key, [new(key, value, FromSettings)], TopicConfigType.Text, TopicImport.Reserved, isReadOnly: true)
+        : Described(key, [new(key, value, FromTopic)], TopicConfigType.Text, "A free-form key; has no effect", isReadOnly: false);
 
     private static IEnumerable<DescribedConfig> Settings(string brokerId, TopicDefaults cluster, KafkaSettings settings)
     {

@@ -14,7 +14,8 @@ internal static class KafkaAuthors
     public static void Begin(object request, KafkaCall call)
     {
         if (request is MetadataRequest or CreateTopicsRequest or DeleteTopicsRequest or CreatePartitionsRequest or AlterConfigsRequest
-            or IncrementalAlterConfigsRequest or CreateAclsRequest or DeleteAclsRequest or AlterUserScramCredentialsRequest)
+            or IncrementalAlterConfigsRequest or CreateAclsRequest or DeleteAclsRequest or AlterUserScramCredentialsRequest
+            or AlterPartitionReassignmentsRequest)
         {
             RequestAuthor.Current = new AuthorHeaders(
                 $"{Author.Client(call.Client.Login.Identity.Principal, "Kafka")} from {call.Client.Host.TrimStart('/')}",

@@ -11,10 +11,12 @@ namespace Baton.Gateway.Kafka.Admin;
 
 /// <summary>
 /// DescribeUserScramCredentials and AlterUserScramCredentials, version 0. The changes of one user are made all or not at all, and this
-/// gateway enforces them before it responds.
+/// gateway enforces them before it responds. As in Kafka, a new password ends no session.
 /// </summary>
 internal sealed class ScramCredentialsHandler(Catalogue catalogue, UserCache users)
 {
+    private const int MaxAttempts = 8;
+
     public async Task<DescribeUserScramCredentialsResponse> HandleAsync(DescribeUserScramCredentialsRequest request, CancellationToken ct)
     {
         try
@@ -85,17 +87,43 @@ internal sealed class ScramCredentialsHandler(Catalogue catalogue, UserCache use
             return new(KafkaError.UnacceptableCredential, problem);
         }
 
-        MetadataCommand[] commands = upsertions.Length > 0
-            ? [new PutUser(name, [.. upsertions.Select(VerifierOf)])]
-            : [.. deletions.Select(m => new DeleteUser(name, m))];
         try
         {
-            await catalogue.WriteAsync(commands, ct);
+            if (upsertions.Length > 0)
+            {
+                return await SetAsync(name, [.. upsertions.Select(VerifierOf)], ct);
+            }
+
+            await catalogue.WriteAsync([.. deletions.Select(m => new DeleteUser(name, m))], ct);
             return AdminResult.Ok;
         }
         catch (ApiException e)
         {
             return e.Error.Code == ApiErrorCode.NotFound ? new(KafkaError.ResourceNotFound, e.Message) : AdminResult.Of(e);
+        }
+    }
+
+    // The write is conditional, so that it cannot take over the sessions of a password that was revoked after the read.
+    private async Task<AdminResult> SetAsync(string name, ScramVerifier[] verifiers, CancellationToken ct)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var stored = (await users.ReadAsync(ct)).Users.GetValueOrDefault(name)?.Verifiers ?? [];
+            var replaced = Array.ConvertAll(verifiers, v => stored.FirstOrDefault(old => old.Mechanism == v.Mechanism));
+            var condition = Array.Find(replaced, old => old is not null)?.Current.StoredKey;
+            try
+            {
+                await catalogue.WriteAsync(
+                    new PutUser(name, [.. verifiers.Zip(replaced, (v, old) => v.KeepingSessionsOf(old))], IfStoredKey: condition), ct);
+                return AdminResult.Ok;
+            }
+            catch (ApiException e) when (condition is not null && e.Error.Code is ApiErrorCode.Conflict or ApiErrorCode.NotFound)
+            {
+                if (attempt == MaxAttempts)
+                {
+                    return new(KafkaError.RequestTimedOut, $"{e.Message} Send the request again.");
+                }
+            }
         }
     }
 }

@@ -73,6 +73,8 @@ internal sealed partial class Authorizer(KafkaCall call, TopicDirectory topics, 
         DescribeClusterRequest r => await DescribeClusterAsync(r),
         DescribeLogDirsRequest r => await OnClusterAsync(Describe, r, _ => new DescribeLogDirsResponse(0, ClusterDenied, [])),
         ElectLeadersRequest r => await OnClusterAsync(Alter, r, why => new ElectLeadersResponse(0, ClusterDenied, NotElected(r, why))),
+        AlterPartitionReassignmentsRequest r => await OnClusterAsync(
+            Alter, r, why => new AlterPartitionReassignmentsResponse(0, r.AllowReplicationFactorChange, ClusterDenied, why, [])),
         ListPartitionReassignmentsRequest r =>
             await OnClusterAsync(Describe, r, why => new ListPartitionReassignmentsResponse(0, ClusterDenied, why, [])),
         DescribeClientQuotasRequest r =>

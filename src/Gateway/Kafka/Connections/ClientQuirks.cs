@@ -60,6 +60,11 @@ internal static partial class ClientQuirks
             "SecondaryClientsTests.Kafka_python_reads_at_the_secondary_and_writes_to_the_primary_after_a_rejected_write"),
         new(Quirks.AutoCreatesOnlyAsProducer, IsLibrdkafka, $"{Librdkafka}/blob/v2.14.1/src/rdkafka_conf.c#L4442",
             "SecondaryClientsTests.A_librdkafka_producer_with_acks_0_writes_its_first_message_to_the_primary"),
+
+        // The provider's client.id cannot be configured.
+        new(Quirks.CountsBrokers, c => c.ClientId == "terraform-provider-kafka",
+            "https://github.com/Mongey/terraform-provider-kafka/blob/678b3c706c77585a2d866d1b1469a2235c2e98db/kafka/client.go",
+            "ReplicationFactorTests.Terraform_raises_and_lowers_the_factor_and_the_replicas_follow", IsImitated: true),
     ];
 
     /// <summary>The quirks of all rows that apply.</summary>

@@ -41,4 +41,7 @@ internal enum Quirks
 
     /// <summary>It drops a broker that Metadata leaves out, so it <see cref="KeepsDroppedCoordinator"/> after a promotion.</summary>
     DropsUnlistedBrokers = 1 << 11,
+
+    /// <summary>It refuses to raise a replication factor above the number of brokers in Metadata.</summary>
+    CountsBrokers = 1 << 12,
 }

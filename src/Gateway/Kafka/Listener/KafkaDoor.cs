@@ -95,6 +95,7 @@ internal static partial class KafkaDoor
         services.AddSingleton<CreateTopicsHandler>();
         services.AddSingleton<DeleteTopicsHandler>();
         services.AddSingleton<CreatePartitionsHandler>();
+        services.AddSingleton<AlterPartitionReassignmentsHandler>();
         services.AddSingleton<DescribeConfigsHandler>();
         services.AddSingleton<AlterConfigsHandler>();
         services.AddSingleton<ListConfigResourcesHandler>();

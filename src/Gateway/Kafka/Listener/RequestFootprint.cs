@@ -54,8 +54,8 @@ internal readonly record struct RequestFootprint(State Reads, State Writes = Sta
         MetadataRequest { AllowAutoTopicCreation: true, Topics: { } topics } when topics.Any(t => t.Name is { } n && mayBeMissing(n)) =>
             new(State.None, Writes: State.Topics, IsPipelined: true),
         MetadataRequest or DescribeConfigsRequest or ListConfigResourcesRequest or ElectLeadersRequest => new(State.Topics),
-        CreateTopicsRequest or DeleteTopicsRequest or CreatePartitionsRequest or AlterConfigsRequest or IncrementalAlterConfigsRequest =>
-            new(State.None, Writes: State.Topics),
+        CreateTopicsRequest or DeleteTopicsRequest or CreatePartitionsRequest or AlterConfigsRequest or IncrementalAlterConfigsRequest
+            or AlterPartitionReassignmentsRequest => new(State.None, Writes: State.Topics),
 
         OffsetCommitRequest r => new(State.Topics | State.Members, Writes: State.Offsets, r.GroupId),
         OffsetDeleteRequest r => new(State.Topics | State.Members, Writes: State.Offsets, r.GroupId),

@@ -28,6 +28,10 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
     /// <summary>The same with the lost clusters' first brokers, which a client may still take for a coordinator.</summary>
     public IReadOnlyList<Broker> AllAndLost => [.. All, .. (Role.LostBrokers ?? []).Select(Of)];
 
+    /// <summary><see cref="All"/> with further ids that lead nothing, so that each cluster has one for every possible replica.</summary>
+    public IReadOnlyList<Broker> AllAndSpare =>
+        [.. All.UnionBy(Role.Brokers.Select(Of).Prepend(Self).SelectMany(VirtualBrokers.OnePerReplica), b => b.NodeId)];
+
     /// <summary>Whether clients have no other cluster to go to for writes.</summary>
     public bool IsPrimary => Primary.NodeId == Self.NodeId;
 

@@ -1,4 +1,5 @@
 using System.Numerics;
+using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Kafka.Messages;
 
@@ -36,6 +37,10 @@ internal static class VirtualBrokers
     /// <summary>A cluster's brokers: <paramref name="count"/>, or as many as its host allows.</summary>
     public static IEnumerable<Broker> Of(Broker first, int count) => Enumerable.Range(0, CountAt(first, count))
         .Select(i => i == 0 ? first : new Broker(IdOf(first, i), Spell(NameOf(first.Host), i), first.Port));
+
+    /// <summary>As many ids as a partition can have replicas. They share one spelling of the host, so an IP address has them too.</summary>
+    public static IEnumerable<Broker> OnePerReplica(Broker first) =>
+        Enumerable.Range(0, MetadataLimits.MaxReplicationFactor).Select(i => first with { NodeId = IdOf(first, i) });
 
     /// <summary>The same on every gateway and in every version: a leader that moves can reorder a plain producer's batches.</summary>
     public static int LeaderId(Broker first, int count, string topic, int partition)

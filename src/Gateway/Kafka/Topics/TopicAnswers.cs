@@ -67,7 +67,7 @@ internal sealed class TopicAnswers(
         var operations = request.IncludeTopicOperations ? AllowedOperations.OfTopic : AllowedOperations.NotAsked;
         return new MetadataResponse(
             0,
-            client.Has(Quirks.DropsUnlistedBrokers) ? view.AllAndLost : view.All,
+            client.Has(Quirks.DropsUnlistedBrokers) ? view.AllAndLost : client.Has(Quirks.CountsBrokers) ? view.AllAndSpare : view.All,
             view.Role.KafkaClusterId,
             view.ControllerId(redirects.NamesPrimaryTo(client)),
             [.. found.Select(t => t.LedBy(p => LeaderOf(t, p), epoch) with { Operations = operations })],

@@ -20,6 +20,7 @@ internal sealed class CommandWriter(
     GroupAdmin groups,
     ImportCutover cutover,
     NewChannelCheck newChannels,
+    ReplicationFactorSync factors,
     SecondaryTopicGuard secondary,
     ClusterFeatures features,
     DeletedTopics deletedTopics,
@@ -42,6 +43,7 @@ internal sealed class CommandWriter(
         commands = [.. commands.Select(c => MetadataRules.WithDefaults(c, defaults.DefaultPartitions, defaults.DefaultReplicationFactor))];
         List<string> toPlace = [.. commands.Select(TopicToPlace).OfType<string>()];
         await PrepareAsync(commands, placesTopics: toPlace.Count > 0, ct);
+        commands = features.Supports(Feature.SessionIds) ? commands : PutUser.WithoutSessionIds(commands);
         var toWrite = await deletedTopics.MakeRestorableAsync(commands, ct);
         var write = MetadataWrite.Of(toWrite) with { Producer = producer, Check = CheckDeletedGroups, WhenDurable = CompleteAsync };
         var written = await store.WriteAsync(write, ct);
@@ -101,6 +103,7 @@ internal sealed class CommandWriter(
             throw tooOld.ToExceptionWithRetryAfter();
         }
 
+        await factors.ThrowIfImpossibleAsync(commands, ct);
         await CheckGroupConfigsAsync([.. commands.OfType<UpdateGroupConfig>()], ct);
         await groups.PrepareDeletionsAsync(commands.OfType<DeleteConsumerGroup>(), ct);
         if (placesTopics)

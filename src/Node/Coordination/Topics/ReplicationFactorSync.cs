@@ -1,0 +1,64 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.Edge.Jobs;
+using Baton.Node.Cluster;
+using Baton.Node.Coordination.Store;
+
+namespace Baton.Node.Coordination.Topics;
+
+/// <summary>
+/// Gives the channels in the cluster state the replication factors of their topics. It compares the two states, so it also completes the
+/// change of an earlier leader, and corrects a request that arrived late.
+/// </summary>
+internal sealed class ReplicationFactorSync(
+    MetadataStore store, ICluster cluster, ControlPlaneClient controlPlane, ClusterFeatures features)
+{
+    /// <summary>The last cluster state and topics that were found to agree.</summary>
+    private (long Version, object Topics)? _aligned;
+
+    /// <summary>Rejects changes of a factor that could not be applied.</summary>
+    /// <exception cref="ApiException">Conflict: a node is too old, or the cluster state has no room.</exception>
+    public async Task ThrowIfImpossibleAsync(IReadOnlyList<MetadataCommand> commands, CancellationToken ct)
+    {
+        if (!commands.Any(c => c is SetReplicationFactor))
+        {
+            return;
+        }
+
+        var error = await features.CheckAsync(Feature.ReplicationFactorChanges, ct)
+            ?? (cluster.Known is { } state ? ReplicationFactors.CheckRoom(store.Cached, state, commands) : null);
+        if (error is not null)
+        {
+            throw error.ToExceptionWithRetryAfter();
+        }
+    }
+
+    /// <summary>Makes no call while the factors agree.</summary>
+    public async Task RunAsync(JobRun run)
+    {
+        var metadata = store.Cached;
+        if (cluster.Known is not { } state || _aligned == (state.Version, metadata.Topics))
+        {
+            return;
+        }
+
+        // An older control plane ignores the request, and drops the nodes' levels.
+        if (!features.Supports(Feature.ReplicationFactorChanges) || !ReplicationFactors.Pending(metadata, state).Any())
+        {
+            _aligned = (state.Version, metadata.Topics);
+            return;
+        }
+
+        // Lowered factors go first and alone: they make room, and are never rejected for lack of it.
+        state = await cluster.StateAsync(run.Token);
+        var requests = ReplicationFactors.Pending(store.Cached, state)
+            .GroupBy(c => c.ReplicationFactor > state.Channels[c.Name].ReplicationFactor)
+            .OrderBy(isRaised => isRaised.Key)
+            .SelectMany(channels => channels.Chunk(CreateTopicChannelsRequest.MaxChannels));
+        if (requests.FirstOrDefault() is { } next)
+        {
+            await controlPlane.CreateTopicChannelsAsync(new CreateTopicChannelsRequest(store.Term, next), run.Token);
+        }
+    }
+}
