@@ -1193,6 +1193,23 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/OffsetResetResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /metadata/abort-transaction:
+    servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: abortTransaction
+      summary: Aborts a Kafka transaction, and fences its producer.
+      description: 409 if it has committed, or is not the latest of its transactional id. A repeated request changes nothing.
+      tags: [catalogue]
+      security: [clientSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/AbortTransactionRequest'}}}
+      responses:
+        '200':
+          description: The abort is durable.
+          content: {application/json: {schema: {$ref: '#/components/schemas/AbortTransactionResponse'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /metadata/deleted-topics:
     servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
     get:
@@ -1312,6 +1329,7 @@ paths:
         - {$ref: '#/components/parameters/max'}
         - {$ref: '#/components/parameters/local'}
         - {$ref: '#/components/parameters/minLsn'}
+        - {name: live, in: query, description: The leader adds rebalances and joining members., schema: {type: boolean}}
       responses:
         '200': {$ref: '#/components/responses/Catalogue'}
         default: {$ref: '#/components/responses/Problem'}
@@ -1327,6 +1345,7 @@ paths:
         - {name: id, in: path, required: true, schema: {type: string}}
         - {$ref: '#/components/parameters/local'}
         - {$ref: '#/components/parameters/minLsn'}
+        - {name: live, in: query, description: The leader adds rebalances and joining members., schema: {type: boolean}}
       responses:
         '200': {$ref: '#/components/responses/Catalogue'}
         default: {$ref: '#/components/responses/Problem'}
@@ -1573,6 +1592,36 @@ paths:
         '200':
           description: The result.
           content: {text/plain: {}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /status/transactions:
+    servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: listOpenTransactions
+      summary: Returns the open transactions of Kafka and HTTP clients, the oldest first.
+      tags: [status]
+      security: [clientSecret: []]
+      parameters:
+        - {name: id, in: query, description: Only those with this number or transactional id., schema: {type: string}}
+      responses:
+        '200':
+          description: The result.
+          content: {application/json: {schema: {$ref: '#/components/schemas/TransactionList'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /status/http-transactions:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: listHttpTransactions
+      summary: Returns the open HTTP transactions in the channels that this node leads.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      parameters:
+        - {name: id, in: query, description: Only those with this number., schema: {type: string}}
+      responses:
+        '200':
+          description: The result.
+          content: {application/json: {schema: {$ref: '#/components/schemas/TransactionList'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /status/positions:
@@ -5643,8 +5692,8 @@ components:
       type: object
       required: [kind, subject, cause, fix]
       properties:
-        kind: {type: string, description: 'channel, group, limit, storage, node, job, import, or pending for what is normal for some
-          seconds.'}
+        kind: {type: string, description: 'channel, group, limit, storage, node, job, import, transaction, or pending for what is normal for
+          some seconds.'}
         subject: {type: string}
         cause: {type: string}
         fix: {type: string}
@@ -5671,18 +5720,22 @@ components:
         lag: {$ref: '#/components/schemas/ConsumerLag', description: 'Of the known partitions; absent if 0 while others are unknown.'}
         unknownPartitions: {type: integer, format: int32}
         partitions: {type: array, items: {$ref: '#/components/schemas/PartitionLag'}}
+        transaction: {$ref: '#/components/schemas/TransactionSummary'}
     PartitionLag:
       type: object
       required: [partition]
       properties:
         partition: {type: integer, format: int32}
         lag: {$ref: '#/components/schemas/ConsumerLag', description: 'Absent if unknown.'}
+        committed: {$ref: '#/components/schemas/GroupOffsetView'}
+        endOffset: {type: integer, format: int64, description: 'The lag was measured from `committed` to here.'}
     ConsumerLag:
       type: object
       required: [messages, ageMs]
       properties:
         messages: {type: integer, format: int64}
         ageMs: {type: integer, format: int64, description: 'The age of the oldest unread message.'}
+        held: {type: integer, format: int64, description: 'Messages from the oldest open transaction on; absent if there are none.'}
     LagRequest:
       type: object
       required: [channels]
@@ -5693,6 +5746,50 @@ components:
       required: [channels]
       properties:
         channels: {type: object, additionalProperties: {type: array, items: {$ref: '#/components/schemas/ConsumerLag'}}}
+        logs: {type: object, additionalProperties: {$ref: '#/components/schemas/MeasuredLog'}}
+    MeasuredLog:
+      type: object
+      required: [endOffset]
+      properties:
+        endOffset: {type: integer, format: int64}
+        openTxnId: {type: integer, format: int64}
+    TransactionSummary:
+      type: object
+      required: [txnId, startedAt]
+      properties:
+        txnId: {type: integer, format: int64}
+        startedAt: {type: string, format: date-time}
+        transactionalId: {type: string, description: 'Absent for an HTTP transaction, and without Describe on the id.'}
+        phase: {type: string, enum: [ongoing, committing, aborting, committed]}
+        expiresAt: {type: string, format: date-time}
+        partition: {type: string, description: Of an HTTP transaction.}
+    TransactionRow:
+      type: object
+      required: [transaction, topics, groups]
+      properties:
+        transaction: {$ref: '#/components/schemas/TransactionSummary'}
+        topics: {type: array, items: {type: string}}
+        groups: {type: array, items: {type: string}, description: Those whose offsets it has.}
+    TransactionList:
+      type: object
+      required: [transactions, total, unknownNodes]
+      properties:
+        transactions: {type: array, items: {$ref: '#/components/schemas/TransactionRow'}, description: 'The oldest 1,000.'}
+        total: {type: integer, format: int32}
+        unknownNodes: {type: array, items: {type: string}, description: Nodes that did not list their HTTP transactions.}
+    AbortTransactionRequest:
+      type: object
+      required: [transactionalId, txnId]
+      additionalProperties: false
+      properties:
+        transactionalId: {type: string}
+        txnId: {type: integer, format: int64}
+    AbortTransactionResponse:
+      type: object
+      required: [wasOpen, isComplete]
+      properties:
+        wasOpen: {type: boolean, description: 'This request has aborted it, and fenced its producer.'}
+        isComplete: {type: boolean, description: All its partitions have the marker.}
     TopicsReport:
       type: object
       required: [at, clusterId, reader, total, matched, summary, unknownNodes, topics]
@@ -5803,6 +5900,7 @@ components:
         members: {type: array, items: {$ref: '#/components/schemas/MemberSummary'}, description: 'The first 1,000.'}
         partitionCount: {type: integer, format: int32}
         partitions: {type: array, items: {$ref: '#/components/schemas/GroupPosition'}}
+        transaction: {$ref: '#/components/schemas/TransactionSummary'}
     MemberSummary:
       type: object
       required: [memberId]

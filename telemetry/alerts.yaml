@@ -148,6 +148,16 @@ groups:
           summary: Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind on topic {{ $labels.topic }}.
           description: Run `baton groups` with the group's name. It shows the members, and the lag of each partition.
 
+      - alert: BatonTransactionBlocks
+        # One minute, as Metadata:TransactionWarningMs. Raise both if long transactions share a topic with other producers.
+        expr: max by (baton_cluster) (baton_transaction_blocking_seconds) > 60
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: An open transaction has blocked consumers of cluster {{ $labels.baton_cluster }} for {{ $value | humanizeDuration }}.
+          description: Run `baton status`. It names the transaction, and the command that aborts it.
+
       - alert: BatonLimitNear
         expr: max by (baton_cluster, limit) (baton_limit_usage_ratio) >= 0.8
         for: 5m

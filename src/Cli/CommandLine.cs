@@ -16,6 +16,7 @@ using Baton.Cli.Status;
 using Baton.Cli.Text;
 using Baton.Cli.Timeline;
 using Baton.Cli.Topics;
+using Baton.Cli.Transactions;
 using Baton.Cli.Users;
 using Baton.Cli.Verify;
 using Baton.Cli.Wal;
@@ -58,6 +59,7 @@ internal static class CommandLine
         SalvageCommand.Create(),
         TopicsCommand.Create(),
         GroupsCommand.Create(),
+        TransactionsCommand.Create(),
         UsersCommand.Create(),
         ImportCommand.Create(),
         DoctorCommand.Create(),

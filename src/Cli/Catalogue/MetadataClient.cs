@@ -13,10 +13,11 @@ internal static class MetadataClient
     {
         var all = new List<T>();
         string? after = null;
+        var first = $"{kind}{(kind.Contains('?', StringComparison.Ordinal) ? '&' : '?')}max=1000";
         do
         {
             var answer = await AskAsync(
-                cluster, $"{kind}?max=1000{(after is null ? "" : $"&after={Uri.EscapeDataString(after)}")}", cancellationToken);
+                cluster, $"{first}{(after is null ? "" : $"&after={Uri.EscapeDataString(after)}")}", cancellationToken);
             all.AddRange(page(answer) ?? []);
             after = answer.Next;
         }

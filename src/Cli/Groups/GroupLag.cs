@@ -12,10 +12,13 @@ namespace Baton.Cli.Groups;
 /// <summary>The part of <c>groups</c> that shows lag. The groups are listed even if it cannot be read.</summary>
 internal sealed class GroupLag(IReadOnlyList<TopicLag> topics, string? note)
 {
+    /// <summary>Younger transactions are routine, and get no line.</summary>
+    private static readonly TimeSpan NotableAge = TimeSpan.FromSeconds(5);
+
     private readonly ILookup<string, TopicLag> _byGroup = topics.ToLookup(t => t.GroupId, StringComparer.Ordinal);
 
-    private readonly Dictionary<(string Topic, int Partition), ConsumerLag?> _byPartition =
-        topics.SelectMany(t => (t.Partitions ?? []).Select(p => KeyValuePair.Create((t.Topic, p.Partition), p.Lag))).ToDictionary();
+    private readonly Dictionary<(string Topic, int Partition), PartitionLag> _byPartition =
+        topics.SelectMany(t => (t.Partitions ?? []).Select(p => KeyValuePair.Create((t.Topic, p.Partition), p))).ToDictionary();
 
     public static string Messages(ConsumerLag? lag) => lag is null ? "?" : Lines.Number(lag.Messages);
 
@@ -40,7 +43,18 @@ internal sealed class GroupLag(IReadOnlyList<TopicLag> topics, string? note)
     }
 
     /// <summary>In a report on one group, its lag on a partition; null if that is unknown.</summary>
-    public ConsumerLag? Find(string topic, int partition) => _byPartition.GetValueOrDefault((topic, partition));
+    public ConsumerLag? Find(string topic, int partition) => _byPartition.GetValueOrDefault((topic, partition))?.Lag;
+
+    /// <summary>The end up to which that lag was measured; null if its leader did not say.</summary>
+    public long? FindEnd(string topic, int partition) => _byPartition.GetValueOrDefault((topic, partition))?.EndOffset;
+
+    /// <summary>The group with the commits from which its lag was measured. It may have committed since it was read.</summary>
+    public GroupView AsMeasured(GroupView group)
+    {
+        var offsets = _byPartition.Values.Select(p => p.Committed).OfType<GroupOffsetView>().Concat(group.Offsets ?? [])
+            .DistinctBy(o => (o.Topic, o.Partition));
+        return group with { Offsets = [.. offsets.OrderBy(o => o.Topic, StringComparer.Ordinal).ThenBy(o => o.Partition)] };
+    }
 
     /// <summary>The group's JSON, with <c>kafkaName</c>, and <c>lag</c> if it was measured.</summary>
     public JsonNode ToJson(GroupView group)
@@ -73,9 +87,27 @@ internal sealed class GroupLag(IReadOnlyList<TopicLag> topics, string? note)
             output.Console.Write(table);
         }
 
+        PrintTransactions(output);
         if (note is not null)
         {
             output.Line(Printable.Plain(note));
+        }
+    }
+
+    private void PrintTransactions(Output output)
+    {
+        var now = Machine.Time.GetUtcNow();
+        foreach (var waiting in topics.Where(t => now - t.Transaction?.StartedAt >= NotableAge).GroupBy(t => t.Transaction!))
+        {
+            output.Line("");
+            output.Line(Printable.Plain($"Waiting for {waiting.Key.Describe()}, which began {Lines.Ago(waiting.Key.StartedAt, now)}:"));
+            foreach (var topic in waiting)
+            {
+                var what = topic.Lag switch { { Held: { } held } => Lines.Count(held, "message"), null => "?", _ => "offsets" };
+                output.Line(Printable.Plain($"  held: {what} of {topic.Topic} for group {topic.Group}"));
+            }
+
+            output.Line(Printable.Plain(waiting.Key.Fix()));
         }
     }
 }

@@ -6,7 +6,7 @@ using Baton.Core.Metadata;
 
 namespace Baton.Cli.Groups;
 
-/// <summary>Reads groups from the metadata.</summary>
+/// <summary>Reads groups as their coordinator has them. One before 0.6.0 returns what it has stored.</summary>
 internal static class GroupListing
 {
     /// <summary>What Kafka clients call the group.</summary>
@@ -21,7 +21,7 @@ internal static class GroupListing
 
     /// <summary>All groups, without their offsets.</summary>
     public static Task<IReadOnlyList<GroupView>> ReadAllAsync(ClusterApi cluster, CancellationToken ct) =>
-        MetadataClient.AllAsync(cluster, "groups", page => page.Groups, ct);
+        MetadataClient.AllAsync(cluster, "groups?live=true", page => page.Groups, ct);
 
     /// <summary>One group, as <see cref="FindAsync"/>.</summary>
     /// <exception cref="RefusedException">There is none.</exception>
@@ -51,7 +51,7 @@ internal static class GroupListing
     {
         try
         {
-            return (await MetadataClient.AskAsync(cluster, $"groups/{id}", ct)).Group;
+            return (await MetadataClient.AskAsync(cluster, $"groups/{id}?live=true", ct)).Group;
         }
         catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.NotFound))
         {

@@ -16,7 +16,8 @@ internal sealed class GroupOffsets(GroupView group, Dictionary<string, TopicView
         var stored = (group.Offsets ?? []).Select(o => o.Topic).ToHashSet(StringComparer.Ordinal);
         var all = stored.Count == 0 ? [] : (await TopicListing.ReadAsync(cluster, ct)).Topics;
         var topics = all.Where(t => stored.Contains(t.Name)).ToDictionary(t => t.Name, StringComparer.Ordinal);
-        var ends = await PartitionLogs.ReadAsync(cluster, topics.Values.SelectMany(t => t.Partitions), ChannelTime.Latest, ct);
+        var unmeasured = topics.Values.SelectMany(t => t.Partitions.Where(p => lag.FindEnd(KafkaNames.Of(t), p.Partition) is null));
+        var ends = await PartitionLogs.ReadAsync(cluster, unmeasured, ChannelTime.Latest, ct);
         return new(group, topics, ends, lag);
     }
 
@@ -29,7 +30,7 @@ internal sealed class GroupOffsets(GroupView group, Dictionary<string, TopicView
             if (topics.GetValueOrDefault(offset.Topic) is { } topic && topic.Partitions.ElementAtOrDefault(offset.Partition) is { } log)
             {
                 member["kafkaTopic"] = KafkaNames.Of(topic);
-                member["endOffset"] = ends.OffsetOf(log);
+                member["endOffset"] = lag.FindEnd(KafkaNames.Of(topic), offset.Partition) ?? ends.OffsetOf(log);
                 member["lag"] = lag.Find(KafkaNames.Of(topic), offset.Partition)?.Messages;
             }
         }
@@ -53,7 +54,7 @@ internal sealed class GroupOffsets(GroupView group, Dictionary<string, TopicView
                     Printable.Cell(name),
                     Lines.Number(partition.Partition),
                     offset is null ? "-" : Lines.Number(offset.Committed()),
-                    ends.Show(partition),
+                    lag.FindEnd(name, partition.Partition) is { } end ? Lines.Number(end) : ends.Show(partition),
                     GroupLag.Messages(behind),
                     GroupLag.Age(behind),
                     offset is null ? "-" : InWords.Time(offset.At),

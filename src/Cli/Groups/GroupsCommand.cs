@@ -63,7 +63,8 @@ internal static class GroupsCommand
     private static async Task<int> DescribeAsync(Asked asked, string name, CancellationToken ct)
     {
         var group = await GroupListing.ReadAsync(asked.Cluster, name, ct);
-        var lag = await GroupLag.ReadAsync(asked.Cluster, group.GroupId, ct);
+        var lag = group.Offsets is [] ? new GroupLag([], note: null) : await GroupLag.ReadAsync(asked.Cluster, group.GroupId, ct);
+        group = lag.AsMeasured(group);
         var offsets = await GroupOffsets.ReadAsync(asked.Cluster, group, lag, ct);
         asked.Print(offsets.AddTo(lag.ToJson(group)), () =>
         {

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Transactions;
 
 namespace Baton.Core.Lag;
 
@@ -15,17 +16,43 @@ public sealed record LagReport(IReadOnlyList<TopicLag> Topics, int OmittedGroups
 /// <param name="UnknownPartitions">Partitions whose leader gave no result.</param>
 /// <param name="Partitions">Each partition, if one group was asked for.</param>
 public sealed record TopicLag(
-    string GroupId, string Group, string Topic, ConsumerLag? Lag, int UnknownPartitions, IReadOnlyList<PartitionLag>? Partitions = null);
+    string GroupId, string Group, string Topic, ConsumerLag? Lag, int UnknownPartitions, IReadOnlyList<PartitionLag>? Partitions = null)
+{
+    /// <summary>The oldest open transaction that holds messages back. Without one, the oldest that has offsets of the group.</summary>
+    public TransactionSummary? Transaction { get; init; }
+}
 
 /// <summary>A group's lag on a partition.</summary>
 /// <param name="Partition">The partition.</param>
 /// <param name="Lag">Absent if it is unknown.</param>
-public sealed record PartitionLag(int Partition, ConsumerLag? Lag);
+public sealed record PartitionLag(int Partition, ConsumerLag? Lag)
+{
+    /// <summary>The commit from which the lag was measured.</summary>
+    public GroupOffsetView? Committed { get; init; }
+
+    /// <summary>The Kafka offset up to which it was measured.</summary>
+    public long? EndOffset { get; init; }
+}
 
 /// <summary>What a consumer has not read.</summary>
 /// <param name="Messages">How many messages.</param>
 /// <param name="AgeMs">The time since the oldest of them was appended; 0 if there is none.</param>
-public sealed record ConsumerLag(long Messages, long AgeMs);
+public sealed record ConsumerLag(long Messages, long AgeMs)
+{
+    /// <summary>
+    /// The messages from the oldest open transaction on, with its own; absent if there are none. They are part of the lag only if that
+    /// transaction blocks committed messages.
+    /// </summary>
+    public long? Held { get; init; }
+
+    /// <summary>The total of several partitions or topics. Unknown ones count as 0.</summary>
+    public static ConsumerLag Sum(IEnumerable<ConsumerLag?> lags) => lags.OfType<ConsumerLag>().Aggregate(
+        new ConsumerLag(0, 0),
+        (sum, lag) => new(sum.Messages + lag.Messages, Math.Max(sum.AgeMs, lag.AgeMs))
+        {
+            Held = lag.Held is { } held ? (sum.Held ?? 0) + held : sum.Held,
+        });
+}
 
 /// <summary><c>POST /status/positions</c>: asks a leader for the lag at some positions.</summary>
 /// <param name="Channels">By channel, the next LSNs that groups will read; 0 stands for the start.</param>
@@ -33,4 +60,13 @@ public sealed record LagRequest(IReadOnlyDictionary<string, long[]> Channels) : 
 
 /// <summary>The response to a <see cref="LagRequest"/>.</summary>
 /// <param name="Channels">By channel, the lag at each position. A channel that the node could not measure is left out.</param>
-public sealed record LagResponse(IReadOnlyDictionary<string, ConsumerLag[]> Channels);
+public sealed record LagResponse(IReadOnlyDictionary<string, ConsumerLag[]> Channels)
+{
+    /// <summary>The same channels as they were measured. Absent before 0.6.0.</summary>
+    public IReadOnlyDictionary<string, MeasuredLog>? Logs { get; init; }
+}
+
+/// <summary>A partition at the moment at which its lag was measured.</summary>
+/// <param name="EndOffset">Kafka's high watermark.</param>
+/// <param name="OpenTxnId">The transaction at which <c>read_committed</c> consumers stop.</param>
+public sealed record MeasuredLog(long EndOffset, long? OpenTxnId = null);

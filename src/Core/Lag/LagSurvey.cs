@@ -1,4 +1,6 @@
+using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Transactions;
 
 namespace Baton.Core.Lag;
 
@@ -14,6 +16,7 @@ public sealed class LagSurvey
     private const long EarliestOffset = -2;
 
     private readonly List<(ConsumerGroup Group, TopicState Topic)> _rows = [];
+    private readonly MetadataState _state;
     private readonly bool _isOfOneGroup;
     private readonly int _omitted;
 
@@ -21,6 +24,7 @@ public sealed class LagSurvey
     public LagSurvey(MetadataState state, ConsumerGroup? only = null)
     {
         ArgumentNullException.ThrowIfNull(state);
+        _state = state;
         _isOfOneGroup = only is not null;
         IEnumerable<ConsumerGroup> groups = only is not null ? [only] : state.Groups.Values.Where(g => !g.Offsets.IsEmpty)
             .OrderBy(g => g.Members.IsEmpty)
@@ -55,13 +59,18 @@ public sealed class LagSurvey
         group.Offsets.Where(t => t.Value.Values.Any(IsPosition)).Select(t => t.Key);
 
     /// <summary>The report. A partition that no response has is unknown.</summary>
-    public LagReport Report(IEnumerable<LagResponse> responses)
+    public LagReport Report(IReadOnlyList<LagResponse> responses)
     {
         var asked = Requests.Values.SelectMany(r => r.Channels).ToDictionary(StringComparer.Ordinal);
         var found = responses.SelectMany(r => r.Channels)
             .SelectMany(c => asked[c.Key].Zip(c.Value, (lsn, lag) => KeyValuePair.Create((c.Key, lsn), lag)))
             .ToDictionary();
-        var topics = _rows.Select(r => LagOf(r.Group, r.Topic, found));
+        var logs = responses.Where(r => r.Logs is not null).SelectMany(r => r.Logs!).ToDictionary(StringComparer.Ordinal);
+        var pending = _state.Transactions.ById.Values.Where(t => t.Phase == TransactionPhase.Ongoing)
+            .SelectMany(t => t.Offsets.Select(o => KeyValuePair.Create((o.GroupId, o.Topic), t)))
+            .DistinctBy(p => p.Key)
+            .ToDictionary(p => p.Key, p => TransactionSummary.Of(p.Value));
+        var topics = _rows.Select(r => LagOf(r.Group, r.Topic, found, logs, pending.GetValueOrDefault((r.Group.GroupId, r.Topic.Name))));
         return new([.. topics.OrderBy(t => t.Group, StringComparer.Ordinal).ThenBy(t => t.Topic, StringComparer.Ordinal)], _omitted);
     }
 
@@ -72,18 +81,37 @@ public sealed class LagSurvey
     private static long PositionOf(ConsumerGroup group, TopicState topic, int partition) =>
         group.OffsetOf(topic.Name, partition)?.Offset ?? 0;
 
-    private TopicLag LagOf(ConsumerGroup group, TopicState topic, Dictionary<(string, long), ConsumerLag> found)
+    private TopicLag LagOf(
+        ConsumerGroup group,
+        TopicState topic,
+        Dictionary<(string, long), ConsumerLag> found,
+        Dictionary<string, MeasuredLog> logs,
+        TransactionSummary? withOffsets)
     {
+        var name = KafkaNames.Of(topic.Name, topic.Config);
         var partitions = Enumerable.Range(0, topic.PartitionCount)
             .Select(p => new PartitionLag(p, found.GetValueOrDefault((topic.ChannelOf(p), PositionOf(group, topic, p)))))
             .ToList();
-        var (messages, unknown) = (partitions.Sum(p => p.Lag?.Messages ?? 0), partitions.Count(p => p.Lag is null));
+        var (sum, unknown) = (ConsumerLag.Sum(partitions.Select(p => p.Lag)), partitions.Count(p => p.Lag is null));
+        var holding = partitions.Where(p => p.Lag?.Held > 0)
+            .Select(p => TransactionSummary.Of(_state, LogOf(p)!.OpenTxnId!.Value, new PartitionName(name, p.Partition).ToString()));
         return new TopicLag(
             group.GroupId,
             group.Name ?? group.GroupId,
-            KafkaNames.Of(topic.Name, topic.Config),
-            messages == 0 && unknown > 0 ? null : new ConsumerLag(messages, partitions.Max(p => p.Lag?.AgeMs ?? 0)),
+            name,
+            sum.Messages == 0 && unknown > 0 ? null : sum,
             unknown,
-            _isOfOneGroup ? partitions : null);
+            _isOfOneGroup ? partitions.ConvertAll(WithOffsets) : null)
+        {
+            Transaction = holding.MinBy(t => t.StartedAt) ?? withOffsets,
+        };
+
+        MeasuredLog? LogOf(PartitionLag p) => logs.GetValueOrDefault(topic.ChannelOf(p.Partition));
+
+        PartitionLag WithOffsets(PartitionLag p) => p with
+        {
+            Committed = group.OffsetOf(topic.Name, p.Partition) is { } offset ? MetadataViews.Of(topic.Name, p.Partition, offset) : null,
+            EndOffset = LogOf(p)?.EndOffset,
+        };
     }
 }

@@ -5,7 +5,7 @@ using Baton.Core.Topics;
 
 namespace Baton.Core.Lag;
 
-/// <summary>The messages of one record that a <c>read_committed</c> consumer gets.</summary>
+/// <summary>The messages of one record that a consumer gets.</summary>
 /// <param name="LastLsn">The last of them.</param>
 /// <param name="Count">How many they are.</param>
 /// <param name="AppendMs">When they were appended, in Unix milliseconds.</param>
@@ -95,10 +95,11 @@ public sealed record LogTail(long FromLsn, long EndLsn, IReadOnlyList<MessageRun
         return new ConsumerLag(counted + Between(lsn, from, gaps), Math.Max(0, nowMs - appendMs));
     }
 
-    private static bool IsIn(LsnRange gap, long lsn) => gap.FirstLsn <= lsn && lsn <= gap.LastLsn;
-
-    private static long Between(long fromLsn, long endLsn, IReadOnlyList<LsnRange> gaps) =>
+    /// <summary>How many LSNs of a range lie outside the gaps.</summary>
+    public static long Between(long fromLsn, long endLsn, IReadOnlyList<LsnRange> gaps) =>
         endLsn - fromLsn - gaps.Sum(gap => Math.Max(0, Math.Min(gap.LastLsn + 1, endLsn) - Math.Max(gap.FirstLsn, fromLsn)));
+
+    private static bool IsIn(LsnRange gap, long lsn) => gap.FirstLsn <= lsn && lsn <= gap.LastLsn;
 
     private static long? Estimate(long lsn, IReadOnlyList<TimeRange> index)
     {

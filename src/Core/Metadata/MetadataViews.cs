@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Groups;
 using Baton.Core.ModernGroups;
 using Baton.Core.Users;
 
@@ -98,6 +99,24 @@ public static class MetadataViews
         bool IsShown(string topic) => rights?.Allow(AclOperation.Describe, AclResource.Topic, topic) != false;
     }
 
+    /// <summary>A state for views only, in which a classic group is as its coordinator has it. No rebalance is ever stored.</summary>
+    public static MetadataState WithLiveGroup(MetadataState state, string name, GroupState groupState, GroupMembership live)
+    {
+        var id = KafkaNames.GroupOf(name);
+        var group = (state.Groups.GetValueOrDefault(id) ?? new ConsumerGroup(id, null, groupState, 0, null, [])) with
+        {
+            Name = name,
+            Protocol = live.ProtocolType,
+            State = groupState,
+            Generation = live.Generation,
+            Leader = live.Leader,
+            Members = [.. live.Members.Select(m => new GroupMember(m.MemberId, m.ClientId))],
+            Membership = live,
+            Modern = null,
+        };
+        return state with { Groups = state.Groups.SetItem(id, group) };
+    }
+
     /// <summary>A topic's view.</summary>
     public static TopicView Of(TopicState topic)
     {
@@ -138,7 +157,7 @@ public static class MetadataViews
         Assignor = group.Modern?.Assignor,
     };
 
-    private static GroupOffsetView Of(string topic, int partition, GroupOffset stored)
+    internal static GroupOffsetView Of(string topic, int partition, GroupOffset stored)
     {
         var committed = CommittedOffset.Of(stored) ?? CommittedOffset.None;
         return new(topic, partition, stored.Offset, committed.Metadata, stored.At)

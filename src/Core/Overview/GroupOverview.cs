@@ -2,6 +2,7 @@ using Baton.Core.Groups;
 using Baton.Core.Lag;
 using Baton.Core.Metadata;
 using Baton.Core.ModernGroups;
+using Baton.Core.Transactions;
 using Baton.Core.Users;
 
 namespace Baton.Core.Overview;
@@ -79,20 +80,25 @@ public sealed class GroupOverview(MetadataState state, Rights rights, IReadOnlyD
             modern?.Assignor ?? (current ?? stored?.Membership)?.Protocol,
             [.. members.Take(ListQuery.MaxRows)],
             partitions.Count,
-            [.. query.Page(partitions).Select(p => PositionOf(p.Topic, p.Partition))]);
+            [.. query.Page(partitions).Select(p => PositionOf(p.Topic, p.Partition))])
+        {
+            Transaction = OldestTransaction(topics.Select(t => lags.GetValueOrDefault((id, TopicOverview.NameOf(t))))),
+        };
 
         GroupPosition PositionOf(string name, int number)
         {
             var topic = TopicOverview.Find(state, rights, name)!;
             var offset = survey.Group?.OffsetOf(topic.Name, number);
             var committed = CommittedOffset.Of(offset);
+            var measured = lags.GetValueOrDefault((id, name))?.Partitions?.ElementAtOrDefault(number);
             return new GroupPosition(
                 name,
                 number,
                 committed?.Offset,
                 committed is null ? null : offset!.At,
-                topic.Partitions.TryGetValue(number, out var placed) ? survey.Offsets.EndOffset(placed.Channel) : null,
-                lags.GetValueOrDefault((id, name))?.Partitions?.ElementAtOrDefault(number)?.Lag,
+                measured?.EndOffset
+                    ?? (topic.Partitions.TryGetValue(number, out var placed) ? survey.Offsets.EndOffset(placed.Channel) : null),
+                measured?.Lag,
                 owners.GetValueOrDefault((name, number)));
         }
     }
@@ -114,6 +120,14 @@ public sealed class GroupOverview(MetadataState state, Rights rights, IReadOnlyD
         ByMembers => group.Members,
         _ => 0,
     };
+
+    private TransactionSummary? OldestTransaction(IEnumerable<TopicLag?> topics)
+    {
+        var oldest = topics.Select(t => t?.Transaction).OfType<TransactionSummary>().MinBy(t => t.StartedAt);
+        return oldest?.TransactionalId is { } id && !rights.Allow(AclOperation.Describe, AclResource.TransactionalId, id)
+            ? new(oldest.TxnId, oldest.StartedAt)
+            : oldest;
+    }
 
     private string NameOf(string id) => state.Groups.GetValueOrDefault(id)?.Name ?? live.GetValueOrDefault(id)?.Name ?? id;
 
@@ -148,19 +162,18 @@ public sealed class GroupOverview(MetadataState state, Rights rights, IReadOnlyD
 
     private GroupSummary Summarize(string id, List<TopicState> topics, Dictionary<(string GroupId, string Topic), TopicLag> lags)
     {
-        var (messages, ageMs, unknown) = (0L, 0L, 0);
+        var (sum, unknown) = (new ConsumerLag(0, 0), 0);
         foreach (var topic in topics)
         {
             // The survey lacks a group that is newer than it, or for which it had no room.
             var row = lags.GetValueOrDefault((id, TopicOverview.NameOf(topic)));
-            messages += row?.Lag?.Messages ?? 0;
-            ageMs = Math.Max(ageMs, row?.Lag?.AgeMs ?? 0);
+            sum = ConsumerLag.Sum([sum, row?.Lag]);
             unknown += row?.UnknownPartitions ?? topic.PartitionCount;
         }
 
         var (groupState, members) = StateOf(id);
-        var isUnknown = topics.Count == 0 || (messages == 0 && unknown > 0);
-        return new GroupSummary(NameOf(id), groupState, members, topics.Count, isUnknown ? null : new(messages, ageMs), unknown);
+        var isUnknown = topics.Count == 0 || (sum.Messages == 0 && unknown > 0);
+        return new GroupSummary(NameOf(id), groupState, members, topics.Count, isUnknown ? null : sum, unknown);
     }
 
     private (string State, int Members) StateOf(string id)

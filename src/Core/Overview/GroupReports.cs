@@ -1,5 +1,6 @@
 using Baton.Core.Groups;
 using Baton.Core.Lag;
+using Baton.Core.Transactions;
 
 namespace Baton.Core.Overview;
 
@@ -36,7 +37,11 @@ public sealed record GroupReport(
     string? Assignor,
     IReadOnlyList<MemberSummary> Members,
     int PartitionCount,
-    IReadOnlyList<GroupPosition> Partitions);
+    IReadOnlyList<GroupPosition> Partitions)
+{
+    /// <summary>The oldest open transaction that holds back messages or offsets of the group.</summary>
+    public TransactionSummary? Transaction { get; init; }
+}
 
 /// <summary>A member. Its assignment is absent if it is not in the format of Kafka's consumers.</summary>
 public sealed record MemberSummary(

@@ -4,7 +4,7 @@ namespace Baton.Core.Status;
 
 /// <summary>Something that a node or gateway knows it cannot serve now.</summary>
 /// <param name="Kind">One of this type's constants. It is text, so that a reader can show a kind of a later version.</param>
-/// <param name="Subject">The channel, topic, group, limit, node, gateway or storage service.</param>
+/// <param name="Subject">The channel, topic, group, transaction, limit, node, gateway or storage service.</param>
 /// <param name="Cause">What fails and why, as a sentence that names the subject.</param>
 /// <param name="Fix">The operator's next step, as a sentence.</param>
 public sealed record ServiceProblem(string Kind, string Subject, string Cause, string Fix)
@@ -14,6 +14,9 @@ public sealed record ServiceProblem(string Kind, string Subject, string Cause, s
 
     /// <summary>A consumer group cannot form.</summary>
     public const string Group = "group";
+
+    /// <summary>An open transaction has long kept committed messages from consumers.</summary>
+    public const string Transaction = "transaction";
 
     /// <summary>A table is full, or a limit rejects requests.</summary>
     public const string Limit = "limit";

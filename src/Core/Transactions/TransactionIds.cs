@@ -15,4 +15,10 @@ public static class TransactionIds
 
     /// <summary>When <paramref name="id"/> was assigned.</summary>
     public static DateTimeOffset TimeOf(long id) => TimeTicks.ToInstant(Math.Max(0, id - First));
+
+    /// <summary>Whether a transaction is Kafka's, and not one of the HTTP API.</summary>
+    public static bool IsKafka(long txnId) => txnId >= First;
+
+    /// <summary>When a transaction of either kind began.</summary>
+    public static DateTimeOffset StartOf(long txnId) => IsKafka(txnId) ? TimeOf(txnId) : TimeTicks.ToInstant(txnId);
 }

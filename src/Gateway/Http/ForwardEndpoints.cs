@@ -53,6 +53,7 @@ internal static class ForwardEndpoints
         routes.MapGet("/status/topic", ForwardSurveyAsync);
         routes.MapGet("/status/groups", ForwardSurveyAsync);
         routes.MapGet("/status/group", ForwardSurveyAsync);
+        routes.MapGet("/status/transactions", ForwardSurveyAsync);
         routes.MapGet("/metrics/lag", ForwardSurveyAsync);
         routes.MapGet("/metadata/{**rest}", ToMetadataLeaderAsync);
         routes.MapPost(

@@ -35,6 +35,7 @@ internal sealed class Coordinator
         Commits = Create<UnchangedCommits>();
         Transactions = Create<TransactionDecisions>(Store);
         Finisher = Create<TransactionFinisher>(Store, Transactions);
+        TransactionAdmin = Create<TransactionAdmin>(Store, Transactions, Finisher);
 
         T Create<T>(params object[] ofThisTerm) => ActivatorUtilities.CreateInstance<T>(services, ofThisTerm);
     }
@@ -74,6 +75,8 @@ internal sealed class Coordinator
 
     /// <summary>Writes the markers of decided transactions.</summary>
     public TransactionFinisher Finisher { get; }
+
+    public TransactionAdmin TransactionAdmin { get; }
 
     public IEnumerable<ServiceProblem> Problems() => Store.Eviction.Problems().Concat(Sessions.Problems()).Concat(_cutover.Problems());
 

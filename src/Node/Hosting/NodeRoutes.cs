@@ -44,6 +44,7 @@ internal static class NodeRoutes
         app.MapClusterStatus();
         app.MapServiceCheck();
         app.MapLag();
+        app.MapTransactionAdmin();
         app.MapOverview();
         app.MapMessages();
         app.MapProduceStream();

@@ -295,6 +295,7 @@ internal static class NodeServices
     {
         services.AddSingleton(TaskScheduler.Default);
         services.AddJobs<Coordinators>();
+        services.AddJobs<BlockingTransactions>();
         services.AddSingleton<IProblemSource>(s => s.GetRequiredService<Coordinators>());
         services.AddSingleton<NewChannelCheck>();
         services.AddSingleton<TopicCatalogs>();

@@ -148,11 +148,10 @@ internal sealed class KafkaLog(
                 best is not var (lsn, timestamp) || other.Timestamp > timestamp || (other.Timestamp == timestamp && other.Lsn < lsn);
         });
 
-    /// <summary>Projects the records that a read-committed consumer sees. The range must be below the last stable offset.</summary>
+    /// <summary>Projects the records that a consumer sees. The range must lie before the end for its isolation.</summary>
     /// <exception cref="ApiException">As <see cref="FetchAsync"/> has it.</exception>
-    public Task<List<T>> SelectCommittedAsync<T>(long fromLsn, long lastLsn, Func<WalEntry, T> select, CancellationToken ct) =>
-        ReadAsync(fromLsn, async () =>
-            await ReaderOf(Isolation.Committed).ShownAsync(fromLsn, lastLsn, ct).Select(select).ToListAsync(ct));
+    public Task<List<T>> SelectAsync<T>(Isolation isolation, long fromLsn, long lastLsn, Func<WalEntry, T> select, CancellationToken ct) =>
+        ReadAsync(fromLsn, async () => await ReaderOf(isolation).ShownAsync(fromLsn, lastLsn, ct).Select(select).ToListAsync(ct));
 
     /// <summary>The last durable message that is not aborted; 0 if there is none.</summary>
     /// <exception cref="ApiException">As <see cref="FetchAsync"/> has it.</exception>

@@ -40,6 +40,7 @@ internal sealed class Partition
         var compaction = new PartitionCompaction(log, mirror, Kafka, Transactions, dependencies);
         Cleanup = new PartitionCleanup(log, mirror, Kafka, compaction, hold, writeSnapshotAsync, dependencies);
         Import = new PartitionImport(log, writes, Kafka, dependencies.Time);
+        OpenTransactions = new OpenTransactionTracker(log, dependencies.Time);
         RecentWrites = new PartitionWrites(log, dependencies.Time);
     }
 
@@ -75,8 +76,11 @@ internal sealed class Partition
     /// <summary>How much was appended in the last minutes.</summary>
     public PartitionWrites RecentWrites { get; }
 
+    /// <summary>Which of its transactions keep consumers waiting.</summary>
+    public OpenTransactionTracker OpenTransactions { get; }
+
     /// <summary>The parts that follow the log.</summary>
-    public IEnumerable<IChannelObserver> Observers => [Transactions, Kafka, Visible, Salvage, Cleanup, RecentWrites];
+    public IEnumerable<IChannelObserver> Observers => [Transactions, Kafka, Visible, Salvage, Cleanup, RecentWrites, OpenTransactions];
 
     /// <summary>Appends a batch, and completes when the producer may be acknowledged.</summary>
     /// <param name="request">The append, with its <see cref="AppendRequest.Kafka"/> batch.</param>

@@ -48,6 +48,53 @@ public sealed class GroupCommandTests
         await cluster.ExpectEventuallyAsync("timeline", 0, "Deleted group Billing. By superuser");
     });
 
+    [Theory]
+    [InlineData(false, "PreparingRebalance")]
+    [InlineData(true, "Reconciling")]
+    public Task A_rebalance_that_waits_for_a_member_is_shown(bool usesConsumerProtocol, string state) => RunAsync(async cluster =>
+    {
+        var options = new ClientOptions { UsesConsumerProtocol = usesConsumerProtocol };
+        var slow = MemberOf(cluster, options);
+        await slow.JoinAsync();
+        var joining = new GroupMember(new KafkaClient(cluster, "newcomer", options), Group, Topic).JoinAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
+
+        var shown = await cluster.Operator.RunAsync("groups Billing");
+
+        shown.Row($"Billing {state}, ");
+        Assert.Equal(2, shown.Rows.Count(row => row.StartsWith("member ", StringComparison.Ordinal)));
+        (await cluster.Operator.RunAsync("groups")).Row($"Billing {state} 2 ");
+        await Task.WhenAll(slow.JoinAsync(), joining);
+    });
+
+    [Fact]
+    public Task A_group_is_shown_before_it_is_stored() => RunAsync(async cluster =>
+    {
+        using var client = await cluster.ConnectAsync(cluster.A);
+        Assert.Empty(await client.ErrorsAsync(new JoinGroupRequest(Group, 30_000, 20_000, "", "one", "consumer", [new("a", new byte[1])])));
+
+        Assert.DoesNotContain("unknown", await cluster.ExpectAsync("groups Billing", 0, "CompletingRebalance"), StringComparison.Ordinal);
+        (await cluster.Operator.RunAsync("groups")).Row("Billing CompletingRebalance 1 ");
+    });
+
+    [Fact]
+    public Task Offset_end_and_lag_agree_although_clients_go_on_between_the_reads() => RunAsync(async cluster =>
+    {
+        await CommitAsync(cluster, 4);
+        Tap.Intercept(cluster.A.Gateways[0], "GET /status/lag", async (http, next) =>
+        {
+            await CommitAsync(cluster, 7);
+            await next(http);
+        });
+        Tap.Intercept(cluster.A.Gateways[0], "GET /metadata/topics", async (http, next) =>
+        {
+            await cluster.A.Client.AppendAsync("Orders-0", "later");
+            await next(http);
+        });
+
+        (await cluster.Operator.RunAsync("groups Billing")).Row("Orders 0 7 10 3 ");
+    });
+
     [Fact]
     public Task A_consumer_continues_from_the_reset_offset_and_the_timeline_says_who_reset_it() => RunAsync(async cluster =>
     {
@@ -169,7 +216,7 @@ public sealed class GroupCommandTests
         Assert.Empty(await client.ErrorsAsync(join));
 
         // Until it has synced, only the coordinator's memory has the member.
-        (await cluster.Operator.RunAsync("groups")).Row("Billing Empty 0 ");
+        (await cluster.Operator.RunAsync("groups")).Row("Billing CompletingRebalance 1 ");
         await cluster.ExpectAsync("groups reset Billing --to-latest --yes", 1, "has 1 active member");
         await cluster.ExpectAsync("groups delete Billing --yes", 1, "has 1 active member");
     });

@@ -18,6 +18,7 @@ internal static class FixedLives
             Event(KillNodeInWrite, lasts: 3, wait: 4), Event(LongTransactions, lasts: 28), Event(KillGateway, lasts: 3),
             Event(RecreateTopic, wait: 12, choice: 1), Event(PauseNode, lasts: 5, wait: 8), Event(KillAllNodes, lasts: 2, wait: 8),
             Event(Replay), Event(RestartStaticMembers), Event(FlakyStorage, lasts: 10, wait: 6), Event(KillNode, lasts: 3),
+            Event(Settle), Event(AbortTransaction),
         ]),
         Life(1, Shape.Asynchronous, LifePlan.SmallLogs,
         [

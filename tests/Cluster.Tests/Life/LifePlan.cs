@@ -46,6 +46,9 @@ internal enum EventKind
     /// <summary>More than a journal block arrives at once, beside the other applications.</summary>
     BulkLoad,
 
+    /// <summary>The operator aborts a transaction whose producer then tries to commit it.</summary>
+    AbortTransaction,
+
     /// <summary>Two transactions stay open through the next events, and then one commits and one aborts. A third times out.</summary>
     LongTransactions,
     RollingRestart,

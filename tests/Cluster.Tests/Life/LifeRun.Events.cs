@@ -91,6 +91,7 @@ internal sealed partial class LifeRun
         EventKind.StopMember => Task.FromResult(_applications.StopMember(next.Choice)),
         EventKind.KillMember => Do(() => _applications.KillMember(next.Choice)),
         EventKind.ZombieMembers => DoAsync(_zombies.RunAsync()),
+        EventKind.AbortTransaction => Enqueue(ref _operator, _applications.Payments.AbortAsOperatorAsync),
         EventKind.LongTransactions => TransactAsync(next.Duration),
         EventKind.RestartStaticMembers => Enqueue(ref _administrator, _staticMembers.RestartAsync),
         EventKind.SwitchGroupProtocol => Do(() => _applications.SwitchGroupProtocol(next.Choice)),

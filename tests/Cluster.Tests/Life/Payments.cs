@@ -78,6 +78,32 @@ internal sealed class Payments(TestCluster cluster, Ledger ledger, Topics topics
         }
     }
 
+    /// <summary>Returns whether the abort has succeeded. The messages stay hidden in the ledger, so no reader may get them.</summary>
+    public async Task<bool> AbortAsOperatorAsync()
+    {
+        var client = new KafkaClient(cluster, $"transfer{_jobs++}", new ClientOptions { PointedAt = () => ledger.Acknowledging });
+        var isAborted = false;
+        await SucceedsAsync(client, TransactAsync());
+        client.Process.Kill();
+        return isAborted;
+
+        async Task TransactAsync()
+        {
+            var producer = await TransactionalProducer.InitAsync(client, client.Name, LongTimeoutMs);
+            await BeginAsync(producer);
+            var run = await cluster.Operator.RunAsync($"transactions abort {client.Name} --yes -c {ledger.Acknowledging}");
+            isAborted = run.ExitCode == 0;
+
+            // A promotion with loss may undo the abort.
+            var commits = isAborted && !ledger.HasLoss;
+            await producer.EndAsync(commits);
+            if (commits)
+            {
+                throw new ViolationException(Promise.ZombiesAreFenced, $"{client.Name} could commit after the operator's abort");
+            }
+        }
+    }
+
     /// <summary>Each transaction is there whole, with its offset, or not at all. No promotion excuses a part.</summary>
     public async Task AuditAsync(KafkaClient client, IEnumerable<Polled> logs, TimeSpan mark)
     {

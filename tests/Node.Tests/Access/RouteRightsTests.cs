@@ -45,6 +45,7 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
         "GET /metrics", "GET /route", "GET /metadata/users", "POST /metadata/wanted-topics", "POST /outage",
         "GET /link", "GET /produce", "GET /probe", "GET /mirror/health", "POST /metadata/reset-offsets",
         "GET /status/problems", "GET /status/lag", "POST /status/positions", "POST /status/usage", "GET /metrics/lag",
+        "GET /status/transactions", "GET /status/http-transactions", "POST /metadata/abort-transaction",
         "POST /groups/join", "POST /groups/sync", "POST /groups/heartbeat", "POST /groups/leave", "POST /groups/commit",
         "POST /groups/offsets", "POST /groups/forget", "POST /groups/describe", "POST /groups/list", "POST /groups/delete",
         "POST /groups/consumer-heartbeat", "POST /groups/consumer-describe",

@@ -79,6 +79,10 @@ tests:
         values: 400x40
       - series: baton_consumer_lag_seconds{baton_cluster="b",group="g",topic="t"}
         values: 20x40
+      - series: baton_transaction_blocking_seconds{baton_cluster="a"}
+        values: 0+30x40
+      - series: baton_transaction_blocking_seconds{baton_cluster="b"}
+        values: 0+30x9 0+30x9 0+30x9 0+30x9
       - series: baton_limit_usage_ratio{baton_cluster="a",limit="x"}
         values: 0.8x40
       - series: baton_limit_usage_ratio{baton_cluster="b",limit="x"}
@@ -110,5 +114,6 @@ tests:
           - { labels: '{alertname="BatonNotServing", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonJobFailing", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonConsumerBehind", baton_cluster="a"}', value: 1 }
+          - { labels: '{alertname="BatonTransactionBlocks", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonLimitNear", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonLimitRejects", baton_cluster="a"}', value: 2 }

@@ -2,8 +2,8 @@
 import { topicLink } from './address.js';
 import { chart, sample } from './charts.js';
 import { element } from './elements.js';
-import { duration, elapsed, number } from './format.js';
-import { groupState, lagOf, lagSeries, oldestUnread } from './groups.js';
+import { clock, count, duration, elapsed, number } from './format.js';
+import { groupState, held, lagOf, lagSeries, oldestUnread } from './groups.js';
 import { card, facts, figure, heading, loaded, measured, name, none, note } from './parts.js';
 import { poll, route } from './polling.js';
 import { listing, pageOf, table } from './table.js';
@@ -16,12 +16,16 @@ const REFUSALS = {
 /** So many topics, and ranges of a topic's partitions, are shown for a member. The table of partitions has them all. */
 const MOST_ASSIGNED = 10;
 
+/** Younger transactions are routine, and get no card. */
+const NOTABLE_AGE_MS = 5_000;
+
 /** The view at #/groups/NAME. */
 export function groupView(groupName) {
   const partitions = listing({ label: 'partitions', pageSize: 50 });
   const data = poll(`group ${groupName}`, route('status/group', { name: groupName, skip: partitions.skip, max: partitions.max }));
   const build = body => [
     element('div', { class: 'tiles' }, tiles(body)),
+    openTransaction(body),
     card({ id: 'members', title: 'Members' }, members(body)),
     card({ id: 'partitions', title: 'Partitions' }, partitionTable(partitions, body)),
   ];
@@ -48,6 +52,25 @@ const tiles = ({ at, group, type, protocolType, assignor }) => [
     ['Protocol', protocolType && protocolType !== 'consumer' ? `${type} (${protocolType})` : type],
     assignor && ['Assignor', assignor])),
 ];
+
+function openTransaction({ at, group, transaction }) {
+  if (!transaction || new Date(at) - new Date(transaction.startedAt) < NOTABLE_AGE_MS) {
+    return false;
+  }
+
+  const { txnId, transactionalId, partition, startedAt, expiresAt, phase = 'ongoing' } = transaction;
+  const command = `baton transactions abort ${txnId}${partition ? ` --partition ${partition}` : ''}`;
+  return card({ id: 'transaction', title: 'Oldest open transaction' },
+    facts(
+      transactionalId && ['Transactional id', name(transactionalId)],
+      partition && ['Over HTTP in', name(partition)],
+      group.lag && ['Held', group.lag.held ? count(group.lag.held, 'message') : 'the group’s offsets'],
+      ['Open for', elapsed(startedAt, at)],
+      expiresAt && ['Times out', clock(expiresAt)]),
+    note(phase === 'ongoing'
+      ? `Consumers with read_committed wait for it. If its producer will not come back, run “${command}”.`
+      : 'Its outcome is decided. It ends once the leaders of its partitions have written the markers.'));
+}
 
 function members({ group, members: all }) {
   const list = listing({ label: 'members', prefix: 'members.', pageSize: 20 });
@@ -110,7 +133,7 @@ function partitionTable(list, { at, members: all, partitions, partitionCount }) 
     columns: [
       { title: 'Topic', cell: p => name(p.topic, toMessages(p)) },
       { title: 'Partition', kind: 'numeric', cell: p => p.partition },
-      { title: 'Lag', kind: 'numeric', cell: p => ifKnowable(p, measured(p.lag?.messages, number)) },
+      { title: 'Lag', kind: 'numeric', cell: p => [ifKnowable(p, measured(p.lag?.messages, number)), held(p.lag)] },
       { title: 'Oldest', kind: 'numeric minor', cell: p => ifKnowable(p, oldestUnread(p.lag)) },
       { title: 'Committed', kind: 'numeric', cell: p => (hasCommitted(p) ? number(p.committedOffset) : none()) },
       { title: 'End offset', kind: 'numeric minor', cell: p => measured(p.endOffset, number) },

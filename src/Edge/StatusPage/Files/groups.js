@@ -39,7 +39,7 @@ export function groupTable(list, { at, topic, rows, total, empty }) {
       { title: 'State', kind: 'short minor', cell: groupState },
       { title: 'Members', kind: 'numeric extra', sort: sort('members'), cell: group => number(group.members) },
       { title: 'Topics', kind: 'numeric extra', cell: group => number(group.topics) },
-      { title: 'Lag', kind: 'numeric', sort: sort('lag'), cell: lagOf },
+      { title: 'Lag', kind: 'numeric', sort: sort('lag'), cell: group => [lagOf(group), held(group.lag)] },
       { title: 'Oldest', kind: 'numeric', cell: group => (group.topics === 0 ? none() : oldestUnread(group.lag)) },
       { title: 'Trend', kind: 'trend minor', cell: group => sparkline(series.get(group), messageCount, spanMs) },
     ],
@@ -54,6 +54,9 @@ export const lagSeries = (group, at, topic = '') =>
 
 /** A group's lag in messages. One that has committed nothing has none. */
 export const lagOf = group => (group.topics === 0 ? none() : measured(group.lag?.messages, number, group.unknownPartitions > 0));
+
+/** The messages behind an open transaction, if there are any. */
+export const held = lag => lag?.held > 0 && element('span', { class: 'detail' }, `${number(lag.held)} held`);
 
 /** The age of the oldest message that was not read. */
 export const oldestUnread = lag => (!lag ? unknown() : lag.messages === 0 ? none() : duration(lag.ageMs));

@@ -102,6 +102,21 @@ internal sealed partial class ClassicGroups(
         return stored is { Modern: null } ? (stored.State, stored.Membership?.Expand() ?? new(0, stored.Protocol, null, null, [])) : null;
     }
 
+    /// <summary>For views: the metadata with one group, or all for null, as DescribeGroups has them.</summary>
+    public MetadataState WithLiveGroups(MetadataState state, string? groupId)
+    {
+        foreach (var id in groupId is null ? sessions.InUse().Union(state.Groups.Keys, StringComparer.Ordinal) : [groupId])
+        {
+            if (state.Groups.GetValueOrDefault(id) is not { Modern.Members.IsEmpty: false } && FindInUse(id) is { } session)
+            {
+                var (name, groupState, membership) = session.Ask((group, _) => (group.GroupId, group.State, group.Membership()));
+                state = MetadataViews.WithLiveGroup(state, name, groupState, membership);
+            }
+        }
+
+        return state;
+    }
+
     /// <summary>Starts the sessions of all stored members, once this coordinator may serve them. Their groups are loaded later.</summary>
     public void TakeOver()
     {

@@ -11,9 +11,11 @@ using Baton.Edge.Naming;
 using Baton.Edge.Queries;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
+using Baton.Node.Coordination;
 using Baton.Node.Coordination.Forwarding;
 using Baton.Node.Coordination.Topics;
 using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.Query;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Leadership;
 using Baton.Node.Replicas;
@@ -39,7 +41,7 @@ internal static class MetadataEndpoints
                 ? a with { Topics = rows.Rows, Next = rows.Next }
                 : a,
             (s, id, rights, a) => MetadataViews.Topic(s, KafkaNames.Meant(id), rights) is { } topic ? a with { Topic = topic } : null,
-            "names");
+            filters: ["names"]);
         Lists(
             routes,
             "nodes",
@@ -51,7 +53,8 @@ internal static class MetadataEndpoints
             "groups",
             (s, page, rights, a) =>
                 MetadataViews.Groups(s, page.After, page.Max, rights) is var rows ? a with { Groups = rows.Rows, Next = rows.Next } : a,
-            (s, id, rights, a) => MetadataViews.Group(s, id, rights) is { } group ? a with { Group = group } : null);
+            (s, id, rights, a) => MetadataViews.Group(s, id, rights) is { } group ? a with { Group = group } : null,
+            hasLiveState: true);
         Lists(
             routes,
             "group-configs",
@@ -66,20 +69,29 @@ internal static class MetadataEndpoints
         string what,
         Func<MetadataState, PageAsked, Rights, MetadataAnswer, MetadataAnswer> list,
         Func<MetadataState, string, Rights, MetadataAnswer, MetadataAnswer?> one,
-        params string[] filters)
+        string[]? filters = null,
+        bool hasLiveState = false)
     {
+        string[] options = hasLiveState ? ["local", "minLsn", "live"] : ["local", "minLsn"];
         routes.MapGet($"/metadata/{what}", (HttpContext context, MetadataReader reader, Drain drain) =>
         {
             var page = PageAsked.Of(context.Request.Query);
             return drain.AnswerAsync(context, ct => reader.ReadAsync(
-                context.Request, (state, answer) => list(state, page, context.UserOf().RightsIn(state), answer), ct));
-        }).Takes(Caller.Client).TakesQuery(["after", "max", .. filters, "local", "minLsn"]);
+                context.Request, (state, answer) => list(Shown(context, state, null), page, context.UserOf().RightsIn(state), answer), ct));
+        }).Takes(Caller.Client).TakesQuery(["after", "max", .. filters ?? [], .. options]);
         routes.MapGet($"/metadata/{what}/{{id}}", (string id, HttpContext context, MetadataReader reader, Drain drain) =>
             drain.AnswerAsync(context, ct => reader.ReadAsync(
                 context.Request,
-                (state, answer) => one(state, id, context.UserOf().RightsIn(state), answer)
+                (state, answer) => one(Shown(context, state, id), id, context.UserOf().RightsIn(state), answer)
                     ?? throw new ApiException(ApiErrorCode.NotFound, $"there is no {what[..^1]} {Names.Shown(id)}"),
-                ct))).Takes(Caller.Client).TakesQuery("local", "minLsn");
+                ct))).Takes(Caller.Client).TakesQuery(options);
+
+        MetadataState Shown(HttpContext context, MetadataState state, string? groupId) =>
+            hasLiveState && QueryFlag.Read(context.Request.Query, "live")
+            && context.RequestServices.GetRequiredService<Coordinators>().Current is { } coordinator
+            && coordinator.Store.CheckRole() is null
+                ? coordinator.ClassicGroups.WithLiveGroups(state, groupId)
+                : state;
     }
 
     private static Task<IResult> ListDeletedAsync(HttpContext context, MetadataReader reader, DeletedTopics deleted, Drain drain) =>

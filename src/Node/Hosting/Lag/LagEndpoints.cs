@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Lag;
 using Baton.Edge.Metrics;
 using Baton.Edge.Queries;
+using Baton.Edge.Status;
 using Baton.Node.Coordination.Forwarding;
 using Baton.Node.Hosting.Access;
 using Baton.Node.Hosting.Requests;
@@ -13,11 +14,14 @@ namespace Baton.Node.Hosting.Lag;
 internal static class LagEndpoints
 {
     public static void AddLag(this IServiceCollection services) =>
-        services.AddSingleton<LagMeter>().AddSingleton<LagSurveyor>().AddSingleton<LagMetrics>();
+        services.AddSingleton<LagMeter>().AddSingleton<LagSurveyor>().AddSingleton<LagMetrics>()
+            .AddSingleton<IProblemSource>(s => s.GetRequiredService<BlockingTransactions>());
 
     public static void MapLag(this IEndpointRouteBuilder routes)
     {
-        routes.ServiceProvider.GetRequiredService<LagMetrics>().AddTo(routes.ServiceProvider.GetRequiredService<MetricRegistry>());
+        var metrics = routes.ServiceProvider.GetRequiredService<MetricRegistry>();
+        routes.ServiceProvider.GetRequiredService<LagMetrics>().AddTo(metrics);
+        routes.ServiceProvider.GetRequiredService<BlockingTransactions>().AddTo(metrics);
         routes.MapGet("/status/lag", ReportAsync).Takes(Caller.Client).TakesQuery("group");
         routes.MapGet("/metrics/lag", ScrapeAsync).Takes(Caller.Client);
         routes.MapPost("/status/positions", MeasureAsync).Takes(Caller.Control);

@@ -31,11 +31,15 @@ internal sealed partial class LagMeter(ChannelTable channels, Drain drain, TimeP
     public async Task<LagResponse> MeasureAsync(LagRequest request, CancellationToken ct)
     {
         using var limit = new Deadline(ResponseTimeout, time, ct);
-        var all = await Task.WhenAll(request.Channels.Select(async c => (c.Key, Lags: await TryAsync(c.Key, c.Value, limit.Token))));
-        return new LagResponse(all.Where(c => c.Lags is not null).ToDictionary(c => c.Key, c => c.Lags!, StringComparer.Ordinal));
+        var all = await Task.WhenAll(request.Channels.Select(async c => (c.Key, Found: await TryAsync(c.Key, c.Value, limit.Token))));
+        var measured = Array.FindAll(all, c => c.Found is not null);
+        return new LagResponse(measured.ToDictionary(c => c.Key, c => c.Found!.Lags, StringComparer.Ordinal))
+        {
+            Logs = measured.ToDictionary(c => c.Key, c => c.Found!.Log, StringComparer.Ordinal),
+        };
     }
 
-    private async Task<ConsumerLag[]?> TryAsync(string channel, long[]? positions, CancellationToken ct)
+    private async Task<MeasuredLag?> TryAsync(string channel, long[]? positions, CancellationToken ct)
     {
         if (positions is not [_, ..] || channels.FindPartition(channel) is not { } led)
         {
@@ -44,7 +48,7 @@ internal sealed partial class LagMeter(ChannelTable channels, Drain drain, TimeP
 
         try
         {
-            var partition = _partitions.GetValue(led, l => new Meter(l.Name, new TailReader(l), new SemaphoreSlim(1)));
+            var partition = _partitions.GetValue(led, l => new Meter(l.Name, new PartitionLagReader(l, time), new SemaphoreSlim(1)));
             await partition.Gate.WaitAsync(ct);
             return await MeasureAndReleaseAsync(partition, positions).WaitAsync(ct);
         }
@@ -54,13 +58,13 @@ internal sealed partial class LagMeter(ChannelTable channels, Drain drain, TimeP
         }
     }
 
-    private async Task<ConsumerLag[]?> MeasureAndReleaseAsync(Meter partition, long[] positions)
+    private async Task<MeasuredLag?> MeasureAndReleaseAsync(Meter partition, long[] positions)
     {
         await _reads.WaitAsync(CancellationToken.None);
         try
         {
             using var limit = new Deadline(ReadTimeout, time, drain.Over);
-            return await partition.Tail.MeasureAsync(positions, time, limit.Token);
+            return await partition.Reader.MeasureAsync(positions, limit.Token);
         }
         catch (Exception e)
         {
@@ -78,5 +82,5 @@ internal sealed partial class LagMeter(ChannelTable channels, Drain drain, TimeP
     [LoggerMessage(Message = "Failed to measure consumer lag in channel {Channel}; it is reported as unknown")]
     private static partial void LogFailed(ILogger log, LogLevel level, Exception exception, string channel);
 
-    private sealed record Meter(string Channel, TailReader Tail, SemaphoreSlim Gate);
+    private sealed record Meter(string Channel, PartitionLagReader Reader, SemaphoreSlim Gate);
 }

@@ -24,6 +24,7 @@ internal sealed partial class LagMetrics(LagSurveyor surveyor, ChannelTable chan
     {
         PerTopic("messages", "Messages that a group has not consumed.", t => t.Lag?.Messages);
         PerTopic("seconds", "Age of the oldest message that a group has not consumed.", t => t.Lag?.AgeMs / 1_000.0);
+        PerTopic("held_messages", "Messages that an open transaction keeps from a group.", t => t.Lag is { } lag ? lag.Held ?? 0 : null);
         PerTopic("unknown_partitions", "Partitions whose lag could not be measured.", t => t.UnknownPartitions);
         metrics.Gauge($"{Prefix}omitted_groups", "Groups without lag series, because there are too many.", [],
             () => Read() is { } report ? [new Sample(report.OmittedGroups)] : []);

@@ -27,7 +27,7 @@ internal sealed partial class LagSurveyor(
     {
         var responses = await Task.WhenAll(survey.Requests.Select(r => AskAsync(r.Key, r.Value, ct)));
         ct.ThrowIfCancellationRequested();
-        return survey.Report(responses.OfType<LagResponse>());
+        return survey.Report([.. responses.OfType<LagResponse>()]);
     }
 
     private async Task<LagResponse?> AskAsync(MetadataNode node, LagRequest request, CancellationToken ct)

@@ -1,3 +1,4 @@
+using Baton.Core.Api;
 using Baton.Core.Lag;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
@@ -12,21 +13,24 @@ namespace Baton.Node.Hosting.Lag;
 /// Keeps the <see cref="LogTail"/> of one led partition. It reads only what a position needs and it has not read before, so an idle
 /// partition costs no storage call. Not thread-safe.
 /// </summary>
-internal sealed class TailReader(Partition led)
+internal sealed class TailReader(Partition led, Isolation isolation)
 {
     private LogTail _tail = LogTail.At(0);
 
     // Compaction and a failback remove messages that the tail may have.
     private (WalSegment? Compacted, IReadOnlyList<LsnRange> Voids) _rewrites;
 
+    /// <inheritdoc cref="LogTail.GapsOf"/>
+    public static IReadOnlyList<LsnRange> GapsOf(Partition partition) =>
+        LogTail.GapsOf(partition.Mirror.DurableEnd.Epochs, partition.Log.Storage.Manifest.RepairGaps ?? []);
+
     /// <summary>The lag at each position. A call that fails keeps what it has read.</summary>
-    /// <exception cref="Core.Api.ApiException">The log cannot be read.</exception>
-    public async Task<ConsumerLag[]> MeasureAsync(long[] positions, TimeProvider time, CancellationToken ct)
+    /// <exception cref="ApiException">The log cannot be read.</exception>
+    public async Task<ConsumerLag[]> MeasureAsync(FetchedChannel ends, long[] positions, TimeProvider time, CancellationToken ct)
     {
         var rewrites = (led.Log.Storage.Manifest.Compacted?.Segments[^1], led.Log.Voids);
-        var ends = await led.Kafka.EndsAsync(ct);
-        var (end, lowest) = (ends.StableLsn, Math.Max(positions.Min(), ends.FirstLsn));
-        var gaps = LogTail.GapsOf(led.Mirror.DurableEnd.Epochs, led.Log.Storage.Manifest.RepairGaps ?? []);
+        var (end, lowest) = (isolation == Isolation.All ? ends.EndLsn : ends.StableLsn, Math.Max(positions.Min(), ends.FirstLsn));
+        var gaps = GapsOf(led);
         if (!rewrites.Equals(_rewrites) || lowest > _tail.EndLsn || end - _tail.EndLsn is < 0 or > LogTail.MaxRuns)
         {
             (_tail, _rewrites) = (LogTail.At(end), rewrites);
@@ -56,6 +60,6 @@ internal sealed class TailReader(Partition led)
         return new MessageRun(count < record.Positions ? MessageTimes.Of(entry)[^1].Lsn : entry.Lsn, count, MessageTimes.AppendMs(record));
     }
 
-    private async Task<LogTail> ReadAsync(long fromLsn, long endLsn, CancellationToken ct) =>
-        new(fromLsn, endLsn, [.. (await led.Kafka.SelectCommittedAsync(fromLsn, endLsn - 1, RunOf, ct)).Where(r => r.LastLsn >= fromLsn)]);
+    private async Task<LogTail> ReadAsync(long fromLsn, long endLsn, CancellationToken ct) => new(
+        fromLsn, endLsn, [.. (await led.Kafka.SelectAsync(isolation, fromLsn, endLsn - 1, RunOf, ct)).Where(r => r.LastLsn >= fromLsn)]);
 }

@@ -27,7 +27,7 @@ internal sealed class MessagePages(KafkaLog log)
             fromLsn = Math.Max(ends.FirstLsn, fromLsn - size);
 
             // A batch counts in the range that has its last offset.
-            var batches = await log.SelectCommittedAsync(fromLsn, lastLsn, MessageTimes.Of, ct);
+            var batches = await log.SelectAsync(Isolation.Committed, fromLsn, lastLsn, MessageTimes.Of, ct);
             var found = batches.SelectMany(batch => batch).Where(message => message.Lsn >= ends.FirstLsn).ToList();
             if (found.Count >= missing)
             {

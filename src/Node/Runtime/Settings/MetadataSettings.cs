@@ -102,6 +102,12 @@ internal sealed class MetadataSettings
     /// </summary>
     public int MaxTransactionTimeoutMs { get; set; } = BrokerSettings.Standard.MaxTransactionTimeoutMs;
 
+    /// <summary>
+    /// Status reports a transaction that has kept committed messages from consumers for longer. The default is the clients' default
+    /// <c>transaction.timeout.ms</c>, within which a transaction ends by itself.
+    /// </summary>
+    public int TransactionWarningMs { get; set; } = 60_000;
+
     /// <summary>What DescribeConfigs reports.</summary>
     public BrokerSettings ForBroker(long producerIdExpirationMs) => new(
         OffsetsRetentionMinutes, GroupMaxSize, GroupDelayMs, MaxTransactionTimeoutMs, TransactionalIdExpirationMs, producerIdExpirationMs)
@@ -138,6 +144,7 @@ internal sealed class MetadataSettings
         Check(nameof(OffsetsRetentionMinutes), OffsetsRetentionMinutes, 1, int.MaxValue);
         Check(nameof(TransactionalIdExpirationMs), TransactionalIdExpirationMs, 1_000, int.MaxValue);
         Check(nameof(MaxTransactionTimeoutMs), MaxTransactionTimeoutMs, 1_000, 86_400_000);
+        Check(nameof(TransactionWarningMs), TransactionWarningMs, 1_000, 86_400_000);
     }
 
     private static void Check(string setting, int value, int least, int most)

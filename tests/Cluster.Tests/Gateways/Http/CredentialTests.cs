@@ -51,6 +51,7 @@ public sealed class CredentialTests
         ("GET /status/cluster", "status/cluster", null),
         ("GET /status/service", "status/service", null),
         ("GET /status/lag", "status/lag", null),
+        ("GET /status/transactions", "status/transactions", null),
         ("GET /metrics/lag", "metrics/lag", null),
         ("GET /metadata/{**rest}", "metadata/nodes", null),
         ("POST /metadata/commands", "metadata/commands", Command),

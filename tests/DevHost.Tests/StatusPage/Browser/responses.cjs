@@ -38,7 +38,7 @@ const TOPICS = [
 ];
 
 const GROUPS = [
-  { name: 'Billing', state: 'Stable', members: 2, topics: 1, lag: { messages: 18_250, ageMs: 240_000 }, unknownPartitions: 0 },
+  { name: 'Billing', state: 'Stable', members: 2, topics: 1, lag: { messages: 18_250, ageMs: 240_000, held: 3_212 }, unknownPartitions: 0 },
   { name: 'audit', state: 'Empty', members: 0, topics: 1, lag: { messages: 0, ageMs: 0 }, unknownPartitions: 0 },
   { name: ODD_GROUP, state: 'PreparingRebalance', members: 1, topics: 1, unknownPartitions: 2 },
   { name: LONG_NAME, state: 'Stable', members: 1, topics: 0, unknownPartitions: 0 },
@@ -118,6 +118,7 @@ function group({ name }) {
       { memberId: 'billing-1-6f1c2d', clientId: 'billing-1', host: '/10.0.0.4', assignment },
       { memberId: LONG_NAME, clientId: MARKUP, host: '/10.0.0.5', assignment: [] },
     ],
+    transaction: { txnId: 2 ** 52, transactionalId: MARKUP + LONG_NAME, startedAt: new Date(Date.now() - 70_000), phase: 'ongoing' },
     partitionCount: 3,
     partitions: [
       { topic: 'Orders', partition: 0, ...committed, endOffset: 18_350, lag: GROUPS[0].lag, memberId: 'billing-1-6f1c2d' },

@@ -19,6 +19,7 @@ run(async (page, given, complaints) => {
     aWrongSecretIsRejected,
     everyViewIsReadableAndSmall,
     bytesAreText,
+    anOpenTransactionIsNamed,
     linksSurviveReloadAndBack,
     pollsKeepFocusTypingAndSelection,
     staleDataIsMarked,
@@ -138,6 +139,13 @@ async function linksSurviveReloadAndBack(page, { open }) {
   await shows(page, '#lag', 'unknown');
 }
 
+async function anOpenTransactionIsNamed(page, { open }) {
+  await open('groups');
+  await shows(page, '#groups', '3,212 held');
+  await open('groups/Billing');
+  await shows(page, '#transaction', /com\.example[^]*3,212 messages[^]*baton transactions abort 4503599627370496/);
+}
+
 async function pollsKeepFocusTypingAndSelection(page, { open }) {
   let names = ['one', 'two', 'three'];
   const group = name => ({ name, state: 'Empty', members: 0, topics: 0 });
@@ -186,6 +194,8 @@ async function onlyCheckedHealthIsHealthy(page) {
   await change(page, '**/status/cluster', () => ({ clusterId: 'a', nodes, channelCount: 1, offlineCount: 0, ...lists }));
   await change(page, '**/status/service', () => ({ problems: [] }));
   await pollUntil(page, '#verdict h1', 'Healthy');
+  await change(page, '**/status/service', () => ({ problems: [{ kind: 'transaction', cause: 'Held by job-7.', fix: 'Abort it.' }] }));
+  await pollUntil(page, '#verdict', /An open transaction blocks consumers[^]*job-7/);
   await page.route('**/status/service', route => route.fulfill({ status: 503, json: { detail: 'no node responds' } }));
   await pollUntil(page, '#verdict', /Not everything could be checked[^]*no node responds/);
   await page.unroute('**/status/cluster');

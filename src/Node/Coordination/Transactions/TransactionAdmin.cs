@@ -1,0 +1,47 @@
+using Baton.Core.Api;
+using Baton.Core.Audit;
+using Baton.Core.Transactions;
+using Baton.Node.Cluster;
+using Baton.Node.Coordination.Store;
+
+namespace Baton.Node.Coordination.Transactions;
+
+/// <summary>An operator's abort of a Kafka transaction.</summary>
+internal sealed class TransactionAdmin(MetadataStore store, TransactionDecisions decisions, TransactionFinisher finisher, AuditTrail audit)
+{
+    /// <summary>
+    /// Initialises the transactional id as a new producer would, if that very transaction is still ongoing. Unlike after a timeout, the old
+    /// producer cannot adopt the new epoch.
+    /// </summary>
+    /// <exception cref="ApiException">As a metadata write; Conflict: it has committed, or is not the producer's latest.</exception>
+    public async Task<AbortTransactionResponse> AbortAsync(AbortTransactionRequest request, Author author, CancellationToken ct)
+    {
+        if (await decisions.CheckAsync(ct) is { } refusal)
+        {
+            throw refusal.ToExceptionWithRetryAfter();
+        }
+
+        var (id, txnId) = request;
+        var (spareId, _) = await store.QueueProducerIdAsync();
+        var (decision, before) = await decisions.DecideAsync((rules, head) => Fence(rules, head.Transactions), ct);
+        var subject = $"{txnId} of '{Names.Shown(id)}'";
+        var wasOpen = decision.Commands.Count > 0;
+        var producer = before.Transactions.Producers.GetValueOrDefault(id);
+        var committed = producer?.TxnId == txnId ? producer.Committed : null;
+        if (wasOpen)
+        {
+            audit.Record([new MetadataChange("Aborted", "transaction", subject)], author);
+        }
+        else if (committed != false)
+        {
+            throw new ApiException(ApiErrorCode.Conflict, $"transaction {subject} {(committed == true ? "has committed" : "is not open")}");
+        }
+
+        return new(wasOpen, await finisher.FinishPreviousAsync(id, ct));
+
+        TransactionDecision Fence(TransactionCoordinator rules, CoordinatorState table) =>
+            table.ById.GetValueOrDefault(txnId) is { Phase: TransactionPhase.Ongoing } open && open.TransactionalId == id
+                ? rules.Init(new(id, ProducerId: -1, Epoch: -1), table.Producers[id].TimeoutMs, spareId, rules.VersionOf(id))
+                : TransactionDecision.Of(TransactionError.None);
+    }
+}
