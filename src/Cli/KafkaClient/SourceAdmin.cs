@@ -24,8 +24,9 @@ internal sealed class SourceAdmin(BrokerPool pool, SourceRouter router)
 
     public async Task<IReadOnlyList<string>> ScramUsersAsync(CancellationToken ct)
     {
+        // Null means all users too, but Kafka 4.3 never responds to it if the caller lacks the ACL.
         var response = await CallAsync<DescribeUserScramCredentialsResponse>(
-            new DescribeUserScramCredentialsRequest(Users: null), r => r.Error, "list its users", "Describe", ct);
+            new DescribeUserScramCredentialsRequest(Users: []), r => r.Error, "list its users", "Describe", ct);
         return [.. response.Results.Select(result => result.User)];
     }
 

@@ -195,6 +195,8 @@ public sealed partial class KafkaNamesTests
         await RunAsync($"topics produce {Moved} first -c b");
         await RunAsync($"import --dry-run {source}", shows: Moved);
         await RunAsync($"import --once {source}");
+        await RunAsync($"users grant role:mover --read --topic {Moved} -c b");
+        await RunAsync($"import acls --dry-run {source}", exitCode: 1, shows: Moved);
         await RunAsync("import abort --dry-run", shows: Moved);
         await RunAsync($"import verify {source}", shows: Moved);
         await RunAsync($"import cutover --yes --quiet-time 1 {source}", shows: Moved);
