@@ -124,7 +124,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
 
         Assert.Equal((2 * SmallGap.Span) - 2 + SmallGapBound.JumpLsns, written.FirstLsn);
         Assert.False(Baton.Kafka.Records.RecordBatch.First((await _log.FetchAsync(0, maxBytes: 1)).Batches).IsControl);
-        var (lag, _) = (await new TailReader(_log.Led.Partition!).MeasureAsync([(2 * SmallGap.Span) - 2], _time, default))[0];
+        var (lag, _) = (await new PartitionLagReader(_log.Led.Partition!, _time).MeasureAsync([(2 * SmallGap.Span) - 2], default)).Lags[0];
         Assert.Equal(3, lag);
     }
 

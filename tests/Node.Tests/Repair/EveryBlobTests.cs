@@ -51,8 +51,8 @@ public sealed class EveryBlobTests(NodeFixture fixture, ITestOutputHelper output
                 Assert.All(written[channel], m => Assert.True(next.FirstLsn > m.Lsn));
                 Assert.Equal(kept.Select(m => m.Text).Append("next"), await scene.Leader.TextsAsync(channel));
                 Assert.EndsWith($"=next |{next.LastLsn}", await scene.Partition(channel).ConsumeAsync(), StringComparison.Ordinal);
-                var lag = await new TailReader(scene.Channels.Partition(channel)).MeasureAsync([1], TestMachine.Time, default);
-                Assert.Equal(kept.Count + 1, lag[0].Messages);
+                var lag = await new PartitionLagReader(scene.Channels.Partition(channel), TestMachine.Time).MeasureAsync([1], default);
+                Assert.Equal(kept.Count + 1, lag.Lags[0].Messages);
             }
 
             await scene.FollowsAsync(Copied);
