@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 
@@ -77,6 +78,7 @@ public sealed record TransactionRow(TransactionSummary Transaction, IReadOnlyLis
 /// <summary><c>POST /metadata/abort-transaction</c>: aborts a Kafka transaction, and fences its producer.</summary>
 /// <param name="TransactionalId">The producer.</param>
 /// <param name="TxnId">The transaction. A request that comes late or twice does not touch a later one.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record AbortTransactionRequest(string TransactionalId, long TxnId) : IRequestBody;
 
 /// <summary>The transaction is aborted.</summary>
