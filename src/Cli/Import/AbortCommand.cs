@@ -48,12 +48,17 @@ internal static class AbortCommand
             topics = [.. (await ImportingAsync(target, ct)).IntersectBy(topics.Select(topic => topic.TopicId), topic => topic.TopicId)];
             if (keeps)
             {
-                await target.FinishAsync(topics, checkAsync: null, ct);
+                await target.FinishAsync(topics, unclean: topics.ConvertAll(KafkaNames.Of), checkAsync: null, ct);
             }
             else
             {
                 await DeleteAsync(target, topics, ct);
             }
+        }
+
+        if (keeps && topics.Count > 0)
+        {
+            asked.Say($"Warning: {UncleanCutover.WarningFor(topics.ConvertAll(KafkaNames.Of))}.");
         }
 
         var line = topics.Count == 0 ? "No selected topic is being imported."

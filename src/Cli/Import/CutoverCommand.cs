@@ -131,7 +131,8 @@ internal sealed class CutoverCommand(ImportSession session)
     {
         var (plan, last, groups) = await CopyRestAsync(planned, first, ct);
         await session.Target.FinishAsync(
-            plan.Topics.Select(topic => topic.Target!),
+            [.. plan.Topics.Select(topic => topic.Target!)],
+            UncleanCutover.TopicsOf(first, last),
             checkAsync: async () => Require(Overridden(await ChangesSinceAsync(plan, last, ct), IgnoreWrites)),
             ct);
         var done = $"Cut over {NamesOf(plan)}, with the offsets of {Lines.Count(groups.Count(group => !group.IsBlocked), "group")}.";
@@ -174,6 +175,11 @@ internal sealed class CutoverCommand(ImportSession session)
             + SourceActivity.MembersExpire);
         List<string> reads = [.. now.ReadsSince(before), .. now.Groups.Failures, .. blocked];
         Require([.. Overridden(writes, IgnoreWrites), .. Overridden(reads, IgnoreGroups)]);
+        if (UncleanCutover.TopicsOf(before, now) is { Count: > 0 } unclean)
+        {
+            Warn(UncleanCutover.WarningFor(unclean));
+        }
+
         foreach (var group in groups.Where(group => group.Ahead.Count > 0))
         {
             Warn($"group {group.Name} keeps its offsets in {InWords.Few([.. group.Ahead.Select(p => p.ToString())])}, which are higher in "

@@ -69,11 +69,18 @@ internal sealed class ImportTarget(ClusterApi cluster, CallRetries retries)
 
     /// <summary>Makes topics writable. The cluster does that only when every secondary has them whole, and knows that.</summary>
     /// <param name="topics">The topics.</param>
+    /// <param name="unclean">The Kafka names of those that may lack a transaction of the source.</param>
     /// <param name="checkAsync">May refuse before each attempt, until the first topic is writable.</param>
     /// <param name="ct">Gives up.</param>
     /// <exception cref="RefusedException">A secondary is still behind after <see cref="ImportSession.Timeout"/>.</exception>
-    public async Task FinishAsync(IEnumerable<TopicView> topics, Func<Task>? checkAsync, CancellationToken ct)
+    public async Task FinishAsync(List<TopicView> topics, List<string> unclean, Func<Task>? checkAsync, CancellationToken ct)
     {
+        var results = topics.Select(t => CutoverResult.Record(t.Name, t.TopicId, isClean: !unclean.Contains(KafkaNames.Of(t))));
+        foreach (var commands in results.Chunk(MetadataLimits.MaxCommandsPerRequest))
+        {
+            await ChangeAsync(commands, ct);
+        }
+
         var began = Machine.Time.GetTimestamp();
         foreach (var (index, some) in topics.Chunk(MetadataLimits.MaxCommandsPerRequest).Index())
         {

@@ -76,6 +76,7 @@ public static class TopicConfigRules
     private static string? Problem(IReadOnlyDictionary<string, string> stored, string key, string? value) =>
         key == KafkaNames.Setting ? $"{key} is the topic's name, which does not change."
         : key == TopicImport.Setting && value != stored.GetValueOrDefault(key) ? TopicImport.Reserved
+        : key == CutoverResult.Setting ? CutoverResult.CheckChange(stored.GetValueOrDefault(key), value)
         : value is null ? null
         : value.Length > MetadataLimits.MaxConfigValueLength
             ? $"The value of {Names.Shown(key)} has {value.Length} characters: give at most {MetadataLimits.MaxConfigValueLength}."

@@ -42,6 +42,7 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
         await applications.Payments.AuditAsync(clients[0], logs, began);
         await applications.Commits.AuditAsync(clients[0], mark);
         await importer.AuditAsync(primary, byName);
+        await importer.AuditSourceCommitAsync(clients[0]);
         await DeleteRecordsAsync(clients, byName[(Topics.Queue, 0)]);
         clients.ForEach(client => client.Process.Kill());
 

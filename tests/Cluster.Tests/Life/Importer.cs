@@ -7,6 +7,8 @@ using Baton.Core.Metadata;
 using Baton.Core.OffsetResets;
 using Baton.Core.Replication;
 using Baton.Core.Status;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
 using Baton.Kafka.Records;
 
 namespace Baton.Cluster.Tests.Life;
@@ -78,6 +80,19 @@ internal sealed class Importer(TestCluster cluster, Ledger ledger)
         }
     }
 
+    /// <summary>After a cutover, a sink that repeats a commit of the source gets an error after which Flink continues.</summary>
+    public Task AuditSourceCommitAsync(KafkaClient client) => _cutOver.Count == 0 ? Task.CompletedTask : client.InsistAsync(async () =>
+    {
+        var commit = new EndTxnRequest("sink-of-the-source", 7, 0, true);
+        return (await client.CallCoordinatorAsync<EndTxnResponse>(KafkaClient.TransactionKey, commit.TransactionalId, commit)).Error switch
+        {
+            KafkaError.ProducerFenced or KafkaError.UnknownProducerId => KafkaError.None,
+            (KafkaError.None or KafkaError.InvalidProducerIdMapping) and var error =>
+                throw new ViolationException(Promise.Recovers, $"a commit from an import's source got {error}"),
+            var error => error,
+        };
+    });
+
     private Import NewImport(string name) =>
         new(name, [.. Enumerable.Range(0, Records).Select(offset => NewMessage(name) with { Offset = offset })]);
 
@@ -103,6 +118,7 @@ internal sealed class Importer(TestCluster cluster, Ledger ledger)
             var config = new Dictionary<string, string>(StringComparer.Ordinal)
             {
                 [TopicImport.Setting] = "life/",
+                [CutoverResult.Setting] = CutoverResult.Clean,
                 ["retention.ms"] = "-1",
             };
             await RunAsync(region, new CreateTopic(import.Name, 1, Config: config));

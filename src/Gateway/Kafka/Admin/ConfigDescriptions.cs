@@ -28,7 +28,8 @@ internal static class ConfigDescriptions
     /// <summary>Every known config, and the topic's free-form keys. An invalid stored value is not in force, and is not shown.</summary>
     public static IEnumerable<DescribedConfig> OfTopic(IReadOnlyDictionary<string, string> stored, TopicDefaults defaults) =>
         TopicConfigTable.All.Where(c => !c.IsInternal || c.Own(stored) is not null).Select(c => OfTopic(c, stored, defaults)).Concat(
-            stored.Where(c => c.Key != KafkaNames.Setting && TopicConfigTable.Find(c.Key) is null).Select(c => OfOtherKey(c.Key, c.Value)));
+            stored.Where(c => c.Key is not (KafkaNames.Setting or CutoverResult.Setting) && TopicConfigTable.Find(c.Key) is null)
+                .Select(c => OfOtherKey(c.Key, c.Value)));
 
     /// <summary>All are read-only: they follow from Baton's settings.</summary>
     public static IEnumerable<DescribedConfig> OfBroker(

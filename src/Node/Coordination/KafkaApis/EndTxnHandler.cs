@@ -1,3 +1,4 @@
+using Baton.Core.Imports;
 using Baton.Core.Transactions;
 using Baton.Kafka.Messages;
 
@@ -9,11 +10,12 @@ internal sealed class EndTxnHandler : IProducerHandler<EndTxnRequest>
     public async Task<object> HandleAsync(Coordinator coordinator, EndTxnRequest request, RequestContext context, CancellationToken ct)
     {
         var who = new ProducerIdentity(request.TransactionalId, request.ProducerId, request.ProducerEpoch);
-        var (decision, _) = await coordinator.Transactions.DecideAsync(
+        var (decision, state) = await coordinator.Transactions.DecideAsync(
             (rules, _) => rules.End(who, request.Committed, context.SeenVersion), ct, waitsForLag: request.Committed);
 
         // The decision is enough. Waiting for the markers lets the client read what it has committed, and begin again at once.
         await coordinator.Finisher.FinishPreviousAsync(request.TransactionalId, ct);
-        return TransactionResponses.With(request, decision.Error.ToKafka());
+        var error = request.Committed ? SourceCommits.ErrorOf(state, who, decision.Error) : decision.Error;
+        return TransactionResponses.With(request, error.ToKafka());
     }
 }

@@ -1,0 +1,30 @@
+using Baton.Core.Metadata;
+using Baton.Core.Producers;
+using Baton.Core.Transactions;
+
+namespace Baton.Core.Imports;
+
+/// <summary>
+/// An import copies no producers, and a restored Flink job repeats its last commit. The outcome at the source is unknown here, so that is
+/// never confirmed. Flink continues if it is fenced, and would then skip the records of a transaction that a cutover left behind.
+/// </summary>
+public static class SourceCommits
+{
+    /// <summary>The response to a commit, given the <paramref name="error"/> of <see cref="TransactionCoordinator.End"/>.</summary>
+    public static TransactionError ErrorOf(MetadataState state, ProducerIdentity who, TransactionError error)
+    {
+        if (state.Transactions.Producers.GetValueOrDefault(who.TransactionalId)?.ProducerId == who.ProducerId)
+        {
+            return error;
+        }
+
+        return CutoverResult.AreAllClean(state) switch
+        {
+            true when error == TransactionError.InvalidProducerIdMapping => TransactionError.ProducerFenced,
+
+            // The errors after a promotion let Flink continue too. They are meant for Baton's own producers.
+            false when IssuedId.Of(who.ProducerId) is null => TransactionError.InvalidProducerIdMapping,
+            _ => error,
+        };
+    }
+}
