@@ -94,6 +94,12 @@ internal static class ImportPreview
             yield return $"retention starts again at the copy, so a record of any age may be kept for another {Lines.Span(retentionMs)}";
         }
 
+        if (topic.Configs.Inherited is [_, ..] inherited)
+        {
+            yield return $"the source's defaults for {string.Join(", ", inherited)} become the topic's own configs. Add them to a tool "
+                + "that manages the topic, or it resets them to Baton's defaults";
+        }
+
         foreach (var note in topic.Configs.Notes)
         {
             yield return note;

@@ -13,6 +13,9 @@ internal sealed record ImportedConfigs(IReadOnlyDictionary<string, string> Value
 {
     private const sbyte SetOnTopic = 1;
 
+    /// <summary>The values that the topic gets as its own, although they were defaults at the source.</summary>
+    public IReadOnlyList<string> Inherited { get; private init; } = [];
+
     /// <summary>Translates the source's effective configs; null stands for a source that does not describe them.</summary>
     public static ImportedConfigs Of(IReadOnlyList<DescribedConfig>? source, TopicDefaults defaults)
     {
@@ -56,7 +59,8 @@ internal sealed record ImportedConfigs(IReadOnlyDictionary<string, string> Value
                 + $"{Lines.Number(ChannelLimits.LargestKafkaBatchBytes)} bytes. A larger one stops the import of its partition");
         }
 
-        return new(values, notes);
+        var own = source.Where(c => c.Source == SetOnTopic).Select(c => c.Name);
+        return new(values, notes) { Inherited = [.. values.Keys.Except(own, StringComparer.Ordinal)] };
     }
 
     /// <summary>The changes that give a topic with <paramref name="stored"/> these configs. Null removes one.</summary>

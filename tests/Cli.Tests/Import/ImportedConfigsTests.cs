@@ -28,6 +28,7 @@ public sealed class ImportedConfigsTests
         var configs = ImportedConfigs.Of([described], TopicDefaults.Standard);
 
         Assert.Equal(copied, configs.Values.GetValueOrDefault(name));
+        Assert.Equal(!isOwn && copied is not null, configs.Inherited.Contains(name, StringComparer.Ordinal));
         Assert.Equal(note is null ? [] : [true], configs.Notes.Select(text => text.Contains(note ?? "", StringComparison.Ordinal)));
     }
 
