@@ -5053,7 +5053,7 @@ components:
         channel: {type: string}
         replica: {type: string}
         sessionId: {type: integer, format: int64, description: The session that the entry is about; 0 if there is none.}
-        event: {type: string, description: 'What happened: see [the events](internals/replicas.md#reading-the-log).'}
+        event: {type: string, description: 'What happened: see [the events](design/replicas.md#reading-the-log).'}
         detail: {type: string, description: The reason or the figures; may be empty.}
     RecoverySession:
       description: One attempt to recover one replica.

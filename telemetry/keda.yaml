@@ -1,4 +1,4 @@
-# Scales the deployment "billing", whose pods are the consumer group "billing", by its lag. docs/use/lag.md has the scrape job.
+# Scales the deployment "billing", whose pods are the consumer group "billing", by its lag. docs/use/consumer-groups.md has the scrape job.
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject
 metadata:

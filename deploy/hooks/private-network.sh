@@ -21,7 +21,7 @@ is_inside() {
 is_inside && exit 0
 
 advice="BATON_PRIVATE_NETWORK is true, and this machine is outside the cluster's network or does not use its DNS zones: $failure.
-Run azd up from a machine in that network, as docs/operate/private-network.md describes."
+Run azd up from a machine in that network, as docs/operate/deploy.md describes."
 [ "${1-}" = --warn ] || fail "$advice"
 echo "$advice
 Unless this machine is in the peer cluster's network, azd provisions all resources, and then fails when kubectl cannot connect." >&2

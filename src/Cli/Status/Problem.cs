@@ -170,7 +170,7 @@ internal sealed record Problem(string What, string Fix)
                 yield return new(
                     $"Replication to cluster {target.Key} is stalled on {sight.Names.Count(stuck.Select(t => t.Channel))}: "
                     + $"{reason ?? "no reason given"}.",
-                    "See Tasks in docs/internals/pchannels.md for what to do in each phase.");
+                    "See Tasks in docs/design/pchannels.md for what to do in each phase.");
             }
 
             if (target.Where(t => t.Progress?.Missing is { Count: > 0 }).Select(t => t.Channel).ToList() is { Count: > 0 } lacking)

@@ -66,6 +66,6 @@ internal static class StoredNames
         select new DeletedTopicView(
             topic.Name, topic.KafkaName(), topic.TopicId, topic.Partitions, topic.WasRetired, topic.DeletedAt, RestorableUntil: default));
 
-    /// <summary>The part of a channel snapshot that matters here: docs/internals/formats.md.</summary>
+    /// <summary>The part of a channel snapshot that matters here: docs/design/formats.md.</summary>
     private sealed record SnapshotContent(byte[]? Metadata);
 }

@@ -80,7 +80,7 @@ public sealed class AbortIndex
         _aborts.RemoveOldest(abort => abort.EndLsn <= _unknownThroughLsn, isPinned: _ => false);
     }
 
-    /// <summary>The index for a snapshot: docs/internals/formats.md, "Channel snapshot".</summary>
+    /// <summary>The index for a snapshot: docs/design/formats.md, "Channel snapshot".</summary>
     public byte[] Encode()
     {
         var (writer, lastTxnId, lastEndLsn) = (new SnapshotWriter(), 0L, 0L);

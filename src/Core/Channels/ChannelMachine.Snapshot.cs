@@ -9,7 +9,7 @@ using Baton.Core.Wal;
 namespace Baton.Core.Channels;
 
 /// <content>
-/// The machine as bytes, so that opening a channel need not read its whole log: docs/internals/formats.md, "Channel snapshot". All that
+/// The machine as bytes, so that opening a channel need not read its whole log: docs/design/formats.md, "Channel snapshot". All that
 /// records brought about is in it. The highest tick observed is not: it is this process's clock, not the log's, and a channel opened
 /// elsewhere starts without it in any case. Role and source are not either: the configuration tells them.
 /// </content>

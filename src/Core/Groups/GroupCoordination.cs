@@ -3,7 +3,7 @@ using Baton.Core.Metadata;
 namespace Baton.Core.Groups;
 
 /// <summary>
-/// One group of Kafka's classic protocol, without I/O and clock. Not thread-safe. docs/internals/consumer-groups.md has its rules as a
+/// One group of Kafka's classic protocol, without I/O and clock. Not thread-safe. docs/design/consumer-groups.md has its rules as a
 /// table of states and events, and the reason for each difference from Kafka.
 /// <para>
 /// JoinGroup waits until all members have joined, or the rebalance timeout has passed. Then a generation begins, and its leader sends the

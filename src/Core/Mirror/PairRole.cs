@@ -6,7 +6,7 @@ namespace Baton.Core.Mirror;
 /// <summary>
 /// The role of a cluster's topics. It changes in one conditional write with the replicate configuration, whatever the number of partitions,
 /// and only by <see cref="PairTransitions.Apply"/>. Nodes read it with every heartbeat. A cluster has none until a configuration first
-/// names topics. <c>docs/internals/pair.md</c> has the states and the events.
+/// names topics. <c>docs/design/pair.md</c> has the states and the events.
 /// </summary>
 public abstract partial record PairRole
 {

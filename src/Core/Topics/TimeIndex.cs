@@ -90,7 +90,7 @@ public sealed class TimeIndex
         long Next(long from) => reader.Read7BitEncodedInt64() is var zigzag ? unchecked(from + ((zigzag >>> 1) ^ -(zigzag & 1))) : 0;
     }
 
-    /// <summary>The ranges as bytes: docs/internals/formats.md, "Channel snapshot".</summary>
+    /// <summary>The ranges as bytes: docs/design/formats.md, "Channel snapshot".</summary>
     public byte[] Encode()
     {
         var bytes = new MemoryStream();

@@ -26,7 +26,7 @@ public sealed record WalBatch(long FirstLsn, IReadOnlyList<WalRecord> Records)
     }
 }
 
-/// <summary>Batches as bytes: docs/internals/formats.md, "Batch".</summary>
+/// <summary>Batches as bytes: docs/design/formats.md, "Batch".</summary>
 public static class WalBatchCodec
 {
     /// <summary>Bytes before the first record: length, CRC, first LSN, count.</summary>

@@ -1,7 +1,7 @@
 namespace Baton.Core.Wal;
 
 /// <summary>
-/// Bytes that are not what docs/internals/formats.md or docs/reference/http-api.md ("Binary frames") says: the only exception that
+/// Bytes that are not what docs/design/formats.md or docs/reference/http-api.md ("Binary frames") says: the only exception that
 /// decoding throws, whatever the input.
 /// </summary>
 public sealed class WalFormatException : Exception

@@ -3,7 +3,7 @@ namespace Baton.Core.Wal;
 /// <summary>What tells one record from another at the same LSN, however the records around it were put into batches.</summary>
 public static class WalRecordChecksum
 {
-    /// <summary>CRC32C of the record's bytes as docs/internals/formats.md, "Record", gives them, without their length.</summary>
+    /// <summary>CRC32C of the record's bytes as docs/design/formats.md, "Record", gives them, without their length.</summary>
     /// <exception cref="ArgumentException">A text in it is no valid Unicode.</exception>
     public static uint Of(WalRecord record)
     {

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Baton.Core.Wal;
 
-/// <summary>One record as bytes: docs/internals/formats.md, "Record".</summary>
+/// <summary>One record as bytes: docs/design/formats.md, "Record".</summary>
 internal static class WalRecordCodec
 {
     /// <summary>Where the number of positions ends at the latest.</summary>

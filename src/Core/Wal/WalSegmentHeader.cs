@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Baton.Core.Wal;
 
-/// <summary>The first block of a segment: docs/internals/formats.md, "Segment header".</summary>
+/// <summary>The first block of a segment: docs/design/formats.md, "Segment header".</summary>
 /// <param name="Channel">The channel it is of.</param>
 /// <param name="Term">The term of its writer.</param>
 /// <param name="FirstLsn">LSN of the first record that it may hold.</param>

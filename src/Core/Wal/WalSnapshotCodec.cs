@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Baton.Core.Wal;
 
 /// <summary>
-/// Snapshots as bytes: docs/internals/formats.md, "Snapshot". There is no clock in them: the same snapshot is the same bytes, so that a
+/// Snapshots as bytes: docs/design/formats.md, "Snapshot". There is no clock in them: the same snapshot is the same bytes, so that a
 /// half-written one can be gone on with.
 /// </summary>
 public static class WalSnapshotCodec

@@ -1,6 +1,6 @@
 namespace Baton.Core.Wal;
 
-/// <summary>The first block of a snapshot: docs/internals/formats.md, "Snapshot header".</summary>
+/// <summary>The first block of a snapshot: docs/design/formats.md, "Snapshot header".</summary>
 /// <param name="Channel">The channel it is of.</param>
 /// <param name="Term">The term of its writer.</param>
 /// <param name="Lsn">The last LSN that it covers.</param>

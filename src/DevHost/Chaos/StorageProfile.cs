@@ -1,7 +1,7 @@
 namespace Baton.DevHost.Chaos;
 
 /// <summary>
-/// The latencies and limits that <see cref="FlakyStorage"/> adds to Azurite. docs/internals/platform.md says which of Azure's are published
+/// The latencies and limits that <see cref="FlakyStorage"/> adds to Azurite. docs/design/platform.md says which of Azure's are published
 /// and which are assumed.
 /// </summary>
 /// <param name="Name">The value of <c>--storage-profile</c>.</param>

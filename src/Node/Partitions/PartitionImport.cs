@@ -10,7 +10,7 @@ using Baton.Node.Runtime;
 namespace Baton.Node.Partitions;
 
 /// <summary>
-/// Writes a source's batches at their offsets. The log's end is the only checkpoint: docs/internals/import.md has the states.
+/// Writes a source's batches at their offsets. The log's end is the only checkpoint: docs/design/import.md has the states.
 /// </summary>
 internal sealed class PartitionImport(ChannelLog log, WritePolicy writes, KafkaLog kafka, TimeProvider time)
 {

@@ -17,7 +17,7 @@ internal readonly record struct StoredBatch(long LastLsn, long Term, uint Crc, i
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct BlockEntry(string Channel, long FirstLsn, StoredBatch Batch);
 
-/// <summary>One file of the store, and its format: docs/internals/formats.md, "Replica".</summary>
+/// <summary>One file of the store, and its format: docs/design/formats.md, "Replica".</summary>
 internal sealed class BlockFile(IReplicaDisk disk, int number)
 {
     private const int HeaderBytes = 12;

@@ -4,7 +4,7 @@ using static Baton.Core.Tests.Groups.Consumers;
 
 namespace Baton.Core.Tests.Groups;
 
-/// <summary>Runs each cell of the table in docs/internals/consumer-groups.md, "States and events".</summary>
+/// <summary>Runs each cell of the table in docs/design/consumer-groups.md, "States and events".</summary>
 public sealed class GroupRuleTests
 {
     private const string Leader = "leader", Static = "static", Dynamic = "dynamic", New = "new", Replaced = "replaced", Given = "given";
@@ -84,7 +84,7 @@ public sealed class GroupRuleTests
 
     public static TheoryData<string, GroupState, string> Cells()
     {
-        var rows = File.ReadLines(Path.Combine(DocsPage.Root, "docs/internals/consumer-groups.md"))
+        var rows = File.ReadLines(Path.Combine(DocsPage.Root, "docs/design/consumer-groups.md"))
             .SkipWhile(line => !line.StartsWith("| event | Empty |", StringComparison.Ordinal))
             .TakeWhile(line => line.Length > 0)
             .Select(line => line.Split('|', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))

@@ -7,7 +7,7 @@ using static Baton.Core.Tests.Witness.WitnessPair;
 
 namespace Baton.Core.Tests.Mirror;
 
-/// <summary>The table of <c>docs/internals/pair.md</c>, for cluster c1 in a pair with a witness.</summary>
+/// <summary>The table of <c>docs/design/pair.md</c>, for cluster c1 in a pair with a witness.</summary>
 public sealed class PairTransitionsTests
 {
     private static readonly ReplicateConfiguration Turned = PlannedSwitchover.Turned(Witnessed, "c2");

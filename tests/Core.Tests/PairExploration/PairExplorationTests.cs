@@ -3,7 +3,7 @@ using static Baton.Core.Tests.PairExploration.Starts;
 
 namespace Baton.Core.Tests.PairExploration;
 
-/// <summary><c>docs/internals/pair.md</c> says what is explored, and what is not.</summary>
+/// <summary><c>docs/design/pair.md</c> says what is explored, and what is not.</summary>
 public sealed class PairExplorationTests(ITestOutputHelper output)
 {
     [Theory]

@@ -53,7 +53,7 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
     {
         await StartPairAsync(ids, ids);
 
-        // kafkajs does not follow a silent loss: it keeps a connection whose requests time out. docs/reference/replication.md says so.
+        // kafkajs does not follow a silent loss: it keeps a connection whose requests time out. docs/design/replication.md says so.
         await StartAsync($"{_pair.A.Kafka},{_pair.B.Kafka}", hasShortTimeouts, except: loss == Loss.Network ? "kafkajs" : null);
 
         await LoseAsync(_pair.A, loss);

@@ -5,7 +5,7 @@ using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.ForcedPromotion;
 
-/// <summary>The checks of docs/reference/replication.md: each one, word for word, with nothing written.</summary>
+/// <summary>The checks of docs/design/replication.md: each one, word for word, with nothing written.</summary>
 public sealed class ForceUpdateTableTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly ReplicateCluster B = Clusters.B;

@@ -33,7 +33,7 @@ public sealed partial class LayerPagesTests
         Assert.All(files, file => Assert.True(File.Exists(Path.Combine(SourceProject.Repository, "src", file)), file));
     }
 
-    private static string Read(string page) => File.ReadAllText(Path.Combine(SourceProject.Repository, "docs", "internals", page));
+    private static string Read(string page) => File.ReadAllText(Path.Combine(SourceProject.Repository, "docs", "design", page));
 
     [GeneratedRegex(@"^  (?<name>[\w/]+) ", RegexOptions.Multiline, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Layer();

@@ -4,7 +4,7 @@ using Baton.Core.Wal;
 
 namespace Baton.Storage.Tests.Wal;
 
-/// <summary>The bytes of docs/internals/formats.md.</summary>
+/// <summary>The bytes of docs/design/formats.md.</summary>
 public sealed class WalFormatTests
 {
     private const long Tick = 1838315771005955;

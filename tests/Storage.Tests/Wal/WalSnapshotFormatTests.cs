@@ -3,7 +3,7 @@ using Baton.Core.Wal;
 
 namespace Baton.Storage.Tests.Wal;
 
-/// <summary>The bytes of docs/internals/formats.md, "Snapshot".</summary>
+/// <summary>The bytes of docs/design/formats.md, "Snapshot".</summary>
 public sealed class WalSnapshotFormatTests
 {
     private static readonly byte[] Golden = ReadGolden();

@@ -5,7 +5,7 @@ using Baton.Storage.Wal;
 
 namespace Baton.Node.Channels.Recovery;
 
-/// <summary>A channel as of one LSN, as the log keeps it for the next opening: docs/internals/formats.md, "Channel snapshot".</summary>
+/// <summary>A channel as of one LSN, as the log keeps it for the next opening: docs/design/formats.md, "Channel snapshot".</summary>
 /// <param name="Version">The form; only <see cref="Present"/> is read.</param>
 /// <param name="Machine">The rules' own state.</param>
 /// <param name="Sizes">Payload bytes of the open local transactions, by id.</param>

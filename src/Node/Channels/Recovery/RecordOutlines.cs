@@ -7,7 +7,7 @@ using Baton.Node.Log;
 namespace Baton.Node.Channels.Recovery;
 
 /// <summary>
-/// A batch without its messages' keys and payloads, which no state depends on: docs/internals/formats.md, "Incremental checkpoint".
+/// A batch without its messages' keys and payloads, which no state depends on: docs/design/formats.md, "Incremental checkpoint".
 /// </summary>
 internal static class RecordOutlines
 {

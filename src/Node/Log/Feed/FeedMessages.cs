@@ -6,7 +6,7 @@ using Baton.Storage.Wal;
 
 namespace Baton.Node.Log.Feed;
 
-/// <summary>A follower's calls: docs/internals/replicas.md, "The feed".</summary>
+/// <summary>A follower's calls: docs/design/replicas.md, "The feed".</summary>
 internal enum FeedCall : byte
 {
     Open = 1,

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace Baton.Storage.Wal.Journals;
 
-/// <summary>What a checkpoint keeps of a batch: docs/internals/formats.md, "Incremental checkpoint".</summary>
+/// <summary>What a checkpoint keeps of a batch: docs/design/formats.md, "Incremental checkpoint".</summary>
 /// <param name="FirstLsn">The batch's first LSN.</param>
 /// <param name="LastLsn">Its last.</param>
 /// <param name="Window">From where a reader finds it.</param>

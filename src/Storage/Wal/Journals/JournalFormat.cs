@@ -38,7 +38,7 @@ internal sealed record JournalEntry(
 internal sealed record JournalBlock(long Number, IReadOnlyList<JournalEntry> Entries);
 
 /// <summary>
-/// A journal's blobs, as docs/internals/formats.md describes them. Segment headers and the framing of blocks are those of any log.
+/// A journal's blobs, as docs/design/formats.md describes them. Segment headers and the framing of blocks are those of any log.
 /// </summary>
 internal static class JournalFormat
 {
