@@ -12,7 +12,7 @@ internal enum FeedFrameKind : byte
     Trimmed = 5,
 }
 
-/// <summary>The frames of one channel's HTTP feed: docs/design/replicas.md, "Nodes before 0.4.0".</summary>
+/// <summary>The frames of one channel's HTTP feed: docs/design/formats.md, "Feeds before 0.4.0".</summary>
 internal static class FeedFrame
 {
     public const string MediaType = "application/x-baton-feed";

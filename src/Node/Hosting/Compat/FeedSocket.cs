@@ -25,7 +25,7 @@ internal enum SocketFrameKind : byte
     Failed = 14,
 }
 
-/// <summary>A frame on <c>GET /feeds</c>: docs/design/replicas.md, "Nodes before 0.4.0".</summary>
+/// <summary>A frame on <c>GET /feeds</c>: docs/design/formats.md, "Feeds before 0.4.0".</summary>
 internal sealed record SocketFrame(
     SocketFrameKind Kind, long Call = 0, long Term = 0, long Lsn = 0, long Value = 0, ReadOnlyMemory<byte> Body = default)
 {
