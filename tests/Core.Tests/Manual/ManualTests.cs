@@ -5,10 +5,11 @@ namespace Baton.Core.Tests.Manual;
 /// <summary>Every reference to the manual resolves, and the manual stays short.</summary>
 public sealed partial class ManualTests
 {
-    private const int MaxUserWords = 20_000;
-    private const int MaxWords = 90_000;
+    private const int MaxUserWords = 36_000;
+    private const int MaxDesignWords = 28_000;
 
     private static readonly string Docs = Path.Combine(DocsPage.Root, "docs");
+    private static readonly string Design = Path.Combine(Docs, "design");
 
     private static readonly string[] Files = [.. FilesIn(DocsPage.Root)];
 
@@ -51,24 +52,29 @@ public sealed partial class ManualTests
     }
 
     [Fact]
-    public void The_index_lists_every_page()
+    public void The_two_indexes_list_every_page()
     {
-        var index = Path.Combine(Docs, "README.md");
-        var listed = Pages[index].Links.Select(link => Locate(index, link.Target).File).Append(index);
+        string[] indexes = [Path.Combine(Docs, "README.md"), Path.Combine(Design, "README.md")];
+        var listed = indexes.SelectMany(index => Pages[index].Links.Select(link => Locate(index, link.Target).File).Append(index));
 
         AssertNone(PagesIn(Docs).Except(listed, StringComparer.Ordinal).Select(Shown));
     }
 
     [Fact]
-    public void What_a_user_must_read_fits_in_20000_words()
+    public void No_page_for_users_links_to_a_design_page()
     {
-        string[] folders = ["start", "use", "operate"];
+        var design = PagesIn(Design).ToHashSet(StringComparer.Ordinal);
 
-        Assert.InRange(folders.Sum(folder => WordsIn(Path.Combine(Docs, folder))), 1, MaxUserWords);
+        Assert.All(
+            PagesIn(Docs).Where(page => !design.Contains(page)),
+            page => Assert.DoesNotContain(Pages[page].Links, link => design.Contains(Locate(page, link.Target).File)));
     }
 
     [Fact]
-    public void The_whole_manual_fits_in_its_limit_of_words() => Assert.InRange(WordsIn(Docs), 1, MaxWords);
+    public void The_pages_for_users_fit_in_their_limit_of_words() => Assert.InRange(WordsIn(Docs) - WordsIn(Design), 1, MaxUserWords);
+
+    [Fact]
+    public void The_design_pages_fit_in_their_limit_of_words() => Assert.InRange(WordsIn(Design), 1, MaxDesignWords);
 
     [Theory]
     [InlineData("## 5. Check that it's `baton wal dump <channel>`", "5-check-that-its-baton-wal-dump-channel")]
