@@ -348,6 +348,7 @@ paths:
     post:
       operationId: startProbe
       summary: Sends a probe through both queues and starts an orchestration.
+      description: It also works on a secondary and during a pause. While a part is down, each probe leaves one message in its queue.
       tags: [status]
       security: [functionKey: []]
       responses:
@@ -1160,6 +1161,8 @@ paths:
       description: >-
         404 or 409 if a command is rejected, 400 if one is malformed. Internal commands require the control secret.
         The end of an import gets 409 `SecondaryBehind` until every secondary has the topic whole: repeat the request.
+        Without a metadata leader, a request waits up to `Metadata:ForwardTimeoutMs`, and then gets 503. A retry with the same
+        `X-Baton-Producer` gets the original response. The gateway sets that header; a client that calls nodes must set it itself.
       tags: [catalogue]
       security: [clientSecret: [], user: []]
       parameters:
@@ -3008,7 +3011,9 @@ components:
     minLsn:
       name: minLsn
       in: query
-      description: The `lastLsn` of the caller's own write. The response includes that write.
+      description: >-
+        The `lastLsn` of the caller's own write. The response includes that write. A node waits up to `Metadata:ReadWaitMs` for it,
+        and then asks the metadata leader. With `local=true` it responds 503 instead.
       schema: {type: integer, format: int64, minimum: 0}
     producer:
       name: X-Baton-Producer
