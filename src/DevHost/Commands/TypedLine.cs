@@ -9,12 +9,15 @@ namespace Baton.DevHost.Commands;
 /// <param name="Errors">One sentence each.</param>
 public sealed record TypedLine(ParseResult Parsed, IReadOnlyList<string> Errors)
 {
+    /// <summary>Without response files: <c>@alice</c> is a word like any other.</summary>
+    private static readonly ParserConfiguration Literal = new() { ResponseFileTokenReplacer = null };
+
     /// <summary>Parses a line. Where a command is expected, <c>help</c> means <c>--help</c>.</summary>
     public static TypedLine Parse(RootCommand root, string[] args)
     {
         ArgumentNullException.ThrowIfNull(root);
         ArgumentNullException.ThrowIfNull(args);
-        var parsed = root.Parse(args);
+        var parsed = root.Parse(args, Literal);
 
         // A line that the shell is completing has no errors yet.
         if (root.Directives.Any(d => parsed.GetResult(d) is not null))
@@ -26,7 +29,12 @@ public sealed record TypedLine(ParseResult Parsed, IReadOnlyList<string> Errors)
         {
             var at = Array.IndexOf(args, "help");
             string[] rest = [.. args[..at], .. args[(at + 1)..]];
-            return new(root.Parse([.. rest, "--help"]), Mistake(root.Parse(rest), rest) is { } wrong ? [wrong] : []);
+            return new(root.Parse([.. rest, "--help"], Literal), Mistake(root.Parse(rest, Literal), rest) is { } wrong ? [wrong] : []);
+        }
+
+        if (SplitWord(parsed, args) is { } split)
+        {
+            return new(parsed, [split]);
         }
 
         // With --help or --version, the parser reports no errors and chooses their action.
@@ -45,21 +53,19 @@ public sealed record TypedLine(ParseResult Parsed, IReadOnlyList<string> Errors)
             : new(parsed, [.. parsed.Errors.Select(e => e.Message)]);
     }
 
-    // The parser takes an unknown option for an argument if the command has room for one. It may be one: a topic can be called --x.
+    // The parser takes an unknown option for an argument if the command has room for one.
     private static string? Mistake(ParseResult parsed, string[] args)
     {
         var options = OptionsOf(parsed.CommandResult);
-        var beforeEscape = args.TakeWhile(a => a != "--").ToHashSet(StringComparer.Ordinal);
-        var arguments = parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(a => a.Tokens, (_, t) => t.Value).ToList();
-        var mistyped = arguments
-            .Where(word => word.StartsWith("--", StringComparison.Ordinal) && beforeEscape.Contains(word))
-            .FirstOrDefault(word => parsed.Errors.Count > 0 || Spelling.Closest(NameIn(word), options) is not null);
-        if (mistyped is not null)
-        {
-            return $"{UnknownOption(NameIn(mistyped), options)} If it is a name, put -- before it.";
-        }
-
         var command = parsed.CommandResult.Command;
+        var arguments = parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(a => a.Tokens, (_, t) => t.Value).ToList();
+        if (OptionWords(args).Where(arguments.Contains).Select(NameIn).FirstOrDefault() is { } unknown)
+        {
+            // Kafka's tools take --topic and --group.
+            return command.Arguments.FirstOrDefault(a => unknown == $"--{a.Name}") is { } meant
+                ? $"Unknown option '{unknown}'. Give the {meant.Name} without it, right after '{command.Name}'."
+                : $"{UnknownOption(unknown, options)} If it is no option, put -- before it.";
+        }
 
         // In `topics craete orders`, the mistyped subcommand was taken for the topic.
         if (parsed.UnmatchedTokens.Count > 0 && arguments is [var first]
@@ -76,6 +82,20 @@ public sealed record TypedLine(ParseResult Parsed, IReadOnlyList<string> Errors)
             _ => null,
         };
     }
+
+    // The parser splits -n5 into -n and 5, but also -key into -k and "ey", and -hello into a request for help.
+    private static string? SplitWord(ParseResult parsed, string[] args)
+    {
+        var options = OptionsOf(parsed.CommandResult);
+        return OptionWords(args).Except(parsed.Tokens.Select(t => t.Value), StringComparer.Ordinal).Select(NameIn)
+            .Where(name => name != "-help" && (name is ['-', 'h', _, ..] || options.Contains($"-{name}", StringComparer.Ordinal)))
+            .Select(name => UnknownOption(name, options))
+            .FirstOrDefault();
+    }
+
+    // A negative number, a lone dash and "- item" are data.
+    private static IEnumerable<string> OptionWords(string[] args) => args.TakeWhile(word => word != "--")
+        .Where(word => word.StartsWith('-') && word.TrimStart('-') is [var first, ..] && char.IsLetter(first));
 
     private static string UnknownOption(string name, List<string> options) => options.Contains(name, StringComparer.Ordinal)
         ? $"Option '{name}' belongs after the command's name."
