@@ -4084,6 +4084,8 @@ components:
         nextOffset: {type: integer, format: int64, description: Where the next read continues.}
         startOffset: {type: integer, format: int64, description: The first offset that is retained.}
         endOffset: {type: integer, format: int64, description: The last stable offset.}
+        searchedFromOffset: {type: integer, format: int64, description: 'Where a search for the last N messages stopped with too few.
+            The offsets before it were not read.'}
     MetadataAnswer:
       description: The response to every metadata read. It has one of the six fields from topics to group, deletedTopics or groupConfigs.
       type: object

@@ -12,6 +12,7 @@ namespace Baton.Cli.Topics;
 internal sealed class MessagePrinter(Asked asked)
 {
     private bool _hasPrinted;
+    private bool _hasStopped;
 
     public void Print(int partition, MessagePage page)
     {
@@ -42,9 +43,20 @@ internal sealed class MessagePrinter(Asked asked)
         Row(Lines.Number(partition), Lines.Number(message.Offset), time, TextOf(message.Key), TextOf(message.Value) + headers);
     }
 
+    /// <summary>Names the places at which the search reached its limit. It writes to standard error, also with JSON.</summary>
+    public async Task SayWhereStoppedAsync(List<string> places)
+    {
+        _hasStopped = places.Count > 0;
+        if (_hasStopped)
+        {
+            asked.Output.Flush();
+            await ExitCode.SayAsync($"The search stopped at {InWords.Few([.. places])}. Read older messages with --from earliest.");
+        }
+    }
+
     public void SayIfEmpty()
     {
-        if (!_hasPrinted)
+        if (!_hasPrinted && !_hasStopped)
         {
             asked.Say("No messages.");
         }

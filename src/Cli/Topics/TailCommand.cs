@@ -95,9 +95,10 @@ internal static class TailCommand
         MessageClient client, MessagePrinter printer, Dictionary<int, string> positions, int count, CancellationToken ct)
     {
         var latest = new List<(DateTimeOffset Order, int Partition, TopicMessage Message)>();
+        var stops = new List<string>();
         foreach (var partitions in positions.Keys.ToList().Chunk(ConcurrentReads))
         {
-            foreach (var (partition, messages, next) in await Task.WhenAll(partitions.Select(ReadLastAsync)))
+            foreach (var (partition, messages, next, searchedFrom) in await Task.WhenAll(partitions.Select(ReadLastAsync)))
             {
                 var order = DateTimeOffset.MinValue;
                 foreach (var message in messages)
@@ -107,24 +108,26 @@ internal static class TailCommand
                 }
 
                 positions[partition] = Lines.Number(next);
+                stops.AddRange(searchedFrom is { } offset ? [$"offset {Lines.Number(offset)} of partition {Lines.Number(partition)}"] : []);
             }
 
             latest = [.. latest.OrderBy(entry => entry.Order).TakeLast(count)];
         }
 
         latest.ForEach(entry => printer.Print(entry.Partition, entry.Message));
+        await printer.SayWhereStoppedAsync(stops);
 
-        async Task<(int Partition, List<TopicMessage> Messages, long Next)> ReadLastAsync(int partition)
+        async Task<(int Partition, List<TopicMessage> Messages, long Next, long? SearchedFrom)> ReadLastAsync(int partition)
         {
             var page = await client.ReadAsync(partition, Lines.Number(-count), count, ct);
-            var (messages, end) = (page.Messages.ToList(), page.EndOffset);
+            var (messages, end, searchedFrom) = (page.Messages.ToList(), page.EndOffset, page.SearchedFromOffset);
             while (page.NextOffset < Math.Min(end, page.EndOffset) && messages.Count < count)
             {
                 page = await client.ReadAsync(partition, Lines.Number(page.NextOffset), count - messages.Count, ct);
                 messages.AddRange(page.Messages);
             }
 
-            return (partition, messages, page.NextOffset);
+            return (partition, messages, page.NextOffset, searchedFrom);
         }
     }
 

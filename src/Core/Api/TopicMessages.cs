@@ -7,7 +7,11 @@ namespace Baton.Core.Api;
 /// <param name="NextOffset">Where the next read continues.</param>
 /// <param name="StartOffset">The first offset that is retained.</param>
 /// <param name="EndOffset">The last stable offset: behind the last message that can be read now.</param>
-public sealed record MessagePage(IReadOnlyList<TopicMessage> Messages, long NextOffset, long StartOffset, long EndOffset);
+public sealed record MessagePage(IReadOnlyList<TopicMessage> Messages, long NextOffset, long StartOffset, long EndOffset)
+{
+    /// <summary>Where a search for the last messages stopped with too few. The offsets before it were not read.</summary>
+    public long? SearchedFromOffset { get; init; }
+}
 
 /// <summary>A message of a partition.</summary>
 /// <param name="Offset">Its Kafka offset.</param>

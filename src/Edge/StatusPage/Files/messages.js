@@ -1,5 +1,5 @@
 // The latest messages of a topic, or those from an offset of one partition. They are read once, unless the reader follows them.
-import { setting, wholeSetting } from './address.js';
+import { linkWith, setting, wholeSetting } from './address.js';
 import { element } from './elements.js';
 import { bytes, clock, count, number } from './format.js';
 import { facts, none, note } from './parts.js';
@@ -46,7 +46,10 @@ export function messages({ name: topic, mayRead, usage }) {
         step(isFollowing ? 'Stop following' : 'Follow', isFollowing ? { follow: null } : { follow: 1, offset: null }))),
     mistyped ? note(`“${setting(mistyped)}” is no ${mistyped}. Type a whole number.`)
       : reads.length === 0 ? note(`This topic has the partitions 0 to ${usage.partitions - 1}.`)
-      : list(reads),
+      : list(reads, offset),
+    reads.filter(hasStopped).map(whereStopped),
+    reads.length === 1 && usage.partitions > MOST_MERGED
+      && note(`Only partition ${chosen} of ${count(usage.partitions, 'partition')} was read. Type another number to read that one.`),
     offset === null && reads.some(isCutShort)
       && note(`Some messages are large, so the newest are missing. ${chosen === null ? 'Choose a partition.' : 'Press Newer.'}`),
   ];
@@ -54,6 +57,20 @@ export function messages({ name: topic, mayRead, usage }) {
 
 /** A response ends at a limit of bytes too. */
 const isCutShort = ({ body }) => body && body.messages.length < SHOWN && body.nextOffset < body.endOffset;
+
+/** The search for the latest messages goes back only so far. */
+const hasStopped = ({ body }) => body?.searchedFromOffset !== undefined;
+
+const whereStopped = ({ partition, body }) => element('p', { class: 'detail' },
+  `The search stopped at offset ${number(body.searchedFromOffset)} of partition ${partition}. `,
+  element('a', { href: linkWith({ partition: `${partition}`, offset: `${body.startOffset}`, follow: null }) }, 'Read it from its start'));
+
+/** Claims no more than was read. */
+function absence(reads, offset) {
+  const isPartial = offset !== null || reads.some(read => hasStopped(read) || isCutShort(read));
+  const place = reads.length === 1 ? `partition ${reads[0].partition}` : 'this topic';
+  return isPartial ? `The offsets that were read of ${place} have no committed message.` : `No committed messages in ${place}.`;
+}
 
 const field = (label, name, attributes) => element('label', {}, label,
   element('input', { inputmode: 'numeric', autocomplete: 'off', value: setting(name) ?? '', 'data-setting': name, ...attributes }));
@@ -66,7 +83,7 @@ function paging(page, offset) {
   ];
 }
 
-function list(reads) {
+function list(reads, offset) {
   const failed = reads.filter(read => read.failure);
   const received = reads.filter(read => read.body);
   const isLoading = reads.some(read => !read.body && !read.failure);
@@ -78,7 +95,7 @@ function list(reads) {
       `${failed.length === 1 ? `Partition ${failed[0].partition}` : count(failed.length, 'partition')} could not be read. `,
       failed[0].failure),
     isLoading && note('Loading…'),
-    !isLoading && rows.length === 0 && failed.length === 0 && note('No committed messages here.'),
+    !isLoading && rows.length === 0 && failed.length === 0 && note(absence(reads, offset)),
     !isLoading && rows.length > 0 && [
       element('div', { class: 'message-row column-heads', 'aria-hidden': 'true' },
         ['Partition', 'Offset', 'Time', 'Key', 'Value'].map(title => element('span', {}, title))),

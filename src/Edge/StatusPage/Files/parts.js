@@ -33,8 +33,9 @@ export function measured(value, format, isLowerBound = false) {
 /** A state in words, with a mark whose shape and colour tell its grade: good, part, bad or quiet. */
 export const state = (grade, text) => element('span', { class: `state ${grade}` }, text);
 
-/** A name that may be long, cut to two lines. */
-export const name = (text, href) => element(href ? 'a' : 'span', { class: 'name', href, title: text }, text);
+/** A name that may be long, cut to two lines. It breaks before a dot or an underscore: a lone digit would read as a partition. */
+export const name = (text, href) => element(href ? 'a' : 'span', { class: 'name', href, title: text },
+  String(text ?? '').split(/(?=[._])/).map((part, i) => [i > 0 && element('wbr'), part]));
 
 /** The large number of a card. */
 export const figure = (value, unit) => element('p', { class: 'figure' }, value, unit && element('span', { class: 'unit' }, unit));

@@ -16,12 +16,16 @@ internal sealed class MessagePages(KafkaLog log)
     /// <summary>The search for the last N messages reads N offsets, then twice as many before those, up to this factor.</summary>
     private const int MaxLookBackFactor = 64;
 
+    /// <summary>For a small N it goes on up to steps of this size, and so passes an aborted transaction of thousands of records.</summary>
+    private const int MinLookBackStep = 8_192;
+
     /// <summary>The offset of the first of the last <paramref name="count"/> messages. Markers and compaction leave offsets out.</summary>
-    public async Task<long> OffsetOfLastAsync(int count, CancellationToken ct)
+    /// <returns>With <c>HasStopped</c>, the offset at which the search reached its limit.</returns>
+    public async Task<(long Offset, bool HasStopped)> OffsetOfLastAsync(int count, CancellationToken ct)
     {
         var ends = await log.EndsAsync(ct);
         var (fromLsn, missing) = (ends.StableLsn, count);
-        for (var size = count; size <= count * MaxLookBackFactor && fromLsn > ends.FirstLsn; size *= 2)
+        for (var size = count; size <= Math.Max(count * MaxLookBackFactor, MinLookBackStep) && fromLsn > ends.FirstLsn; size *= 2)
         {
             var lastLsn = fromLsn - 1;
             fromLsn = Math.Max(ends.FirstLsn, fromLsn - size);
@@ -31,14 +35,14 @@ internal sealed class MessagePages(KafkaLog log)
             var found = batches.SelectMany(batch => batch).Where(message => message.Lsn >= ends.FirstLsn).ToList();
             if (found.Count >= missing)
             {
-                return found[^missing].Lsn - 1;
+                return (found[^missing].Lsn - 1, false);
             }
 
             missing -= found.Count;
             fromLsn = found.Select(message => message.Lsn).Append(fromLsn).Min();
         }
 
-        return fromLsn - 1;
+        return (fromLsn - 1, fromLsn > ends.FirstLsn);
     }
 
     /// <summary>Up to <paramref name="max"/> messages from <paramref name="offset"/> on.</summary>

@@ -30,7 +30,8 @@ internal static class RecordsEndpoint
         {
             var (partition, started) = ((await paths.LedAsync(context, channel)).Partition, time.GetTimestamp());
             var pages = new MessagePages(partition.Kafka);
-            var offset = await OffsetOfAsync(query["offset"].ToString(), partition.Kafka, ct);
+            var (offset, hasStopped) = await OffsetOfAsync(query["offset"].ToString(), partition.Kafka, ct);
+            long? searchedFrom = hasStopped ? offset : null;
             while (true)
             {
                 // Taken before the read, so that no change in between is missed.
@@ -40,7 +41,7 @@ internal static class RecordsEndpoint
                 if (page.Messages.Count > 0 || page.NextOffset < page.EndOffset || left <= TimeSpan.Zero)
                 {
                     context.Response.Headers.CacheControl = "no-store";
-                    return Results.Json(page, BatonJson.Options);
+                    return Results.Json(page with { SearchedFromOffset = searchedFrom }, BatonJson.Options);
                 }
 
                 offset = page.NextOffset;
@@ -49,12 +50,12 @@ internal static class RecordsEndpoint
         }));
     }
 
-    private static async Task<long> OffsetOfAsync(string text, KafkaLog log, CancellationToken ct)
+    private static async Task<(long Offset, bool HasStopped)> OffsetOfAsync(string text, KafkaLog log, CancellationToken ct)
     {
         if (text is "" or "earliest" or "latest")
         {
             var ends = await log.EndsAsync(ct);
-            return (text == "latest" ? ends.StableLsn : ends.FirstLsn) - 1;
+            return ((text == "latest" ? ends.StableLsn : ends.FirstLsn) - 1, false);
         }
 
         if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var offset)
@@ -66,6 +67,6 @@ internal static class RecordsEndpoint
                 + $"or -1 to -{RequestLimits.Messages} for the last messages");
         }
 
-        return offset < 0 ? await new MessagePages(log).OffsetOfLastAsync((int)-offset, ct) : offset;
+        return offset < 0 ? await new MessagePages(log).OffsetOfLastAsync((int)-offset, ct) : (offset, false);
     }
 }

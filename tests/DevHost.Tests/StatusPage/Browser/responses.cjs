@@ -129,6 +129,10 @@ function group({ name }) {
 }
 
 function messages({ offset }, isUser, path) {
+  if (path.includes('/partitions/17/') && offset < 0) {
+    return { messages: [], nextOffset: 19_000, startOffset: 0, endOffset: 19_000, searchedFromOffset: 8_770 };
+  }
+
   const first = offset < 0 ? 8_995 : Number(offset);
   const rows = path.includes('/partitions/0/') ? MESSAGES : [];
   const message = (fields, i) => ({ offset: first + i, timestamp: new Date(Date.now() - 9_000 + i), headers: [], ...fields });

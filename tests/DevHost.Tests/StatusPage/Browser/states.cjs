@@ -26,6 +26,7 @@ run(async (page, given, complaints) => {
     onlyCheckedHealthIsHealthy,
     onlyWhatIsShownIsPolled,
     aUserSeesWhatItsAclsAllow,
+    aStoppedSearchSaysWhere,
     theControlPlaneHasNoMessages,
   ];
   for (const check of checks) {
@@ -117,6 +118,12 @@ async function bytesAreText(page, { open }) {
   await shows(page, '#messages', '1,204');
   await page.getByLabel('Offset', { exact: true }).fill('12x');
   await shows(page, '#messages', '“12x” is no offset');
+}
+
+async function aStoppedSearchSaysWhere(page, { open }) {
+  await open('topics/clicks?partition=17');
+  await shows(page, '#messages', /offsets that were read[^]*stopped at offset 8,770 of partition 17[^]*Only partition 17 of 5,000/);
+  assert.match(await page.getByRole('link', { name: 'Read it from its start' }).getAttribute('href'), /offset=0/);
 }
 
 async function linksSurviveReloadAndBack(page, { open }) {
