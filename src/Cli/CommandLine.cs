@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Help;
 using Baton.Cli.Broadcasts;
 using Baton.Cli.Clusters;
 using Baton.Cli.Doctor;
@@ -75,6 +76,13 @@ internal static class CommandLine
     {
         Machine.Use(ports);
         var (parsed, errors) = TypedLine.Parse(Root, args);
+
+        // As an argument of `users`, the name would also be accepted before each subcommand.
+        if (args is ["users", .. var rest] && parsed is { CommandResult.Command.Name: "users", UnmatchedTokens: [_] })
+        {
+            (parsed, errors) = TypedLine.Parse(Root, ["users", "show", .. rest]);
+        }
+
         if (errors.Count > 0)
         {
             return await ExitCode.CannotLookAsync(string.Join(Environment.NewLine, errors.Select(Printable.Plain)), "See --help.");
@@ -91,6 +99,12 @@ internal static class CommandLine
             (invocation.Output, invocation.Error, invocation.ProcessTerminationTimeout) = (ports.Output, ports.Error, null);
         }
 
-        return await parsed.InvokeAsync(invocation);
+        var exitCode = await parsed.InvokeAsync(invocation);
+        if (parsed.Action is HelpAction && HelpNotes.Of(parsed.CommandResult.Command) is { } notes)
+        {
+            await invocation.Output.WriteLineAsync(notes);
+        }
+
+        return exitCode;
     }
 }

@@ -13,7 +13,10 @@ internal sealed record MachinePorts(
     TimeProvider Time, ITransport Transport, Func<string, string?> Variable, TextWriter Output, TextWriter Error)
 {
     /// <summary>Standard input.</summary>
-    public TextReader Input { get; init; } = TextReader.Null;
+    public Stream Input { get; init; } = Stream.Null;
+
+    /// <summary>Whether a person types that input, and sees standard error.</summary>
+    public bool IsTerminal { get; init; }
 
     public Random Random { get; init; } = Random.Shared;
 
@@ -24,6 +27,7 @@ internal sealed record MachinePorts(
 internal static class Machine
 {
     private static readonly AsyncLocal<MachinePorts?> Ports = new();
+    private static readonly Lazy<Stream> StandardInput = new(() => new BufferedStream(Utf8Console.OpenInput()));
 
     public static TimeProvider Time => Ports.Value?.Time ?? TimeProvider.System;
 
@@ -38,7 +42,10 @@ internal static class Machine
 
     public static TextWriter Error => Ports.Value?.Error ?? Console.Error;
 
-    public static TextReader Input => Ports.Value?.Input ?? Console.In;
+    public static Stream Input => Ports.Value?.Input ?? StandardInput.Value;
+
+    /// <summary>Whether a question would be seen, and could be answered.</summary>
+    public static bool IsTerminal => Ports.Value?.IsTerminal ?? !(Console.IsInputRedirected || Console.IsErrorRedirected);
 
     public static string? Variable(string name) =>
         Ports.Value is { } ports ? ports.Variable(name) : Environment.GetEnvironmentVariable(name);

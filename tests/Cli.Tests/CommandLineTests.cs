@@ -46,7 +46,15 @@ public sealed class CommandLineTests : IDisposable
     [InlineData("wal", "Give a command: verify, dump, history.")]
     [InlineData("status --wacth", "Unknown option '--wacth'. Did you mean '--watch'?")]
     [InlineData("local --nodse=3", "Unknown option '--nodse'. Did you mean '--nodes'?")]
-    [InlineData("topics --jsno", "Unknown option '--jsno'. Did you mean '--json'? If it is a name, put -- before it.")]
+    [InlineData("topics --jsno", "Unknown option '--jsno'. Did you mean '--json'? If it is no option, put -- before it.")]
+    [InlineData("topics create --dry-run", "Unknown option '--dry-run'. If it is no option, put -- before it.")]
+    [InlineData("topics produce t --acks=all hello", "Unknown option '--acks'. If it is no option, put -- before it.")]
+    [InlineData("topics produce t -Xacks=all", "Unknown option '-Xacks'. If it is no option, put -- before it.")]
+    [InlineData("topics produce t -key k hello", "Unknown option '-key'. Did you mean '--key'?")]
+    [InlineData("groups reset --group g --to-latest", "Unknown option '--group'. Give the group without it, right after 'reset'.")]
+    [InlineData("users ann remove bob", "Unexpected argument 'ann'.")]
+    [InlineData("topics produce t -header a=b", "Unknown option '-header'. Did you mean '--header'?")]
+    [InlineData("topics produce t -hooray", "Unknown option '-hooray'.")]
     [InlineData("--cluster a status", "Option '--cluster' belongs after the command's name.")]
     [InlineData("status now", "Unexpected argument 'now'.")]
     public async Task A_mistyped_line_gets_one_sentence_and_a_suggestion(string line, string expected)
@@ -64,6 +72,10 @@ public sealed class CommandLineTests : IDisposable
     [InlineData("promote", "--primary-timeout", "2s")]
     [InlineData("doctor", "--probe-timeout", "90")]
     [InlineData("topics", "--", "--jsno")]
+    [InlineData("topics", "tail", "t", "-n5")]
+    [InlineData("users", "ann")]
+    [InlineData("users", "delete", "ann")]
+    [InlineData("users", "remove", "delete")]
     public async Task A_valid_line_gets_as_far_as_the_choice_of_a_cluster(params string[] arguments) =>
         Assert.StartsWith("No cluster was specified.", (await _operator.RunAsync(arguments)).Error, StringComparison.Ordinal);
 
@@ -71,6 +83,7 @@ public sealed class CommandLineTests : IDisposable
     [InlineData("help", "--help")]
     [InlineData("help status", "status --help")]
     [InlineData("help wal dump", "wal dump --help")]
+    [InlineData("users help", "users --help")]
     [InlineData("wal help", "wal --help")]
     public async Task Help_is_a_command_too(string line, string same)
     {

@@ -1,6 +1,7 @@
 extern alias cli;
 
 using System.CommandLine;
+using System.Text;
 using Baton.Edge.Connections;
 using cli::Baton.Cli;
 using cli::Baton.Cli.Clusters;
@@ -13,12 +14,12 @@ internal sealed class Terminal : IDisposable
 {
     private readonly StringWriter _output = new();
     private readonly StringWriter _error = new();
-    private readonly StringReader _input;
+    private readonly MemoryStream _input;
     private readonly ClusterApi _api;
 
     public Terminal(string input = "", TimeProvider? time = null)
     {
-        _input = new StringReader(input);
+        _input = new MemoryStream(Encoding.UTF8.GetBytes(input));
         Machine.Use(new MachinePorts(time ?? TimeProvider.System, new TcpTransport(), _ => null, _output, _error) { Input = _input });
         Output = new Output(_output);
         Output.Widen();

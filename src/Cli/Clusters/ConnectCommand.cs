@@ -27,7 +27,7 @@ internal static class ConnectCommand
 
     private static readonly Option<string?> Gateway = new("--gateway")
     {
-        Description = "Address of the gateway, for when the nodes are not reachable from this machine.",
+        Description = "Address of the gateway. Default: that of the local cluster.",
     };
 
     private static readonly Option<string?> Name = new("--name") { Description = "Local name for the cluster. Default: its id." };
@@ -68,13 +68,16 @@ internal static class ConnectCommand
         var isFolder = Directory.Exists(path);
         var file = path is null ? null : Path.GetFullPath(isFolder ? LocalData.SecretsFileIn(path) : path);
         var url = parsed.GetValue(Url);
-        var local = url is null || isFolder ? LocalData.Of(file)?.ReadAddresses() : null;
-        var gateway = parsed.GetValue(Gateway) ?? (isFolder && url is null ? local?.Gateway?.OriginalString : null);
+        var running = LocalData.Of(file)?.ReadAddresses();
+        var controlPlane = TypedAddress.WithoutApi(
+            TypedAddress.Parse(Url.Name, url ?? running?.ControlPlane?.OriginalString ?? DefaultUrl));
+
+        // With another --url, the secrets may be those of a cluster elsewhere.
+        var isLocal = url is null || controlPlane == running?.ControlPlane;
+        var local = isLocal || isFolder ? running : null;
+        var gateway = parsed.GetValue(Gateway) ?? (isLocal ? local?.Gateway?.OriginalString : null);
         var serverName = parsed.GetValue(ServerName) ?? (local?.CaFile is null ? "" : LocalCertificates.NodeName);
-        return new ClusterProfile(
-            TypedAddress.WithoutApi(TypedAddress.Parse(Url.Name, url ?? local?.ControlPlane?.OriginalString ?? DefaultUrl)),
-            gateway is null ? null : TypedAddress.Parse(Gateway.Name, gateway),
-            file)
+        return new ClusterProfile(controlPlane, gateway is null ? null : TypedAddress.Parse(Gateway.Name, gateway), file)
             .Trusting(new(CaFile.Name, parsed.GetValue(CaFile) ?? local?.CaFile ?? ""), new(ServerName.Name, serverName));
     }
 

@@ -39,7 +39,10 @@ internal static class PrivateFile
         {
             if (!OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & Others) != UnixFileMode.None)
             {
-                throw new CannotLookException($"Other users can read the secrets in {path}.", $"Restrict access: chmod 600 {path}");
+                var word = path.Any(c => !char.IsLetterOrDigit(c) && c is not ('/' or '.' or '-' or '_'))
+                    ? $"'{path.Replace("'", @"'\''", StringComparison.Ordinal)}'"
+                    : path;
+                throw new CannotLookException($"Other users can read the secrets in {path}.", $"Restrict access: chmod 600 {word}");
             }
 
             return File.ReadAllText(path);

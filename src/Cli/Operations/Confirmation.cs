@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text;
 using Baton.Cli.Clusters;
 using Baton.Cli.Text;
 
@@ -24,8 +25,8 @@ internal static class Confirmation
 
         asked.Output.Flush();
         await Machine.Error.WriteAsync(Printable.Plain($"{what} Type {name} to go on: "));
-        var typed = await Task.Run(Machine.Input.ReadLine, cancellationToken).WaitAsync(cancellationToken);
-        if (string.Equals(typed?.Trim(), name, StringComparison.Ordinal))
+        var typed = await Task.Run(() => InputLines.Read().FirstOrDefault(), cancellationToken).WaitAsync(cancellationToken);
+        if (typed is not null && string.Equals(Encoding.UTF8.GetString(typed).Trim(), name, StringComparison.Ordinal))
         {
             return true;
         }

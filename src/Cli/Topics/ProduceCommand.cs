@@ -33,20 +33,24 @@ internal static class ProduceCommand
     private static readonly Option<string[]> Headers =
         new("--header") { Description = "A header of each message. May be repeated.", HelpName = "name=value" };
 
+    private static readonly Option<bool> KeepCr =
+        new("--keep-cr") { Description = "End input lines only at LF, as kcat does. Default: also at CR LF." };
+
     public static Command Create() =>
-        ClusterCommand.Create("produce", "Write messages to a topic.", RunAsync, Topic, Values, Key, Partition, Headers);
+        ClusterCommand.Create("produce", "Write messages to a topic.", RunAsync, Topic, Values, Key, Partition, Headers, KeepCr);
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken ct)
     {
         var topic = asked.Parsed.GetRequiredValue(Topic);
-        var key = asked.Parsed.GetValue(Key) is { } text ? Encoding.UTF8.GetBytes(text) : null;
+        var key = asked.Parsed.GetValue(Key) is { } text ? BytesOf(text) : null;
         var template = new NewMessage(null, key, [.. (asked.Parsed.GetValue(Headers) ?? []).Select(HeaderOf)]);
+        var given = Array.ConvertAll(asked.Parsed.GetValue(Values) ?? [], BytesOf);
         var partition = asked.Parsed.GetValue(Partition) ?? await ChoosePartitionAsync(asked.Cluster, topic, key, ct);
         var client = new MessageClient(asked.Cluster, topic);
         var result = new Result(topic, partition);
         try
         {
-            var lines = asked.Parsed.GetValue(Values) is { Length: > 0 } given ? Queue(given, ct) : Queue(InputLines(), ct);
+            var lines = Queue(given.Length > 0 ? given : InputLines.Read(asked.Parsed.GetValue(KeepCr)), ct);
             while (await lines.WaitToReadAsync(ct))
             {
                 var batch = TakeBatch(lines, template);
@@ -64,7 +68,7 @@ internal static class ProduceCommand
     }
 
     private static MessageHeader HeaderOf(string text) => text.Split('=', 2) is [{ Length: > 0 } name, var value]
-        ? new MessageHeader(name, Encoding.UTF8.GetBytes(value))
+        ? new MessageHeader(Encoding.UTF8.GetString(BytesOf(name)), BytesOf(value))
         : throw new CannotLookException($"--header is {Printable.Quote(text)}.", "Write it as name=value.");
 
     private static async Task<int> ChoosePartitionAsync(ClusterApi cluster, string topic, byte[]? key, CancellationToken ct)
@@ -85,18 +89,17 @@ internal static class ProduceCommand
         return 0;
     }
 
-    private static IEnumerable<string> InputLines()
-    {
-        while (Machine.Input.ReadLine() is { } line)
-        {
-            yield return line;
-        }
-    }
+    // The runtime has decoded the arguments, and left U+FFFD for bytes that are not UTF-8. A lone surrogate is enumerated as that too.
+    private static byte[] BytesOf(string argument) => argument.EnumerateRunes().Contains(Rune.ReplacementChar)
+        ? throw new CannotLookException(
+            $"The argument {Printable.Quote(argument)} has U+FFFD or bytes that are not UTF-8.",
+            "Give such a message on standard input, and such a key or header with a Kafka client.")
+        : Encoding.UTF8.GetBytes(argument);
 
     // Reading standard input blocks. So a typed line is sent at once, while the lines of a file gather during each write.
-    private static ChannelReader<string> Queue(IEnumerable<string> lines, CancellationToken ct)
+    private static ChannelReader<byte[]> Queue(IEnumerable<byte[]> lines, CancellationToken ct)
     {
-        var queue = Channel.CreateBounded<string>(MaxBatchMessages);
+        var queue = Channel.CreateBounded<byte[]>(MaxBatchMessages);
         _ = Task.Run(FillAsync, ct);
         return queue.Reader;
 
@@ -111,6 +114,10 @@ internal static class ProduceCommand
 
                 queue.Writer.Complete();
             }
+            catch (CannotLookException e)
+            {
+                queue.Writer.Complete(e);
+            }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
                 queue.Writer.Complete(new CannotLookException($"Standard input cannot be read: {e.Message}", "Check what is redirected."));
@@ -118,20 +125,20 @@ internal static class ProduceCommand
         }
     }
 
-    private static List<NewMessage> TakeBatch(ChannelReader<string> lines, NewMessage template)
+    private static List<NewMessage> TakeBatch(ChannelReader<byte[]> lines, NewMessage template)
     {
         var sharedBytes = (template.Key?.Length ?? 0) + template.Headers!.Sum(header => header.Key.Length + header.Value!.Length);
         var (batch, bytes) = (new List<NewMessage>(), 0L);
         while (batch.Count < MaxBatchMessages && lines.TryPeek(out var line))
         {
-            bytes += sharedBytes + Encoding.UTF8.GetByteCount(line);
+            bytes += sharedBytes + line.Length;
             if (batch.Count > 0 && bytes > MaxBatchBytes)
             {
                 break;
             }
 
             lines.TryRead(out _);
-            batch.Add(template with { Value = Encoding.UTF8.GetBytes(line) });
+            batch.Add(template with { Value = line });
         }
 
         return batch;

@@ -24,18 +24,23 @@ internal static class TopicChangeCommands
         Description = $"Replicas of each partition, the leader's included. 1 to {MetadataLimits.MaxReplicationFactor}.",
     };
 
+    private static readonly Option<bool> DryRun =
+        new("--dry-run") { Description = "Only show the changes, and how many records would expire." };
+
     public static Command Create() => ClusterCommand.Create(
         "create", "Create a topic.", CreateAsync, Topic, Partitions, Factor, ConfigChanges.Set, ClusterCommand.Reason);
 
     public static Command Alter() => ClusterCommand.Create(
         "alter",
-        "Change the configs or the replication factor of topics, or give them more partitions.",
+        "Change the configs or the replication factor of topics, or give them more partitions. Asks at a terminal if records would expire.",
         AlterAsync,
         Topics,
         ConfigChanges.Set,
         ConfigChanges.Delete,
         Partitions,
         Factor,
+        DryRun,
+        Confirmation.Yes,
         ClusterCommand.Reason);
 
     public static Command Delete() =>
@@ -94,13 +99,27 @@ internal static class TopicChangeCommands
             throw new CannotLookException("Nothing to change.", "Give --config, --delete-config, --partitions or --replication-factor.");
         }
 
-        var topics = new List<TopicView>();
+        var listings = new List<TopicListing>();
         foreach (var name in asked.Parsed.GetValue(Topics)!.Distinct(StringComparer.Ordinal))
         {
-            topics.Add((await TopicListing.ReadAsync(asked.Cluster, name, ct)).Topics[0]);
+            listings.Add(await TopicListing.ReadAsync(asked.Cluster, name, ct));
         }
 
+        var topics = listings.ConvertAll(listing => listing.Topics[0]);
         ConfigChanges.Check(changes, topics.ConvertAll(t => (KafkaNames.Of(t), t.Config)));
+        var expiry = await WarnOfExpiryAsync(asked, listings, changes, ct);
+        if (asked.Parsed.GetValue(DryRun))
+        {
+            return await DryRunAsync(asked, topics, changes, expiry);
+        }
+
+        // Scripts that were written before the question have no --yes.
+        if (expiry.Count > 0 && Machine.IsTerminal
+            && !await Confirmation.AskAsync(asked, expiry[0].Topic, "Removed records cannot be restored.", ct))
+        {
+            return ExitCode.Wrong;
+        }
+
         var commands = new List<MetadataCommand>();
         foreach (var topic in topics)
         {
@@ -120,6 +139,53 @@ internal static class TopicChangeCommands
         return ExitCode.Clean;
     }
 
+    private static async Task<List<ExpiryPreview>> WarnOfExpiryAsync(
+        Asked asked, List<TopicListing> listings, Dictionary<string, string?> changes, CancellationToken ct)
+    {
+        var previews = new List<ExpiryPreview>();
+        foreach (var listing in listings)
+        {
+            if (await ExpiryPreview.ReadAsync(asked.Cluster, listing, changes, ct) is { } preview)
+            {
+                previews.Add(preview);
+                await ExitCode.SayAsync(string.Join(Environment.NewLine, preview.Warnings().Select(Printable.Plain)));
+            }
+        }
+
+        return previews;
+    }
+
+    private static async Task<int> DryRunAsync(
+        Asked asked, List<TopicView> topics, Dictionary<string, string?> changes, List<ExpiryPreview> expiry)
+    {
+        var rows = new List<Change>();
+        foreach (var topic in topics)
+        {
+            var name = KafkaNames.Of(topic);
+            rows.AddRange(changes.Select(c => new Change(name, c.Key, topic.Config.GetValueOrDefault(c.Key), c.Value)));
+            AddNumber(name, Partitions, topic.Partitions.Count, topic.Partitions.Count + 1, MetadataLimits.MaxPartitionsPerTopic);
+            AddNumber(name, Factor, topic.ReplicationFactor, 1, MetadataLimits.MaxReplicationFactor);
+            await ConfigChanges.WarnAsync(name, topic.Config, changes);
+        }
+
+        asked.Print(new { DryRun = true, Changes = rows, Expiry = expiry }, () =>
+        {
+            rows.ForEach(row => asked.Say($"{row.Topic}: {row.Setting} from {row.From ?? "the default"} to {row.To ?? "the default"}"));
+            asked.Say("Dry run: nothing was changed. The cluster checks its role and its capacity only in a real run.");
+        });
+        return ExitCode.Clean;
+
+        void AddNumber(string name, Option<int?> option, int now, int min, int max)
+        {
+            if (asked.Parsed.GetValue(option) is { } wanted)
+            {
+                rows.Add(wanted >= min && wanted <= max
+                    ? new Change(name, option.Name.TrimStart('-'), Lines.Number(now), Lines.Number(wanted))
+                    : throw new RefusedException($"{option.Name} is {wanted}, and topic {name} has {now}: give {min} to {max}."));
+            }
+        }
+    }
+
     private static async Task<int> DeleteAsync(Asked asked, CancellationToken ct)
     {
         var given = asked.Parsed.GetValue(Topic)!;
@@ -137,4 +203,7 @@ internal static class TopicChangeCommands
         asked.Print(written, () => asked.Say($"Deleted topic {name}."));
         return ExitCode.Clean;
     }
+
+    /// <summary>A line of a dry run. Null is the default.</summary>
+    private sealed record Change(string Topic, string Setting, string? From, string? To);
 }

@@ -18,7 +18,8 @@ internal static class UsersCommand
 
     public static Command Create()
     {
-        var command = ClusterCommand.Create("users", "List users. Add and remove them, grant rights, and rotate passwords.", ListAsync);
+        var command = ClusterCommand.Create(
+            "users", "List users, or show the one that is named. Add and remove them, grant rights, and rotate passwords.", ListAsync);
         command.Subcommands.Add(ClusterCommand.Create("list", "List users, and other names that have ACLs.", ListAsync));
         command.Subcommands.Add(ClusterCommand.Create("show", "Show a user with the ACLs that apply to it.", ShowAsync, Name));
         command.Subcommands.Add(PasswordCommands.Add());
@@ -27,6 +28,13 @@ internal static class UsersCommand
         command.Subcommands.Add(GrantCommands.Grant());
         command.Subcommands.Add(GrantCommands.Revoke());
         command.Subcommands.Add(PasswordCommands.Rotate());
+
+        // The verbs of topics and groups work too.
+        foreach (var (name, alias) in new[] { ("show", "describe"), ("add", "create"), ("remove", "delete") })
+        {
+            command.Subcommands.Single(c => c.Name == name).Aliases.Add(alias);
+        }
+
         return command;
     }
 

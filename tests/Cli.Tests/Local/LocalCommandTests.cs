@@ -7,6 +7,14 @@ public sealed class LocalCommandTests(InstalledTool tool) : IClassFixture<Instal
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
+    [Fact, Tier(Tier.Gate)]
+    public Task The_commands_of_the_quick_start_work_as_written() =>
+        FirstSteps.FollowAsync(new Newcomer(tool.NewFolder(), tool.SearchPath), "docs/start/quick-start.md");
+
+    [Fact, Tier(Tier.Gate), Needs(Tool.Kcat)]
+    public Task The_commands_of_the_README_work_as_written() =>
+        FirstSteps.FollowAsync(new Newcomer(tool.NewFolder(), tool.SearchPath), "README.md");
+
     [Fact, Tier(Tier.Nightly)]
     public async Task A_cluster_starts_although_the_first_start_was_killed_half_way_and_the_commands_that_it_names_show_it()
     {

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Baton.Cli;
 using Baton.Cli.Clusters;
@@ -41,7 +42,10 @@ internal sealed class Operator(TestCluster cluster) : IDisposable
     public Dictionary<string, string> Variables { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The standard input of the commands that follow.</summary>
-    public string Input { get; set; } = "";
+    public byte[] Input { get; set; } = [];
+
+    /// <summary>What a person types instead, which makes the input a terminal.</summary>
+    public string? Typed { get; set; }
 
     public string ProfilesFile => PathOf("config.json");
 
@@ -137,7 +141,8 @@ internal sealed class Operator(TestCluster cluster) : IDisposable
     private MachinePorts PortsWith(VirtualProcess process, TextWriter output, TextWriter error) =>
         new(process, cluster.Network.TransportOf(process), Variable, output, error)
         {
-            Input = new StringReader(Input),
+            Input = new MemoryStream(Typed is null ? Input : Encoding.UTF8.GetBytes(Typed)),
+            IsTerminal = Typed is not null,
             Random = cluster.Random,
             Ids = cluster.Ids,
         };

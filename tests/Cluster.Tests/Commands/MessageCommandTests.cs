@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Kafka.Transactions;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 
@@ -43,7 +44,7 @@ public sealed class MessageCommandTests
     public Task Input_lines_arrive_once_and_in_order_although_a_response_is_lost() => KafkaScenario.RunAsync(async s =>
     {
         string[] lines = [.. Enumerable.Range(0, 2_500).Select(number => $"line {number}")];
-        s.Cluster.Operator.Input = string.Join("\r\n", lines);
+        s.Cluster.Operator.Input = Encoding.UTF8.GetBytes(string.Join("\r\n", lines));
         var lost = ResponseFaults.First(1, ResponseFaults.ResetBeforeResponseAsync);
         var writes = Tap.Intercept(s.Gateway, "POST /topics/new/partitions/0/messages", lost);
 
@@ -52,6 +53,36 @@ public sealed class MessageCommandTests
         Assert.InRange(writes.Requests.Count, 4, 10);
         Assert.Equal(lines, await TailAsync(s.Cluster, "new --from earliest"));
         Assert.Equal(lines[^10..], await TailAsync(s.Cluster, "new"));
+    });
+
+    [Theory]
+    [InlineData("topics produce t", "E9800A000D410D0A0AFF", "E980,000D41,,FF")]
+    [InlineData("topics produce t --keep-cr", "EFBBBF410D0A", "EFBBBF410D")]
+    [InlineData("topics produce t @a -5 - é -- --x", "", "4061,2D35,2D,C3A9,2D2D78")]
+    public Task Messages_are_stored_byte_for_byte(string command, string input, string stored) => KafkaScenario.RunAsync(async s =>
+    {
+        s.Cluster.Operator.Input = Convert.FromHexString(input);
+
+        await s.Cluster.ExpectAsync(command);
+
+        var page = await s.Gateway.GetAsync<MessagePage>("topics/t/partitions/0/messages");
+        Assert.Equal(stored, string.Join(',', page.Value.Messages.Select(message => Convert.ToHexString(message.Value!))));
+    });
+
+    [Fact]
+    public Task Tail_looks_past_aborted_records_and_says_where_it_stops() => KafkaScenario.RunAsync(async s =>
+    {
+        await s.Cluster.ExpectAsync("topics produce t kept");
+        var steps = await TransactionSteps.InitAsync(s.Client);
+
+        await TransactionSteps.SucceedAsync(s.Client, steps.Add(0), steps.ProduceMany(0, 3_000), steps.Abort);
+        Assert.Equal(["kept"], await TailAsync(s.Cluster, "t"));
+
+        await TransactionSteps.SucceedAsync(s.Client, steps.Add(0), steps.ProduceMany(3_000, 8_000), steps.Abort);
+        Assert.Equal(["kept"], await TailAsync(s.Cluster, "t --from earliest"));
+        Assert.Equal(
+            new CommandResult(0, "", "The search stopped at offset 773 of partition 0. Read older messages with --from earliest."),
+            await s.Cluster.Operator.RunAsync("topics tail t"));
     });
 
     [Fact]
@@ -83,6 +114,7 @@ public sealed class MessageCommandTests
         await s.Cluster.ExpectAsync("topics tail t --from 9", 1, "offset 9 is out of range");
         await s.Cluster.ExpectAsync("topics tail t --from start", 2, "Give earliest, latest, or an offset.");
         await s.Cluster.ExpectAsync("topics produce t a --header trace", 2, "name=value");
+        await s.Cluster.ExpectAsync("topics produce t a caf\uFFFD", 2, "not UTF-8");
         await s.Cluster.ExpectAsync("topics produce absent a --key k", 1, "there is no topic");
     });
 

@@ -133,7 +133,7 @@ public sealed partial class TelemetryFilesTests
 
     // | `name [option]` | …
     [GeneratedRegex(
-        @"^\| `(?<name>[a-z]+)[^|]*\|", RegexOptions.Multiline | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 60_000)]
+        "^## (?<name>[a-z]+)", RegexOptions.Multiline | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Command();
 
     [GeneratedRegex("`baton (?<name>[a-z]+)`", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 60_000)]

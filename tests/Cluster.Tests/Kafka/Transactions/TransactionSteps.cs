@@ -49,6 +49,13 @@ internal sealed record TransactionSteps(string Id, ProducerId Producer)
     public TxnOffsetCommitRequest CommitOffset(long offset) =>
         new(Id, "g", Producer.Id, Producer.Epoch, -1, "", null, [new("t", [new(0, offset)])]);
 
+    /// <summary>One batch of many records for partition 0.</summary>
+    public ProduceRequest ProduceMany(int sequence, int count)
+    {
+        var records = Enumerable.Range(0, count).Select(offset => RecordOf(sequence) with { Offset = offset });
+        return new(Id, -1, 30_000, [new("t", [new(0, Batches.Write([.. records], Producer, sequence, isTransactional: true))])]);
+    }
+
     /// <summary>One batch for each partition. Its number is its sequence.</summary>
     public ProduceRequest Produce(int sequence, params int[] partitions)
     {
