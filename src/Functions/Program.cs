@@ -29,7 +29,7 @@ catch (Exception e)
 
 IHost Build()
 {
-    var builder = FunctionsApplication.CreateBuilder(args);
+    var builder = FunctionsApplication.CreateBuilder(Startup.WithoutFileWatcher(args));
     builder.ConfigureFunctionsWebApplication();
 
     // Behind that, which adds the environment once more.

@@ -41,7 +41,7 @@ internal static partial class GatewayApplication
     /// <exception cref="OptionsValidationException">Settings are wrong; an <see cref="AggregateException"/> of them where more than one section is.</exception>
     public static WebApplication Build(string[] args, Action<WebApplicationBuilder>? configure = null)
     {
-        var builder = WebApplication.CreateSlimBuilder(args);
+        var builder = WebApplication.CreateSlimBuilder(Startup.WithoutFileWatcher(args));
         builder.Configuration.TrimValues();
         builder.Configuration.RejectKeyVaultReferences();
         LogOutput.Add(builder, $"{GatewaySettings.Section}:{nameof(GatewaySettings.LogFormat)}");

@@ -23,7 +23,7 @@ internal static class NodeApplication
     /// <exception cref="OptionsValidationException">Settings are wrong; an <see cref="AggregateException"/> of them where more than one section is.</exception>
     public static WebApplication Build(string[] args, Action<WebApplicationBuilder>? configure = null)
     {
-        var builder = WebApplication.CreateSlimBuilder(args);
+        var builder = WebApplication.CreateSlimBuilder(Startup.WithoutFileWatcher(args));
         builder.Configuration.AddSecretsFolder();
         builder.Configuration.TrimValues();
         builder.Configuration.RejectKeyVaultReferences();

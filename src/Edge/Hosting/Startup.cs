@@ -13,6 +13,12 @@ public static class Startup
     /// <summary>Exit code of a program whose settings are wrong.</summary>
     public const int WrongSettings = 2;
 
+    /// <summary>
+    /// The arguments for a host builder that reads <c>appsettings.json</c> once. By default it watches the working directory and every
+    /// folder below it, which slows the start and can use up the user's inotify limits.
+    /// </summary>
+    public static string[] WithoutFileWatcher(string[] args) => ["--hostBuilder:reloadConfigOnChange=false", .. args];
+
     /// <summary>What <paramref name="build"/> builds; null where settings are wrong, and then standard error says which.</summary>
     public static async Task<T?> BuildAsync<T>(Func<T> build)
         where T : class, IHost
