@@ -2,10 +2,13 @@
 # Installs the command `baton` for this user, from a git repository or from a folder that has one.
 set -eu
 
+# Releases have no tags.
+releases='0.1.0=b6cc148 0.2.0=cdb49c6 0.3.0=bea6c7c 0.4.0=799176bb 0.5.0=28618c5a'
+
 case "${1-}" in -h | --help)
   echo "usage: install.sh [GIT-URL-OR-FOLDER] [VERSION]"
-  echo "Without arguments it installs from the folder that this script is in. VERSION is a commit, a branch or a tag."
-  echo "The release 0.5.0 is the commit 28618c5a. docs/operate/upgrade.md lists the commit of each release."
+  echo "Without arguments it installs from the folder that this script is in. VERSION is a release, a commit, a branch or a tag."
+  echo "Earlier releases and their commits: $releases"
   exit ;;
 esac
 
@@ -28,9 +31,15 @@ if [ -z "${2-}" ]; then
 else
   # A server does not resolve an abbreviated commit, so this needs the history.
   git clone --quiet --no-checkout "$from" "$work/source"
+  revision=$2
+  current=$(git -C "$work/source" show HEAD:Directory.Build.props 2>/dev/null | sed -n 's|.*<Version>\(.*\)</Version>.*|\1=HEAD|p')
+  for release in $current $releases; do
+    [ "${release%=*}" != "${2#v}" ] || revision=${release#*=}
+  done
   if ! commit=$(git -C "$work/source" rev-parse --quiet --verify "origin/$2^{commit}" ||
-    git -C "$work/source" rev-parse --quiet --verify "$2^{commit}"); then
-    echo "'$2' is not a commit, a branch or a tag of the repository. docs/operate/upgrade.md lists the commit of each release." >&2
+    git -C "$work/source" rev-parse --quiet --verify "$2^{commit}" ||
+    git -C "$work/source" rev-parse --quiet --verify "$revision^{commit}"); then
+    echo "'$2' is not a commit, a branch, a tag or a release of the repository. Releases: $releases $current" >&2
     exit 1
   fi
   git -C "$work/source" checkout --quiet --detach "$commit"
@@ -38,8 +47,8 @@ fi
 
 # In there no settings of the folder that the user is in apply.
 cd "$work/source"
-echo "Building baton. This takes a minute or two…"
-dotnet pack src/Cli --output "$work/package" --verbosity quiet -consoleLoggerParameters:ErrorsOnly
+echo "Building baton. This takes a few minutes…"
+dotnet pack src/Cli -p:ForThisMachine=true --output "$work/package" --verbosity quiet -consoleLoggerParameters:ErrorsOnly
 
 # One of the same version would stay as it is.
 dotnet tool uninstall --global Baton.Cli >/dev/null 2>&1 || true

@@ -13,9 +13,12 @@ public sealed class InstallScriptTests : IAsyncLifetime
         git init --quiet --initial-branch main
         commit released
         git tag v1
+        git tag 28618c5a # stands for the commit of 0.5.0
         git checkout --quiet -b fix
         commit fixed
         git checkout --quiet main
+        echo '<Version>9.1.0</Version>' > Directory.Build.props
+        git add Directory.Build.props
         commit newest
         """;
 
@@ -37,8 +40,11 @@ public sealed class InstallScriptTests : IAsyncLifetime
     [InlineData("", "newest")]
     [InlineData("$(git rev-parse --short v1)", "released")]
     [InlineData("v1", "released")]
+    [InlineData("0.5.0", "released")]
+    [InlineData("v0.5.0", "released")]
+    [InlineData("9.1.0", "newest")]
     [InlineData("fix", "fixed")]
-    public async Task It_builds_the_commit_tag_or_branch_that_is_named(string version, string content)
+    public async Task It_builds_the_release_commit_tag_or_branch_that_is_named(string version, string content)
     {
         var (exitCode, output) = await InstallAsync(version);
 
@@ -49,11 +55,32 @@ public sealed class InstallScriptTests : IAsyncLifetime
     [Fact]
     public async Task An_unknown_version_is_named_and_nothing_is_built()
     {
-        var (exitCode, output) = await InstallAsync("0.4.0");
+        var (exitCode, output) = await InstallAsync("0.0.9");
 
         Assert.Equal(1, exitCode);
-        Assert.Contains("'0.4.0' is not a commit", output, StringComparison.Ordinal);
+        Assert.Contains("'0.0.9' is not a commit", output, StringComparison.Ordinal);
         Assert.DoesNotContain("packed", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Its_help_names_every_release_whose_programs_are_kept()
+    {
+        var help = await _user.DoAsync("sh", Path.Combine(DocsPage.Root, "install.sh"), "--help");
+        var archives = Directory.GetFiles(Path.Combine(DocsPage.Root, "tests", "ReleasedPrograms"), "*.tar.gz");
+
+        Assert.NotEmpty(archives);
+        Assert.All(archives, file => Assert.Contains($"={Path.GetFileName(file).Split('.')[0]}", help, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task It_runs_from_a_checkout_as_Git_for_Windows_makes_it()
+    {
+        const string checkOut = """
+            cp "$0/install.sh" "$0/.gitattributes" . && git add . && rm install.sh && git -c core.autocrlf=true checkout --quiet install.sh
+            """;
+        await _user.DoAsync("sh", "-c", checkOut, DocsPage.Root);
+
+        Assert.Contains("packed newest", await _user.DoAsync("sh", "install.sh"), StringComparison.Ordinal);
     }
 
     private Task<(int ExitCode, string Output)> InstallAsync(string version) =>
