@@ -38,6 +38,30 @@ jobs:
           path: TestResults/**/*.trx
           retention-days: 14
 
+  # A new user's first steps. Neither job has run yet.
+  first-message:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-2025, macos-15]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    defaults:
+      run:
+        shell: bash # Git Bash on Windows
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v4
+        with:
+          dotnet-version: 10.0.x
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - run: ./install.sh
+      - run: PATH="$HOME/.dotnet/tools:$PATH" node .ci/first-message.cjs
+
   nightly:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04

@@ -1,8 +1,6 @@
 using System.Security.Cryptography;
 using Baton.DevHost.Clusters;
-using Baton.DevHost.Commands;
 using Baton.DevHost.Processes;
-using Spectre.Console;
 
 namespace Baton.DevHost.Azurite;
 
@@ -42,8 +40,8 @@ internal static class AzuriteFolder
     private static async Task RestoreAsync(List<string> files, string folder, CancellationToken cancellationToken)
     {
         await NodeJs.CheckAsync(cancellationToken);
-        Terminal.Console.MarkupLine(
-            "[grey]Downloading Azurite, the storage emulator, from npm. This happens once and takes about a minute…[/]");
+        await Console.Error.WriteLineAsync(
+            "Downloading Azurite, the storage emulator, from npm. This happens once and takes about a minute.");
         var draft = Directory.CreateDirectory($"{folder}.{Guid.NewGuid():N}");
         try
         {
@@ -79,7 +77,7 @@ internal static class AzuriteFolder
     {
         await using var npm = NodeJs.Start(new ChildProcessStart(
             "npm ci",
-            OperatingSystem.IsWindows() ? "npm.cmd" : "npm",
+            NodeJs.Npm,
             ["ci", "--omit=dev", "--no-audit", "--no-fund", "--loglevel=error"],
             folder));
         try
@@ -106,7 +104,7 @@ internal static class AzuriteFolder
         {
             draft.Delete(recursive: true);
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // An npm that nobody waits for still writes to it, or another start deletes it too. It is abandoned then.
         }

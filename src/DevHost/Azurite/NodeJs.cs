@@ -11,6 +11,13 @@ internal static class NodeJs
     private const string Fix = "install Node.js 20 or later, which brings npm, from https://nodejs.org.";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
+    /// <summary>On Windows npm is a batch file, which finds its own folder only if it is started by its full path.</summary>
+    public static string Npm => !OperatingSystem.IsWindows()
+        ? "npm"
+        : (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+            .Select(folder => Path.Combine(folder.Trim('"'), "npm.cmd"))
+            .FirstOrDefault(file => Path.IsPathFullyQualified(file) && File.Exists(file)) ?? "npm.cmd";
+
     /// <summary>Starts <c>node</c> or <c>npm</c>.</summary>
     /// <exception cref="MissingNodeException">It is not there.</exception>
     public static ChildProcess Start(ChildProcessStart start)

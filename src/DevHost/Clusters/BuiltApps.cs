@@ -29,7 +29,8 @@ internal static class BuiltApps
     public static string DevHost => Existing("DevHostAssembly");
 
     /// <summary>The <c>dotnet</c> whose runtime this process has, for the children: it need not be on the PATH.</summary>
-    public static string Dotnet { get; } = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../../dotnet"));
+    public static string Dotnet { get; } = Path.GetFullPath(
+        Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../..", OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet"));
 
     /// <summary>A path that the build wrote into this assembly.</summary>
     public static string Built(string name) =>

@@ -295,6 +295,11 @@ public sealed class LocalCluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Client?.Dispose();
+        if (_options.IsThrowaway)
+        {
+            await KillEverythingAsync();
+        }
+
         if (_gateway is not null)
         {
             await _gateway.DisposeAsync();
@@ -367,7 +372,7 @@ public sealed class LocalCluster : IAsyncDisposable
         }
 
         return new ChildProcessStart(
-            $"node {log}", BuiltApps.Dotnet, [_options.ProgramOf(BuiltApps.Node)], Environment: environment, OnLine: Log(log).Write);
+            $"node {log}", BuiltApps.Dotnet, [_options.ProgramOf(BuiltApps.Node)], _options.WorkingDirectory, environment, Log(log).Write);
     }
 
     private ChildProcessStart GatewayStart(string id, int port, int? kafkaPort)
@@ -394,7 +399,7 @@ public sealed class LocalCluster : IAsyncDisposable
         }
 
         return new ChildProcessStart(
-            $"gateway {id}", BuiltApps.Dotnet, [_options.ProgramOf(BuiltApps.Gateway)], Environment: environment, OnLine: Log(id).Write);
+            $"gateway {id}", BuiltApps.Dotnet, [_options.ProgramOf(BuiltApps.Gateway)], _options.WorkingDirectory, environment, Log(id).Write);
     }
 
     private ChildProcess Started(int index) => _nodes[index] ?? throw new InvalidOperationException($"Node {NodeId(index)} was never started.");

@@ -87,6 +87,12 @@ public sealed record LocalClusterOptions
     /// <summary>Given a program's built assembly, the one to start. Called at every start, so a test can upgrade a cluster.</summary>
     public Func<string, string> ProgramOf { get; init; } = built => built;
 
+    /// <summary>Where the nodes and the gateway run, and look for <c>appsettings.json</c>; null = where this process runs.</summary>
+    public string? WorkingDirectory { get; init; }
+
+    /// <summary>Its data ends with it, so its processes are killed instead of drained.</summary>
+    public bool IsThrowaway { get; init; }
+
     /// <summary>How long each process may take to be ready.</summary>
     public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(60);
 }

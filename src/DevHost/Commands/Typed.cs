@@ -11,9 +11,21 @@ internal static class Typed
     /// <summary>This program.</summary>
     public static string Local => BuiltApps.ToolFolder is null ? "dotnet run --project src/DevHost --" : "baton local";
 
-    /// <summary>A path as a shell takes it.</summary>
-    public static string Path(string path) =>
-        path.All(c => char.IsAsciiLetterOrDigit(c) || "/._-+:".Contains(c, StringComparison.Ordinal))
-            ? path
-            : $"'{path.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+    /// <summary>A path as this system's shell takes it: PowerShell on Windows, else a POSIX shell.</summary>
+    public static string Path(string path) => Path(path, OperatingSystem.IsWindows());
+
+    /// <summary>A path for PowerShell or for a POSIX shell.</summary>
+    public static string Path(string path, bool forPowerShell)
+    {
+        if (path.All(c => char.IsAsciiLetterOrDigit(c) || c is '/' or '.' or '_' or '-' or '+' or ':' || (forPowerShell && c == '\\')))
+        {
+            return path;
+        }
+
+        // PowerShell takes typographic quotes as quotes too.
+        var escaped = forPowerShell
+            ? string.Concat(path.Select(c => new string(c, c is '\'' or (>= '\u2018' and <= '\u201B') ? 2 : 1)))
+            : path.Replace("'", "'\\''", StringComparison.Ordinal);
+        return $"'{escaped}'";
+    }
 }

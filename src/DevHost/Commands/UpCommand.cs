@@ -11,7 +11,7 @@ using Spectre.Console;
 
 namespace Baton.DevHost.Commands;
 
-/// <summary>No arguments: one cluster that stays up until Ctrl-C, with its data kept.</summary>
+/// <summary>No command: one cluster that stays up until Ctrl-C, with its data kept unless it is a throwaway one.</summary>
 internal static class UpCommand
 {
     private const int MostNodes = 16;
@@ -48,17 +48,23 @@ internal static class UpCommand
 
     private static readonly Option<int> Copies = WholeNumber.Option(
         "--copies",
-        $"Replication factor of each channel, including the leader, 1 to {MostCopies}; capped at the number of nodes.",
+        $"Replication factor of those logs, 1 to {MostCopies}; capped at the number of nodes.",
         byDefault: 2,
         least: 1,
         most: MostCopies);
 
     private static readonly Option<int> Channels = WholeNumber.Option(
-        "--channels", $"Number of channels, 1 to {MostChannels}.", 2, 1, MostChannels);
+        "--channels", $"Number of logs for the /channels routes, 1 to {MostChannels}.", 2, 1, MostChannels);
 
     private static readonly Option<bool> Tls = new("--tls")
     {
         Description = "Use TLS for the control plane, the nodes, the gateway and Kafka, with a CA that is generated in the data folder.",
+    };
+
+    private static readonly Option<bool> Throwaway = new("--throwaway")
+    {
+        Description = "For tests: use free ports, print one line of JSON when ready, and keep nothing. "
+            + "Ends with its parent, or when a pipe on standard input closes.",
     };
 
     /// <summary>Of the subcommands too, before or after their name.</summary>
@@ -67,32 +73,55 @@ internal static class UpCommand
     public static void AddTo(Command command)
     {
         Option[] all =
-            [Data, ClusterId, Port, NodePort, GatewayPort, KafkaPort, Nodes, Channels, Copies, Tls, Profile, ConditionsOption.AsDeployed];
+        [
+            Throwaway, Data, ClusterId, Port, NodePort, GatewayPort, KafkaPort, Nodes, Channels, Copies, Tls, Profile,
+            ConditionsOption.AsDeployed,
+        ];
         foreach (var option in all)
         {
             command.Options.Add(option);
         }
 
-        command.SetAction((parsed, cancellationToken) => WrongOptionException.ToldAsync(() => RunAsync(
-            parsed.GetValue(Data)!,
-            parsed.GetValue(ClusterId)!,
-            options => options with
-            {
-                ControlPlanePort = parsed.GetValue(Port),
-                FirstNodePort = parsed.GetValue(NodePort),
-                GatewayPort = parsed.GetValue(GatewayPort),
-                Nodes = parsed.GetValue(Nodes),
-                Channels = parsed.GetValue(Channels),
-                ReplicationFactor = parsed.GetValue(Copies),
-            },
-            [
-                new WantedPort(parsed.GetValue(Port), $"control plane of cluster {parsed.GetValue(ClusterId)}", "--port"),
-                new WantedPort(parsed.GetValue(GatewayPort), $"gateway of cluster {parsed.GetValue(ClusterId)}", "--gateway-port"),
-                .. Enumerable.Range(0, parsed.GetValue(Nodes)).Select(i => new WantedPort(parsed.GetValue(NodePort) + i, $"node {i + 1} of cluster {parsed.GetValue(ClusterId)}", "--node-port")),
-            ],
-            parsed.GetValue(KafkaPort),
-            ConditionsOf(parsed),
-            cancellationToken)));
+        command.SetAction((parsed, cancellationToken) => WrongOptionException.ToldAsync(() => RunAsync(parsed, cancellationToken)));
+    }
+
+    private static Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        var (id, isThrowaway, kafkaPort) = (parsed.GetValue(ClusterId)!, parsed.GetValue(Throwaway), parsed.GetValue(KafkaPort));
+        if (isThrowaway && IsGiven(Data))
+        {
+            throw new WrongOptionException(Data.Name, $"{parsed.GetValue(Data)}", $"{Throwaway.Name} keeps no data. Give one of the two.");
+        }
+
+        List<WantedPort> ports =
+        [
+            new(ValueOf(Port), $"control plane of cluster {id}", Port.Name),
+            new(ValueOf(GatewayPort), $"gateway of cluster {id}", GatewayPort.Name),
+            .. Enumerable.Range(0, ValueOf(NodePort) == 0 ? 0 : parsed.GetValue(Nodes))
+                .Select(i => new WantedPort(ValueOf(NodePort) + i, $"node {i + 1} of cluster {id}", NodePort.Name)),
+            new(kafkaPort ?? 0, $"Kafka listener of cluster {id}", KafkaPort.Name),
+        ];
+        ports.RemoveAll(p => p.Number == 0);
+        CheckDifferent(ports);
+        WantedPort.EnsureFree(ports);
+        return isThrowaway
+            ? ThrowawayCommand.RunAsync(id, o => Configure(o) with { KafkaPort = kafkaPort ?? 0 }, ConditionsOf(parsed), cancellationToken)
+            : RunAsync(parsed.GetValue(Data)!, id, Configure, ports, kafkaPort, ConditionsOf(parsed), cancellationToken);
+
+        bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };
+
+        // By default, a throwaway cluster has free ports and no channels.
+        int ValueOf(Option<int> option) => isThrowaway && !IsGiven(option) ? 0 : parsed.GetValue(option);
+
+        LocalClusterOptions Configure(LocalClusterOptions options) => options with
+        {
+            ControlPlanePort = ValueOf(Port),
+            FirstNodePort = ValueOf(NodePort),
+            GatewayPort = ValueOf(GatewayPort),
+            Nodes = parsed.GetValue(Nodes),
+            Channels = ValueOf(Channels),
+            ReplicationFactor = parsed.GetValue(Copies),
+        };
     }
 
     private static Conditions ConditionsOf(ParseResult parsed)
@@ -133,21 +162,13 @@ internal static class UpCommand
         DirectoryInfo folder,
         string clusterId,
         Func<LocalClusterOptions, LocalClusterOptions> configure,
-        IReadOnlyList<WantedPort> ports,
+        List<WantedPort> ports,
         int? kafkaPort,
         Conditions conditions,
         CancellationToken cancellationToken)
     {
-        if (kafkaPort is { } kafka)
-        {
-            ports = [.. ports, new WantedPort(kafka, $"Kafka listener of cluster {clusterId}", KafkaPort.Name)];
-        }
-
-        CheckDifferent(ports);
-        WantedPort.EnsureFree(ports);
-
         // Beside a Kafka broker or a second cluster on this machine, the gateway takes any free port.
-        using var reserved = kafkaPort == KafkaPortOfAll || (kafkaPort is null && ports.All(p => p.Number != KafkaPortOfAll))
+        using var reserved = kafkaPort == KafkaPortOfAll || (kafkaPort is null && ports.TrueForAll(p => p.Number != KafkaPortOfAll))
             ? WantedPort.TryReserve(KafkaPortOfAll)
             : null;
         kafkaPort ??= reserved is null ? 0 : KafkaPortOfAll;
@@ -166,7 +187,7 @@ internal static class UpCommand
             var cluster = await machine.StartClusterAsync(
                 clusterId, o => conditions.Apply(machine, configure(o)) with { KafkaPort = kafkaPort }, cancellationToken);
             machine.PublishAddresses(clusterId, cluster);
-            await PrintAsync(cluster, new DataFolder(data), cluster.Tls, cancellationToken);
+            await ClusterSummary.PrintAsync(cluster, new DataFolder(data), cancellationToken);
             try
             {
                 await WaitAsync(cluster, machine.Azurite.Process, cancellationToken);
@@ -204,64 +225,4 @@ internal static class UpCommand
 
         await controlPlaneExit;
     }
-
-    private static async Task PrintAsync(LocalCluster cluster, DataFolder data, LocalCertificates? tls, CancellationToken cancellationToken)
-    {
-        var topology = await cluster.Client.TopologyAsync(cancellationToken);
-        var table = new Table().Border(TableBorder.Rounded).AddColumns("what", "where");
-        table.AddRow("control plane", $"{cluster.ControlPlane}api/");
-        table.AddRow("gateway, for clients", $"{cluster.Gateway}");
-        table.AddRow("Kafka's clients, bootstrap.servers", $"{cluster.Kafka}");
-
-        // The nodes and the gateway inherit this setting.
-        var takesSecret = !bool.TryParse(Environment.GetEnvironmentVariable("Cluster__AcceptClientSecret"), out var accepts) || accepts;
-        table.AddRow($"status page, takes {(takesSecret ? "the client secret" : "an access token")}", $"{cluster.Gateway}status");
-        foreach (var node in topology.Nodes)
-        {
-            table.AddRow($"node {node.NodeId}", $"{node.Endpoint}");
-        }
-
-        foreach (var channel in topology.Channels)
-        {
-            table.AddRow($"channel {channel.Name}", $"led by {channel.Leader ?? "no node"}, term {channel.Term}{Followers(channel)}");
-        }
-
-        table.AddRow("secrets", Markup.Escape(data.SecretsFile(cluster.ClusterId)));
-        if (tls is not null)
-        {
-            table.AddRow("CA, for HTTP and Kafka clients", Markup.Escape(tls.CaFile));
-        }
-
-        table.AddRow("logs", Markup.Escape(data.Logs));
-        Terminal.Console.Write(table);
-        if (tls is not null)
-        {
-            Terminal.Console.MarkupLine("A librdkafka client needs these settings for TLS:");
-            Terminal.Command("security.protocol=SSL");
-            Terminal.Command($"ssl.ca.location={tls.CaFile}");
-        }
-
-        var secrets = Typed.Path(data.SecretsFile(cluster.ClusterId));
-        var messages = $"{cluster.Gateway}channels/{cluster.Channels[0]}/messages";
-        var curl = tls is null ? "curl" : $"curl --cacert {Typed.Path(tls.CaFile)}";
-        var trust = tls is null ? "" : $" --ca-file {Typed.Path(tls.CaFile)} --tls-server-name {LocalCertificates.NodeName}";
-        Terminal.Console.MarkupLine("Inspect it from a second terminal:");
-        Terminal.Command($"{Typed.Baton} connect {secrets} --url {cluster.ControlPlane.GetLeftPart(UriPartial.Authority)} "
-            + $"--gateway {cluster.Gateway}{trust}");
-        Terminal.Command($"{Typed.Baton} status");
-        Terminal.Console.MarkupLine("Write a message, and read it:");
-        Terminal.Command($"echo hello | {Typed.Baton} topics produce greetings");
-        Terminal.Command($"{Typed.Baton} topics tail greetings");
-        Terminal.Console.MarkupLine("Or over HTTP:");
-        Terminal.Command(
-            takesSecret ? $$"""CLIENT=$(sed -n 's/.*"clientSecret":"\([^"]*\)".*/\1/p' {{secrets}})""" : "CLIENT=$BATON_TOKEN");
-        Terminal.Command(
-            $"""{curl} -H "Authorization: Bearer $CLIENT" -H "Content-Type: application/json" """
-                + $$"""-d '{"messages": [{"payload": "aGVsbG8="}]}' {{messages}}""");
-        Terminal.Command($"{curl} -H \"Authorization: Bearer $CLIENT\" \"{messages}?from=1\"");
-        Terminal.Console.MarkupLine("[grey]Ctrl-C stops everything; the data stays.[/]");
-    }
-
-    private static string Followers(ChannelView channel) =>
-        channel.Replicas.Count == 0 ? "" : $"; followed by {string.Join(", ", channel.Replicas.Select(r => r.NodeId))}";
 }

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Text;
 using Baton.Core.Api;
 using Baton.DevHost.Clusters;
+using Baton.Edge.Tls;
 
 namespace Baton.DevHost.Tests.EndToEnd;
 
@@ -132,8 +133,11 @@ public sealed class DevHostCommandTests : IDisposable
 
         Assert.Contains("Storage profile: azure", lines, StringComparer.Ordinal);
         Assert.Contains("security.protocol=SSL", lines, StringComparer.Ordinal);
-        Assert.Equal(leaders, Enumerable.Range(1, 2).Count(n => lines.Exists(l => l.Contains($"led by a-node{n}", StringComparison.Ordinal)
-            && l.Contains("channel a-ch", StringComparison.Ordinal))));
+        var running = RunningCluster.Read(_folder, "a")!;
+        using var trust = TlsTrust.Of(running.CaFile!, LocalCertificates.NodeName);
+        using var client = new ClusterClient(running.ControlPlane!, new DataFolder(_folder).Secrets("a"), trust);
+        var channels = (await client.TopologyAsync(CancellationToken.None)).Channels.Where(c => c.Name is "a-ch0" or "a-ch1");
+        Assert.Equal(leaders, channels.Select(c => c.Leader).Distinct(StringComparer.Ordinal).Count());
         await KilledAsync(devHost, AllChildren(devHost));
 
         static string Free(int count = 1) => HeldPort.Bind(count).ToString(CultureInfo.InvariantCulture);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Baton.DevHost.Chaos.Network;
 using Baton.DevHost.Clusters;
+using Baton.DevHost.Processes;
 
 namespace Baton.DevHost.Chaos.Rounds;
 
@@ -12,7 +13,7 @@ internal sealed class SilentNodes(RoundPlan plan, Action<string> say) : IAsyncDi
     /// <summary>The options of a cluster with the relays that the plan needs.</summary>
     public LocalClusterOptions Around(LocalClusterOptions options) =>
         new[] { plan.SilenceOfPrimary, plan.SilenceOfSecondary, plan.SilenceAtPromotion }.OfType<Silence>()
-            .Where(s => s.Kind != SilenceKind.Freeze).Select(s => s.Node).Distinct()
+            .Where(s => AsSupported(s).Kind != SilenceKind.Freeze).Select(s => s.Node).Distinct()
             .Aggregate(options, (relayed, node) => (_holes[(options.ClusterId, node)] = new BlackHole(node)).Around(relayed));
 
     /// <summary>Silences a running node, and completes when it runs again. Null does nothing.</summary>
@@ -23,6 +24,7 @@ internal sealed class SilentNodes(RoundPlan plan, Action<string> say) : IAsyncDi
             return;
         }
 
+        silence = AsSupported(silence);
         say($"{cluster.NodeId(silence.Node)} {silence.Describe()}");
         if (silence.Kind == SilenceKind.Freeze)
         {
@@ -41,4 +43,8 @@ internal sealed class SilentNodes(RoundPlan plan, Action<string> say) : IAsyncDi
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await Task.WhenAll(_holes.Values.Select(h => h.DisposeAsync().AsTask()));
+
+    // Windows cannot freeze a process. To the other nodes, one that is cut off from everything looks the same.
+    private static Silence AsSupported(Silence silence) =>
+        silence.Kind == SilenceKind.Freeze && !FrozenProcesses.IsSupported ? silence with { Kind = SilenceKind.BlackHole } : silence;
 }

@@ -1,0 +1,52 @@
+namespace Baton.DevHost.Clusters;
+
+/// <summary>A temporary data folder. A process that is killed cannot delete its own, so each start deletes the abandoned ones.</summary>
+internal sealed class ThrowawayFolder : IDisposable
+{
+    private const string Prefix = "baton-throwaway-";
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+
+    private ThrowawayFolder(DataFolder data) => Data = data;
+
+    public DataFolder Data { get; }
+
+    public static ThrowawayFolder Create()
+    {
+        foreach (var other in new DirectoryInfo(Path.GetTempPath()).GetDirectories($"{Prefix}*"))
+        {
+            DeleteIfAbandoned(other);
+        }
+
+        return new(new DataFolder(Directory.CreateTempSubdirectory(Prefix).FullName));
+    }
+
+    public void Dispose()
+    {
+        try
+        {
+            Directory.Delete(Data.Root, recursive: true);
+        }
+        catch (DirectoryNotFoundException)
+        {
+            // Its lock was released, and another start was quicker.
+        }
+    }
+
+    // Secrets are written under the folder's lock. So a folder with secrets and a free lock is not one that is still starting.
+    private static void DeleteIfAbandoned(DirectoryInfo folder)
+    {
+        try
+        {
+            var isPrivate = folder.LinkTarget is null && (OperatingSystem.IsWindows() || folder.UnixFileMode == OwnerOnly);
+            if (isPrivate && folder.GetFiles("secrets-*").Length > 0)
+            {
+                new DataFolder(folder.FullName).Hold().Dispose();
+                folder.Delete(recursive: true);
+            }
+        }
+        catch (Exception e) when (e is DataFolderInUseException or IOException or UnauthorizedAccessException)
+        {
+            // Its cluster runs, it is another user's, or another start is deleting it.
+        }
+    }
+}
