@@ -1,0 +1,14 @@
+using Confluent.Kafka;
+
+namespace Baton.Orders;
+
+internal sealed class OrderProducer(string servers) : IDisposable
+{
+    private readonly IProducer<string, string> _producer = new ProducerBuilder<string, string>(
+        new ProducerConfig { BootstrapServers = servers, EnableIdempotence = true }).Build();
+
+    public Task PlaceAsync(string customer, string item, CancellationToken ct) =>
+        _producer.ProduceAsync("orders", new() { Key = customer, Value = item }, ct);
+
+    public void Dispose() => _producer.Dispose();
+}

@@ -1,0 +1,11 @@
+using Baton.Orders;
+
+var builder = WebApplication.CreateBuilder(args);
+var servers = builder.Configuration["KAFKA_BOOTSTRAP_SERVERS"] ?? "127.0.0.1:9092";
+builder.Services.AddSingleton(_ => new OrderProducer(servers));
+builder.Services.AddHostedService(services => new OrderConsumer(
+    servers, item => Console.WriteLine($"Shipping {item}"), services.GetRequiredService<ILogger<OrderConsumer>>()));
+
+var app = builder.Build();
+app.MapPost("/orders", (string customer, string item, OrderProducer orders, CancellationToken ct) => orders.PlaceAsync(customer, item, ct));
+await app.RunAsync();
