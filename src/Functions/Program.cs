@@ -29,7 +29,9 @@ catch (Exception e)
 
 IHost Build()
 {
-    var builder = FunctionsApplication.CreateBuilder(Startup.WithoutFileWatcher(args));
+    // As Startup.WithoutFileWatcher. This builder reads its arguments only after it has begun to watch.
+    Environment.SetEnvironmentVariable("DOTNET_hostBuilder__reloadConfigOnChange", "false");
+    var builder = FunctionsApplication.CreateBuilder(args);
     builder.ConfigureFunctionsWebApplication();
 
     // Behind that, which adds the environment once more.
