@@ -10,6 +10,7 @@ public sealed class BatonFixture : IAsyncLifetime
     {
         FileName = AppContext.GetData("BatonPath") as string ?? "baton",
         Arguments = "local --throwaway",
+        UseShellExecute = false,
         RedirectStandardInput = true,
         RedirectStandardOutput = true,
         RedirectStandardError = true,
