@@ -76,21 +76,21 @@ internal sealed class Move(TestCluster cluster)
     }
 
     /// <summary>Writes a record to partition 0 of the source whose batch decompresses to more than Baton reads.</summary>
-    public Task WriteOversizedAsync(string topic)
+    public async Task WriteOversizedAsync(string topic)
     {
         var plain = RecordBatch.Of([new KafkaRecord(0, 0, null, new byte[RecordBatch.MaxUnpackedBytes], [])]);
         using var packed = new MemoryStream();
         packed.Write(plain.AsSpan(0, RecordBatch.HeaderBytes));
-        using (var gzip = new GZipStream(packed, CompressionLevel.Fastest))
+        await using (var gzip = new GZipStream(packed, CompressionLevel.Fastest))
         {
-            gzip.Write(plain.AsSpan(RecordBatch.HeaderBytes));
+            await gzip.WriteAsync(plain.AsMemory(RecordBatch.HeaderBytes));
         }
 
         var batch = packed.ToArray();
         batch[22] = (byte)Compression.Gzip;
         BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(8), batch.Length - 12);
         BinaryPrimitives.WriteUInt32BigEndian(batch.AsSpan(17), Crc32C.Compute(batch.AsSpan(21)));
-        return CallAsync(new ProduceRequest(null, -1, 10_000, [new(topic, [new(0, batch)])]));
+        await CallAsync(new ProduceRequest(null, -1, 10_000, [new(topic, [new(0, batch)])]));
     }
 
     /// <summary>Writes two messages in a transaction at the source. The result commits or aborts it.</summary>

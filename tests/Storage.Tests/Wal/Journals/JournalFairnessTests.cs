@@ -1,32 +1,24 @@
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
 /// <summary>A paced journal with a backlog of 32 MB in one topic, on storage that is as slow as Azure's.</summary>
-public sealed class JournalFairnessTests : IAsyncLifetime
+public sealed class JournalFairnessTests
 {
     private const int BacklogBytes = 32_000_000;
 
     private readonly SlowStorage _storage = new(new ModelWalStorage().Direct());
-    private readonly JournalNode _node;
-
-    public JournalFairnessTests() =>
-        _node = new JournalNode(_storage, new WalOptions { WritesPerSecond = 30 }) { Store = { Leaders = 1 } };
 
     public static TheoryData<int, int> Backlogs { get; } =
         new() { { 1, 16_000 }, { 16, 1_000_000 }, { 1_000, 16_000 }, { 4, 5_000_000 } };
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public async Task DisposeAsync() => await _node.DisposeAsync();
 
     [Theory]
     [MemberData(nameof(Backlogs))]
     public async Task A_light_topic_waits_for_two_blocks_at_most_and_the_backlog_drains_within_the_pace(int partitions, int batchBytes)
     {
-        var light = await _node.OpenAsync("light-0", 1, writesState: false);
-        var backlog = await QueueBacklogAsync(partitions, batchBytes);
+        await using var node = NewNode();
+        var light = await node.OpenAsync("light-0", 1, writesState: false);
+        var backlog = await QueueBacklogAsync(node, partitions, batchBytes);
         var began = TestMachine.Time.GetTimestamp();
         while (!backlog.IsCompleted)
         {
@@ -44,8 +36,9 @@ public sealed class JournalFairnessTests : IAsyncLifetime
     [Fact]
     public async Task Blocks_are_short_beside_a_light_topic_and_full_again_after_it()
     {
-        var light = await _node.OpenAsync("light-0", 1, writesState: false);
-        var backlog = await QueueBacklogAsync(32, 1_000_000);
+        await using var node = NewNode();
+        var light = await node.OpenAsync("light-0", 1, writesState: false);
+        var backlog = await QueueBacklogAsync(node, 32, 1_000_000);
 
         await light.Append("x").Durable;
         await backlog;
@@ -59,16 +52,19 @@ public sealed class JournalFairnessTests : IAsyncLifetime
     [InlineData(400, 80_000)]
     public async Task A_heavy_topic_alone_gets_full_blocks(int partitions, int batchBytes)
     {
-        await await QueueBacklogAsync(partitions, batchBytes);
+        await using var node = NewNode();
+        await await QueueBacklogAsync(node, partitions, batchBytes);
 
         Assert.Equal(8, _storage.Blocks);
     }
 
-    private async Task<Task> QueueBacklogAsync(int partitions, int batchBytes)
+    private JournalNode NewNode() => new(_storage, new WalOptions { WritesPerSecond = 30 }) { Store = { Leaders = 1 } };
+
+    private static async Task<Task> QueueBacklogAsync(JournalNode node, int partitions, int batchBytes)
     {
-        var logs = await Task.WhenAll(Enumerable.Range(0, partitions).Select(p => _node.OpenAsync($"bulk-{p}", 1, writesState: false)));
+        var logs = await Task.WhenAll(Enumerable.Range(0, partitions).Select(p => node.OpenAsync($"bulk-{p}", 1, writesState: false)));
         var text = new string('x', batchBytes);
-        return _node.Journal.Together(
+        return node.Journal.Together(
             () => Task.WhenAll(Enumerable.Range(0, BacklogBytes / batchBytes).Select(n => logs[n % partitions].Append(text).Durable)));
     }
 
