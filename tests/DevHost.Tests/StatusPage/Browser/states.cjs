@@ -18,6 +18,7 @@ run(async (page, given, complaints) => {
   const checks = [
     aWrongSecretIsRejected,
     everyViewIsReadableAndSmall,
+    aStoppedSearchSaysWhere,
     bytesAreText,
     anOpenTransactionIsNamed,
     linksSurviveReloadAndBack,
@@ -26,7 +27,6 @@ run(async (page, given, complaints) => {
     onlyCheckedHealthIsHealthy,
     onlyWhatIsShownIsPolled,
     aUserSeesWhatItsAclsAllow,
-    aStoppedSearchSaysWhere,
     theControlPlaneHasNoMessages,
   ];
   for (const check of checks) {
