@@ -43,6 +43,7 @@ public sealed partial class KafkaNamesTests
         await MoveLeadersAsync();
         await ChangeRolesAsync();
         await ImportAsync();
+        await AbortTransactionAsync();
         await DeleteAsync();
         foreach (var region in _cluster.Regions)
         {
@@ -200,6 +201,14 @@ public sealed partial class KafkaNamesTests
         await RunAsync("import abort --dry-run", shows: Moved);
         await RunAsync($"import verify {source}", shows: Moved);
         await RunAsync($"import cutover --yes --quiet-time 1 {source}", shows: Moved);
+    }
+
+    private async Task AbortTransactionAsync()
+    {
+        var open = await _cluster.A.Client.BeginAsync($"{Payments}-0", "open");
+        await RunAsync("transactions", shows: $"{Payments}-0");
+        await RunAsync("transactions list", shows: $"{Payments}-0");
+        await RunAsync($"transactions abort {open} --yes", shows: $"{Payments}-0");
     }
 
     private async Task DeleteAsync()

@@ -183,7 +183,8 @@ public sealed class SourceClusterTests
         string[] reading =
         [
             "ApiVersions", "SaslHandshake", "SaslAuthenticate", "Metadata", "ListOffsets", "Fetch", "DescribeConfigs", "FindCoordinator",
-            "ListGroups", "DescribeGroups", "ConsumerGroupDescribe", "OffsetFetch",
+            "ListGroups", "DescribeGroups", "ConsumerGroupDescribe", "OffsetFetch", "DescribeAcls", "DescribeUserScramCredentials",
+            "DescribeClientQuotas", "ListConfigResources",
         ];
         await using var connection = await ReadingConnection.OpenAsync(new(s.Cluster.A.Address, Server.KafkaPort), "test", None);
         await connection.NegotiateAsync(None);
