@@ -399,7 +399,12 @@ public sealed class LocalCluster : IAsyncDisposable
         }
 
         return new ChildProcessStart(
-            $"gateway {id}", BuiltApps.Dotnet, [_options.ProgramOf(BuiltApps.Gateway)], _options.WorkingDirectory, environment, Log(id).Write);
+            $"gateway {id}",
+            BuiltApps.Dotnet,
+            [_options.ProgramOf(BuiltApps.Gateway)],
+            _options.WorkingDirectory,
+            environment,
+            Log(id).Write);
     }
 
     private ChildProcess Started(int index) => _nodes[index] ?? throw new InvalidOperationException($"Node {NodeId(index)} was never started.");

@@ -44,7 +44,8 @@ public static class HttpDoor
     public static void Add(WebApplicationBuilder builder, Func<(string Address, int Port, ConnectionLimit Limit)> where)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Services.Configure<SocketTransportOptions>(sockets => (sockets.Backlog, sockets.MaxWriteBufferSize) = (Backlog, UnsentBytes));
+        builder.Services.Configure<SocketTransportOptions>(
+            sockets => (sockets.Backlog, sockets.MaxWriteBufferSize) = (Backlog, UnsentBytes));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             var (text, port, limit) = where();
