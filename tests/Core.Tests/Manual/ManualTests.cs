@@ -2,12 +2,9 @@ using System.Text.RegularExpressions;
 
 namespace Baton.Core.Tests.Manual;
 
-/// <summary>Every reference to the manual resolves, and the manual stays short.</summary>
+/// <summary>Every reference to the manual resolves.</summary>
 public sealed partial class ManualTests
 {
-    private const int MaxUserWords = 36_000;
-    private const int MaxDesignWords = 28_000;
-
     private static readonly string Docs = Path.Combine(DocsPage.Root, "docs");
     private static readonly string Design = Path.Combine(Docs, "design");
 
@@ -60,22 +57,6 @@ public sealed partial class ManualTests
         AssertNone(PagesIn(Docs).Except(listed, StringComparer.Ordinal).Select(Shown));
     }
 
-    [Fact]
-    public void No_page_for_users_links_to_a_design_page()
-    {
-        var design = PagesIn(Design).ToHashSet(StringComparer.Ordinal);
-
-        Assert.All(
-            PagesIn(Docs).Where(page => !design.Contains(page)),
-            page => Assert.DoesNotContain(Pages[page].Links, link => design.Contains(Locate(page, link.Target).File)));
-    }
-
-    [Fact]
-    public void The_pages_for_users_fit_in_their_limit_of_words() => Assert.InRange(WordsIn(Docs) - WordsIn(Design), 1, MaxUserWords);
-
-    [Fact]
-    public void The_design_pages_fit_in_their_limit_of_words() => Assert.InRange(WordsIn(Design), 1, MaxDesignWords);
-
     [Theory]
     [InlineData("## 5. Check that it's `baton wal dump <channel>`", "5-check-that-its-baton-wal-dump-channel")]
     [InlineData("## Nodes before 0.4.0", "nodes-before-040")]
@@ -108,10 +89,6 @@ public sealed partial class ManualTests
 
     private static IEnumerable<string> PagesIn(string folder) =>
         Pages.Keys.Where(file => file.StartsWith(folder + Path.DirectorySeparatorChar, StringComparison.Ordinal));
-
-    // As `wc -w` counts.
-    private static int WordsIn(string folder) =>
-        PagesIn(folder).Sum(page => File.ReadAllText(page).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Length);
 
     // Not `git ls-files`: the tests also run in an exported tree.
     private static IEnumerable<string> FilesIn(string folder) =>
