@@ -7,13 +7,13 @@ param readers array
 var roleIds = loadJsonContent('roles.json')
 var secretsUser = subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roleIds['Key Vault Secrets User'])
 
-resource keyVault 'Microsoft.KeyVault/vaults@2023-07-01' existing = {
+resource keyVault 'Microsoft.KeyVault/vaults@2026-02-01' existing = {
   name: keyVaultName
 }
 
 // A role assignment needs its scope to exist. The host does not accept this value as a key.
 @onlyIfNotExists()
-resource secret 'Microsoft.KeyVault/vaults/secrets@2023-07-01' = {
+resource secret 'Microsoft.KeyVault/vaults/secrets@2026-02-01' = {
   parent: keyVault
   name: 'function-key'
   properties: { value: 'not yet deployed' }

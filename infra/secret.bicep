@@ -11,7 +11,7 @@ param value string
 var roleIds = loadJsonContent('roles.json')
 var secretsUser = subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roleIds['Key Vault Secrets User'])
 
-resource keyVault 'Microsoft.KeyVault/vaults@2023-07-01' existing = {
+resource keyVault 'Microsoft.KeyVault/vaults@2026-02-01' existing = {
   name: keyVaultName
 
   resource secret 'secrets' = {

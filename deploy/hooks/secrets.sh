@@ -116,7 +116,7 @@ docs/reference/deployment.md."
 
 check_environment
 if [ -n "$vault_id" ]; then
-  arm GET "$vault_id?api-version=2023-07-01" || fail "Failed to find the cluster's Key Vault, so nothing was changed: $failure"
+  arm GET "$vault_id?api-version=2026-02-01" || fail "Failed to find the cluster's Key Vault, so nothing was changed: $failure"
   vault_url=$(field .properties.vaultUri)
 fi
 
