@@ -57,6 +57,7 @@ resource nodeRules 'Microsoft.Network/networkSecurityGroups@2024-05-01' = {
   }
 }
 
+// From API version 2025-07-01, new subnets have no outbound access by default. A machine in "clients" needs it to run azd.
 resource network 'Microsoft.Network/virtualNetworks@2024-05-01' = {
   // main.bicep tells by the name whether a cluster is private.
   name: 'vnet-baton-${isPrivate ? 'private-' : ''}${uniqueString(resourceGroup().id, clusterId)}'
