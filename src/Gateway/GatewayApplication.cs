@@ -120,6 +120,8 @@ internal static partial class GatewayApplication
         services.AddSingleton<MetricRegistry>();
         services.AddSingleton<LimitMonitor>();
         services.AddSingleton<IProblemSource>(s => s.GetRequiredService<LimitMonitor>());
+        services.AddSingleton(s => new OverloadMonitor($"Gateway {Settings(s).Id}", s.GetRequiredService<MetricRegistry>()));
+        services.AddSingleton<IProblemSource>(s => s.GetRequiredService<OverloadMonitor>());
         services.AddJobProblems("gateway", s => Settings(s).Id);
         services.AddSingleton<GatewayMetrics>();
         services.AddSingleton<RouteClient>();
@@ -156,6 +158,9 @@ internal static partial class GatewayApplication
         var (bodies, held) = (services.GetRequiredService<BodyBudget>(), services.GetRequiredService<HeldRequests>());
         limits.Track(bodies.Limit, () => bodies.UsedBytes);
         limits.Track(held.Limit, () => held.Now);
+
+        var overload = services.GetRequiredService<OverloadMonitor>();
+        overload.Track(bodies.Limit, "requests wait for memory", () => bodies.UsedBytes, bodies.Waits);
     }
 
     private static void AddGauges(IServiceProvider services)

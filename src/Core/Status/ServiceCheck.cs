@@ -53,8 +53,8 @@ public sealed record ServiceCheck(
         var all = others.Concat(Damaged(explained)).Concat(NotOpened(explained))
             .Concat(Nodes.Where(n => n.Failure is not null).Select(Unreachable))
 
-            // Opening, joining and most jobs need the storage. Listing them would blame the nodes.
-            .Where(p => !isStorageDown || p.Kind is not (ServiceProblem.Pending or ServiceProblem.Job));
+            // Opening, joining, writes and most jobs need the storage. Listing them would blame the nodes.
+            .Where(p => !isStorageDown || p.Kind is not (ServiceProblem.Pending or ServiceProblem.Job or ServiceProblem.Overloaded));
         var old = Nodes.Where(n => n is { Problems: null, Failure: null }).Select(n => n.NodeId).ToList();
         return new ServiceReport(
             [.. storage, .. all.GroupBy(p => p.Kind, StringComparer.Ordinal).SelectMany(kind => Summarize([.. kind]))],

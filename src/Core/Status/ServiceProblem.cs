@@ -21,6 +21,9 @@ public sealed record ServiceProblem(string Kind, string Subject, string Cause, s
     /// <summary>A table is full, or a limit rejects requests.</summary>
     public const string Limit = "limit";
 
+    /// <summary>Clients ask for more than a node or gateway carries, and are slowed down.</summary>
+    public const string Overloaded = "overloaded";
+
     /// <summary>The storage account throttles or fails.</summary>
     public const string Storage = "storage";
 

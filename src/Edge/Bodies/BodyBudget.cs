@@ -1,5 +1,7 @@
 using Baton.Core.Api;
+using Baton.Core.Fairness;
 using Baton.Core.Limits;
+using Baton.Edge.Limits;
 
 namespace Baton.Edge.Bodies;
 
@@ -25,6 +27,9 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
     public static readonly TimeSpan Wait = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
+    private readonly FairScheduler<(int Bytes, TaskCompletionSource Granted)> _smallQueue = new();
+    private readonly FairScheduler<(int Bytes, TaskCompletionSource Granted)> _largeQueue = new();
+    private long _lastFlow;
     private long _smallBytes;
     private long _largeBytes;
     private Waiting? _waiting;
@@ -34,6 +39,9 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
 
     /// <summary>The budget of the large bodies, and that of the small ones.</summary>
     public Limit Limit => new("request_bytes_in_flight", maxBytes, $"Raise {setting}, or add instances.");
+
+    /// <summary>The waits in <see cref="TakeAsync"/>.</summary>
+    public WaitMeter Waits { get; } = new(time);
 
     /// <summary>Bytes taken of the fuller of the two.</summary>
     public long UsedBytes => Math.Max(Volatile.Read(ref _smallBytes), Volatile.Read(ref _largeBytes));
@@ -85,6 +93,40 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
         }
     }
 
+    /// <summary>Waits for room for a whole body, which must fit the budget. Smaller ones overtake, but not for ever.</summary>
+    /// <exception cref="OperationCanceledException">Nothing was taken.</exception>
+    public async ValueTask TakeAsync(int bytes, CancellationToken ct)
+    {
+        var queue = QueueOf(bytes);
+        TaskCompletionSource granted;
+        long flow;
+        lock (_lock)
+        {
+            if (queue.Count == 0 && TryTake(bytes))
+            {
+                return;
+            }
+
+            granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            flow = ++_lastFlow;
+            queue.Enqueue((bytes, granted), flow, bytes);
+            Grant(queue);
+        }
+
+        Waits.Enter();
+        await granted.Task.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Waits.Leave();
+        lock (_lock)
+        {
+            if (!granted.Task.IsCompleted)
+            {
+                queue.Remove((bytes, granted), flow, bytes);
+                Grant(queue);
+                throw new OperationCanceledException(ct);
+            }
+        }
+    }
+
     /// <summary>Gives a body that has <paramref name="bytes"/> room for <paramref name="larger"/> in their stead.</summary>
     /// <exception cref="ApiException">429: there was no room in time; the body has what it had.</exception>
     public async ValueTask GrowAsync(int bytes, int larger, CancellationToken ct)
@@ -119,6 +161,7 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
         {
             _smallBytes -= bytes - LargePartOf(bytes);
             _largeBytes -= LargePartOf(bytes);
+            Grant(QueueOf(bytes));
             if (LargePartOf(bytes) > 0)
             {
                 (waiting, _waiting) = (_waiting, null);
@@ -130,6 +173,17 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
 
     private static int LargePartOf(int bytes) => bytes > BodyLimits.SmallBytes ? bytes : 0;
 
+    private FairScheduler<(int Bytes, TaskCompletionSource Granted)> QueueOf(int bytes) =>
+        LargePartOf(bytes) > 0 ? _largeQueue : _smallQueue;
+
+    private void Grant(FairScheduler<(int Bytes, TaskCompletionSource Granted)> queue)
+    {
+        while (queue.TryPeek(out var next) && TryTake(next.Bytes))
+        {
+            queue.Dequeue().Granted.SetResult();
+        }
+    }
+
     /// <summary>Null where it has the room; else what it waits for.</summary>
     private Waiting? TryGrow(int bytes, int larger)
     {
@@ -140,6 +194,7 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
             {
                 _smallBytes -= bytes - held;
                 _largeBytes += larger - held;
+                Grant(_smallQueue);
                 return null;
             }
 

@@ -31,7 +31,7 @@ internal sealed record GatewayHealth(
     /// <summary>Which access tokens it accepts; absent before 0.5.0.</summary>
     public OidcSummary? Oidc { get; init; }
 
-    /// <summary>Its full limits, failing jobs and outages; absent if none. They do not change the status: it may still serve.</summary>
+    /// <summary>Its full limits and budgets, failing jobs and outages; absent if none. They do not change the status.</summary>
     public IReadOnlyList<ServiceProblem>? Problems { get; init; }
 }
 
@@ -86,10 +86,11 @@ internal static class StatusEndpoints
         AdvertisedBroker broker,
         TokenAuthenticator tokens,
         LimitMonitor limits,
+        OverloadMonitor overload,
         JobProblems jobs,
         OutageProblems outages)
     {
-        List<ServiceProblem> problems = [.. limits.Problems(), .. jobs.PublicProblems(), .. outages.PublicProblems()];
+        List<ServiceProblem> problems = [.. limits.Problems(), .. overload.Problems(), .. jobs.PublicProblems(), .. outages.PublicProblems()];
         var known = routes.Version >= 0;
         var kafka = broker.Door is null ? null : $"{broker.Host}:{broker.Port}";
         return Results.Json(

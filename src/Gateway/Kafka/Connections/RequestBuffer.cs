@@ -1,11 +1,9 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
-using Baton.Core.Api;
 using Baton.Core.Limits;
 using Baton.Core.Time;
 using Baton.Edge.Bodies;
-using Baton.Edge.Limits;
 using Baton.Kafka;
 
 namespace Baton.Gateway.Kafka.Connections;
@@ -18,8 +16,6 @@ internal sealed class RequestBuffer : IDisposable
 {
     /// <summary>A longer request gets a buffer of its exact size: the pool would round it up, perhaps beyond the whole budget.</summary>
     private const int MaxPooledBytes = BodyLimits.BodyBytes;
-
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly BodyBudget _budget;
     private byte[] _buffer;
@@ -54,11 +50,9 @@ internal sealed class RequestBuffer : IDisposable
     /// <param name="length">What the request has announced.</param>
     /// <param name="limit">Bounds its length. Null before the login, when requests are short.</param>
     /// <param name="budget">Gives room.</param>
-    /// <param name="limits">Is told when there is none.</param>
     /// <param name="ct">Ends it.</param>
     /// <exception cref="KafkaFormatException">It is longer than any request, or comes too slowly.</exception>
-    public static async ValueTask<RequestBuffer> ReadAsync(
-        PipeReader input, int length, Limit? limit, BodyBudget budget, LimitMonitor limits, CancellationToken ct)
+    public static async ValueTask<RequestBuffer> ReadAsync(PipeReader input, int length, Limit? limit, BodyBudget budget, CancellationToken ct)
     {
         if (length <= 0 || length > (limit?.Max ?? BodyLimits.SmallBytes))
         {
@@ -70,7 +64,7 @@ internal sealed class RequestBuffer : IDisposable
 
         var isPooled = length <= MaxPooledBytes;
         var room = isPooled ? RequestBody.BufferBytes(length) : length;
-        await TakeAsync(budget, room, limits, ct);
+        await budget.TakeAsync(room, ct);
         var request = new RequestBuffer(isPooled ? ArrayPool<byte>.Shared.Rent(room) : new byte[room], length, budget);
         try
         {
@@ -103,31 +97,6 @@ internal sealed class RequestBuffer : IDisposable
         Span<byte> length = stackalloc byte[sizeof(int)];
         start.Slice(0, sizeof(int)).CopyTo(length);
         return BinaryPrimitives.ReadInt32BigEndian(length);
-    }
-
-    private static async ValueTask TakeAsync(BodyBudget budget, int bytes, LimitMonitor limits, CancellationToken ct)
-    {
-        while (true)
-        {
-            try
-            {
-                if (bytes > BodyLimits.SmallBytes)
-                {
-                    await budget.GrowAsync(0, bytes, ct);
-                }
-                else
-                {
-                    budget.TakeSmall(bytes);
-                }
-
-                return;
-            }
-            catch (ApiException e)
-            {
-                limits.Report(e.Error, "Kafka listener");
-                await Task.Delay(Pause, budget.Time, ct);
-            }
-        }
     }
 
     private async ValueTask FillAsync(PipeReader input, CancellationToken ct)

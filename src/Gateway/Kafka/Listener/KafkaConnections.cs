@@ -148,7 +148,7 @@ internal sealed partial class KafkaConnections(
         while (await RequestBuffer.ReadLengthAsync(input, end.Token) is { } length)
         {
             activity.RequestStarted();
-            var request = await RequestBuffer.ReadAsync(input, length, client.Login.IsDone ? longest : null, budget, limits, end.Token);
+            var request = await RequestBuffer.ReadAsync(input, length, client.Login.IsDone ? longest : null, budget, end.Token);
             limits.Observe(longest, request.Bytes.Length);
             var isLoginStep = client.Login.IsInProgress;
 
