@@ -158,6 +158,15 @@ groups:
           summary: An open transaction has blocked consumers of cluster {{ $labels.baton_cluster }} for {{ $value | humanizeDuration }}.
           description: Run `baton status`. It names the transaction, and the command that aborts it.
 
+      - alert: BatonOverloaded
+        expr: max by (baton_cluster, budget) (baton_budget_wait_ratio) >= 0.33
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Clients of cluster {{ $labels.baton_cluster }} keep waiting for the budget {{ $labels.budget }}.
+          description: Run `baton status`. It gives the remedy. A bulk load needs none, and only takes longer.
+
       - alert: BatonLimitNear
         expr: max by (baton_cluster, limit) (baton_limit_usage_ratio) >= 0.8
         for: 5m

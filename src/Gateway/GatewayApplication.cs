@@ -20,6 +20,7 @@ using Baton.Gateway.Compat;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Http;
 using Baton.Gateway.Kafka.Listener;
+using Baton.Gateway.Kafka.Produce;
 using Baton.Gateway.Metrics;
 using Baton.Gateway.Producers;
 using Baton.Gateway.Reports;
@@ -160,6 +161,7 @@ internal static partial class GatewayApplication
         limits.Track(held.Limit, () => held.Now);
 
         var overload = services.GetRequiredService<OverloadMonitor>();
+        services.GetRequiredService<ProduceAdmission>().ReportTo(overload);
         overload.Track(bodies.Limit, "requests wait for memory", () => bodies.UsedBytes, bodies.Waits);
     }
 

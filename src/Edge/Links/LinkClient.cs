@@ -22,10 +22,14 @@ public sealed class LinkClient(TimeSpan pingInterval, TimeSpan silence, TimeProv
     private readonly Lock _gate = new();
     private readonly Dictionary<long, Call> _calls = [];
     private volatile LinkException? _end;
+    private volatile bool _hasConnected;
     private long _lastCall;
 
     /// <summary>Why it has ended; null while it connects or runs.</summary>
     public LinkFault? Fault => _end?.Fault;
+
+    /// <summary>The node has accepted it, and it has not ended.</summary>
+    public bool IsOpen => _hasConnected && _end is null;
 
     /// <inheritdoc/>
     /// <remarks>Not async: a link that ends fails thousands of calls, and each would throw its failure once more here.</remarks>
@@ -52,8 +56,11 @@ public sealed class LinkClient(TimeSpan pingInterval, TimeSpan silence, TimeProv
     }
 
     /// <summary>Runs the link on a connection, which the caller closes afterwards. Returns why it has ended.</summary>
-    public async Task<LinkException> RunAsync(Stream stream, CancellationToken ct) =>
-        End(await _connection.RunAsync(stream, Receive, () => _connection.Send(new(FrameKind.Ping, LinkApi.None, 0, [])), ct));
+    public async Task<LinkException> RunAsync(Stream stream, CancellationToken ct)
+    {
+        _hasConnected = true;
+        return End(await _connection.RunAsync(stream, Receive, () => _connection.Send(new(FrameKind.Ping, LinkApi.None, 0, [])), ct));
+    }
 
     /// <summary>Fails all present and future calls. Only the first cause counts, and is returned.</summary>
     public LinkException End(LinkException cause)

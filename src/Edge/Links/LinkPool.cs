@@ -50,6 +50,16 @@ public sealed partial class LinkPool(OwnNodes nodes, LinkPoolOptions options, Ti
         }
     }
 
+    /// <summary>Whether the node has an open link, or has just declined one. It opens none.</summary>
+    public bool Reaches(LinkPeer node)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        lock (_gate)
+        {
+            return _links.GetValueOrDefault((node.NodeId, node.Endpoint)).Link is { IsOpen: true } or { Fault: LinkFault.Declined };
+        }
+    }
+
     /// <summary>Switches a new connection to <paramref name="protocol"/>. The caller closes it.</summary>
     /// <exception cref="LinkException">There is none.</exception>
     public async Task<Stream> UpgradeAsync(LinkPeer node, string path, string protocol)

@@ -55,10 +55,18 @@ internal sealed class KafkaSettings
     public int MaxIdleMs { get; set; } = DefaultMaxIdleMs;
 
     /// <summary>
-    /// Milliseconds that a batch may wait for a leader if it delays nothing else. Below the 30 s after which kafkajs and Python's client
-    /// give up.
+    /// Milliseconds that a batch may wait for a leader that accepts writes. Below the 30 s after which kafkajs and Python's client give up.
+    /// A batch that a leader has taken waits for its request's timeout instead.
     /// </summary>
     public int HoldMs { get; set; } = 20_000;
+
+    /// <summary>
+    /// Batches in flight at which producers wait. It must cover the batches of one write latency; more only queue for the CPU.
+    /// </summary>
+    public int MaxBatchesInFlight { get; set; } = 2_000;
+
+    /// <summary>The same for their bytes: almost a second of a journal's work. More would queue at the leaders.</summary>
+    public long MaxBatchBytesInFlight { get; set; } = 24 * 1024 * 1024;
 
     /// <summary>Milliseconds that a mirrored cluster may fail to serve before its gateway drops Kafka clients, which then move.</summary>
     public int IsolationTimeoutMs { get; set; } = 20_000;

@@ -18,6 +18,9 @@ internal sealed partial class ChannelTable
 
     private static readonly TimeSpan FollowerWait = TimeSpan.FromMinutes(1);
 
+    /// <summary>Only an opening that succeeds signals its end.</summary>
+    private static readonly TimeSpan OpeningCheck = TimeSpan.FromSeconds(1);
+
     // Bounded by the calls that links admit.
     private readonly TermWaits _followers = new(int.MaxValue, time);
 
@@ -101,6 +104,17 @@ internal sealed partial class ChannelTable
             return TermSeen(channel) >= term;
         },
         ct);
+
+    /// <summary>Waits as long as the channel is being opened here and that has not failed, for a caller with a deadline.</summary>
+    public async Task WaitWhileOpeningAsync(string channel, long term, CancellationToken deadline)
+    {
+        while (!IsOver())
+        {
+            await _followers.WaitAsync(channel, term, OpeningCheck, IsOver, deadline);
+        }
+
+        bool IsOver() => !IsOpening(channel, term) || TermSeen(channel) >= term || _slots.GetValueOrDefault(channel)?.FailedTerm >= term;
+    }
 
     /// <summary>Waits until this node leads the channel at <paramref name="term"/> or above, through any failed opening.</summary>
     public async Task<LedChannel> OpenedAsync(string channel, long term, CancellationToken ct)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Baton.Core.Api;
 using Baton.Core.Channels;
 using Baton.Core.Time;
@@ -10,11 +11,17 @@ namespace Baton.Node.Log;
 /// <content>The lock, and an append from the queue to its publication.</content>
 internal sealed partial class ChannelLog
 {
+    /// <summary>When each append that is not durable yet was queued.</summary>
+    private readonly ConcurrentQueue<long> _queuedAt = new();
+
     /// <summary>The LSN through which observers know the log to be durable. It trails <see cref="LastDurableLsn"/> by a moment.</summary>
     private long _publishedLsn;
 
     /// <summary>Completes when everything queued so far is durable. Read it under the lock.</summary>
     public Task Tail { get; private set; } = Task.CompletedTask;
+
+    /// <summary>How long the oldest queued append has waited for storage.</summary>
+    public TimeSpan Backlog => _queuedAt.TryPeek(out var at) ? _dependencies.Time.GetElapsedTime(at) : TimeSpan.Zero;
 
     /// <summary>The time for the <see cref="Machine"/>'s decisions.</summary>
     public Moment Now => new(_dependencies.Time.GetUtcNow(), _dependencies.Time.GetElapsedTime(0));
@@ -105,6 +112,7 @@ internal sealed partial class ChannelLog
 
         Apply(append, prepared.Records);
         var confirmedLsn = Machine.LastConfirmedLsn;
+        _queuedAt.Enqueue(durable.StartedAt);
         append.OnDurable(() => Publish(durable, confirmedLsn));
         Tail = append.Durable;
         return append.Durable;
@@ -186,6 +194,7 @@ internal sealed partial class ChannelLog
 
     private void Publish(in DurableAppend append, long confirmedLsn)
     {
+        _queuedAt.TryDequeue(out _);
         Watermark.Raise(ref _confirmedLsn, confirmedLsn);
         foreach (var observer in _observers)
         {

@@ -85,17 +85,14 @@ internal sealed class Partition
     /// <summary>Appends a batch, and completes when the producer may be acknowledged.</summary>
     /// <param name="request">The append, with its <see cref="AppendRequest.Kafka"/> batch.</param>
     /// <param name="deciding">Is called under the log's lock: an append that starts after it is decided after this one.</param>
-    public async Task<AppendResponse> AppendAsync(AppendRequest request, Action? deciding = null)
+    /// <param name="deadline">See <see cref="WritePolicy.WriteAsync"/>.</param>
+    public async Task<AppendResponse> AppendAsync(AppendRequest request, Action? deciding = null, CancellationToken? deadline = null)
     {
         var (batch, before) = (request.Kafka!, _role.Mirror);
         WriteAnswer written;
         try
         {
-            written = await Writes.WriteAsync(WriteKind.Client, now =>
-            {
-                deciding?.Invoke();
-                return Prepare(request, now);
-            });
+            written = await Writes.WriteAsync(WriteKind.Client, Decide, deadline);
         }
         catch (ApiException e) when (e.Error.Code == ApiErrorCode.OutOfOrderSequence && !batch.IsPipelined)
         {
@@ -115,17 +112,25 @@ internal sealed class Partition
             StartLsn = Log.StartLsn,
             AppendTimeMs = batch.UsesAppendTime ? KafkaAppends.AppendTimeMs(written) : null,
         };
+
+        Prepared<WriteAnswer> Decide(Moment now)
+        {
+            deciding?.Invoke();
+            return Prepare(request, now);
+        }
     }
 
     /// <summary>Writes nothing, and completes or fails as <see cref="AppendAsync"/> would for a valid batch.</summary>
-    public async Task<AppendResponse> ProbeAsync(Action deciding)
+    public async Task<AppendResponse> ProbeAsync(Action deciding, CancellationToken deadline)
     {
-        var end = await Writes.WriteAsync(WriteKind.Client, _ =>
+        var end = await Writes.WriteAsync(WriteKind.Client, Decide, deadline);
+        return new AppendResponse(end.FirstLsn, end.LastLsn, end.TimeTick, Log.Term);
+
+        Prepared<WriteAnswer> Decide(Moment now)
         {
             deciding();
             return Log.Machine.PrepareProbe();
-        });
-        return new AppendResponse(end.FirstLsn, end.LastLsn, end.TimeTick, Log.Term);
+        }
     }
 
     /// <summary>Where it is, for a request to another cluster.</summary>

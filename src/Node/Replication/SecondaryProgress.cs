@@ -121,18 +121,22 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
     /// Waits until no secondary is further behind than the bound. With a bound of 0 it waits only for a secondary that seems to be away, so
     /// that writes which cannot be acknowledged do not pile up in the log.
     /// </summary>
+    /// <param name="isAwaited">While this holds, the write goes on waiting for a secondary that is heard, and so only slow.</param>
     /// <exception cref="ApiException">Unavailable: one still is. Nothing was written.</exception>
-    public Task AdmitAsync() => WaitAsync(
+    public Task AdmitAsync(Func<bool>? isAwaited = null) => WaitAsync(
         mirror => mirror.MaxLagMs is { } bound ? mirror.Secondaries.FirstOrDefault(s => IsBehind(Of(s.ClusterId), bound)) : null,
-        "is too far behind or silent, so nothing was written");
+        "is too far behind or silent, so nothing was written",
+        late => isAwaited?.Invoke() == true && ProblemOf(late.ClusterId) is null);
 
     /// <summary>Waits until every secondary has <paramref name="lsn"/>, or RPO 0 has ended. Call it when that is durable.</summary>
     /// <param name="lsn">The write's last LSN.</param>
     /// <param name="before">The standing before the write. A cluster that has stopped being primary since still owes the wait.</param>
+    /// <param name="isAwaited">While this holds, the write goes on waiting. It is in the log, so a retry would gain nothing.</param>
     /// <exception cref="ApiException">Unavailable: one does not have it yet.</exception>
-    public Task ConfirmAsync(long lsn, PairRole before) => WaitAsync(
+    public Task ConfirmAsync(long lsn, PairRole before, Func<bool>? isAwaited = null) => WaitAsync(
         now => Synchronous(now, before).FirstOrDefault(s => !(Of(s.ClusterId)?.Lsn >= lsn)),
-        "has not confirmed the write, which may still take effect");
+        "has not confirmed the write, which may still take effect",
+        _ => isAwaited?.Invoke() == true);
 
     /// <summary>
     /// Under RPO 0, asks every secondary whether it still follows. Its next fetch would show nothing: that may have waited in a socket
@@ -175,8 +179,11 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
     }
 
     /// <summary>Waits until <paramref name="findLate"/> finds no secondary. It is asked again whenever one is heard.</summary>
-    /// <exception cref="ApiException">Unavailable: it still finds one, of which the error says <paramref name="what"/>.</exception>
-    public async Task WaitAsync(Func<PairRole, MirrorPeer?> findLate, string what)
+    /// <param name="findLate">Finds a secondary to wait for.</param>
+    /// <param name="what">What the error says of it.</param>
+    /// <param name="waitsAgain">Is asked after each <see cref="TimeoutStreak.Wait"/>. The secondary counts as slow either way.</param>
+    /// <exception cref="ApiException">Unavailable: it still finds one.</exception>
+    public async Task WaitAsync(Func<PairRole, MirrorPeer?> findLate, string what, Func<MirrorPeer, bool>? waitsAgain = null)
     {
         var began = time.GetTimestamp();
         while (true)
@@ -190,6 +197,12 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
             if (TimeoutStreak.Wait - time.GetElapsedTime(began) is not { Ticks: > 0 } left)
             {
                 _timedOut = new TimedOut(late.ClusterId, time.GetElapsedTime(0));
+                if (waitsAgain?.Invoke(late) == true)
+                {
+                    began = time.GetTimestamp();
+                    continue;
+                }
+
                 throw new ApiException(
                     ApiErrorCode.Unavailable,
                     $"channel {log.Name}: cluster {late.ClusterId} {what} (maxLagMs is {mirror.MaxLagMs ?? 0}). "

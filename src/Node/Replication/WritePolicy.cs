@@ -51,12 +51,18 @@ internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, 
 
     private bool IsExcluded => role.PlaceOf(log.Name).Kind == ChannelKind.Excluded;
 
+    private bool TakesWrites => mirror.CheckRole() is null && role.Standing?.Superseded is null;
+
     /// <summary>How far every cluster that may rely on RPO 0 is known to have the log.</summary>
     private long ReplicatedLsn => UnconfirmedSync.IsDetached(role.Sync, role.Mirror) ? 0 : mirror.Secondaries.AckedLsn;
 
     /// <summary>Appends what <paramref name="prepare"/> decides under the log's lock. Returns when the response is safe to send.</summary>
+    /// <param name="kind">Who writes.</param>
+    /// <param name="prepare">Decides.</param>
+    /// <param name="deadline">Is cancelled when the caller gives up. Without one, a slow secondary soon fails the write.</param>
     /// <exception cref="ApiException">The role or the decision rejects it; the log or a secondary fails.</exception>
-    public async Task<TAnswer> WriteAsync<TAnswer>(WriteKind kind, Func<Moment, Prepared<TAnswer>> prepare)
+    public async Task<TAnswer> WriteAsync<TAnswer>(
+        WriteKind kind, Func<Moment, Prepared<TAnswer>> prepare, CancellationToken? deadline = null)
         where TAnswer : class
     {
         var before = role.Mirror;
@@ -66,21 +72,22 @@ internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, 
         }
 
         // A client that belongs elsewhere is told so, not kept waiting.
-        if (kind is WriteKind.Client or WriteKind.Import && before is { MaxLagMs: not null } && !IsExcluded
-            && mirror.CheckRole() is null && role.Standing?.Superseded is null)
+        if (kind is WriteKind.Client or WriteKind.Import && before is { MaxLagMs: not null } && !IsExcluded && TakesWrites)
         {
-            await mirror.Secondaries.AdmitAsync();
+            await mirror.Secondaries.AdmitAsync(IsAwaited);
         }
 
-        var (prepared, durable) = await log.WriteLockedAsync(() => QueueAsync(kind, before, prepare));
+        var (prepared, durable) = await log.WriteLockedAsync(() => QueueAsync(kind, before, prepare), deadline.GetValueOrDefault());
         await log.SettledAsync(durable);
         var waits = kind is WriteKind.Client or WriteKind.Import || (kind == WriteKind.Marker && before is not null);
         if (waits && (before ?? role.Mirror) is { } standing && !IsExcluded)
         {
-            await mirror.Secondaries.ConfirmAsync(prepared.DurableLsn, standing);
+            await mirror.Secondaries.ConfirmAsync(prepared.DurableLsn, standing, IsAwaited);
         }
 
         return prepared.Answer!;
+
+        bool IsAwaited() => deadline is { IsCancellationRequested: false } && !log.Ended && TakesWrites;
     }
 
     /// <summary>Writes the gap of the cluster's epoch, if the log lacks it.</summary>

@@ -20,6 +20,9 @@ public sealed class UnavailablePartitionTests
     private static readonly TimeSpan OneStall = TimeSpan.FromSeconds(4.5);
     private static readonly TimeSpan NoWait = TimeSpan.FromSeconds(0.5);
 
+    /// <summary>A frozen leader is known to be unreachable only when its link has closed.</summary>
+    private static readonly TimeSpan SilentStall = TimeSpan.FromSeconds(10);
+
     private static readonly ListOffsetsRequest Ends = new(-1, 0, [new("t", [new(Healthy, -1, -1), new(Sick, -1, -1)])]);
 
     [Theory]
@@ -44,7 +47,7 @@ public sealed class UnavailablePartitionTests
                 waits.Add(s.Cluster.Now - began);
             }
 
-            Assert.InRange(Assert.Single(waits, wait => wait > NoWait), NoWait, OneStall);
+            Assert.InRange(Assert.Single(waits, wait => wait > NoWait), NoWait, fault == "killed" ? OneStall : SilentStall);
             s.Cluster.A.ControlPlane.Start();
             await Task.WhenAll(sick);
             var written = await s.WrittenAsync(Sick);
@@ -61,13 +64,13 @@ public sealed class UnavailablePartitionTests
             leader.Pause(Outage);
             var (held, released) = (alone.WriteAsync(Plain(1), Sick), joined.WriteAsync(Plain(2), Sick));
 
-            // This client sends nothing more before it has the response, so only a probe shows that its other partition is healthy.
-            Assert.Equal([TimedOut], await WithinAsync(s, OneStall, s.Client, ProduceOf(Plain(3), Sick)));
+            // This client sends nothing more before it has the response, but its other partition's leader is reachable.
+            Assert.Equal([TimedOut], await WithinAsync(s, SilentStall, s.Client, ProduceOf(Plain(3), Sick)));
             Assert.Equal([TimedOut], await WithinAsync(s, NoWait, s.Client, ProduceOf(Plain(3), Sick)));
-            await s.Cluster.AdvanceAsync(OneStall);
+            await s.Cluster.AdvanceAsync(NoWait);
             Assert.False(released.IsCompleted);
 
-            Assert.Empty(await WithinAsync(s, NoWait, joined, ProduceOf(Plain(), Healthy)));
+            Assert.Empty(await WithinAsync(s, OneStall, joined, ProduceOf(Plain(), Healthy)));
             Assert.Equal((TimedOut, None), ((await released).Error, (await held).Error));
             await s.Cluster.AdvanceAsync(NoWait);
             var retry = await s.Client.WriteAsync(Plain(3), Sick);
@@ -96,7 +99,6 @@ public sealed class UnavailablePartitionTests
     {
         await Task.WhenAll(s.Client.WriteAsync(Plain(), Healthy), s.Client.WriteAsync(Plain(), Sick));
 
-        // It ends between two checks, none of which must find one partition back before the other.
         var outage = TimeSpan.FromSeconds(9.5);
         leader.Pause(outage);
         s.Cluster.A.OtherThan(leader).Pause(outage);
@@ -125,7 +127,8 @@ public sealed class UnavailablePartitionTests
         ];
         foreach (var request in requests)
         {
-            Assert.Equal([TimedOut], await WithinAsync(s, OneStall + (NoWait * 2), s.Client, request));
+            var stall = request is ProduceRequest ? SilentStall : OneStall + (NoWait * 2);
+            Assert.Equal([TimedOut], await WithinAsync(s, stall, s.Client, request));
             Assert.Equal([TimedOut], await WithinAsync(s, NoWait, s.Client, request));
         }
 
@@ -170,9 +173,15 @@ public sealed class UnavailablePartitionTests
             var s = new KafkaScenario(cluster, client);
             Assert.Equal([None, None], await ErrorsOfAsync(client.WriteAsync(Plain(0)), client.WriteAsync(Plain(), topic: "local")));
 
-            cluster.B.Pause(Outage);
-            Assert.Equal([TimedOut], await WithinAsync(s, OneStall, client, ProduceOf(Plain(1))));
+            // The leader takes the first batch, which so waits for its deadline. It refuses the retry, since the secondary is silent.
+            cluster.B.Pause(Outage * 2);
+            Assert.Equal([TimedOut], await client.ErrorsAsync(ProduceOf(Plain(1)) with { TimeoutMs = 6_000 }));
+            var refused = WithinAsync(s, SilentStall, client, ProduceOf(Plain(1)));
             await cluster.AdvanceAsync(OneStall);
+            Assert.Equal(None, (await client.WriteAsync(Plain(), topic: "local")).Error);
+            Assert.Equal([TimedOut], await refused);
+            await cluster.AdvanceAsync(OneStall);
+            Assert.Empty(await WithinAsync(s, NoWait, client, ProduceOf(Plain(), topic: "local")));
             Assert.Equal([TimedOut], await WithinAsync(s, NoWait, client, ProduceOf(Plain(1))));
 
             await cluster.EventuallyAsync("the retry is written", async () => (await client.WriteAsync(Plain(1))).Error == None);

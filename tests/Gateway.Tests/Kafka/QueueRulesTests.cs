@@ -68,22 +68,20 @@ public sealed class QueueRulesTests
     }
 
     [Theory]
-    [InlineData(ApiErrorCode.NotFound, null, false, nameof(NextStep.AwaitTopic))]
-    [InlineData(ApiErrorCode.Unavailable, null, true, nameof(NextStep.Retry))]
-    [InlineData(ApiErrorCode.Overloaded, 3, true, nameof(NextStep.Retry))]
-    [InlineData(ApiErrorCode.Unavailable, 3, false, nameof(NextStep.Fail))]
-    [InlineData(ApiErrorCode.InvalidArgument, 3, true, nameof(NextStep.Fail))]
-    [InlineData(ApiErrorCode.OutOfOrderSequence, 3, true, nameof(NextStep.Renumber))]
-    [InlineData(ApiErrorCode.OutOfOrderSequence, 0, true, nameof(NextStep.Fail))]
-    [InlineData(ApiErrorCode.OutOfOrderSequence, null, true, nameof(NextStep.Fail))]
-    [InlineData(ApiErrorCode.DuplicateSequence, 3, true, nameof(NextStep.Acknowledge))]
-    [InlineData(ApiErrorCode.DuplicateSequence, null, true, nameof(NextStep.Fail))]
-    public void Only_a_sequence_of_the_gateways_own_is_renumbered_or_taken_for_written(
-        ApiErrorCode error, int? ownSequence, bool hasTimeLeft, string step)
+    [InlineData(ApiErrorCode.NotFound, null, nameof(NextStep.AwaitTopic))]
+    [InlineData(ApiErrorCode.Unavailable, null, nameof(NextStep.Retry))]
+    [InlineData(ApiErrorCode.Overloaded, 3, nameof(NextStep.AwaitRoom))]
+    [InlineData(ApiErrorCode.InvalidArgument, 3, nameof(NextStep.Fail))]
+    [InlineData(ApiErrorCode.OutOfOrderSequence, 3, nameof(NextStep.Renumber))]
+    [InlineData(ApiErrorCode.OutOfOrderSequence, 0, nameof(NextStep.Fail))]
+    [InlineData(ApiErrorCode.OutOfOrderSequence, null, nameof(NextStep.Fail))]
+    [InlineData(ApiErrorCode.DuplicateSequence, 3, nameof(NextStep.Acknowledge))]
+    [InlineData(ApiErrorCode.DuplicateSequence, null, nameof(NextStep.Fail))]
+    public void Only_a_sequence_of_the_gateways_own_is_renumbered_or_taken_for_written(ApiErrorCode error, int? ownSequence, string step)
     {
         var stamp = ownSequence is { } sequence ? new KafkaStamp(KafkaStamp.FirstGatewayId, 0, sequence) : null;
 
-        Assert.Equal(step, $"{QueueRules.After(new ApiException(error, "rejected"), stamp, hasTimeLeft)}");
+        Assert.Equal(step, $"{QueueRules.After(new ApiException(error, "rejected"), stamp)}");
     }
 
     [Theory]

@@ -127,6 +127,29 @@ public sealed class BodyBudgetTests
         Assert.Equal(0, budget.TakenBytes);
     }
 
+    [Fact]
+    public async Task Whole_bodies_wait_as_long_as_it_takes_the_smaller_first_and_a_cancelled_one_takes_nothing()
+    {
+        const int Whole = BodyLimits.BodyBytes;
+        var budget = Of(Whole);
+        using var gone = new CancellationTokenSource();
+        await budget.TakeAsync(Whole, default);
+        var large = budget.TakeAsync(Whole, default).AsTask();
+        var cancelled = budget.TakeAsync(Whole / 8, gone.Token).AsTask();
+        var smaller = budget.TakeAsync(Whole / 4, default).AsTask();
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(30));
+        await gone.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
+
+        budget.GiveBack(Whole);
+        await smaller;
+        Assert.Equal(Whole / 4, budget.TakenBytes);
+
+        budget.GiveBack(Whole / 4);
+        await large;
+        Assert.InRange(budget.Waits.Ratio, 0.99, 1);
+    }
+
     private static async Task TakeAsync(BodyBudget budget, int bytes)
     {
         budget.TakeSmall(Small);

@@ -93,6 +93,10 @@ tests:
         values: 4x40
       - series: baton_limit_rejections_total{baton_cluster="a",limit="first"}
         values: _x30 1x10
+      - series: baton_budget_wait_ratio{baton_cluster="a",budget="batches_in_flight"}
+        values: 0.9x20 0x20
+      - series: baton_budget_wait_ratio{baton_cluster="b",budget="batches_in_flight"}
+        values: 0.1x40
       - series: baton_limit_rejections_total{baton_cluster="b",limit="first"}
         values: _x30 0x10
     promql_expr_test:
@@ -115,5 +119,6 @@ tests:
           - { labels: '{alertname="BatonJobFailing", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonConsumerBehind", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonTransactionBlocks", baton_cluster="a"}', value: 1 }
+          - { labels: '{alertname="BatonOverloaded", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonLimitNear", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonLimitRejects", baton_cluster="a"}', value: 2 }

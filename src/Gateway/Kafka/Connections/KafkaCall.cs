@@ -19,6 +19,12 @@ internal sealed class KafkaCall(RequestHeader header, KafkaClient client, Reques
 
     public CancellationToken Aborted => aborted;
 
+    /// <summary>See <see cref="RequestBuffer.Waited"/>.</summary>
+    public TimeSpan WaitedForMemory { get; } = buffer.Waited;
+
+    /// <summary>How long the batches of a Produce may wait; zero unless it was admitted.</summary>
+    public TimeSpan ProduceTimeout { get; set; }
+
     /// <summary>The answer; nothing where the client wants none.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Answer { get; set; } = [];
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Sockets;
 using Baton.Core.Ids;
 using Baton.Gateway.Kafka.Login;
 using Baton.Gateway.Metadata;
@@ -13,6 +14,7 @@ internal sealed class KafkaClient(string host, ClientLogin login, IdSource ids) 
 {
     private readonly Guid _id = ids.NewGuid();
     private readonly CancellationTokenSource _closing = new();
+    private readonly CancellationTokenSource _disconnected = new();
     private Quirks _quirks = ClientQuirks.Of(new());
     private long _sequence;
     private long _transactionStep;
@@ -46,6 +48,12 @@ internal sealed class KafkaClient(string host, ClientLogin login, IdSource ids) 
     /// <summary>When it connected, as a timestamp.</summary>
     public long ConnectedAt { get; init; }
 
+    /// <summary>The connection's socket, if the transport has one.</summary>
+    public Socket? Socket { private get; init; }
+
+    /// <summary>Is cancelled by <see cref="CheckConnectionAsync"/>.</summary>
+    public CancellationToken Disconnected => _disconnected.Token;
+
     /// <summary>When it last got records, or else connected.</summary>
     public long ReadAt { get => Math.Max(field, ConnectedAt); set; }
 
@@ -70,7 +78,20 @@ internal sealed class KafkaClient(string host, ClientLogin login, IdSource ids) 
 
     public long NextTransactionStep() => Interlocked.Increment(ref _transactionStep);
 
-    public void Dispose() => _closing.Dispose();
+    /// <summary>Finds out whether it has closed the connection behind requests that are still unread. That costs a system call.</summary>
+    public async Task CheckConnectionAsync()
+    {
+        if (Socket is { } socket && TcpState.IsClosedByPeer(socket))
+        {
+            await _disconnected.CancelAsync();
+        }
+    }
+
+    public void Dispose()
+    {
+        _closing.Dispose();
+        _disconnected.Dispose();
+    }
 
     /// <summary>
     /// A producer id and sequence for its next write of a group's offsets. With it the coordinator skips an attempt that it has written,

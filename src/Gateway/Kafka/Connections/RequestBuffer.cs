@@ -26,6 +26,9 @@ internal sealed class RequestBuffer : IDisposable
     /// <summary>The request, without its length.</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
 
+    /// <summary>How long the connection was not read, for lack of room.</summary>
+    public TimeSpan Waited { get; private init; }
+
     /// <summary>The longest request. One above the whole <paramref name="budget"/> would wait for room for ever.</summary>
     public static Limit LimitWithin(BodyBudget budget) => budget.Limit.Max < Caps.KafkaRequestBytes.Max
         ? Caps.KafkaRequestBytes with { Max = budget.Limit.Max, Fix = "Send smaller requests, or raise Gateway:MaxRequestBytesInFlight." }
@@ -64,8 +67,12 @@ internal sealed class RequestBuffer : IDisposable
 
         var isPooled = length <= MaxPooledBytes;
         var room = isPooled ? RequestBody.BufferBytes(length) : length;
+        var announced = budget.Time.GetTimestamp();
         await budget.TakeAsync(room, ct);
-        var request = new RequestBuffer(isPooled ? ArrayPool<byte>.Shared.Rent(room) : new byte[room], length, budget);
+        var request = new RequestBuffer(isPooled ? ArrayPool<byte>.Shared.Rent(room) : new byte[room], length, budget)
+        {
+            Waited = budget.Time.GetElapsedTime(announced),
+        };
         try
         {
             await request.FillAsync(input, ct);

@@ -10,4 +10,7 @@ internal sealed class ConnectionRequests
 
     /// <summary>Their batches.</summary>
     public PartitionQueues Queues { get; } = new();
+
+    /// <summary>Completes when the last Produce has its place in the <see cref="Order"/>. The connection is not read until then.</summary>
+    public Task Admission { get; set; } = Task.CompletedTask;
 }

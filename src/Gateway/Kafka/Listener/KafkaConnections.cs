@@ -44,9 +44,6 @@ internal sealed partial class KafkaConnections(
     /// </summary>
     private const int MaxBytesUnderWay = 16 * 1024 * 1024;
 
-    /// <summary>The same beside other heavy producers: five full requests, which is all that most clients send.</summary>
-    private const int SharedWindowBytes = 5 * 1024 * 1024;
-
     /// <summary>
     /// For responses in flight when a password is revoked, such as to the request that replaced it. No request starts meanwhile, and a
     /// fetch returns nothing.
@@ -56,7 +53,11 @@ internal sealed partial class KafkaConnections(
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
         var host = (connection.RemoteEndPoint as IPEndPoint)?.Address.ToString() ?? "";
-        using var client = new KafkaClient(host, secrets.NewClient(), ids) { ConnectedAt = time.GetTimestamp() };
+        using var client = new KafkaClient(host, secrets.NewClient(), ids)
+        {
+            ConnectedAt = time.GetTimestamp(),
+            Socket = connection.Features.Get<IConnectionSocketFeature>()?.Socket,
+        };
         if (!open.TryAdd(client, connection))
         {
             return;
@@ -87,7 +88,7 @@ internal sealed partial class KafkaConnections(
     {
         // What a client has sent before it went is still read: a producer that wants no answers does not wait for any.
         using var broken = new CancellationTokenSource();
-        using var gone = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, broken.Token);
+        using var gone = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, client.Disconnected, broken.Token);
         var underWay = Channel.CreateBounded<Task<KafkaCall>>(MaxUnderWay);
         metrics.KafkaClients(1);
         var sending = SendAsync(connection.Transport.Output, underWay.Reader, client, activity, broken, gone.Token);
@@ -155,6 +156,7 @@ internal sealed partial class KafkaConnections(
             // Begun here, so that it takes its place in the order before the next one is read.
             var answered = AnswerAsync(request, client, requests, gone);
             await underWay.WriteAsync(answered, CancellationToken.None);
+            await requests.Admission;
             begun.Enqueue((answered, request.Bytes.Length));
             bytes += request.Bytes.Length;
             while (begun.TryPeek(out var oldest) && (oldest.Answered.IsCompleted || isLoginStep || IsWindowFull(bytes)))
@@ -166,9 +168,7 @@ internal sealed partial class KafkaConnections(
         }
     }
 
-    // Several full windows would be seconds of a journal's work, and their batches would time out in its queue.
-    private bool IsWindowFull(int bytes) =>
-        bytes > Math.Clamp((2 * MaxBytesUnderWay) - budget.UsedBytes, SharedWindowBytes, MaxBytesUnderWay) || budget.ExceedsShare(bytes);
+    private bool IsWindowFull(int bytes) => bytes > MaxBytesUnderWay || budget.ExceedsShare(bytes);
 
     private async Task<KafkaCall> AnswerAsync(
         RequestBuffer request, KafkaClient client, ConnectionRequests requests, CancellationToken gone)

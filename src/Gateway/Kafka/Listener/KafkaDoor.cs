@@ -20,6 +20,7 @@ using Baton.Gateway.Metadata;
 using Baton.Gateway.Routing;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka.Listener;
@@ -27,6 +28,9 @@ namespace Baton.Gateway.Kafka.Listener;
 /// <summary>The door for Kafka's clients, of the same server that takes HTTP: it listens, encrypts and stops as that does.</summary>
 internal static partial class KafkaDoor
 {
+    /// <summary>What a connection buffers while it is not read. With Kestrel's 1 MiB, a thousand waiting producers fill the heap.</summary>
+    private const int UnreadBytes = 32 * 1024;
+
     /// <summary>
     /// Gives <paramref name="builder"/> the door, where there is a port for it. Goes behind the door for HTTP, whose address is the first.
     /// </summary>
@@ -52,6 +56,7 @@ internal static partial class KafkaDoor
             return topics;
         });
         AddHandlers(builder.Services);
+        builder.Services.Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = UnreadBytes);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             var settings = builder.Configuration.ReadUncheckedSettings<KafkaSettings>(KafkaSettings.Section);
@@ -102,7 +107,8 @@ internal static partial class KafkaDoor
         services.AddSingleton<GroupConfigs>();
         services.AddSingleton<BatchSender>();
         services.AddSingleton<WriteProbes>();
-        services.AddSingleton<PartitionQueueFactory>();
+        services.AddSingleton<PartitionOutages>();
+        services.AddSingleton<ProduceAdmission>();
         services.AddSingleton<SmallTopics>();
         services.AddSingleton<ProducerSpread>();
         services.AddSingleton<ProduceHandler>();

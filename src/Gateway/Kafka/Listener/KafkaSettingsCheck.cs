@@ -18,6 +18,8 @@ internal sealed class KafkaSettingsCheck : IValidateOptions<KafkaSettings>
         wrong.CheckRange("Kafka:MaxConnections", options.MaxConnections, 1, int.MaxValue);
         wrong.CheckRange("Kafka:MaxIdleMs", options.MaxIdleMs, 1_000, int.MaxValue);
         wrong.CheckRange("Kafka:HoldMs", options.HoldMs, 100, 600_000);
+        wrong.CheckRange("Kafka:MaxBatchesInFlight", options.MaxBatchesInFlight, 1, 30_000);
+        wrong.CheckRange("Kafka:MaxBatchBytesInFlight", options.MaxBatchBytesInFlight, 1024 * 1024, int.MaxValue);
         wrong.CheckRange("Kafka:IsolationTimeoutMs", options.IsolationTimeoutMs, 1_000, 3_600_000);
         var address = wrong.CheckListenAddress("Kafka:ListenAddress", options.ListenAddress);
         if (options.Port is not null && options.AdvertisedHost.Length == 0

@@ -32,6 +32,7 @@ internal sealed class RequestAnswers(
     DescribeConfigsHandler describeConfigs,
     AlterConfigsHandler alterConfigs,
     ListConfigResourcesHandler configResources,
+    ProduceAdmission admission,
     ProduceHandler produce,
     InitProducerIdHandler producerIds,
     FetchHandler fetches,
@@ -105,16 +106,14 @@ internal sealed class RequestAnswers(
 
         call.Client.HasWritten |= request is ProduceRequest or InitProducerIdRequest or DeleteRecordsRequest or JoinGroupRequest
             or ConsumerGroupHeartbeatRequest { MemberEpoch: 0 };
-        if (request is not ProduceRequest)
-        {
-            requests.Queues.OnOtherRequest();
-        }
-
         var order = requests.Order;
         var footprint = RequestFootprint.Of(request, topic => directory.Cached(topic) is null || order.ChangesTopics);
-        var answer = request is FetchRequest fetch
-            ? await FetchAsync(fetch, footprint, call, requests)
-            : await order.RunAsync(request, footprint, call, r => AuthorizeAsync(r, call, requests.Queues));
+        var answer = request switch
+        {
+            ProduceRequest batches => await ProduceAsync(batches, footprint, call, requests),
+            FetchRequest fetch => await FetchAsync(fetch, footprint, call, requests),
+            _ => await order.RunAsync(request, footprint, call, r => AuthorizeAsync(r, call, requests.Queues)),
+        };
         return Write(api, header.Version, header.CorrelationId, answer);
     }
 
@@ -128,6 +127,24 @@ internal sealed class RequestAnswers(
         else if (clientId != client.Software.ClientId)
         {
             client.Software = client.Software with { ClientId = clientId };
+        }
+    }
+
+    private async Task<object?> ProduceAsync(
+        ProduceRequest request, RequestFootprint footprint, KafkaCall call, ConnectionRequests requests)
+    {
+        var placed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        requests.Admission = placed.Task;
+        try
+        {
+            using var admitted = await admission.AdmitAsync(request, call);
+            var response = requests.Order.RunAsync(request, footprint, call, r => AuthorizeAsync(r, call, requests.Queues));
+            placed.SetResult();
+            return await response;
+        }
+        finally
+        {
+            placed.TrySetResult();
         }
     }
 

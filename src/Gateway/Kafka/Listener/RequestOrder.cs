@@ -5,8 +5,8 @@ using Baton.Kafka.Messages;
 namespace Baton.Gateway.Kafka.Listener;
 
 /// <summary>
-/// Starts the requests of one connection as <see cref="RequestFootprint"/> allows. Only the connection's receive loop calls it, so it has
-/// no lock, and it holds no more requests than that loop lets in. A wait needs no timeout, since every request has its own.
+/// Starts the requests of one connection as <see cref="RequestFootprint"/> allows. The receive loop lets in one at a time, so it has
+/// no lock, and it holds no more requests than that loop's window. A wait needs no timeout, since every request has its own.
 /// </summary>
 internal sealed class RequestOrder
 {

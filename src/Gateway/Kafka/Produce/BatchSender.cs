@@ -1,18 +1,26 @@
 using Baton.Core.Api;
+using Baton.Core.Retries;
 using Baton.Edge.Links;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Metadata;
 using Baton.Gateway.Reports;
 using Baton.Gateway.Routing;
+using Baton.Gateway.Settings;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka.Produce;
 
-/// <summary>
-/// Gets the oldest batch of a <see cref="PartitionQueue"/> written. A batch waits for a leader longer than other requests do, because
-/// many clients report the first error that they get.
-/// </summary>
+/// <summary>Gets the oldest batch of a <see cref="PartitionQueue"/> written. No timer takes a slow leader for a dead one.</summary>
+/// <remarks>
+/// <code>
+/// the batch is                         it is sent again                        it fails
+/// at a leader                          when the link closes, or in a new term  at its client's deadline
+/// turned away by a leader that is full after a backoff                         at its client's deadline
+/// refused, or without a leader         when the forwarder tries again          also after Kafka:HoldMs
+/// the same, and delays a healthy one   the same                                after a failover's time; at once in a known outage
+/// </code>
+/// </remarks>
 internal sealed class BatchSender(
     TopicDirectory topics,
     Redirects redirects,
@@ -21,72 +29,75 @@ internal sealed class BatchSender(
     Attempts attempts,
     ILinks links,
     NodeMonitor monitor,
+    PartitionOutages outages,
     IOptions<KafkaSettings> settings,
-    TimeProvider time)
+    IOptions<GatewaySettings> gateway,
+    TimeProvider time,
+    Random random)
 {
-    /// <summary>Added to the attempt timeout: a node may wait for the channel to open, and then for room in its log.</summary>
-    public static readonly TimeSpan Slack = TimeSpan.FromSeconds(2);
-
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The time for a batch that has waited behind others until its own was over.</summary>
-    private static readonly TimeSpan LastTry = TimeSpan.FromSeconds(1);
+    /// <summary>Each retry at a full leader costs the batch's bytes.</summary>
+    private static readonly ExponentialBackoff RoomBackoff = new(FirstMs: 100, MaxMs: 1_000);
 
-    /// <summary>How long a cluster that is not the primary holds a batch before it checks again whether its nodes respond.</summary>
-    private static readonly TimeSpan RedirectCheckEvery = TimeSpan.FromSeconds(1);
+    /// <summary>How often a held batch checks whether it delays others by now, or belongs to another cluster.</summary>
+    private static readonly TimeSpan CheckEvery = TimeSpan.FromSeconds(1);
 
     /// <summary>Gives the client offset -1.</summary>
     private static readonly AppendResponse UnknownOffset = new(0, 0, 0, 0);
 
+    private TimeSpan Hold => TimeSpan.FromMilliseconds(settings.Value.HoldMs);
+
+    /// <summary>Outlasts the failover of a silent host, also where <c>Gateway:HoldMs</c> was raised with the heartbeat timeout.</summary>
+    private TimeSpan FailoverTime => TimeSpan.FromMilliseconds(Math.Max(gateway.Value.HoldMs - 1_000, 4_000));
+
+    /// <summary>Whether the batch's client still waits for it.</summary>
+    public bool IsWanted(QueuedBatch batch) => !batch.Aborted.IsCancellationRequested && LeftFor(batch) > TimeSpan.Zero;
+
     /// <exception cref="ApiException">The batch has failed.</exception>
-    /// <exception cref="OperationCanceledException">Its client has gone, or the queue has given it up.</exception>
+    /// <exception cref="OperationCanceledException">Its client has gone.</exception>
     public async ValueTask<AppendResponse> WriteAsync(PartitionQueue queue, QueuedBatch batch)
     {
         await (redirects.IsCopy(queue.Topic) ? TxnIdAtCopyAsync(queue, batch) : batch.TxnId);
 
         // An attempt behind other batches may have failed because of them, so only its success counts.
-        if (batch.Sent is not null && await OutcomeAsync(queue, batch, LeftFor(batch)) is { Written: { } pipelined })
+        if (batch.Sent is not null && await OutcomeAsync(queue, batch) is { Written: { } pipelined })
         {
             return pipelined;
         }
 
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(batch.Aborted, queue.GivenUp);
-        while (true)
+        for (var retry = 0; ; retry++)
         {
-            end.Token.ThrowIfCancellationRequested();
             redirects.CheckWrite(queue.Topic, queue.Partition);
-            var known = await topics.FindAsync(queue.Topic, queue.Partition, end.Token);
-            queue.Exists = known is not null;
-            if (known is null)
-            {
-                throw new ApiException(ApiErrorCode.NotFound, $"there is no partition {queue.Partition} of topic {queue.Topic}");
-            }
-
-            if (batch.Lookups?.IsForEarlierTopic(known) == true)
-            {
-                throw new ApiException(
-                    ApiErrorCode.InvalidTransactionState, $"topic {queue.Topic} was deleted after it was added to the transaction");
-            }
-
+            ThrowIfOver(queue, batch);
+            var began = time.GetTimestamp();
+            KnownPartition? known = null;
             try
             {
+                known = await FindAsync(queue, batch);
                 var outcome = await forwarder.HoldAsync(
                     known.Channel,
-                    redirects.IsCopy(queue.Topic) ? RedirectCheckEvery : LeftFor(batch),
-                    (to, destination, holdLeft) => AttemptAsync(queue, batch, known, to, destination, holdLeft),
+                    UntilNextCheck(queue, batch),
+                    (to, destination, _) => AttemptAsync(queue, batch, known, to, destination),
                     outcome => outcome.Setback,
-                    end.Token);
+                    batch.Aborted);
                 return outcome.Written ?? throw outcome.Error!.ToException();
             }
             catch (ApiException e)
             {
-                switch (QueueRules.After(e, batch.Stamp, hasTimeLeft: LeftFor(batch) > LastTry))
+                switch (QueueRules.After(e, batch.Stamp))
                 {
-                    case NextStep.AwaitTopic:
-                        await AwaitCreationAsync(queue, batch, known, end.Token);
+                    case NextStep.AwaitRoom:
+                        batch.Refusal = null;
+                        await Task.Delay(RoomBackoff.Delay(retry, random), time, batch.Aborted);
+                        break;
+                    case NextStep.AwaitTopic when known is not null:
+                        batch.Refusal ??= new Refusal(began, 0, "it has no leader yet");
+                        await AwaitCreationAsync(queue, known, batch.Aborted);
                         break;
                     case NextStep.Retry:
-                        await Task.Delay(Backoff, time, end.Token);
+                        batch.Refusal ??= new Refusal(began, 0, e.Message);
+                        await Task.Delay(Backoff, time, batch.Aborted);
                         break;
                     case NextStep.Renumber:
                         queue.Renumber();
@@ -100,66 +111,117 @@ internal sealed class BatchSender(
         }
     }
 
+    private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
+
+    private static ApiException TimedOut(PartitionQueue queue, string what) =>
+        new(ApiErrorCode.Unavailable, $"partition {queue.Partition} of topic {queue.Topic} {what}");
+
+    /// <summary>Runs only between attempts, so it never takes a batch away from a leader.</summary>
+    private void ThrowIfOver(PartitionQueue queue, QueuedBatch batch)
+    {
+        batch.Aborted.ThrowIfCancellationRequested();
+        if (LeftFor(batch) <= TimeSpan.Zero)
+        {
+            throw TimedOut(queue, "has not acknowledged the batch within the request's timeout, and may still write it");
+        }
+
+        var refusedFor = RefusedFor(batch);
+        if (refusedFor >= Hold)
+        {
+            outages.Begin(queue);
+            throw TimedOut(queue, $"has not accepted writes for {settings.Value.HoldMs} ms (Kafka:HoldMs): {batch.Refusal!.Detail}");
+        }
+
+        var unavailableSince = refusedFor >= FailoverTime ? batch.Refusal!.Since : outages.Since(queue);
+        if (unavailableSince is { } since && batch.MayFailEarly && outages.DelaysOthers(queue, since))
+        {
+            outages.Begin(queue);
+            throw TimedOut(queue, "does not accept writes now: send the batch again");
+        }
+    }
+
+    private TimeSpan UntilNextCheck(PartitionQueue queue, QueuedBatch batch)
+    {
+        var refusedFor = RefusedFor(batch);
+        var awaitsFailover = refusedFor < FailoverTime && outages.Since(queue) is null && !redirects.IsCopy(queue.Topic);
+        return Min(awaitsFailover ? FailoverTime - refusedFor : CheckEvery, Min(Hold - refusedFor, LeftFor(batch)));
+    }
+
+    private async ValueTask<KnownPartition> FindAsync(PartitionQueue queue, QueuedBatch batch)
+    {
+        var known = await topics.FindAsync(queue.Topic, queue.Partition, batch.Aborted);
+        queue.Exists = known is not null;
+        if (known is null)
+        {
+            throw new ApiException(ApiErrorCode.NotFound, $"there is no partition {queue.Partition} of topic {queue.Topic}");
+        }
+
+        if (batch.Lookups?.IsForEarlierTopic(known) == true)
+        {
+            throw new ApiException(
+                ApiErrorCode.InvalidTransactionState, $"topic {queue.Topic} was deleted after it was added to the transaction");
+        }
+
+        return known;
+    }
+
     private async Task<long> TxnIdAtCopyAsync(PartitionQueue queue, QueuedBatch batch)
     {
         while (!batch.TxnId.IsCompleted)
         {
             redirects.CheckWrite(queue.Topic, queue.Partition);
-            await ((Task)batch.TxnId).WaitAsync(RedirectCheckEvery, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)batch.TxnId).WaitAsync(CheckEvery, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return await batch.TxnId;
     }
 
     private async Task<BatchOutcome> AttemptAsync(
-        PartitionQueue queue, QueuedBatch batch, KnownPartition partition, RouteEntry to, Destination destination, TimeSpan holdLeft)
+        PartitionQueue queue, QueuedBatch batch, KnownPartition partition, RouteEntry to, Destination destination)
     {
         redirects.CheckWrite(queue.Topic, queue.Partition);
         var link = links.To(NodeConnections.PeerOf(to));
-        queue.Open(new Pipeline(link, partition, to, destination, routes, time, batch.Aborted, queue.GivenUp));
-        return await OutcomeAsync(queue, batch, holdLeft);
+        queue.Open(new Pipeline(link, partition, to, destination, routes, time, batch.Aborted));
+        return await OutcomeAsync(queue, batch);
     }
 
-    private async ValueTask<BatchOutcome> OutcomeAsync(PartitionQueue queue, QueuedBatch batch, TimeSpan holdLeft)
+    private async ValueTask<BatchOutcome> OutcomeAsync(PartitionQueue queue, QueuedBatch batch)
     {
         var pipeline = queue.Pipeline!;
         using var tracked = monitor.Track(pipeline.Leader.NodeId);
-        var outcome = await pipeline.OutcomeAsync(batch.Sent!, attempts.Timeout, holdLeft);
+
+        // The node of a copy writes nothing for clients. If it is silent, the next check sends the client to the primary.
+        var outcome = await pipeline.OutcomeAsync(batch.Sent!, redirects.IsCopy(queue.Topic) ? CheckEvery : LeftFor(batch));
         if (outcome.Written is not null)
         {
             tracked.Responded();
+            queue.Connection.OnWritten(pipeline.Leader.NodeId, queue, batch);
             return outcome;
         }
 
-        batch.MayBeWritten |= outcome.Setback?.Reason.MayBeDone() == true;
+        if (outcome.Setback is { } setback)
+        {
+            var since = batch.Refusal is { } earlier && earlier.Term >= pipeline.Leader.Term ? earlier.Since : time.GetTimestamp();
+            batch.Refusal = new Refusal(since, pipeline.Leader.Term, setback.Detail);
+            batch.MayBeWritten |= setback.Reason.MayBeDone();
+        }
+
         batch.Aborted.ThrowIfCancellationRequested();
-        queue.GivenUp.ThrowIfCancellationRequested();
         attempts.Record(outcome.Setback, pipeline.Leader, pipeline.Destination);
         queue.Rewind();
         return outcome;
     }
 
     // The topic was deleted or replaced, or is still being created: a partition is in the metadata before it has a channel.
-    private async Task AwaitCreationAsync(PartitionQueue queue, QueuedBatch batch, KnownPartition missing, CancellationToken ct)
+    private async Task AwaitCreationAsync(PartitionQueue queue, KnownPartition missing, CancellationToken ct)
     {
-        if ((await topics.LookUpAsync(queue.Topic, ct))?.Find(queue.Partition)?.TopicId != missing.TopicId)
+        if ((await topics.LookUpAsync(queue.Topic, ct))?.Find(queue.Partition)?.TopicId == missing.TopicId)
         {
-            return;
+            await Task.Delay(Backoff, time, ct);
         }
-
-        if (LeftFor(batch) <= LastTry)
-        {
-            throw new ApiException(
-                ApiErrorCode.Unavailable,
-                $"partition {queue.Partition} of topic {queue.Topic} has no leader yet after {settings.Value.HoldMs} ms (Kafka:HoldMs): "
-                + "send it again");
-        }
-
-        await Task.Delay(Backoff, time, ct);
     }
 
-    private TimeSpan LeftFor(QueuedBatch batch) =>
-        TimeSpan.FromMilliseconds(settings.Value.HoldMs) - time.GetElapsedTime(batch.Arrived) is var left && left > LastTry
-            ? left
-            : LastTry;
+    private TimeSpan LeftFor(QueuedBatch batch) => batch.Timeout - time.GetElapsedTime(batch.Arrived);
+
+    private TimeSpan RefusedFor(QueuedBatch batch) => batch.Refusal is { } refusal ? time.GetElapsedTime(refusal.Since) : TimeSpan.Zero;
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Baton.Core.Api;
 using Baton.Core.Ids;
 using Baton.Kafka;
@@ -16,20 +15,17 @@ namespace Baton.Gateway.Kafka.Produce;
 /// is written                         stay in flight, and more are sent
 /// has any other outcome              are taken back, and sent again when the oldest is written
 /// fails, and its client retries it   fail with the same error, so that the client retries all in order
-/// is given up by the guard           the same
 /// is rejected for good               go on; the leader finds the gap, and those with the queue's id get a new one
 /// </code>
 /// A batch that is sent behind another is marked as pipelined, so no leader accepts it before that one. Therefore nothing is written
 /// behind a batch that is not, and renumbering cannot write a batch twice. The queue keeps the state, and <see cref="QueueRules"/> decide.
 /// </remarks>
-[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer.")]
-internal sealed class PartitionQueue(string topic, int partition, BatchSender sender, StallGuard guard, TimeProvider time, IdSource ids)
+internal sealed class PartitionQueue(string topic, int partition, PartitionQueues connection, BatchSender sender, IdSource ids)
 {
     private const string PreviousNotWritten = "the previous batch was not written";
 
     private readonly Lock _lock = new();
     private readonly List<QueuedBatch> _batches = [];
-    private CancellationTokenSource _givenUp = new();
 
     /// <summary>Where the first <see cref="_inFlight"/> batches were sent; null while there are none.</summary>
     private Pipeline? _pipeline;
@@ -56,11 +52,8 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
     /// <summary>Whether the last lookup found the partition.</summary>
     public bool Exists { get; set; }
 
-    /// <summary>When its last batch arrived, as a timestamp.</summary>
-    public long UsedAt { get; private set; }
-
-    /// <summary>Is cancelled when the oldest batch is given up.</summary>
-    public CancellationToken GivenUp => _givenUp.Token;
+    /// <summary>All queues of its connection.</summary>
+    public PartitionQueues Connection => connection;
 
     /// <summary>It has no batches and no partition.</summary>
     public bool IsUnused => IsEmpty && !Exists;
@@ -83,26 +76,17 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
     /// <summary>Queues a batch. Its bytes are not read any more when the task ends.</summary>
     public Task<ProducedPartition> AddAsync(QueuedBatch batch)
     {
-        QueuedBatch? first;
+        bool isFirst;
         lock (_lock)
         {
-            (UsedAt, batch.OtherRequestsBefore) = (batch.Arrived, guard.OtherRequests);
-            var wasEmpty = _batches.Count == 0;
-            if (wasEmpty && batch.MayFailEarly && guard.Rejects(this))
-            {
-                Complete(batch, KafkaError.RequestTimedOut);
-                batch.Response.SetResult(new ProducedPartition(partition, KafkaError.RequestTimedOut, ErrorMessage: Unavailable()));
-                return batch.Response.Task;
-            }
-
+            isFirst = _batches.Count == 0;
             _batches.Add(batch);
-            first = wasEmpty ? NextOldest() : null;
             SendMore();
         }
 
-        if (first is not null)
+        if (isFirst)
         {
-            _ = RunAsync(first);
+            _ = RunAsync(batch);
         }
         else if (batch.IsTransactional)
         {
@@ -110,19 +94,6 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
         }
 
         return batch.Response.Task;
-    }
-
-    /// <summary>Has <paramref name="batch"/> time out now, if it is still the oldest and that is safe.</summary>
-    public void GiveUp(QueuedBatch batch)
-    {
-        lock (_lock)
-        {
-            if (_batches.Count > 0 && _batches[0] == batch && batch.MayFailEarly)
-            {
-                // Its callbacks run on another thread, outside the lock.
-                _ = _givenUp.CancelAsync();
-            }
-        }
     }
 
     /// <summary>
@@ -145,7 +116,7 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
         lock (_lock)
         {
             (_pipeline, _topicId) = (pipeline, pipeline.TopicId);
-            SendMore();
+            SendMore(opening: _batches[0]);
         }
     }
 
@@ -175,20 +146,6 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
     private static bool Follows(QueuedBatch previous, KafkaStamp? next) =>
         previous.Stamp is { } stamp && next == stamp.After(previous.Records.Count);
 
-    private string Unavailable() => $"partition {partition} of topic {topic} does not accept writes now: send the batch again";
-
-    private QueuedBatch? NextOldest()
-    {
-        if (_givenUp.IsCancellationRequested)
-        {
-            _givenUp = new CancellationTokenSource();
-        }
-
-        var next = _batches.Count > 0 ? _batches[0] : null;
-        next?.OldestSince = time.GetTimestamp();
-        return next;
-    }
-
     private async Task SendWhenKnownAsync(Task transaction)
     {
         // A failure is reported when the batch is the oldest.
@@ -202,18 +159,11 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
     /// <summary>Runs while the queue has batches. Every failure goes to a batch's response.</summary>
     private async Task RunAsync(QueuedBatch first)
     {
-        using var timer = guard.CreateTimer(this);
         for (var next = first; next is { } oldest;)
         {
-            guard.Restart(timer, this);
             try
             {
                 next = Written(oldest, await sender.WriteAsync(this, oldest));
-                guard.OnWritten();
-            }
-            catch (OperationCanceledException) when (GivenUp.IsCancellationRequested)
-            {
-                next = Failed(oldest, new ApiException(ApiErrorCode.Unavailable, Unavailable()));
             }
             catch (Exception e)
             {
@@ -239,7 +189,7 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
 
             batch.Response.SetResult(new ProducedPartition(
                 partition, KafkaError.None, written.FirstLsn - 1, written.AppendTimeMs ?? -1, written.StartLsn - 1 ?? -1));
-            return NextOldest();
+            return Oldest;
         }
     }
 
@@ -255,7 +205,7 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
                 // Its client has gone, or the exception closes the connection.
                 Complete(batch, KafkaError.RequestTimedOut);
                 batch.Response.SetException(failure);
-                return NextOldest();
+                return Oldest;
             }
 
             var (error, behind) = QueueRules.OnFailure(e.ToPartitionError(), batch.SequencesIn(_topicId), _last, batch.Quirks);
@@ -268,15 +218,21 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
             }
 
             batch.Response.SetResult(new ProducedPartition(partition, error, RecordErrors: e.ToRecordErrors(), ErrorMessage: e.Message));
-            return NextOldest();
+            return Oldest;
         }
     }
 
-    private void SendMore()
+    private void SendMore(QueuedBatch? opening = null)
     {
         while (_pipeline is not null && _inFlight < _batches.Count && _batches[_inFlight] is { TxnId.IsCompletedSuccessfully: true } batch
             && _inFlight < QueueRules.Window(batch.IsIdempotent, _isProbing))
         {
+            // It fails when it is the oldest. The batch for which the pipeline is being opened has just been checked.
+            if (batch != opening && !sender.IsWanted(batch))
+            {
+                return;
+            }
+
             // A leader orders only the batches of one producer id.
             if (_inFlight > 0 && !batch.IsIdempotent && _batches[_inFlight - 1] is { IsIdempotent: false } previous
                 && !Follows(previous, batch.Stamp ?? new KafkaStamp(_producerId, 0, _sequence)))

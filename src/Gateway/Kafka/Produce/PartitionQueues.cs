@@ -1,6 +1,4 @@
 using Baton.Core.Ids;
-using Baton.Gateway.Settings;
-using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka.Produce;
 
@@ -11,16 +9,13 @@ internal sealed class PartitionQueues
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Topic, int Partition), PartitionQueue> _queues = [];
+    private readonly Dictionary<string, (PartitionQueue Queue, long Arrived)> _lastWrites = new(StringComparer.Ordinal);
     private int _sweepAt = FirstSweepAt;
-    private volatile StallGuard? _guard;
 
     /// <summary>Which broker ids its batches were for.</summary>
     public SpreadState Spread { get; } = new();
 
-    /// <summary>A request other than Produce has arrived. Its response would wait behind any held batch.</summary>
-    public void OnOtherRequest() => _guard?.OnOtherRequest();
-
-    public PartitionQueue Of(string topic, int partition, PartitionQueueFactory factory)
+    public PartitionQueue Of(string topic, int partition, BatchSender sender, IdSource ids)
     {
         lock (_lock)
         {
@@ -40,26 +35,25 @@ internal sealed class PartitionQueues
                 _sweepAt = Math.Max(FirstSweepAt, 2 * _queues.Count);
             }
 
-            _guard ??= factory.CreateGuard(All);
-            return _queues[(topic, partition)] = factory.CreateQueue(topic, partition, _guard);
+            return _queues[(topic, partition)] = new PartitionQueue(topic, partition, this, sender, ids);
         }
     }
 
-    private PartitionQueue[] All()
+    /// <summary>A leader has acknowledged a batch of the queue.</summary>
+    public void OnWritten(string nodeId, PartitionQueue queue, QueuedBatch batch)
     {
         lock (_lock)
         {
-            return [.. _queues.Values];
+            _lastWrites[nodeId] = (queue, batch.Arrived);
         }
     }
-}
 
-/// <summary>Gives the queues of a connection the gateway's services.</summary>
-internal sealed class PartitionQueueFactory(
-    BatchSender sender, WriteProbes probes, IOptions<GatewaySettings> settings, TimeProvider time, IdSource ids, ILogger<StallGuard> log)
-{
-    public StallGuard CreateGuard(Func<IReadOnlyList<PartitionQueue>> queues) =>
-        new(queues, probes, settings.Value.StallTimeout(), time, log);
-
-    public PartitionQueue CreateQueue(string topic, int partition, StallGuard guard) => new(topic, partition, sender, guard, time, ids);
+    /// <summary>For each leader, the queue and the arrival of the last batch that it has acknowledged.</summary>
+    public (PartitionQueue Queue, long Arrived)[] LastWrites()
+    {
+        lock (_lock)
+        {
+            return [.. _lastWrites.Values];
+        }
+    }
 }

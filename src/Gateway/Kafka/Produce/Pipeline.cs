@@ -28,11 +28,10 @@ internal sealed class Pipeline : IDisposable
         Destination destination,
         RouteTable routes,
         TimeProvider time,
-        CancellationToken aborted,
-        CancellationToken givenUp = default)
+        CancellationToken aborted)
     {
         (_link, _partition, Leader, Destination) = (link, partition, to, destination);
-        _over = new Deadline(Timeout.InfiniteTimeSpan, time, aborted, givenUp);
+        _over = new Deadline(Timeout.InfiniteTimeSpan, time, aborted);
         _watch = new LeaveWatch(destination, () => routes.Find(partition.Channel), to.Term, _over);
     }
 
@@ -48,14 +47,12 @@ internal sealed class Pipeline : IDisposable
         return _link.CallAsync(LinkApi.Produce, new FlowRequest(TopicId, ProduceMessages.Write(header, bytes)), _withdrawn.Token);
     }
 
-    /// <summary>Waits for the outcome of <paramref name="batch"/>. The pipeline has one timer for all its batches.</summary>
+    /// <summary>Waits for the leader's response, the end of the link or a new term. The pipeline has one timer for all batches.</summary>
     /// <param name="batch">The oldest batch in flight.</param>
-    /// <param name="timeout">How long a node may be silent.</param>
-    /// <param name="holdLeft">How long the batch may still be held.</param>
-    public async ValueTask<BatchOutcome> OutcomeAsync(Task<ReadOnlyMemory<byte>> batch, TimeSpan timeout, TimeSpan holdLeft)
+    /// <param name="timeLeft">Until its deadline.</param>
+    public async ValueTask<BatchOutcome> OutcomeAsync(Task<ReadOnlyMemory<byte>> batch, TimeSpan timeLeft)
     {
-        var isCutShort = holdLeft < timeout + BatchSender.Slack;
-        _over.Restart(!isCutShort ? timeout + BatchSender.Slack : holdLeft > TimeSpan.Zero ? holdLeft : TimeSpan.Zero);
+        _over.Restart(timeLeft > TimeSpan.Zero ? timeLeft : TimeSpan.Zero);
         await ((Task)batch.WaitAsync(_over.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (batch.IsCompleted)
         {
@@ -64,8 +61,7 @@ internal sealed class Pipeline : IDisposable
 
         return _watch.Left
             ? BatchOutcome.Of(RetryReason.RouteChanged, $"node {Leader.NodeId} is no longer the leader")
-            : BatchOutcome.Of(
-                isCutShort ? RetryReason.HoldOver : RetryReason.AttemptTimeout, $"the request to node {Leader.NodeId} timed out");
+            : BatchOutcome.Of(RetryReason.HoldOver, $"node {Leader.NodeId} has not responded yet");
     }
 
     public void Dispose()

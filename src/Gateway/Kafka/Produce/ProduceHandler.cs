@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Channels;
+using Baton.Core.Ids;
 using Baton.Core.Limits;
 using Baton.Edge.Limits;
 using Baton.Edge.Naming;
@@ -13,12 +14,13 @@ namespace Baton.Gateway.Kafka.Produce;
 
 /// <summary>Produce: puts each batch into its connection's <see cref="PartitionQueue"/>, unchanged.</summary>
 internal sealed class ProduceHandler(
-    PartitionQueueFactory factory,
+    BatchSender sender,
     ProducerSpread spread,
     TransactionRequests transactions,
     LimitMonitor limits,
     KnownNames names,
-    TimeProvider time)
+    TimeProvider time,
+    IdSource ids)
 {
     /// <summary>What became of each batch; null where the producer does not want to know.</summary>
     /// <exception cref="KafkaFormatException">A batch has failed that the producer wants no answer for.</exception>
@@ -107,14 +109,15 @@ internal sealed class ProduceHandler(
             return Task.FromResult(new ProducedPartition(partition.Index, e.Error, ErrorMessage: e.Message));
         }
 
+        var needsLookup = batch.IsTransactional && call.ProduceTimeout > TimeSpan.Zero;
         var queued = new QueuedBatch(batch, time.GetTimestamp(), call, wantsResponse: request.Acks != 0)
         {
-            TxnId = batch.IsTransactional ? lookups!.TxnIdAsync(topic, partition.Index, batch) : QueuedBatch.NoTransaction,
-            Lookups = batch.IsTransactional ? lookups : null,
+            TxnId = needsLookup ? lookups!.TxnIdAsync(topic, partition.Index, batch) : QueuedBatch.NoTransaction,
+            Lookups = needsLookup ? lookups : null,
             HasSiblings = request.Topics is not [{ Partitions.Count: 1 }],
         };
         call.Client.ProducesWithoutIdempotence |= !queued.IsIdempotent;
-        var queue = queues.Of(topic, partition.Index, factory);
+        var queue = queues.Of(topic, partition.Index, sender, ids);
         return spread.TryRedirect(queues.Spread, queue, queued, call) ? queued.Response.Task : queue.AddAsync(queued);
     }
 }

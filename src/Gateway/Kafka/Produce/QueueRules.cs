@@ -25,6 +25,9 @@ internal enum NextStep
     Fail,
     Retry,
 
+    /// <summary>Retry until the deadline: the leader is only busy.</summary>
+    AwaitRoom,
+
     /// <summary>Retry when the topic's lookup and its leader agree.</summary>
     AwaitTopic,
 
@@ -41,6 +44,17 @@ internal enum NextStep
 /// </summary>
 internal static class QueueRules
 {
+    /// <summary>The longest that a batch waits, whatever its client allows.</summary>
+    public static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(5);
+
+    /// <summary>A shorter timeout would end before a paced write does, at every retry.</summary>
+    private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>The timeout of a Produce request. One that wants no response, or names no timeout, has no deadline of its own.</summary>
+    public static TimeSpan TimeoutOf(short acks, int timeoutMs) => acks == 0 || timeoutMs <= 0
+        ? MaxTimeout
+        : TimeSpan.FromMilliseconds(Math.Clamp(timeoutMs, MinTimeout.TotalMilliseconds, MaxTimeout.TotalMilliseconds));
+
     /// <summary>How many batches may be in flight: one after a failed attempt, and else as many as a leader remembers.</summary>
     public static int Window(bool isIdempotent, bool hasFailedAttempt) =>
         hasFailedAttempt ? 1 : isIdempotent ? KafkaBatch.MostUnderWay : KafkaBatch.MaxInFlightOfGateway;
@@ -75,8 +89,7 @@ internal static class QueueRules
     /// <summary>What to do after an attempt's error.</summary>
     /// <param name="error">The leader's, or that of a hold that is over.</param>
     /// <param name="ownStamp">The gateway's producer id and sequence; null if the client is idempotent.</param>
-    /// <param name="hasTimeLeft">The batch may still be held.</param>
-    public static NextStep After(ApiException error, KafkaStamp? ownStamp, bool hasTimeLeft) => error.Error.Code switch
+    public static NextStep After(ApiException error, KafkaStamp? ownStamp) => error.Error.Code switch
     {
         ApiErrorCode.NotFound => NextStep.AwaitTopic,
         ApiErrorCode.OutOfOrderSequence when ownStamp?.FirstSequence > 0 => NextStep.Renumber,
@@ -84,8 +97,10 @@ internal static class QueueRules
         // The gateway gives each of its sequences to one batch. An older leader remembers the offsets of fewer than were in flight.
         ApiErrorCode.DuplicateSequence when ownStamp is not null => NextStep.Acknowledge,
 
+        ApiErrorCode.Overloaded when error.Error.LimitName is null => NextStep.AwaitRoom,
+
         // The client would retry it too, but behind the batches that it has sent since.
-        _ when hasTimeLeft && error.ToKafka() == KafkaError.RequestTimedOut => NextStep.Retry,
+        _ when error.ToKafka() == KafkaError.RequestTimedOut => NextStep.Retry,
         _ => NextStep.Fail,
     };
 

@@ -6,6 +6,12 @@ using Baton.Kafka.Records;
 
 namespace Baton.Gateway.Kafka.Produce;
 
+/// <summary>A partition has no leader, or one that is unreachable or refuses writes.</summary>
+/// <param name="Since">When a batch first met that in this term, as a timestamp.</param>
+/// <param name="Term">The leader's term; 0 if the batch has found none.</param>
+/// <param name="Detail">The last reason, for the client.</param>
+internal sealed record Refusal(long Since, long Term, string Detail);
+
 /// <summary>A batch in a <see cref="PartitionQueue"/>.</summary>
 /// <param name="records">The batch as the client sent it.</param>
 /// <param name="arrived">When, as a timestamp.</param>
@@ -20,6 +26,9 @@ internal sealed class QueuedBatch(RecordBatch records, long arrived, KafkaCall c
     public long Arrived => arrived;
 
     public Quirks Quirks => call.Client.Quirks;
+
+    /// <summary>How long it may wait from <see cref="Arrived"/>; zero if its client's deadline passed before it was admitted.</summary>
+    public TimeSpan Timeout => call.ProduceTimeout;
 
     /// <summary>Its request has batches for other partitions too.</summary>
     public bool HasSiblings { get; init; }
@@ -47,14 +56,10 @@ internal sealed class QueuedBatch(RecordBatch records, long arrived, KafkaCall c
     public bool MayBeWritten { get; set; }
 
     /// <summary>See <see cref="QueueRules.MayFailEarly"/>.</summary>
-    public bool MayFailEarly =>
-        QueueRules.MayFailEarly(wantsResponse, IsIdempotent, MayBeWritten || Sent is not null || HasSiblings, Quirks);
+    public bool MayFailEarly => QueueRules.MayFailEarly(wantsResponse, IsIdempotent, MayBeWritten || HasSiblings, Quirks);
 
-    /// <summary>When it became its queue's oldest, as a timestamp.</summary>
-    public long OldestSince { get; set; }
-
-    /// <summary><see cref="StallGuard.OtherRequests"/> when it was queued.</summary>
-    public long OtherRequestsBefore { get; set; }
+    /// <summary>Why no leader has taken it; null while it only waits for one that is busy.</summary>
+    public Refusal? Refusal { get; set; }
 
     public TaskCompletionSource<ProducedPartition> Response { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

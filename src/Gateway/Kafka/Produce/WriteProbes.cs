@@ -91,7 +91,7 @@ internal sealed class WriteProbes(
         try
         {
             var outcome = await forwarder.HoldAsync(
-                partition.Channel, attempts.Timeout + BatchSender.Slack, AttemptAsync, attempt => attempt.Setback, ct);
+                partition.Channel, attempts.Timeout * 2, AttemptAsync, attempt => attempt.Setback, ct);
 
             // A leader before 0.5.0 rejects the probe as corrupt, which shows at least that it responds.
             return outcome.Error is { Code: not ApiErrorCode.CorruptMessage } error
@@ -108,7 +108,7 @@ internal sealed class WriteProbes(
             using var pipeline = new Pipeline(links.To(NodeConnections.PeerOf(to)), partition, to, destination, routes, time, ct);
             using var tracked = monitor.Track(to.NodeId);
             var sent = pipeline.Send(stamp: null, isPipelined: false, txnId: 0, ReadOnlyMemory<byte>.Empty);
-            var outcome = await pipeline.OutcomeAsync(sent, attempts.Timeout, holdLeft);
+            var outcome = await pipeline.OutcomeAsync(sent, holdLeft);
             ct.ThrowIfCancellationRequested();
             if (outcome.Setback is null)
             {

@@ -19,7 +19,7 @@ namespace Baton.Node.Hosting.PartitionApi;
 /// <code>
 /// a batch is   until                                             if it is cancelled     if the node stops
 /// waiting      its channel is open, and its predecessor decided  dropped                503
-/// decided      it is durable, or the log has failed              written all the same   its response is sent
+/// decided      it is durable and confirmed, or the log fails     written all the same   its response is sent
 /// </code>
 /// </remarks>
 internal sealed class ProduceHandler(
@@ -83,7 +83,7 @@ internal sealed class ProduceHandler(
             }
 
             void Deciding() => Decided(null);
-            response = new BatchResponse(await (append is null ? led.ProbeAsync(Deciding) : led.AppendAsync(append, Deciding)));
+            response = new BatchResponse(await (append is null ? led.ProbeAsync(Deciding, ct) : led.AppendAsync(append, Deciding, ct)));
         }
         catch (Exception e)
         {
@@ -136,6 +136,7 @@ internal sealed class ProduceHandler(
         if (follower.OnTerm(header.Channel, header.Term))
         {
             await channels.WaitForTermAsync(header.Channel, header.Term, stop);
+            await channels.WaitWhileOpeningAsync(header.Channel, header.Term, stop);
         }
 
         // Only a leader waits for the topic's policy.

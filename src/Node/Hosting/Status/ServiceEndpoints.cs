@@ -17,7 +17,7 @@ namespace Baton.Node.Hosting.Status;
 /// <summary>What this node cannot serve, and what the cluster cannot.</summary>
 internal static class ServiceEndpoints
 {
-    /// <summary>Jobs and transactions have metrics of their own.</summary>
+    /// <summary>Jobs, transactions and overload have metrics of their own.</summary>
     private static readonly string[] Kinds =
     [
         ServiceProblem.Channel, ServiceProblem.Group, ServiceProblem.Limit, ServiceProblem.Storage, ServiceProblem.Import,
@@ -28,6 +28,8 @@ internal static class ServiceEndpoints
         .AddSingleton<StorageProblems>()
         .AddSingleton<IProblemSource>(s => s.GetRequiredService<StorageProblems>())
         .AddSingleton<IProblemSource, PendingProblems>()
+        .AddSingleton<WriteBacklog>()
+        .AddSingleton<IProblemSource>(s => s.GetRequiredService<WriteBacklog>())
         .AddSingleton<StatusCalls>()
         .AddSingleton<SharedSurveys>()
         .AddSingleton(s => ActivatorUtilities.CreateInstance<ServiceReader>(s, s.GetRequiredService<IOptions<ClusterSettings>>().Value.Id));
@@ -39,7 +41,10 @@ internal static class ServiceEndpoints
         routes.MapGet("/status/problems", () => Results.Json(Problems().Select(p => p.Rewrite(text)), BatonJson.Options))
             .Takes(Caller.Client);
         routes.MapGet("/status/service", CheckAsync).Takes(Caller.Client);
-        routes.ServiceProvider.GetRequiredService<MetricRegistry>().Gauge(
+        var metrics = routes.ServiceProvider.GetRequiredService<MetricRegistry>();
+        var backlog = routes.ServiceProvider.GetRequiredService<WriteBacklog>();
+        metrics.Gauge("baton_node_write_backlog_seconds", "The age of the oldest queued write.", () => backlog.Oldest.TotalSeconds);
+        metrics.Gauge(
             "baton_service_problems", "What this node knows that it cannot serve, by kind.", ["kind"], () => CountByKind(Problems()));
 
         List<ServiceProblem> Problems() => [.. sources.SelectMany(s => s.Problems())];
