@@ -94,7 +94,7 @@ tests:
       - series: baton_limit_rejections_total{baton_cluster="a",limit="first"}
         values: _x30 1x10
       - series: baton_budget_wait_ratio{baton_cluster="a",budget="batches_in_flight"}
-        values: 0.9x20 0x20
+        values: 0.9x40
       - series: baton_budget_wait_ratio{baton_cluster="b",budget="batches_in_flight"}
         values: 0.1x40
       - series: baton_limit_rejections_total{baton_cluster="b",limit="first"}
