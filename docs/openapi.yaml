@@ -3754,6 +3754,7 @@ components:
         lsn: {type: integer, format: int64}
         timestamp: {type: integer, format: int64}
         sizeBytes: {type: integer, format: int64, description: 'With timestamp -2: the bytes of its segments.'}
+        isSlow: {type: boolean, description: 'With Unavailable: the lookup is still running, and a retry gets its result'}
         upgradedAt: {type: string, format: date-time, description: 'With timestamp -2, if the log was written by a version that did not
             apply topic configs: when a later version first opened it.'}
     GatewayHealth:

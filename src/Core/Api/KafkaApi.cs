@@ -96,6 +96,12 @@ public sealed record FoundOffset(string Channel, ApiErrorCode? Error, long Lsn =
     /// older records counts from then.
     /// </summary>
     public DateTimeOffset? UpgradedAt { get; init; }
+
+    /// <summary>With Unavailable: the lookup is only slow. The leader keeps it running, and a retry gets its result.</summary>
+    public bool? IsSlow { get; init; }
+
+    /// <summary>A lookup that has not finished yet.</summary>
+    public static FoundOffset Slow(string channel) => new(channel, ApiErrorCode.Unavailable) { IsSlow = true };
 }
 
 /// <summary><c>POST /channels/{channel}/messages/delete</c>.</summary>

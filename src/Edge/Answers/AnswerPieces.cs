@@ -14,11 +14,17 @@ public static class AnswerPieces
 
     /// <summary>Writes and flushes <paramref name="pieces"/>.</summary>
     /// <exception cref="TimeoutException">The receiver does not take them.</exception>
+    public static Task WritePiecesAsync(
+        this PipeWriter output, IReadOnlyList<ReadOnlyMemory<byte>> pieces, TimeProvider time, CancellationToken ct) =>
+        output.WritePiecesAsync(pieces, flush => flush.WaitAsync(MaxStall, time, ct), ct);
+
+    /// <summary>The same, but <paramref name="waitAsync"/> awaits each flush that has to wait for the receiver.</summary>
     public static async Task WritePiecesAsync(
-        this PipeWriter output, IReadOnlyList<ReadOnlyMemory<byte>> pieces, TimeProvider time, CancellationToken ct)
+        this PipeWriter output, IReadOnlyList<ReadOnlyMemory<byte>> pieces, Func<Task, Task> waitAsync, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(output);
         ArgumentNullException.ThrowIfNull(pieces);
+        ArgumentNullException.ThrowIfNull(waitAsync);
         var room = PartBytes;
         foreach (var piece in pieces)
         {
@@ -26,7 +32,7 @@ public static class AnswerPieces
             while (rest.Length > room)
             {
                 output.Write(rest.Span[..room]);
-                await FlushAsync(output, time, ct);
+                await FlushAsync(output, waitAsync, ct);
                 (rest, room) = (rest[room..], PartBytes);
             }
 
@@ -34,10 +40,10 @@ public static class AnswerPieces
             room -= rest.Length;
         }
 
-        await FlushAsync(output, time, ct);
+        await FlushAsync(output, waitAsync, ct);
     }
 
-    private static async ValueTask FlushAsync(PipeWriter output, TimeProvider time, CancellationToken ct)
+    private static async ValueTask FlushAsync(PipeWriter output, Func<Task, Task> waitAsync, CancellationToken ct)
     {
         var flushed = output.FlushAsync(ct);
         if (flushed.IsCompleted)
@@ -46,6 +52,6 @@ public static class AnswerPieces
             return;
         }
 
-        await flushed.AsTask().WaitAsync(MaxStall, time, ct);
+        await waitAsync(flushed.AsTask());
     }
 }

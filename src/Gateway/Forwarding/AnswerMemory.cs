@@ -8,10 +8,14 @@ namespace Baton.Gateway.Forwarding;
 /// </summary>
 internal sealed class AnswerMemory(long maxBytes)
 {
+    /// <summary>With a smaller share, a consumer that is behind spends its time on round trips.</summary>
+    private const int UsefulShareBytes = 256 * 1024;
+
     private readonly Lock _lock = new();
     private readonly FairScheduler<(int Bytes, TaskCompletionSource Granted)> _waiting = new();
     private long _waits;
     private long _takenBytes;
+    private bool _hasCutRead;
 
     public long TakenBytes => Volatile.Read(ref _takenBytes);
 
@@ -30,6 +34,29 @@ internal sealed class AnswerMemory(long maxBytes)
         }
     }
 
+    /// <summary>A fetch waits for room, or has had to leave records behind for lack of a useful share.</summary>
+    public bool IsExhausted
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _waiting.Count > 0 || _hasCutRead;
+            }
+        }
+    }
+
+    private bool HasUsefulShare => !IsScarce || ShareBytes >= UsefulShareBytes;
+
+    /// <summary>A read has found more records than its share had room for.</summary>
+    public void OnReadCut()
+    {
+        lock (_lock)
+        {
+            _hasCutRead = !HasUsefulShare;
+        }
+    }
+
     /// <summary>Takes <see cref="ShareBytes"/> for a read of unknown size, without waiting.</summary>
     public int TakeShare(int mostBytes, int leastBytes)
     {
@@ -41,12 +68,15 @@ internal sealed class AnswerMemory(long maxBytes)
         }
     }
 
-    /// <summary>Takes <paramref name="bytes"/>, where there is room for them and nobody waits.</summary>
+    /// <summary>
+    /// Takes <paramref name="bytes"/> for a response that could also be streamed. Half of the budget stays free, so HTTP clients that do
+    /// not read cannot keep out fetches.
+    /// </summary>
     public bool TryTake(int bytes)
     {
         lock (_lock)
         {
-            var fits = _waiting.Count == 0 && _takenBytes + bytes <= maxBytes;
+            var fits = _waiting.Count == 0 && _takenBytes + bytes <= maxBytes / 2;
             _takenBytes += fits ? bytes : 0;
             return fits;
         }
@@ -97,6 +127,7 @@ internal sealed class AnswerMemory(long maxBytes)
             {
                 _takenBytes -= bytes;
                 Grant();
+                _hasCutRead &= !HasUsefulShare;
             }
         }
     }

@@ -31,7 +31,14 @@ internal sealed class Attempts(
     /// <summary><c>Gateway:AttemptTimeoutMs</c>.</summary>
     public TimeSpan Timeout => _timeout;
 
-    /// <summary>One attempt.</summary>
+    /// <summary><c>Gateway:HoldMs</c>.</summary>
+    public TimeSpan HoldTime { get; } = TimeSpan.FromMilliseconds(settings.Value.HoldMs);
+
+    /// <summary>Starts the <see cref="CallTimer"/> of a call to a node.</summary>
+    public CallTimer StartTimer(string nodeId, TimeSpan firstCheck, TimeSpan timeout) =>
+        new(() => monitor.IsSilent(nodeId, _timeout < HoldTime ? _timeout : HoldTime), firstCheck, timeout, time);
+
+    /// <summary>One attempt. While its node responds, only its timeout, a closed connection or a new term ends it.</summary>
     /// <param name="request">What is sent.</param>
     /// <param name="stamp">The stamp that goes with it, if any.</param>
     /// <param name="leader">Whom to.</param>
@@ -82,10 +89,9 @@ internal sealed class Attempts(
         CancellationToken ct)
     {
         var waits = waitLeft > TimeSpan.Zero;
-        var limit = waitLeft + _timeout + request.Slack;
-        var isCutShort = mostLeft < limit;
-        limit = isCutShort ? mostLeft : limit;
-        var attempt = new Deadline(limit > TimeSpan.Zero ? limit : TimeSpan.Zero, time, ct, waits ? stopping.Token : default);
+        var silenceReason = RetryReason.HoldOver;
+        using var timer = StartTimer(leader.NodeId, mostLeft, waitLeft + request.Timeout);
+        var attempt = new Deadline(System.Threading.Timeout.InfiniteTimeSpan, time, ct, timer.Token, waits ? stopping.Token : default);
 
         // What may not be sent twice is not given up for another leader: its own may still answer.
         var watch = request.IsRepeatable
@@ -98,8 +104,16 @@ internal sealed class Attempts(
             var http = nodes.Http(peer);
             using var message = Message(request, http, stamp, leader, waitLeft, isFirst);
             using var tracked = monitor.Track(leader.NodeId);
-            response = (request.IsOfHttpClient ? null : await HttpCalls.SendAsync(nodes.Links, peer, message, attempt.Token))
-                ?? await http.SendAsync(message, attempt.Token);
+            response = request.IsOfHttpClient ? null : await HttpCalls.SendAsync(nodes.Links, peer, message, attempt.Token);
+
+            // A link ends by itself when its node goes silent. An HTTP connection does not.
+            if (response is null && waitLeft + _timeout + request.Slack is var limit && limit <= mostLeft)
+            {
+                silenceReason = RetryReason.AttemptTimeout;
+                timer.CheckAfter(limit);
+            }
+
+            response ??= await http.SendAsync(message, attempt.Token);
             tracked.Responded();
             var answer = await NodeAnswer.ReadAsync(response, memory, attempt, _timeout, time);
             if (answer.Status is not (HttpStatusCode.MisdirectedRequest or HttpStatusCode.ServiceUnavailable))
@@ -120,8 +134,7 @@ internal sealed class Attempts(
             ct.ThrowIfCancellationRequested();
             return watch?.Left == true ? AttemptResult.Of(RetryReason.RouteChanged, $"node {leader.NodeId} is no longer the leader")
                 : waits && stopping.Token.IsCancellationRequested ? AttemptResult.Of(RetryReason.Stopping, "the gateway is stopping")
-                : AttemptResult.Of(
-                    isCutShort ? RetryReason.HoldOver : RetryReason.AttemptTimeout, $"the request to node {leader.NodeId} timed out");
+                : AttemptResult.Of(timer.IsSlow ? RetryReason.Slow : silenceReason, $"the request to node {leader.NodeId} timed out");
         }
         catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException)
         {

@@ -18,10 +18,19 @@ internal sealed record ForwardedRequest(HttpMethod Method, string? Channel, stri
 
     private const string WaitMs = "waitMs";
 
+    /// <summary>How long a slow leader is waited for. Many clients give up after 30 s, and then learn no reason.</summary>
+    public static readonly TimeSpan MaxTimeout = TimeSpan.FromSeconds(25);
+
+    /// <summary>How long a leader that responds may work on it, besides its wait. It counts only if it is longer than the hold.</summary>
+    public TimeSpan Timeout { get; init; }
+
+    /// <summary>Is called if it fails because its leader is missing, unreachable or says that it is unavailable.</summary>
+    public Action? OnOutage { get; init; }
+
     /// <summary>How long it asks to wait for something to show.</summary>
     public TimeSpan Wait { get; init; } = Method == HttpMethod.Get ? WaitOf(Query) : TimeSpan.Zero;
 
-    /// <summary>How much longer than at others a node may be at work on it.</summary>
+    /// <summary>How much longer than others it waits for a silent node, if it is not sent on a link.</summary>
     public TimeSpan Slack { get; init; }
 
     /// <summary>The caller's Authorization header, with a password or a token. The node gets it instead of the gateway's secret.</summary>

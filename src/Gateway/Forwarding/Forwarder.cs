@@ -36,14 +36,34 @@ internal sealed class Forwarder(
     public async Task<NodeAnswer> AnswerAsync(ForwardedRequest request, TimeSpan most, CancellationToken aborted)
     {
         using var hold = new Hold(held, demand, request.Wait, most, stopping, time, aborted);
-        var isFirst = true;
-        return (await RetryAsync(request.Channel, request, hold, SendAsync, result => result.Setback)).Answer!;
-
-        Task<AttemptResult> SendAsync(RouteEntry to, Destination destination, string? stamp)
+        RouteEntry? previous = null;
+        var isSlow = false;
+        try
         {
-            var sending = attempts.SendAsync(request, stamp, to, destination, hold.WaitLeft, isFirst, hold.Left, aborted);
-            isFirst = false;
-            return sending;
+            return (await RetryAsync(request.Channel, request, hold, SendAsync, result => result.Setback)).Answer!;
+        }
+        catch (ApiException e) when (e.Error.Code == ApiErrorCode.Unavailable && !isSlow)
+        {
+            request.OnOutage?.Invoke();
+            throw;
+        }
+
+        async Task<AttemptResult> SendAsync(RouteEntry to, Destination destination, string? stamp)
+        {
+            var waitLeft = hold.WaitLeft;
+            var dueAt = hold.Elapsed + waitLeft;
+            var rest = request with { Timeout = request.Wait + request.Timeout - dueAt };
+            var result = await attempts.SendAsync(rest, stamp, to, destination, waitLeft, isFirst: previous is null, hold.Left, aborted);
+            if (to != previous && result.Setback?.Reason is RetryReason.RouteChanged or RetryReason.Reset or RetryReason.NotLeader)
+            {
+                // A request that was queued at a slow leader is still held through that leader's failover.
+                hold.Extend(hold.Elapsed - dueAt, request.Timeout);
+            }
+
+            // A retry at the same leader may have had only a moment, so the failure before it counts.
+            isSlow = result.Setback?.Reason == RetryReason.Slow && to != previous;
+            previous = to;
+            return result;
         }
     }
 
@@ -63,6 +83,22 @@ internal sealed class Forwarder(
     {
         using var hold = new Hold(held, demand, TimeSpan.Zero, most, stopping, time, aborted);
         return await RetryAsync(channel, request: null, hold, (to, destination, _) => attemptAsync(to, destination, hold.Left), setbackOf);
+    }
+
+    /// <summary>Whether a leader takes a request without side effects within <c>Gateway:HoldMs</c>. It may be slow or reject it.</summary>
+    public async Task<bool> IsAvailableAsync(ForwardedRequest probe, CancellationToken ct)
+    {
+        var isOutage = false;
+        try
+        {
+            using var response = await AnswerAsync(probe with { OnOutage = () => isOutage = true }, attempts.HoldTime, ct);
+            return true;
+        }
+        catch (ApiException e)
+        {
+            // Overloaded: the probe had to be held, and found no room.
+            return !isOutage && e.Error.Code != ApiErrorCode.Overloaded;
+        }
     }
 
     private async Task<T> RetryAsync<T>(
@@ -148,7 +184,7 @@ internal sealed class Forwarder(
                 }
 
                 hint = After(setback, to, destination, request);
-                if (setback.Reason == RetryReason.HoldOver)
+                if (setback.Reason is RetryReason.HoldOver or RetryReason.Slow)
                 {
                     hold.AtLast(setback.Detail);
                 }
@@ -187,7 +223,7 @@ internal sealed class Forwarder(
             return new RouteEntry(named.Endpoint, named.NodeId, named.Term, routes.IncarnationOf(named.NodeId));
         }
 
-        if (setback.Reason is not (RetryReason.RouteChanged or RetryReason.Stopping))
+        if (setback.Reason.IsLeaderFailure())
         {
             destination.Turns.Close();
         }

@@ -17,6 +17,7 @@ internal sealed class Hold(
     : IDisposable
 {
     private readonly long _began = time.GetTimestamp();
+    private TimeSpan _extension;
     private bool _isHeld;
     private bool _wantsRoute;
     private string _reason = "";
@@ -38,10 +39,14 @@ internal sealed class Hold(
     {
         get
         {
-            var left = wait + most - Elapsed;
+            var left = wait + most + _extension - Elapsed;
             return stopping.Since is { } since && most - time.GetElapsedTime(since) is var last && last < left ? last : left;
         }
     }
+
+    /// <summary>Leaves out time that the request has spent at a leader, as far as its <paramref name="timeout"/> allows.</summary>
+    public void Extend(TimeSpan spent, TimeSpan timeout) =>
+        _extension = TimeSpan.FromTicks(Math.Max(_extension.Ticks, Math.Min((_extension + spent).Ticks, (timeout - most).Ticks)));
 
     /// <summary>Why it is held now.</summary>
     public void Because(string reason) => _reason = reason;

@@ -10,13 +10,13 @@ namespace Baton.Gateway.Forwarding;
 /// <summary>Asks the leader of a channel, or without one that of the catalogue, as an HTTP client of this gateway does.</summary>
 internal sealed class LeaderCalls(Forwarder forwarder, Outages outages, IOptions<GatewaySettings> settings)
 {
-    /// <summary>A read of the metadata was held in vain, and none has succeeded since. A caller that can do without one does.</summary>
+    /// <summary>A read has found the metadata unavailable, and none has succeeded since. Callers do without it if they can.</summary>
     public bool IsMetadataUnavailable => outages.Since(OutageKind.MetadataReads, MetadataChannel.Name) is not null;
 
     /// <summary>How long a call is held; null for <c>Gateway:HoldMs</c>.</summary>
     private TimeSpan? Hold { get; init; }
 
-    /// <summary>How much longer than <c>Gateway:AttemptTimeoutMs</c> a node may work on a POST.</summary>
+    /// <summary>The <see cref="ForwardedRequest.Slack"/> of a POST.</summary>
     private TimeSpan Slack { get; init; }
 
     /// <summary>The topic that the channel must carry.</summary>
@@ -33,16 +33,9 @@ internal sealed class LeaderCalls(Forwarder forwarder, Outages outages, IOptions
     public async Task<T?> GetAsync<T>(string? channel, string path, QueryString query, CancellationToken ct)
         where T : class
     {
-        try
-        {
-            using var answer = await AskAsync(GetOf(channel, path, query), ct);
-            return answer.Status == HttpStatusCode.NotFound ? null : await ReadAsync<T>(answer, ct);
-        }
-        catch (ApiException e) when (e.Error.Code == ApiErrorCode.Unavailable && channel is null && Hold is null)
-        {
-            outages.Begin(OutageKind.MetadataReads, MetadataChannel.Name, ServesMetadataAsync);
-            throw;
-        }
+        var request = GetOf(channel, path, query) with { OnOutage = channel is null && Hold is null ? BeginMetadataOutage : null };
+        using var answer = await AskAsync(request, ct);
+        return answer.Status == HttpStatusCode.NotFound ? null : await ReadAsync<T>(answer, ct);
     }
 
     /// <summary>The answer to <paramref name="body"/>, which may be sent more than once: an append gets a stamp for that.</summary>
@@ -63,18 +56,11 @@ internal sealed class LeaderCalls(Forwarder forwarder, Outages outages, IOptions
     private static ForwardedRequest GetOf(string? channel, string path, QueryString query) =>
         new(HttpMethod.Get, channel, path, query, new RepeatableBody(ReadOnlyMemory<byte>.Empty, null));
 
-    private async Task<bool> ServesMetadataAsync(CancellationToken ct)
+    private void BeginMetadataOutage()
     {
-        try
-        {
-            // The page behind the last topic is empty.
-            using var answer = await AskAsync(GetOf(null, "/metadata/topics", QueryString.Create("after", "~")), ct);
-            return true;
-        }
-        catch (ApiException)
-        {
-            return false;
-        }
+        // The page behind the last topic is empty.
+        var probe = GetOf(null, "/metadata/topics", QueryString.Create("after", "~"));
+        outages.Begin(OutageKind.MetadataReads, MetadataChannel.Name, ct => forwarder.IsAvailableAsync(probe, ct));
     }
 
     private Task<NodeAnswer> AskAsync(ForwardedRequest request, CancellationToken ct) =>

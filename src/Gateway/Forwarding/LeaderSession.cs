@@ -21,7 +21,7 @@ internal sealed record KnownEnds(FetchedChannel Found, bool IsWatched, Destinati
 /// a channel changes                      that channel's               those that wait for it
 /// changes are missing, or a new session  all of the node's            all
 /// a call fails                           all of the node's            all, once the node responds to a poll
-/// a call is cancelled                    none                         none: the next response repeats its changes
+/// a call is cancelled, or is too slow    none                         none: the next response repeats its changes
 /// </code>
 /// </summary>
 internal sealed class LeaderSession(
@@ -59,8 +59,9 @@ internal sealed class LeaderSession(
     public async Task<SessionResponse?> SendAsync(FetchRequest fetch, int roomBytes, CancellationToken left, CancellationToken ct)
     {
         var (leader, sentAt) = (node.Leader!, time.GetTimestamp());
-        using var timeout = new CancellationTokenSource(attempts.Timeout + TimeSpan.FromMilliseconds(fetch.WaitMs), time);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, left, ct);
+        var firstCheck = attempts.HoldTime + TimeSpan.FromMilliseconds(fetch.WaitMs);
+        using var timer = attempts.StartTimer(leader.NodeId, firstCheck, ForwardedRequest.MaxTimeout);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, left, ct);
         using var tracked = monitor.Track(leader.NodeId);
         SessionRequest request;
         lock (_gate)
@@ -87,9 +88,9 @@ internal sealed class LeaderSession(
         }
         catch (Exception e) when (e is not ApiException)
         {
-            if (!left.IsCancellationRequested && !ct.IsCancellationRequested)
+            if (!left.IsCancellationRequested && !ct.IsCancellationRequested && !timer.IsSlow)
             {
-                Fail(timeout.IsCancellationRequested
+                Fail(timer.Token.IsCancellationRequested
                     ? new Setback(RetryReason.AttemptTimeout, $"the request to node {leader.NodeId} timed out", null)
                     : AttemptFault.Of(e, leader.NodeId).Setback!);
             }

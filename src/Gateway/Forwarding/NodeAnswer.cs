@@ -167,7 +167,6 @@ internal sealed class NodeAnswer : IDisposable
             if (_length == _buffer.Length && !TryGrow(isWhole))
             {
                 // It takes what its client takes to take it.
-                _attempt.Restart(Timeout.InfiniteTimeSpan);
                 _rest = stream;
                 return;
             }

@@ -23,6 +23,7 @@ internal sealed class ClientForwarder(Forwarder forwarder, IOptions<GatewaySetti
             {
                 UserAuthorization = user,
                 IsOfHttpClient = true,
+                Timeout = request.Channel is not null || request.IsAppend ? ForwardedRequest.MaxTimeout : TimeSpan.Zero,
                 NeedsRightsCheck = user is not null && request.Channel is { } channel && !context.IsKnownToHave(RightToSee(channel)),
             };
             using var answer = await (paths?.AnswerAsync(ofCaller, hold, aborted) ?? forwarder.AnswerAsync(ofCaller, hold, aborted));

@@ -62,7 +62,7 @@ internal static class MessageEndpoints
     }
 
     private static ForwardedRequest OfCaller(ForwardedRequest request, HttpContext context) =>
-        request with { UserAuthorization = context.UserAuthorization(), IsOfHttpClient = true };
+        request with { UserAuthorization = context.UserAuthorization(), IsOfHttpClient = true, Timeout = ForwardedRequest.MaxTimeout };
 
     private static int IndexOf(string partition) => int.TryParse(partition, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
         ? index

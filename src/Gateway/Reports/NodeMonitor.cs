@@ -48,24 +48,34 @@ internal sealed class NodeMonitor(
         {
             lock (_lock)
             {
-                return (_tickDueFrom is { } from && time.GetElapsedTime(from) > Stall)
-                    || _detector.Pings.TimeoutAt(Now) > PingWitness.MaxTimeout / 2;
+                return IsHeldUp || _detector.Pings.TimeoutAt(Now) > PingWitness.MaxTimeout / 2;
             }
         }
     }
+
+    private bool IsHeldUp => _tickDueFrom is { } from && time.GetElapsedTime(from) > Stall;
 
     private TimeSpan Now => time.GetElapsedTime(0);
 
     /// <summary>A request to the node is in flight until the result is disposed of.</summary>
     public TrackedRequest Track(string nodeId)
     {
-        var traffic = _traffic.GetOrAdd(nodeId, static _ => new NodeTraffic());
+        var traffic = _traffic.GetOrAdd(nodeId, static (_, clock) => new NodeTraffic(clock), time);
         if (traffic.Begin())
         {
             _wake.Writer.TryWrite(true);
         }
 
         return new TrackedRequest(traffic);
+    }
+
+    /// <summary>Whether the node has responded to no request and no ping for this long, although this gateway was running.</summary>
+    public bool IsSilent(string nodeId, TimeSpan span)
+    {
+        lock (_lock)
+        {
+            return _traffic.GetValueOrDefault(nodeId)?.WasHeardWithin(span) != true && !IsHeldUp;
+        }
     }
 
     /// <summary>An attempt has failed. A connection that was refused or reset needs no witness.</summary>
@@ -162,6 +172,11 @@ internal sealed class NodeMonitor(
     {
         using var end = new Deadline(PingWitness.MaxTimeout, time, ct, node.Left);
         var result = await client.PingAsync(node.Leader!, end.Token);
+        if (result == ProbeResult.Reachable)
+        {
+            _traffic.GetValueOrDefault(node.Leader!.NodeId)?.Heard();
+        }
+
         lock (_lock)
         {
             if (node.Left.IsCancellationRequested)

@@ -26,11 +26,14 @@ internal enum RetryReason
     /// <summary>What came is no HTTP answer that can be read. Whoever sent it lives.</summary>
     Unreadable,
 
-    /// <summary>No answer within <c>Gateway:AttemptTimeoutMs</c>.</summary>
+    /// <summary>The link has gone silent, or the node has for <c>Gateway:AttemptTimeoutMs</c>.</summary>
     AttemptTimeout,
 
     /// <summary>No answer within what was left of the time that the request may be held. This gateway ended it, and nothing is known of the node.</summary>
     HoldOver,
+
+    /// <summary>The request's time is over, but its node responds to pings or to other requests.</summary>
+    Slow,
 
     /// <summary>The route gives the channel another leader: whatever this one would still answer, the other must confirm.</summary>
     RouteChanged,
@@ -55,7 +58,11 @@ internal static class RetryReasons
     /// <summary>Whether what was asked may have been done: by the node, or by another of the cluster that has its address.</summary>
     public static bool MayBeDone(this RetryReason reason) =>
         reason is RetryReason.Reset or RetryReason.Stranger or RetryReason.Unreadable or RetryReason.AttemptTimeout
-        or RetryReason.HoldOver or RetryReason.RouteChanged or RetryReason.Unavailable or RetryReason.Stopping;
+        or RetryReason.HoldOver or RetryReason.Slow or RetryReason.RouteChanged or RetryReason.Unavailable or RetryReason.Stopping;
+
+    /// <summary>Whether the leader has failed, so that its other requests back off. Otherwise the gateway ended the attempt.</summary>
+    public static bool IsLeaderFailure(this RetryReason reason) =>
+        reason is not (RetryReason.RouteChanged or RetryReason.Stopping or RetryReason.HoldOver or RetryReason.Slow);
 
     /// <summary>Its name among the metrics.</summary>
     public static string Label(this RetryReason reason) => reason switch
@@ -68,7 +75,7 @@ internal static class RetryReasons
         RetryReason.Stranger => "stranger",
         RetryReason.Unreadable => "unreadable",
         RetryReason.AttemptTimeout => "attemptTimeout",
-        RetryReason.HoldOver => "holdOver",
+        RetryReason.HoldOver or RetryReason.Slow => "holdOver",
         RetryReason.RouteChanged => "routeChanged",
         RetryReason.NotLeader => "notLeader",
         RetryReason.Unavailable => "unavailable",

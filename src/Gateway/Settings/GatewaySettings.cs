@@ -28,8 +28,8 @@ internal sealed class GatewaySettings
     public int HoldMs { get; set; } = 5_000;
 
     /// <summary>
-    /// Milliseconds that one attempt at a node may take, beside what a read asks to wait; then it is given up and made again. Longer than <c>Node:OpenWaitMs</c> and a slow write to the storage, or appends are sent
-    /// over and over to a node that is at work on them; shorter leaves a node that hangs sooner.
+    /// Milliseconds that a node may respond to nothing, not even to pings, before an HTTP request to it is sent again. It is also part of
+    /// a link's silence timeout, and a fetch waits this long for memory.
     /// </summary>
     public int AttemptTimeoutMs { get; set; } = 2_000;
 

@@ -21,13 +21,6 @@ internal static class ResponseFaults
     public static async Task LoseRequestAsync(HttpContext http, RequestDelegate _) =>
         await Task.Delay(Timeout.InfiniteTimeSpan, http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    /// <summary>The program serves the request, and the caller gets no response.</summary>
-    public static async Task LoseResponseAsync(HttpContext http, RequestDelegate next)
-    {
-        await CaptureAsync(http, next);
-        await LoseRequestAsync(http, next);
-    }
-
     /// <summary>The program serves the request, and the connection is reset before the response.</summary>
     public static async Task ResetBeforeResponseAsync(HttpContext http, RequestDelegate next)
     {

@@ -84,7 +84,8 @@ public sealed class FetchProgressTests(NodeFixture fixture) : IClassFixture<Node
         storage.Held = new(TaskCreationOptions.RunContinuationsAsynchronously);
         var withoutTerm = TestNode.OkAsync<OffsetsAnswer>(node.PostAsync("channels/offsets", new OffsetsRequest([new(slow, 1)])));
         await Eventually.HoldsAsync(async () => await FetchAsync() is [{ Error: ApiErrorCode.Unavailable }, { Bytes: > 0 }], "a fetch");
-        await Eventually.HoldsAsync(async () => await LookUpAsync() is [{ Error: ApiErrorCode.Unavailable }, { Lsn: 1 }], "a lookup");
+        await Eventually.HoldsAsync(
+            async () => await LookUpAsync() is [{ Error: ApiErrorCode.Unavailable, IsSlow: true }, { Lsn: 1 }], "a lookup");
 
         storage.Held.SetResult();
 

@@ -161,7 +161,13 @@ internal sealed class PendingFetch(
             stale[0].Fetch.HasMore = response?.NeededBytes > 0;
         }
 
-        if (response is null || response.Reads.Any(read => read.Found.Error == ApiErrorCode.NotLeader))
+        if (share < Math.Min(TailBytes, request.MaxBytes) && response?.Reads.Any(read => read.Found.HasMore) == true)
+        {
+            memory.OnReadCut();
+        }
+
+        // A leader that is only slow or overloaded needs no newer route, for which nodes would poll the storage.
+        if (response?.Reads.Any(read => read.Found.Error == ApiErrorCode.NotLeader) ?? stale[0].Session.IsDown(isLastAttempt: false))
         {
             _lacksLeader = true;
         }

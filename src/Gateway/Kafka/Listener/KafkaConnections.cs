@@ -1,10 +1,7 @@
-using System.Buffers.Binary;
-using System.IO.Pipelines;
 using System.Net;
 using System.Threading.Channels;
 using Baton.Core.Api;
 using Baton.Core.Ids;
-using Baton.Edge.Answers;
 using Baton.Edge.Bodies;
 using Baton.Edge.Limits;
 using Baton.Edge.Listeners;
@@ -26,6 +23,7 @@ namespace Baton.Gateway.Kafka.Listener;
 /// </summary>
 internal sealed partial class KafkaConnections(
     RequestAnswers answers,
+    ResponseWriter responses,
     LoginSecrets secrets,
     OpenConnections open,
     BodyBudget budget,
@@ -91,7 +89,7 @@ internal sealed partial class KafkaConnections(
         using var gone = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, client.Disconnected, broken.Token);
         var underWay = Channel.CreateBounded<Task<KafkaCall>>(MaxUnderWay);
         metrics.KafkaClients(1);
-        var sending = SendAsync(connection.Transport.Output, underWay.Reader, client, activity, broken, gone.Token);
+        var sending = SendAsync(connection, underWay.Reader, client, activity, broken, gone.Token);
         using var noMoreRequests = CancellationTokenSource.CreateLinkedTokenSource(broken.Token, client.Closing);
         var watching = CloseWhenRevokedAsync(connection, client, noMoreRequests, broken.Token);
         try
@@ -196,7 +194,7 @@ internal sealed partial class KafkaConnections(
     }
 
     private async Task SendAsync(
-        PipeWriter output,
+        ConnectionContext connection,
         ChannelReader<Task<KafkaCall>> underWay,
         KafkaClient client,
         ConnectionActivity activity,
@@ -211,7 +209,7 @@ internal sealed partial class KafkaConnections(
                 using var call = await next;
                 if (!gone.IsCancellationRequested && call.Answer.Count > 0)
                 {
-                    await WriteAsync(output, call.Answer, gone);
+                    await responses.WriteAsync(connection, call.Answer, gone);
                 }
             }
             catch (Exception e) when (e is OperationCanceledException or IOException or ConnectionAbortedException
@@ -248,13 +246,6 @@ internal sealed partial class KafkaConnections(
         {
             LogRefused(log, client.Host, cause.Message);
         }
-    }
-
-    private Task WriteAsync(PipeWriter output, IReadOnlyList<ReadOnlyMemory<byte>> answer, CancellationToken gone)
-    {
-        BinaryPrimitives.WriteInt32BigEndian(output.GetSpan(sizeof(int)), answer.Sum(p => p.Length));
-        output.Advance(sizeof(int));
-        return output.WritePiecesAsync(answer, time, gone);
     }
 
     [LoggerMessage(

@@ -128,6 +128,7 @@ internal static partial class KafkaDoor
         services.AddSingleton<AclsHandler>();
         services.AddSingleton<ScramCredentialsHandler>();
         services.AddSingleton<RequestAnswers>();
+        services.AddSingleton<ResponseWriter>();
     }
 
     private static void Open(ListenOptions listen)

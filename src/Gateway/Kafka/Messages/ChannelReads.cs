@@ -38,11 +38,11 @@ internal sealed class ChannelReads(
 
     /// <summary>
     /// The results, in order; null where no leader has given one, <c>Gateway:HoldMs</c> after the last result of any. Such a channel is not
-    /// waited for again until it has recovered.
+    /// waited for again until it has recovered. A lookup that is only slow gets <see cref="ForwardedRequest.MaxTimeout"/> every time.
     /// </summary>
     /// <param name="wanted">The lookups.</param>
     /// <param name="isolation">What counts as a channel's end.</param>
-    /// <param name="delaysFetches">The connection also fetches, so the wait ends with the stall timeout.</param>
+    /// <param name="delaysFetches">The connection also fetches, so the stall timeout ends the wait.</param>
     /// <param name="ct">The client has gone.</param>
     /// <exception cref="ApiException">A leader rejects the request.</exception>
     public async Task<FoundOffset?[]> LookUpAsync(
@@ -53,7 +53,7 @@ internal sealed class ChannelReads(
         var offsets = await HoldAsync(asked.ConvertAll(w => w.Item), isolation, delaysFetches, ct);
         foreach (var ((index, lookup), offset) in asked.Zip(offsets))
         {
-            found[index] = offset;
+            found[index] = IsResult(offset) ? offset : null;
             if (offset is null)
             {
                 var probe = lookup with { Timestamp = ChannelTime.Latest };
@@ -77,6 +77,16 @@ internal sealed class ChannelReads(
         }
     }
 
+    private static bool IsResult(FoundOffset? offset) => offset is { Error: null or ApiErrorCode.CorruptMessage or ApiErrorCode.NotFound };
+
+    private static bool IsSlow(FoundOffset? offset) => offset is { IsSlow: true };
+
+    private static OffsetsAnswer AllSlow(OffsetsRequest request) =>
+        new([.. request.Channels!.Select(lookup => FoundOffset.Slow(lookup.Channel))]);
+
+    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    /// <summary>For each lookup its result, or that it is slow; null if its channel is unavailable.</summary>
     private async Task<FoundOffset?[]> HoldAsync(List<ChannelTime> wanted, Isolation isolation, bool delaysFetches, CancellationToken ct)
     {
         var (hold, stall) = (TimeSpan.FromMilliseconds(settings.Value.HoldMs), settings.Value.StallTimeout());
@@ -87,25 +97,32 @@ internal sealed class ChannelReads(
         {
             while (true)
             {
+                // A lookup is slow only for as long as its leader says so.
+                found = Array.ConvertAll(found, offset => IsResult(offset) ? offset : null);
                 var byLeader = wanted.Select((w, i) => (Index: i, Route: routes.Find(w.Channel)!))
                     .Where(w => found[w.Index] is null && w.Route?.Leader is not null)
                     .GroupBy(w => w.Route.Leader!.NodeId, StringComparer.Ordinal);
                 await Task.WhenAll(byLeader.SelectMany(ofNode => ofNode.Chunk(FetchRequest.MaxChannels)).Select(AskAsync));
-                var delaysOthers = delaysFetches || Array.Exists(found, offset => offset is not null);
-                left = Left(progressedAt, (delaysOthers && stall < hold ? stall : hold) + ReadTimeOf(wanted));
-                if (Array.TrueForAll(found, offset => offset is not null) || left == TimeSpan.Zero)
+                var timeout = delaysFetches || Array.Exists(found, IsResult) ? Min(stall, hold) : hold;
+                if (!delaysFetches && Array.Exists(found, IsSlow) && timeout < ForwardedRequest.MaxTimeout)
+                {
+                    timeout = ForwardedRequest.MaxTimeout;
+                }
+
+                left = Left(progressedAt, timeout + ReadTimeOf(wanted));
+                if (Array.TrueForAll(found, IsResult) || left == TimeSpan.Zero)
                 {
                     return found;
                 }
 
-                // A leader has not responded, is slow, or does not lead any more.
-                if (!wantsRoute)
+                // A leader has not responded, or does not lead any more.
+                if (!wantsRoute && Array.Exists(found, offset => offset is null))
                 {
                     demand.Enter();
                     wantsRoute = true;
                 }
 
-                await Task.Delay(left < Pause ? left : Pause, time, ct);
+                await Task.Delay(Min(left, Pause), time, ct);
             }
         }
         finally
@@ -119,11 +136,12 @@ internal sealed class ChannelReads(
         async Task AskAsync((int Index, Destination Route)[] asked)
         {
             var body = new OffsetsRequest([.. asked.Select(w => wanted[w.Index] with { Term = w.Route.Leader!.Term })], isolation);
-            foreach (var ((index, _), offset) in asked.Zip((await SendAsync(asked[0].Route, body, left, ct))?.Channels ?? []))
+            var holdLeft = Min(left, Min(stall, hold));
+            foreach (var ((index, _), offset) in asked.Zip((await SendAsync(asked[0].Route, body, holdLeft, ct))?.Channels ?? []))
             {
-                if (offset.Error is null or ApiErrorCode.CorruptMessage or ApiErrorCode.NotFound)
+                found[index] = IsResult(offset) || IsSlow(offset) ? offset : null;
+                if (IsResult(offset))
                 {
-                    found[index] = offset;
                     Volatile.Write(ref progressedAt, time.GetTimestamp());
                 }
             }
@@ -152,6 +170,7 @@ internal sealed class ChannelReads(
                 JsonSerializer.SerializeToUtf8Bytes(body, BatonJson.Options), "application/json"))
         {
             TopicIds = [.. body.Channels!.Select(c => c.TopicId)],
+            Timeout = ForwardedRequest.MaxTimeout,
         };
 
         // The terms are in the body, one a channel.
@@ -159,19 +178,19 @@ internal sealed class ChannelReads(
             request, null, destination.Leader! with { Term = 0 }, destination, wait, isFirst: true, holdLeft, ct);
         if (answer is null)
         {
-            if (setback!.Reason is not (RetryReason.RouteChanged or RetryReason.Stopping))
+            if (setback!.Reason.IsLeaderFailure())
             {
                 destination.Turns.Close();
             }
 
-            return null;
+            return setback.Reason == RetryReason.Slow ? AllSlow(body) : null;
         }
 
         destination.Turns.Open();
         using var response = answer;
         if (response.Status == HttpStatusCode.TooManyRequests || response.Status >= HttpStatusCode.InternalServerError)
         {
-            return null;
+            return response.Status == HttpStatusCode.TooManyRequests ? AllSlow(body) : null;
         }
 
         response.ThrowIfRefused();

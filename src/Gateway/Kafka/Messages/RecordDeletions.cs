@@ -1,16 +1,28 @@
+using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Topics;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Mirror;
-using Baton.Gateway.Kafka.Produce;
 using Baton.Gateway.Metadata;
+using Baton.Gateway.Routing;
+using Baton.Gateway.Settings;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
+using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka.Messages;
 
 /// <summary>Moves the beginnings of partitions on, for admin clients and for stream processors that clear what they have read.</summary>
-internal sealed class RecordDeletions(TopicDirectory topics, OffsetLists offsets, LeaderCalls leaders, WriteProbes probes, Brokers brokers)
+internal sealed class RecordDeletions(
+    TopicDirectory topics,
+    OffsetLists offsets,
+    Forwarder forwarder,
+    RouteTable routes,
+    Outages outages,
+    Brokers brokers,
+    Redirects redirects,
+    IOptions<GatewaySettings> settings,
+    TimeProvider time)
 {
     /// <summary>The offset that stands for a partition's end.</summary>
     private const long End = -1;
@@ -20,6 +32,8 @@ internal sealed class RecordDeletions(TopicDirectory topics, OffsetLists offsets
 
     public async Task<DeleteRecordsResponse> AnswerAsync(DeleteRecordsRequest request, CancellationToken ct)
     {
+        var began = time.GetTimestamp();
+        var timeout = TimeSpan.FromMilliseconds(Math.Min(request.TimeoutMs, ForwardedRequest.MaxTimeout.TotalMilliseconds));
         var asked = request.Topics.SelectMany(t => t.Partitions.Select(p => (Topic: t.Name, Partition: p))).ToList();
 
         // One lookup for each topic, since its response lists all partitions.
@@ -31,7 +45,7 @@ internal sealed class RecordDeletions(TopicDirectory topics, OffsetLists offsets
 
         var deleted = new DeletedRecordsPartition[asked.Count];
         await Task.WhenAll(Enumerable.Range(0, asked.Count)
-            .GroupBy(i => probes.LeaderOf(asked[i].Topic, asked[i].Partition.Index), StringComparer.Ordinal)
+            .GroupBy(i => LeaderOf(asked[i].Topic, asked[i].Partition.Index), StringComparer.Ordinal)
             .Select(DeleteAtLeaderAsync));
 
         var results = new Queue<DeletedRecordsPartition>(deleted);
@@ -45,25 +59,43 @@ internal sealed class RecordDeletions(TopicDirectory topics, OffsetLists offsets
             return Parallel.ForEachAsync(indexes, options, async (i, end) =>
             {
                 var (topic, partition) = asked[i];
-                var isUnavailable = probes.UnavailableSince(OutageKind.Deletions, topic, partition.Index) is not null
-                    || probes.UnavailableSince(OutageKind.Writes, topic, partition.Index) is not null;
+                var isUnavailable = IsUnavailable(topic, partition.Index);
                 deleted[i] = isUnavailable || hasTimedOut
                     ? new DeletedRecordsPartition(partition.Index, -1, KafkaError.RequestTimedOut)
-                    : await DeleteAsync(topic, lookups[topic].Value, partition, end);
+                    : await DeleteAsync(topic, lookups[topic].Value, partition, timeout - time.GetElapsedTime(began), end);
                 if (!isUnavailable && deleted[i].Error == KafkaError.RequestTimedOut)
                 {
                     hasTimedOut = true;
-                    if (topics.Cached(topic)?.Find(partition.Index) is not null)
-                    {
-                        probes.MarkUnavailable(OutageKind.Deletions, topic, partition.Index);
-                    }
                 }
             });
         }
     }
 
+    private static string NameOf(string topic, int partition) => $"{topic}-{partition}";
+
+    private static ForwardedRequest RequestOf(KnownPartition partition, long beforeOffset)
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(new DeleteMessagesRequest(beforeOffset + 1), BatonJson.Options);
+        var path = $"/channels/{partition.Channel}/messages/delete";
+        return new(HttpMethod.Post, partition.Channel, path, QueryString.Empty, new RepeatableBody(json, "application/json"))
+        {
+            TopicIds = [partition.TopicId],
+        };
+    }
+
+    private string? LeaderOf(string topic, int partition) =>
+        topics.Cached(topic)?.Find(partition) is { } known ? routes.Find(known.Channel)?.Leader?.NodeId : null;
+
+    private bool IsUnavailable(string topic, int partition) => !outages.IsEmpty && !redirects.IsCopy(topic)
+        && NameOf(topic, partition) is var name
+        && (outages.Since(OutageKind.Deletions, name) ?? outages.Since(OutageKind.Writes, name)) is not null;
+
+    // The probe deletes nothing, since no record is before offset 0.
+    private void BeginOutage(KnownPartition partition, int index) => outages.Begin(
+        OutageKind.Deletions, NameOf(partition.Topic, index), ct => forwarder.IsAvailableAsync(RequestOf(partition, 0), ct));
+
     private async Task<DeletedRecordsPartition> DeleteAsync(
-        string topic, Task<KnownTopic?> lookup, DeleteRecordsPartition asked, CancellationToken ct)
+        string topic, Task<KnownTopic?> lookup, DeleteRecordsPartition asked, TimeSpan timeout, CancellationToken ct)
     {
         DeletedRecordsPartition Refused(KafkaError error) => new(asked.Index, -1, error);
         if (asked.Offset != End && !ExactNumbers.IsPosition(asked.Offset + 1))
@@ -74,7 +106,7 @@ internal sealed class RecordDeletions(TopicDirectory topics, OffsetLists offsets
         try
         {
             await brokers.CheckNotFrozenAsync(topic, ct);
-            if (await lookup is not { } known || known.Find(asked.Index) is not { Channel: var channel })
+            if (await lookup is not { } known || known.Find(asked.Index) is not { } partition)
             {
                 return Refused(KafkaError.UnknownTopicOrPartition);
             }
@@ -92,9 +124,15 @@ internal sealed class RecordDeletions(TopicDirectory topics, OffsetLists offsets
                 return Refused(before.Error);
             }
 
-            var body = new DeleteMessagesRequest(before.Offset + 1);
-            var deleted = await leaders.OfTopic(known.View.TopicId).PostAsync<DeletedMessages>(
-                channel, $"/channels/{channel}/messages/delete", body, isAppend: false, ct);
+            var request = RequestOf(partition, before.Offset) with
+            {
+                Author = RequestAuthor.Current,
+                Timeout = timeout,
+                OnOutage = () => BeginOutage(partition, asked.Index),
+            };
+            using var response = await forwarder.AnswerAsync(request, TimeSpan.FromMilliseconds(settings.Value.HoldMs), ct);
+            response.ThrowIfRefused();
+            var deleted = JsonSerializer.Deserialize<DeletedMessages>((await response.BodyAsync(ct)).Span, BatonJson.Options)!;
             return new DeletedRecordsPartition(asked.Index, deleted.FirstLsn - 1, KafkaError.None);
         }
         catch (ApiException e)

@@ -2,9 +2,9 @@ using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Edge.Jobs;
 using Baton.Edge.Peers;
+using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Routing;
-using Baton.Gateway.Settings;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka.Mirror;
@@ -26,7 +26,7 @@ internal sealed partial class ClusterWatch(
     Brokers brokers,
     OpenConnections connections,
     IOptions<KafkaSettings> settings,
-    IOptions<GatewaySettings> gateway,
+    Attempts attempts,
     TimeProvider time,
     ILogger<ClusterWatch> log) : IJobSource
 {
@@ -77,15 +77,18 @@ internal sealed partial class ClusterWatch(
 
     private async Task<(string? Silent, MirrorHealth? Health)> PollAsync(RouteEntry node, CancellationToken stopping)
     {
-        var timeout = TimeSpan.FromMilliseconds(gateway.Value.AttemptTimeoutMs);
+        // A node that responds to clients' requests is only slow. Resetting their connections would add their retries to its load.
+        var timeout = attempts.Timeout + TimeSpan.FromMilliseconds(settings.Value.IsolationTimeoutMs / 2);
+        using var timer = attempts.StartTimer(node.NodeId, attempts.Timeout, timeout);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, stopping);
         try
         {
-            return (null, await nodes.GetAsync<MirrorHealth>(node, "mirror/health", timeout, stopping));
+            return (null, await nodes.GetAsync<MirrorHealth>(node, "mirror/health", timeout, end.Token));
         }
         catch (Exception e) when (!stopping.IsCancellationRequested)
         {
             // RouteFollower warns of nodes that do not respond.
-            LogSilent(log, e is PeerCallException ? LogLevel.Debug : LogLevel.Error, node.NodeId, e.Message);
+            LogSilent(log, e is PeerCallException or OperationCanceledException ? LogLevel.Debug : LogLevel.Error, node.NodeId, e.Message);
             return (node.NodeId, null);
         }
     }

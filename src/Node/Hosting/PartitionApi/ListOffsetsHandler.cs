@@ -50,20 +50,24 @@ internal sealed class ListOffsetsHandler(
 
             if (giveUp.IsCancellationRequested && !(timestamp == ChannelTime.Latest && led.Kafka.KnowsEnds))
             {
-                return new FoundOffset(channel, ApiErrorCode.Unavailable);
+                return Unfinished(channel, led);
             }
 
             var (lookup, _) = await slowReads.RunAsync<TimeLookup>(
                 (led, timestamp, request.Isolation), bytes: 0, (earlier, ct) => LookUpAsync(led.Kafka, timestamp, earlier, ct), giveUp);
             return lookup?.Found is var (lsn, at)
                 ? new FoundOffset(channel, null, lsn, at)
-                : new FoundOffset(channel, lookup is null ? ApiErrorCode.Unavailable : null);
+                : lookup is null ? Unfinished(channel, led) : new FoundOffset(channel, null);
         }
         catch (ApiException e)
         {
             return new FoundOffset(channel, e.Error.Code);
         }
     }
+
+    // A new leader that waits for its secondaries has no end to show, however fast it reads.
+    private static FoundOffset Unfinished(string channel, Partition led) =>
+        led.Visible.Limits() is null ? new FoundOffset(channel, ApiErrorCode.Unavailable) : FoundOffset.Slow(channel);
 
     private async Task<TimeLookup> LookUpAsync(KafkaLog log, long timestamp, TimeLookup? earlier, CancellationToken ct)
     {

@@ -157,11 +157,11 @@ public sealed class RandomFaultTests
             0 => ResetAsync(),
             1 => RejectAsync(http, ApiErrorCode.Unavailable),
             2 => RejectAsync(http, ApiErrorCode.NotLeader),
-            3 => LoseRequestAsync(http, next),
+            3 => ResetLateAsync(Task.CompletedTask),
             4 => ArriveLateAsync(),
             5 => ResetBeforeResponseAsync(http, next),
             6 => ResetInResponseAsync(http, next),
-            7 => LoseResponseAsync(http, next),
+            7 => ResetLateAsync(CaptureAsync(http, next)),
             _ => next(http),
         });
 
@@ -171,9 +171,17 @@ public sealed class RandomFaultTests
             return Task.CompletedTask;
         }
 
+        async Task ResetLateAsync(Task served)
+        {
+            await served;
+            await cluster.AdvanceAsync(TimeSpan.FromMilliseconds(150));
+            http.Abort();
+        }
+
         // The gateway may have retried by then, and sent the producer's next append. The node does not know that it has given up.
         async Task ArriveLateAsync()
         {
+            http.Abort();
             await cluster.AdvanceAsync(TimeSpan.FromMilliseconds(cluster.Random.Next(400)));
             http.RequestAborted = CancellationToken.None;
             await next(http);

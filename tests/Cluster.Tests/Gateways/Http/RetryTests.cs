@@ -65,15 +65,15 @@ public sealed class RetryTests
     });
 
     [Fact]
-    public Task An_attempt_that_times_out_or_gets_503_is_retried_with_its_sequence_and_nobody_is_reported() =>
+    public Task An_attempt_that_meets_a_silent_node_or_gets_503_is_retried_with_its_sequence_and_nobody_is_reported() =>
         RunAsync(nodes: 1, ["Gateway:AttemptTimeoutMs=200"], async s =>
         {
-            var lost = Tap.Intercept(s.Leader, Appends, First(1, LoseResponseAsync));
-            var rejected = Tap.Intercept(s.Leader, Appends, First(3, (http, _) => RejectAsync(http, ApiErrorCode.Unavailable)));
+            s.Leader.Pause(TimeSpan.FromMilliseconds(500));
+            var rejected = Tap.Intercept(s.Leader, Appends, First(4, (http, _) => RejectAsync(http, ApiErrorCode.Unavailable)));
 
             await s.AppendAsync();
 
-            Assert.Equal((5, 2), (rejected.Count, lost.Count));
+            Assert.InRange(rejected.Count, 5, 6);
             Assert.Single(rejected.Requests.DistinctBy(r => r.Producer()));
             Assert.Equal("m", await s.Client.TextsAsync("ch"));
             await s.AssertRetriedAsync("unavailable");
@@ -100,14 +100,16 @@ public sealed class RetryTests
     public Task A_silent_node_uses_up_the_hold_time_and_the_503_says_what_was_waited_for() =>
         RunAsync(nodes: 1, ["Gateway:HoldMs=300"], async s =>
         {
-            var (lost, began) = (Tap.Intercept(s.Leader, Appends, LoseRequestAsync), s.Cluster.Now);
+            Tap.Intercept(s.Leader, Appends, LoseRequestAsync);
+            var began = s.Cluster.Now;
+            s.Leader.Pause(TimeSpan.FromMilliseconds(400));
 
             var silent = await s.FailAppendAsync(ApiErrorCode.Unavailable);
 
             Assert.InRange((s.Cluster.Now - began).TotalMilliseconds, 300, 400);
             Assert.Contains($": the request to node {s.Leader} timed out;", silent.Detail, StringComparison.Ordinal);
-            Assert.NotEmpty(lost.Requests);
             await s.AssertRetriedAsync("holdOver");
+            await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
 
             // The last attempt is cut short, and must not hide why the one before it failed.
             Tap.Intercept(s.Leader, Appends, First(1, (http, _) => RejectAsync(http, ApiErrorCode.Unavailable)));

@@ -64,19 +64,16 @@ public sealed class FetchFaultTests
     });
 
     [Fact]
-    public Task A_leader_that_has_timed_out_is_left_out_until_it_responds() => RunAsync(async s =>
+    public Task A_silent_leader_is_left_out_until_it_responds() => RunAsync(async s =>
     {
-        var resumed = new TaskCompletionSource();
-        var fetches = LinkTap.Fetches(s.Node, async (_, node) =>
-        {
-            await resumed.Task;
-            return await node();
-        });
+        s.Cluster.A.ControlPlane.KillForNow();
+        s.Node.Pause(TimeSpan.FromSeconds(8));
         await FetchAsync(s, 1);
+        var began = s.Cluster.Now;
 
         // Without the leader's word, the end is one past the client's position.
-        Assert.Equal((1, 1), ((await FetchAsync(s, 1)).HighWatermark, Reads(fetches)));
-        resumed.SetResult();
+        Assert.Equal(1, (await FetchAsync(s, 1)).HighWatermark);
+        Assert.InRange(s.Cluster.Now - began, TimeSpan.Zero, Moment);
         await s.Cluster.EventuallyAsync("a fetch gets the node's end", async () => (await FetchAsync(s, 1)).HighWatermark == 0);
     });
 

@@ -1,0 +1,99 @@
+using System.Buffers.Binary;
+using System.Net.Sockets;
+using Baton.Edge.Answers;
+using Baton.Gateway.Forwarding;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Gateway.Kafka.Listener;
+
+/// <summary>
+/// Sends responses at their clients' pace. A response keeps its memory until it is sent, so a client that reads nothing loses its
+/// connection: after <see cref="MaxStall"/> if other consumers lack memory, and otherwise when any idle client would.
+/// </summary>
+internal sealed class ResponseWriter(AnswerMemory memory, IOptions<KafkaSettings> settings, TimeProvider time)
+{
+    // Linux: the socket option TCP_INFO, and the position of tcpi_bytes_acked in it.
+    private const int TcpInfo = 11;
+    private const int BytesAckedAt = 120;
+
+    /// <summary>It outlasts several retransmissions of a lost packet.</summary>
+    private static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Sends a response behind its length.</summary>
+    /// <exception cref="TimeoutException">The client does not read, and its connection was reset.</exception>
+    public Task WriteAsync(ConnectionContext connection, IReadOnlyList<ReadOnlyMemory<byte>> response, CancellationToken gone)
+    {
+        var output = connection.Transport.Output;
+        BinaryPrimitives.WriteInt32BigEndian(output.GetSpan(sizeof(int)), response.Sum(piece => piece.Length));
+        output.Advance(sizeof(int));
+        return output.WritePiecesAsync(response, flush => AwaitClientAsync(connection, flush, gone), gone);
+    }
+
+    /// <summary>
+    /// What the client's host has received; 0 if that is unknown. A flush alone shows progress too late: the kernel accepts more only when
+    /// a third of its buffer is free, which may be above a megabyte.
+    /// </summary>
+    private static long AcknowledgedBytes(ConnectionContext connection)
+    {
+        if (!OperatingSystem.IsLinux() || connection.Features.Get<IConnectionSocketFeature>()?.Socket is not { } socket)
+        {
+            return 0;
+        }
+
+        Span<byte> info = stackalloc byte[BytesAckedAt + sizeof(long)];
+        try
+        {
+            var length = socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, info);
+            return length == info.Length ? BitConverter.ToInt64(info[BytesAckedAt..]) : 0;
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The connection has just ended, which also ends the flush.
+            return 0;
+        }
+    }
+
+    private async Task AwaitClientAsync(ConnectionContext connection, Task flush, CancellationToken gone)
+    {
+        var progressedAt = time.GetTimestamp();
+        var acknowledged = 0L;
+        while (true)
+        {
+            await flush.WaitAsync(CheckInterval, time, gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            gone.ThrowIfCancellationRequested();
+            if (flush.IsCompleted)
+            {
+                await flush;
+                return;
+            }
+
+            if (AcknowledgedBytes(connection) is var bytes && bytes > acknowledged)
+            {
+                acknowledged = bytes;
+                progressedAt = time.GetTimestamp();
+            }
+            else if (ReasonToClose(time.GetElapsedTime(progressedAt)) is { } reason)
+            {
+                // An orderly close would keep the unsent bytes until the client reads them.
+                connection.Abort();
+                throw new TimeoutException(reason);
+            }
+        }
+    }
+
+    private string? ReasonToClose(TimeSpan stalled)
+    {
+        var stalledMs = (long)stalled.TotalMilliseconds;
+        if (stalled >= MaxStall && memory.IsExhausted)
+        {
+            return $"it has read nothing for {stalledMs} ms, and other consumers need its response's memory "
+                + "(Gateway:MaxAnswerBytesInFlight)";
+        }
+
+        return stalledMs >= settings.Value.MaxIdleMs ? $"it has read nothing for {stalledMs} ms (Kafka:MaxIdleMs)" : null;
+    }
+}
