@@ -127,7 +127,7 @@ public sealed partial class ChannelMachine
         var (lastLsn, lastTimeTick) = (reader.Number("last LSN"), reader.Number("last time tick"));
         var gate = ReadGate(clusterId, channel, version, ref reader);
         var transactions = ReadTransactions(limits.Transactions, ref reader);
-        var producers = ProducerTable.ReadFrom(ref reader, limits.Producers, limits.SequencesPerProducer);
+        var producers = ProducerTable.ReadFrom(ref reader, limits);
         var broadcasts = BroadcastLog.ReadFrom(ref reader, limits.Broadcasts);
         var machine = new ChannelMachine(limits, gate, transactions, producers, broadcasts)
         {

@@ -49,7 +49,7 @@ public sealed partial class ChannelMachine
     {
         _limits = limits ?? ChannelLimits.Of(channel);
         _transactions = new TransactionTable(_limits.Transactions);
-        _producers = new ProducerTable(_limits.Producers, _limits.SequencesPerProducer);
+        _producers = new ProducerTable(_limits);
         _broadcasts = new BroadcastLog(_limits.Broadcasts);
         _markers = new MarkerTable(_limits.Producers);
         _gate = new ReplicateGate(clusterId, channel);

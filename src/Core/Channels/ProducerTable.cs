@@ -11,17 +11,29 @@ namespace Baton.Core.Channels;
 /// The latest writes of the latest producers, so that a write sent again is answered and not appended again. A producer's
 /// sequences only rise: one below its latest is either remembered, and a repeat, or refused, never appended out of order.
 /// </summary>
-internal sealed class ProducerTable(int producers, int sequences)
+/// <remarks>
+/// Clients' ids and <see cref="ProducerKey.IsInternal"/> ones are bounded separately, so neither kind evicts the other. Eviction depends
+/// on the records alone, so every replica forgets the same producers.
+/// </remarks>
+internal sealed class ProducerTable(ChannelLimits limits)
 {
     private const int SequenceBits = 31;
 
     /// <summary>
-    /// A gateway stops sending when a batch has no response for a few seconds. So a batch that is this much older than its producer's
-    /// latest is no longer in flight, and a slow producer keeps the table small.
+    /// Beyond its last ten, a gateway's batches keep their offsets for this long, so that a slow producer keeps the table small. The
+    /// retry of an older one is still known by its sequence, and is acknowledged without an offset.
     /// </summary>
-    private const long InFlightTicks = 10_000L * TimeTicks.PerMillisecond;
+    private const long OffsetTicks = 10_000L * TimeTicks.PerMillisecond;
 
-    private readonly RecencyTable<ProducerKey, Producer> _table = new();
+    /// <summary>Twice the longest wait of a batch in a gateway, and twice librdkafka's default delivery timeout.</summary>
+    private const long RetryTicks = 600_000L * TimeTicks.PerMillisecond;
+
+    /// <summary>Internal ids that stay after <see cref="RetryTicks"/>. A forgotten one goes on with any sequence.</summary>
+    private const int IdleInternalIds = 1_000;
+
+    private readonly RecencyTable<ProducerKey, Producer> _clients = new();
+    private readonly RecencyTable<ProducerKey, Producer> _internal = new();
+    private long _puts;
 
     /// <summary>A bound on the producers that it had, or would have if it had seen every record.</summary>
     public ForgottenProducers Forgotten { get; set; } = ForgottenProducers.None;
@@ -31,7 +43,7 @@ internal sealed class ProducerTable(int producers, int sequences)
 
     /// <summary>The first answer where <paramref name="stamp"/> is a repeat.</summary>
     public WriteAnswer? FindRepeat(ProducerStamp stamp) => stamp.Sequence is { } sequence && Names.IsValidId(stamp.Id)
-        ? _table.Find(ProducerKey.Of(stamp.Id))?.WriteAt(sequence)?.Answer
+        ? Find(ProducerKey.Of(stamp.Id))?.WriteAt(sequence)?.Answer
         : null;
 
     /// <summary>Whether the producer has written the batch's first sequence in its epoch.</summary>
@@ -41,7 +53,7 @@ internal sealed class ProducerTable(int producers, int sequences)
 
     /// <summary>The Kafka producers that are not a gateway's.</summary>
     public IEnumerable<KnownProducer> OfClients() =>
-        _table.OldestFirst.Where(p => p.Key.KafkaId < KafkaStamp.FirstGatewayId).Select(p => LastOf(p.Key.Number, p.Value));
+        _clients.OldestFirst.Where(p => p.Key.KafkaId is not null).Select(p => LastOf(p.Key.Number, p.Value));
 
     /// <summary>Epoch and sequence in one number, which rises with both.</summary>
     public static long SequenceOf(KafkaStamp stamp) => ((long)stamp.Epoch << SequenceBits) | (uint)stamp.FirstSequence;
@@ -125,9 +137,10 @@ internal sealed class ProducerTable(int producers, int sequences)
             return ApiError.InvalidArgument("producer: id must match [a-z0-9][a-z0-9._-]{0,62} and sequence cannot be negative");
         }
 
-        return _table.Find(ProducerKey.Of(stamp.Id)) is { Last.Sequence: var last } && stamp.Sequence <= last
+        return Find(ProducerKey.Of(stamp.Id)) is { Last.Sequence: var last } && stamp.Sequence <= last
             ? ApiError.Conflict(
-                $"producer {stamp.Id}: sequence {stamp.Sequence} is below {last}, its latest, and is not one of the {sequences} remembered")
+                $"producer {stamp.Id}: sequence {stamp.Sequence} is below {last}, its latest, "
+                    + $"and is not one of the {limits.SequencesPerProducer} remembered")
             : null;
     }
 
@@ -144,42 +157,56 @@ internal sealed class ProducerTable(int producers, int sequences)
             return;
         }
 
-        var (key, keep) = (ProducerKey.Of(id), record.Type == WalRecordType.KafkaBatch ? KafkaBatch.MostUnderWay : sequences);
-        _table.Put(key, new Producer(WithWrite(_table.Find(key)?.Writes ?? [], key, record, lsn, keep)));
-        if (_table.Count > producers)
+        var key = ProducerKey.Of(id);
+        var keep = record.Type == WalRecordType.KafkaBatch ? KafkaBatch.MostUnderWay : limits.SequencesPerProducer;
+        Put(key, WithWrite(Find(key)?.Writes ?? [], key, record, lsn, keep));
+        if (_clients.Count > limits.Producers)
         {
-            MakeRoom(transactions);
+            Evict(_clients, limits.Producers, record.TimeTick, transactions);
+        }
+
+        if (_internal.Count > IdleInternalIds)
+        {
+            Evict(_internal, IdleInternalIds, record.TimeTick, transactions);
         }
     }
 
     /// <summary>It remembers no producer.</summary>
-    public bool IsEmpty => _table.Count == 0;
+    public bool IsEmpty => _clients.Count + _internal.Count == 0;
 
     /// <summary>The log has skipped records, which may have been any producer's.</summary>
     public void MissRecords() => Forgotten = Forgotten with { LacksRecords = true };
 
     /// <summary>Forgets the Kafka producers that last wrote before <paramref name="tick"/> and have no open transaction.</summary>
-    public void Expire(long tick, TransactionTable transactions) =>
-        _table.RemoveOldest(p => p.Last.TimeTick < tick, key => key.KafkaId is not { } id || transactions.IsOpenFor(id), OnForgotten);
+    public void Expire(long tick, TransactionTable transactions)
+    {
+        _clients.RemoveOldest(p => p.Last.TimeTick < tick, key => key.KafkaId is not { } id || transactions.IsOpenFor(id), OnForgotten);
+        _internal.RemoveOldest(p => p.Last.TimeTick < tick, key => key.KafkaId is not { } id || transactions.IsOpenFor(id));
+    }
 
     /// <summary>Forgets the writes behind <paramref name="lsn"/>, which are void: sent again, they are new.</summary>
-    public void ForgetAfter(long lsn) =>
-        _table.Rewrite(p => Array.FindAll(p.Writes, w => w.LastLsn <= lsn) is { Length: > 0 } left ? new Producer(left) : null);
+    public void ForgetAfter(long lsn)
+    {
+        _clients.Rewrite(Kept);
+        _internal.Rewrite(Kept);
+
+        Producer? Kept(Producer p) => Array.FindAll(p.Writes, w => w.LastLsn <= lsn) is [_, ..] left ? p with { Writes = left } : null;
+    }
 
     /// <summary>How many of a producer's remembered batches lie behind <paramref name="lsn"/>.</summary>
     public int CountAfter(KafkaStamp stamp, long lsn) => Find(stamp)?.Writes.Count(w => w.LastLsn > lsn) ?? 0;
 
     /// <summary>The LSN of each producer's last write.</summary>
-    public HashSet<long> LastLsns() => [.. _table.OldestFirst.Select(p => p.Value.Last.LastLsn)];
+    public HashSet<long> LastLsns() => [.. OldestFirst().Select(p => p.Value.Last.LastLsn)];
 
     /// <summary>All that is remembered, in order of the last write.</summary>
-    public IEnumerable<string> Describe() => _table.OldestFirst.Select(p => $"{p.Key}: {string.Join(", ", p.Value.Writes)}");
+    public IEnumerable<string> Describe() => OldestFirst().Select(p => $"{p.Key}: {string.Join(", ", p.Value.Writes)}");
 
     /// <summary>Writes all that is remembered, in order of the last write.</summary>
     public void WriteTo(SnapshotWriter writer)
     {
-        writer.Number(_table.Count);
-        foreach (var (key, producer) in _table.OldestFirst)
+        writer.Number(_clients.Count + _internal.Count);
+        foreach (var (key, producer) in OldestFirst())
         {
             writer.Text(key.ToString());
             writer.Number(producer.Writes.Length);
@@ -197,7 +224,7 @@ internal sealed class ProducerTable(int producers, int sequences)
     public byte[]? EncodeDigests()
     {
         var (writer, hasAny) = (new SnapshotWriter(), false);
-        foreach (var write in _table.OldestFirst.SelectMany(p => p.Value.Writes))
+        foreach (var write in OldestFirst().SelectMany(p => p.Value.Writes))
         {
             writer.Number(write.Digest);
             hasAny |= write.Digest != 0;
@@ -211,7 +238,7 @@ internal sealed class ProducerTable(int producers, int sequences)
     public void RestoreDigests(ReadOnlySpan<byte> digests)
     {
         var reader = new SnapshotReader(digests);
-        foreach (var (_, producer) in _table.OldestFirst)
+        foreach (var (_, producer) in OldestFirst())
         {
             foreach (ref var write in producer.Writes.AsSpan())
             {
@@ -227,9 +254,9 @@ internal sealed class ProducerTable(int producers, int sequences)
 
     /// <summary>Reads what <see cref="WriteTo"/> wrote.</summary>
     /// <exception cref="WalFormatException">It is something else.</exception>
-    public static ProducerTable ReadFrom(ref SnapshotReader reader, int producers, int sequences)
+    public static ProducerTable ReadFrom(ref SnapshotReader reader, ChannelLimits limits)
     {
-        var read = new ProducerTable(producers, sequences);
+        var read = new ProducerTable(limits);
         for (var left = reader.Count("producers"); left > 0; left--)
         {
             var key = ProducerKey.Of(reader.Text("producer"));
@@ -240,12 +267,12 @@ internal sealed class ProducerTable(int producers, int sequences)
                     reader.Number("sequence"), reader.Number("first LSN"), reader.Number("last LSN"), reader.Number("time tick"));
             }
 
-            if (writes.Length == 0 || read._table.Find(key) is not null)
+            if (writes.Length == 0 || read.Find(key) is not null)
             {
                 throw reader.Wrong($"producer {key} appears twice or has no write");
             }
 
-            read._table.Put(key, new Producer(writes));
+            read.Put(key, writes);
         }
 
         return read;
@@ -282,7 +309,7 @@ internal sealed class ProducerTable(int producers, int sequences)
         var skips = record.Type == WalRecordType.KafkaBatch && key.KafkaId is not null && writes.Length > 0 && Skips(writes[^1], sequence);
         var most = key.KafkaId >= KafkaStamp.FirstGatewayId ? KafkaBatch.MaxInFlightOfGateway : keep;
         var kept = skips ? 0 : Math.Min(writes.Length, most - 1);
-        while (kept >= keep && record.TimeTick - writes[^kept].TimeTick > InFlightTicks)
+        while (kept >= keep && record.TimeTick - writes[^kept].TimeTick > OffsetTicks)
         {
             kept--;
         }
@@ -293,10 +320,40 @@ internal sealed class ProducerTable(int producers, int sequences)
         return next;
     }
 
-    private Producer? Find(KafkaStamp stamp) => _table.Find(new ProducerKey(stamp.ProducerId));
+    private Producer? Find(KafkaStamp stamp) => Find(new ProducerKey(stamp.ProducerId));
 
-    private void MakeRoom(TransactionTable transactions) =>
-        _table.RemoveOldest(_ => _table.Count > producers, key => key.KafkaId is { } id && transactions.IsOpenFor(id), OnForgotten);
+    private Producer? Find(ProducerKey key) => TableOf(key).Find(key);
+
+    private RecencyTable<ProducerKey, Producer> TableOf(ProducerKey key) => key.IsInternal ? _internal : _clients;
+
+    private void Put(ProducerKey key, Write[] writes) => TableOf(key).Put(key, new Producer(writes, ++_puts));
+
+    // A snapshot has both kinds in one list, and its digests follow that order.
+    private IEnumerable<(ProducerKey Key, Producer Value)> OldestFirst()
+    {
+        using var others = _internal.OldestFirst.GetEnumerator();
+        var hasOther = others.MoveNext();
+        foreach (var client in _clients.OldestFirst)
+        {
+            for (; hasOther && others.Current.Value.Order < client.Value.Order; hasOther = others.MoveNext())
+            {
+                yield return others.Current;
+            }
+
+            yield return client;
+        }
+
+        for (; hasOther; hasOther = others.MoveNext())
+        {
+            yield return others.Current;
+        }
+    }
+
+    private void Evict(RecencyTable<ProducerKey, Producer> table, int idleKept, long tick, TransactionTable transactions) =>
+        table.RemoveOldest(
+            oldest => table.Count > (tick - oldest.Last.TimeTick > RetryTicks ? idleKept : limits.RecentProducers),
+            key => key.KafkaId is { } id && transactions.IsOpenFor(id),
+            OnForgotten);
 
     private void OnForgotten(ProducerKey key, Producer producer)
     {
@@ -317,7 +374,7 @@ internal sealed class ProducerTable(int producers, int sequences)
         public WriteAnswer Answer => new(FirstLsn, LastLsn, TimeTick);
     }
 
-    private readonly record struct Producer(Write[] Writes)
+    private readonly record struct Producer(Write[] Writes, long Order)
     {
         public Write Last => Writes[^1];
 

@@ -44,7 +44,7 @@ public sealed class ChannelMachineTests
     [Fact]
     public void Producers_that_wrote_last_are_remembered()
     {
-        var channel = new LiveChannel(limits: ChannelLimits.Default with { Producers = 2 });
+        var channel = new LiveChannel(limits: ChannelLimits.Default with { Producers = 2, RecentProducers = 2 });
         channel.Append(By("p1", 1, "m"));
         channel.Append(By("p2", 1, "m"));
         channel.Append(By("p1", 2, "m"));

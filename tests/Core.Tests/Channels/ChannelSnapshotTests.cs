@@ -169,7 +169,7 @@ public sealed class ChannelSnapshotTests
             channel.Commit(channel.Begin().Answer!.TxnId);
         }
 
-        var low = new ChannelLimits(new TransactionLimits(EndedKept: 2), Producers: 2, Broadcasts: 2);
+        var low = new ChannelLimits(new TransactionLimits(EndedKept: 2), Producers: 2, Broadcasts: 2, RecentProducers: 2);
         var next = channel.With(ChannelMachine.TryRestore("c1", "ch1", channel.Machine.EncodeSnapshot(), out _, low)!);
         next.Append(Messages("m") with { Producer = new ProducerStamp("last", 1) });
         next.Control(11, new BroadcastMessage("drop", ["ch1"], []));

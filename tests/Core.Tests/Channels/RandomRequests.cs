@@ -22,7 +22,12 @@ internal static class RandomRequests
     ];
 
     /// <summary>Bounds so low that forgetting takes part.</summary>
-    public static readonly ChannelLimits Low = new(new TransactionLimits(DefaultKeepaliveMs: 5, MaxOpen: 3, EndedKept: 3), Producers: 2, SequencesPerProducer: 2, Broadcasts: 3);
+    public static readonly ChannelLimits Low = new(
+        new TransactionLimits(DefaultKeepaliveMs: 5, MaxOpen: 3, EndedKept: 3),
+        Producers: 2,
+        RecentProducers: 2,
+        SequencesPerProducer: 2,
+        Broadcasts: 3);
 
     /// <summary>One request: what, and three small numbers that say which.</summary>
     private static readonly Gen<(int What, int X, int Y, int Z)> Request =

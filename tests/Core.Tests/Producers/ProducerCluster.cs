@@ -15,7 +15,7 @@ internal sealed class ProducerCluster(string id)
 {
     public const string Topic = "t";
 
-    private static readonly ChannelLimits Limits = ChannelLimits.Default with { Producers = 4 };
+    private static readonly ChannelLimits Limits = ChannelLimits.Default with { Producers = 4, RecentProducers = 4 };
 
     private readonly ChannelMachine _metadataLog = new(id, "__metadata");
     private readonly ProducerIdIssuer _issuer = new();

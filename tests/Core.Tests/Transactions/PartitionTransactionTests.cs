@@ -88,7 +88,7 @@ public sealed class PartitionTransactionTests
     public void A_full_table_forgets_the_oldest_producer_without_an_open_transaction()
     {
         Produce(7, 1);
-        Assert.All(Enumerable.Range(2, ChannelLimits.Default.Producers), id => Assert.Null(Produce(0, id)));
+        Assert.All(Enumerable.Range(2, ChannelLimits.Default.RecentProducers), id => Assert.Null(Produce(0, id)));
 
         Assert.Equal([1, 3], Producers().Take(2));
     }
