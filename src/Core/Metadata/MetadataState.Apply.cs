@@ -192,9 +192,37 @@ public sealed partial record MetadataState
         {
             State = modern.Members.IsEmpty ? GroupState.Empty : GroupState.Stable,
             Generation = modern.Epoch,
-            Members = c.Change.Members is null ? group.Members : [.. modern.Members.Select(m => new GroupMember(m.Key, m.Value.ClientId))],
+            Members = MembersAfter(group.Members, c.Change),
             Modern = modern,
         };
+    }
+
+    // The list is in the order of the ids, as the group's own table is. One member's change must not rebuild it.
+    private static ImmutableArray<GroupMember> MembersAfter(ImmutableArray<GroupMember> members, ModernGroupChange change)
+    {
+        if (change.Members is null)
+        {
+            return members;
+        }
+
+        var next = members.ToList();
+        var byId = Comparer<GroupMember>.Create((a, b) => string.CompareOrdinal(a.MemberId, b.MemberId));
+        foreach (var (id, member) in change.Members)
+        {
+            var listed = new GroupMember(id, member?.ClientId ?? "");
+            var index = next.BinarySearch(listed, byId);
+            if (index >= 0)
+            {
+                next.RemoveAt(index);
+            }
+
+            if (member is not null)
+            {
+                next.Insert(index >= 0 ? index : ~index, listed);
+            }
+        }
+
+        return [.. next];
     }
 
     private static ConsumerGroup Updated(ConsumerGroup group, UpdateConsumerGroup c)

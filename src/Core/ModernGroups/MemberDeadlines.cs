@@ -11,6 +11,7 @@ public sealed class MemberDeadlines(TimeSpan sessionTimeout)
     private readonly Dictionary<string, (TimeSpan At, TimeSpan Timeout)> _heard = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (int Epoch, TimeSpan Since)> _revoking = new(StringComparer.Ordinal);
     private readonly Dictionary<string, TimeSpan> _askedToRejoin = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (int Requests, TimeSpan Since)> _paused = new(StringComparer.Ordinal);
 
     /// <summary>
     /// A member's heartbeat was accepted. A changed <paramref name="timeout"/> applies from here on and not before, since only the response
@@ -29,6 +30,35 @@ public sealed class MemberDeadlines(TimeSpan sessionTimeout)
             else
             {
                 _askedToRejoin.Remove(memberId);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Stops a member's session clock until <see cref="Resume"/>. Its next heartbeat waits for a request that the coordinator has.
+    /// </summary>
+    public void Pause(string memberId, TimeSpan now)
+    {
+        lock (_gate)
+        {
+            var (requests, since) = _paused.GetValueOrDefault(memberId, (0, now));
+            _paused[memberId] = (requests + 1, since);
+        }
+    }
+
+    /// <summary>The request of one <see cref="Pause"/> has ended.</summary>
+    public void Resume(string memberId, TimeSpan now)
+    {
+        lock (_gate)
+        {
+            _paused.Remove(memberId, out var pause);
+            if (pause.Requests > 1)
+            {
+                _paused[memberId] = (pause.Requests - 1, pause.Since);
+            }
+            else if (_heard.TryGetValue(memberId, out var heard))
+            {
+                _heard[memberId] = (heard.At < pause.Since ? heard.At + (now - pause.Since) : now, heard.Timeout);
             }
         }
     }
@@ -57,7 +87,8 @@ public sealed class MemberDeadlines(TimeSpan sessionTimeout)
                 }
 
                 var timeout = member.Classic is { } classic ? TimeSpan.FromMilliseconds(classic.SessionTimeoutMs) : _heard[id].Timeout;
-                if (now - _heard[id].At >= timeout)
+                var silentUntil = _paused.TryGetValue(id, out var pause) ? pause.Since : now;
+                if (silentUntil - _heard[id].At >= timeout)
                 {
                     expired.Add((id, $"it sent no heartbeat for {(long)timeout.TotalMilliseconds} ms"));
                 }

@@ -103,7 +103,7 @@ public sealed record HeartbeatResult(GroupError Error, string? Message = null)
     /// <summary>The heartbeat interval that goes with its session timeout; null with an error.</summary>
     public int? IntervalMs { get; init; }
 
-    /// <summary>It waits for partitions that others have yet to release.</summary>
+    /// <summary>It waits for its target, or for partitions that others have yet to release.</summary>
     public bool IsWaiting { get; init; }
 
     /// <summary>The group's next state, which must be durable before the member is told. Null if nothing changes.</summary>

@@ -38,11 +38,14 @@ public sealed record ModernGroup
     /// <summary>The Kafka names of the subscribed topics that exist.</summary>
     public ImmutableSortedDictionary<Guid, string> Topics { get; init; } = ImmutableSortedDictionary<Guid, string>.Empty;
 
-    /// <summary>Kafka's name for its state. Targets are computed with each change, so it is never Assigning.</summary>
-    public string State => Members.IsEmpty ? "Empty" : IsStable ? "Stable" : "Reconciling";
+    /// <summary>Kafka's name for its state.</summary>
+    public string State => Members.IsEmpty ? "Empty" : IsAssigning ? "Assigning" : IsStable ? "Stable" : "Reconciling";
 
-    /// <summary>Whether every member owns its target.</summary>
-    public bool IsStable => Members.Keys.All(IsReconciled);
+    /// <summary>Its targets are outdated, and wait for <see cref="Reconciler.Assign"/>.</summary>
+    public bool IsAssigning => Subscriptions.Values.Any(s => s.TopicsHash is null);
+
+    /// <summary>Whether the targets are current, and every member owns its own.</summary>
+    public bool IsStable => !IsAssigning && Members.Keys.All(IsReconciled);
 
     /// <summary>Whether it has members, and all use the classic protocol. Such a group is stored as a classic one.</summary>
     public bool IsAllClassic => !Members.IsEmpty && Members.Values.All(m => m.Classic is not null);

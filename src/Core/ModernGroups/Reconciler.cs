@@ -13,12 +13,13 @@ namespace Baton.Core.ModernGroups;
 /// waiting      less than its target            a heartbeat finds some of the rest free       is new
 /// away         its partitions, unused          its instance id joins again                   is new
 /// </code>
-/// A member in any state is removed when it leaves or <see cref="MemberDeadlines"/> expires it. The caller decides under the metadata
-/// log's lock, writes the next state in one append, and responds when that is durable.
+/// A member in any state is removed when it leaves or <see cref="MemberDeadlines"/> expires it. The caller decides on the latest
+/// queued state, writes the next state in one append, and responds when that is durable.
 /// <code>
 /// a crash                            leaves                     the member
 /// before the append is durable       the earlier state          repeats its heartbeat, which is decided again
 /// before the response arrives        the new state              sends its previous epoch, and is told the new state
+/// before a deferred assignment       a group that is assigning  gets its target from the next coordinator
 /// between heartbeats                 the same state             notices nothing; its deadlines start again
 /// with a lossy promotion behind it   a group without members    is unknown, gives up its partitions and joins again
 /// </code>
@@ -35,6 +36,9 @@ public sealed class Reconciler(TopicCatalog catalog, int maxMembers)
     /// <summary>No member gains partitions, because fenced members may not have noticed yet.</summary>
     public bool WithholdsPartitions { get; init; }
 
+    /// <summary>Up to this size a group gets new targets with each change. A larger one waits for <see cref="Assign"/>.</summary>
+    public int SmallGroupSize { get; init; } = 32;
+
     /// <summary>Decides a heartbeat that has passed <see cref="MemberHeartbeat.Validate"/>.</summary>
     public HeartbeatResult Heartbeat(ModernGroup group, MemberHeartbeat request)
     {
@@ -49,8 +53,19 @@ public sealed class Reconciler(TopicCatalog catalog, int maxMembers)
     }
 
     /// <summary>The group without these members. Their partitions are free at once.</summary>
-    public ModernGroup Remove(ModernGroup group, IEnumerable<string> memberIds) =>
-        TargetAssignment.Compute(group with { Epoch = NextEpoch(group), Members = group.Members.RemoveRange(memberIds) }, catalog);
+    public ModernGroup Remove(ModernGroup group, IEnumerable<string> memberIds)
+    {
+        var ids = memberIds.ToList();
+        return Reassign(group with
+        {
+            Epoch = NextEpoch(group),
+            Members = group.Members.RemoveRange(ids),
+            Targets = group.Targets.RemoveRange(ids),
+        });
+    }
+
+    /// <summary>The group with targets for all changes since it became <see cref="ModernGroup.IsAssigning"/>.</summary>
+    public ModernGroup Assign(ModernGroup group) => TargetAssignment.Compute(group with { Epoch = NextEpoch(group) }, catalog);
 
     /// <summary>
     /// Whether a join would move a classic member. As in Kafka, one that waits is not called before all of its target is free: each join
@@ -98,7 +113,7 @@ public sealed class Reconciler(TopicCatalog catalog, int maxMembers)
         {
             Epoch = isReconciled && member.Classic is null ? after.Epoch : Math.Max(request.Epoch, member.Epoch),
             Assignment = mayNotKnow ? TopicAssignment.Of(assigned) : null,
-            IsWaiting = !isReconciled && member.Revoking.Count == 0,
+            IsWaiting = member.Revoking.Count == 0 && (!isReconciled || (member.Assigned.Count == 0 && after.IsAssigning)),
             Next = ReferenceEquals(before, after) ? null : after,
         };
     }
@@ -179,7 +194,7 @@ public sealed class Reconciler(TopicCatalog catalog, int maxMembers)
             ? HeartbeatResult.Exceeds(GroupError.GroupMaxSizeReached, GroupCaps.MetadataBytes)
             : null;
 
-    // Takes over what the member says of itself, and computes new targets if that or its topics have changed.
+    // Takes over what the member says of itself, and asks for new targets if that or its topics have changed.
     private ModernGroup Subscribe(ModernGroup group, MemberHeartbeat request, int epoch)
     {
         var before = group.Members[request.MemberId];
@@ -202,26 +217,68 @@ public sealed class Reconciler(TopicCatalog catalog, int maxMembers)
             Classic = request.Classic,
         };
         var next = With(group, request.MemberId, member);
-        return (key, member.Assignor) == (before.Subscription, before.Assignor) && !HaveTopicsChanged(group, key)
-            ? next
-            : TargetAssignment.Compute(
-                next with
-                {
-                    Epoch = epoch,
-                    Subscriptions = next.Subscriptions.ContainsKey(key) ? next.Subscriptions : next.Subscriptions.Add(key, subscription),
-                },
-                catalog);
+        if ((key, member.Assignor) == (before.Subscription, before.Assignor) && !HaveTopicsChanged(group, key))
+        {
+            return next;
+        }
+
+        // Topics that it no longer subscribes to leave its target at once, also if the assignment is deferred.
+        var target = TopicAssignment.Where(next.TargetOf(request.MemberId), catalog.Resolve(key, subscription).Contains);
+        return Reassign(next with
+        {
+            Epoch = epoch,
+            Subscriptions = next.Subscriptions.ContainsKey(key) ? next.Subscriptions : next.Subscriptions.Add(key, subscription),
+            Targets = next.Targets.SetItem(request.MemberId, target),
+        });
     }
 
-    private bool HaveTopicsChanged(ModernGroup group, string key) =>
-        group.Subscriptions[key].TopicsHash != catalog.Resolve(key, group.Subscriptions[key]).Hash;
+    private ModernGroup Reassign(ModernGroup group)
+    {
+        if (group.Members.Count <= SmallGroupSize)
+        {
+            return TargetAssignment.Compute(group, catalog);
+        }
 
-    // What the member lacks of its target, and nobody owns.
+        // A coordinator before 0.7.0 takes the missing hash for changed topics, and assigns at this member's next heartbeat.
+        var key = group.Members.First().Value.Subscription;
+        return group with { Subscriptions = group.Subscriptions.SetItem(key, group.Subscriptions[key] with { TopicsHash = null }) };
+    }
+
+    // A deferred assignment will see the change anyway.
+    private bool HaveTopicsChanged(ModernGroup group, string key) =>
+        group.Subscriptions[key].TopicsHash != catalog.Resolve(key, group.Subscriptions[key]).Hash && !group.IsAssigning;
+
+    // What the member lacks of its target, and nobody owns. Each waiting member asks once a second, so the scan allocates nothing.
     private HashSet<PartitionId> Free(ModernGroup group, string memberId, IReadOnlyList<TopicAssignment> kept)
     {
         var free = TopicAssignment.Flatten(WithholdsPartitions ? [] : group.TargetOf(memberId)).ToHashSet();
-        free.ExceptWith(TopicAssignment.Flatten(group.Members.Remove(memberId).Values.SelectMany(m => m.Owned()).Concat(kept)));
+        Exclude(kept);
+        foreach (var (id, other) in group.Members)
+        {
+            if (free.Count == 0)
+            {
+                break;
+            }
+
+            if (id != memberId)
+            {
+                Exclude(other.Assigned);
+                Exclude(other.Revoking);
+            }
+        }
+
         return free;
+
+        void Exclude(IReadOnlyList<TopicAssignment> owned)
+        {
+            for (var t = 0; t < owned.Count; t++)
+            {
+                for (var p = 0; p < owned[t].Partitions.Count; p++)
+                {
+                    free.Remove(new(owned[t].TopicId, owned[t].Partitions[p]));
+                }
+            }
+        }
     }
 
     private HashSet<PartitionId> Available(ModernGroup group, MemberHeartbeat request, IReadOnlyList<TopicAssignment> kept)

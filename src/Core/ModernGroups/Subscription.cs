@@ -14,7 +14,7 @@ public sealed record Subscription(IReadOnlyList<string> Names, string? Pattern =
 {
     private const int KeyBytes = 12;
 
-    /// <summary>The <see cref="SubscribedTopics.Hash"/> that the group's targets were computed for.</summary>
+    /// <summary>The <see cref="SubscribedTopics.Hash"/> that the group's targets were computed for; null if they are outdated.</summary>
     public string? TopicsHash { get; init; }
 
     /// <summary>The same for equal subscriptions.</summary>

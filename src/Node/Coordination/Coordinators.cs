@@ -69,7 +69,7 @@ internal sealed class Coordinators(ChannelTable channels, TakeoverWindow window,
             // By the process's clock: a scan of all groups and ids at the start of a term would compete with the failover.
             Scope = null,
         },
-        JobOfTerm("member-expiry", $"{Move} Dead group members keep their partitions meanwhile.", ExpireMembersAsync) with
+        JobOfTerm("member-expiry", $"{Move} Dead members keep partitions, and large groups do not rebalance.", ExpireMembersAsync) with
         {
             Interval = TimeSpan.FromMilliseconds(250),
         },
@@ -83,7 +83,7 @@ internal sealed class Coordinators(ChannelTable channels, TakeoverWindow window,
     private static Task ExpireMembersAsync(Coordinator coordinator, JobRun run)
     {
         coordinator.ClassicGroups.TakeOver();
-        return coordinator.ConsumerGroups.ExpireAsync(run.Token).WaitAsync(run.Token);
+        return coordinator.ConsumerGroups.TickAsync(run.Token).WaitAsync(run.Token);
     }
 
     private async Task SyncPlacementAsync(Coordinator coordinator, JobRun run)

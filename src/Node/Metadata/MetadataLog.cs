@@ -59,28 +59,8 @@ internal sealed class MetadataLog : IChannelObserver
     /// Queues the commands that <paramref name="decide"/> makes of <see cref="Head"/>, all or none, with nothing between.
     /// </summary>
     /// <exception cref="ApiException">The state rejects one; or what any append may fail with.</exception>
-    public Task<MetadataAppend> AppendAsync(Func<MetadataState, EncodedCommands?> decide) => Log.WriteLockedAsync(async () =>
-    {
-        var (before, machine) = (Head, Log.Machine);
-        if (decide(before) is not { } encoded)
-        {
-            return new MetadataAppend(before.LastLsn + 1, before.LastLsn, Commands: 0, before, Log.Tail);
-        }
-
-        var last = MetadataAppends.Prepare(machine, before, encoded.Commands, encoded.Last, Log.Now);
-        if (last.Records.Count > 0 && encoded.Leading.Count > 0)
-        {
-            foreach (var part in encoded.Leading)
-            {
-                _ = await Log.QueueAsync(machine.PrepareAppend(part, Log.Now));
-            }
-
-            last = machine.PrepareAppend(encoded.Last, Log.Now);
-        }
-
-        var durable = await Log.QueueAsync(last);
-        return new MetadataAppend(last.Answer!.FirstLsn, last.Answer.LastLsn, encoded.Commands.Count, before, durable);
-    });
+    public Task<MetadataAppend> AppendAsync(Func<MetadataState, EncodedCommands?> decide, CancellationToken ct) =>
+        Log.WriteLockedAsync(() => QueueAsync(decide), ct);
 
     /// <summary>Queues the record of a new producer id. The id may be given out when that record, or a later one, is durable.</summary>
     public Task<(long ProducerId, Task Durable)> AppendProducerIdAsync(Func<bool> hasPeers, IdSource ids) =>
@@ -106,4 +86,27 @@ internal sealed class MetadataLog : IChannelObserver
 
     // Until now this node's copy was the leader's.
     public void OnEnded(LeadershipEnd reason) => _copy.SeenLeaderAt(_copy.State.LastLsn);
+
+    private async Task<MetadataAppend> QueueAsync(Func<MetadataState, EncodedCommands?> decide)
+    {
+        var (before, machine) = (Head, Log.Machine);
+        if (decide(before) is not { } encoded)
+        {
+            return new MetadataAppend(before.LastLsn + 1, before.LastLsn, Commands: 0, before, Log.Tail);
+        }
+
+        var last = MetadataAppends.Prepare(machine, before, encoded.Commands, encoded.Last, Log.Now);
+        if (last.Records.Count > 0 && encoded.Leading.Count > 0)
+        {
+            foreach (var part in encoded.Leading)
+            {
+                _ = await Log.QueueAsync(machine.PrepareAppend(part, Log.Now));
+            }
+
+            last = machine.PrepareAppend(encoded.Last, Log.Now);
+        }
+
+        var durable = await Log.QueueAsync(last);
+        return new MetadataAppend(last.Answer!.FirstLsn, last.Answer.LastLsn, encoded.Commands.Count, before, durable);
+    }
 }

@@ -46,6 +46,7 @@ internal sealed class GroupModel
     private readonly Random _random;
     private readonly PlantedFault _fault;
     private readonly bool _isSynchronous;
+    private readonly int _smallGroupSize;
     private readonly ModelConsumer[] _consumers;
     private readonly Dictionary<string, CatalogTopic> _topics = new(StringComparer.Ordinal);
     private readonly List<ModelCall> _requests = [];
@@ -62,6 +63,7 @@ internal sealed class GroupModel
     public GroupModel(int seed, PlantedFault fault)
     {
         (_random, _fault, _isSynchronous) = (new(seed), fault, seed % 3 == 0);
+        _smallGroupSize = seed % 2 == 0 ? int.MaxValue : 2;
         _consumers = [.. Enumerable.Range(0, ConsumerCount).Select(NewConsumer)];
         Array.ForEach(TopicNames, ChangeTopic);
         _beforeLastWrite = _state = _state.With(IdleState.Dated(_state, Id, Id, ModernGroup.Empty));
@@ -73,7 +75,7 @@ internal sealed class GroupModel
 
     private ModernGroup Group => _state.Groups[Id].Modern!;
 
-    private Reconciler Rules => new(_catalog, 100);
+    private Reconciler Rules => new(_catalog, 100) { SmallGroupSize = _smallGroupSize };
 
     public void Run(int steps)
     {
@@ -230,6 +232,7 @@ internal sealed class GroupModel
             var commands = IdleState.Dated(_state, Id, Id, next).Select(c => MetadataCodec.Decode(MetadataCodec.Encode(c))).ToList();
             _beforeLastWrite = _state;
             Assert.Null(MetadataRules.CheckAll(_state, Catalogue.At(0), commands, out _state));
+            Assert.Equal(Group.Members.Keys, _state.Groups[Id].Members.Select(m => m.MemberId), StringComparer.Ordinal);
             if (_isSynchronous)
             {
                 Mirror();
@@ -244,6 +247,10 @@ internal sealed class GroupModel
         {
             Array.ForEach(_consumers, c => c.MayBeFenced |= expired.Contains(c.Id));
             Write(Rules.Remove(Group, expired));
+        }
+        else if (Group.IsAssigning)
+        {
+            Write(Rules.Assign(Group));
         }
     }
 

@@ -23,7 +23,7 @@ internal sealed class MigrationModel
     public MigrationModel(int seed, bool forgetsRevocations)
     {
         (_random, _isCooperative, _staticSlots) = (new(seed), seed % 2 == 0, seed / 2 % (Slots + 1));
-        Coordinator = new(Catalog) { ForgetsRevocations = forgetsRevocations };
+        Coordinator = new(Catalog, smallGroupSize: seed % 3 == 0 ? 1 : int.MaxValue) { ForgetsRevocations = forgetsRevocations };
         _processes = [.. Enumerable.Range(0, Slots).Select(slot => Start(slot, usesConsumerProtocol: false))];
     }
 

@@ -19,13 +19,13 @@ internal sealed class ModelRequest(object body, string newId)
 }
 
 /// <summary>One group with the real rules of both protocols and the real commands, put together as a node does.</summary>
-internal sealed class ModelCoordinator(TopicCatalog catalog)
+internal sealed class ModelCoordinator(TopicCatalog catalog, int smallGroupSize = int.MaxValue)
 {
     private const string Id = "g";
 
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(20);
 
-    private readonly Reconciler _rules = new(catalog, 100);
+    private readonly Reconciler _rules = new(catalog, 100) { SmallGroupSize = smallGroupSize };
     private readonly List<ModelRequest> _waiting = [];
     private MemberDeadlines _deadlines = new(SessionTimeout);
     private GroupCoordination? _classic;
@@ -77,6 +77,10 @@ internal sealed class ModelCoordinator(TopicCatalog catalog)
         else if (_deadlines.Expired(group, _now) is { Count: > 0 } expired)
         {
             Write(_rules.Remove(group, expired.Select(e => e.MemberId)));
+        }
+        else if (group.IsAssigning)
+        {
+            Write(_rules.Assign(group));
         }
 
         Settle();

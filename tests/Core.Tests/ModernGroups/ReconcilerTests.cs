@@ -140,7 +140,7 @@ public sealed class ReconcilerTests
     [Fact]
     public void A_hundred_members_that_join_one_by_one_write_in_proportion_to_what_moves()
     {
-        _rules = new(new([Topic with { Partitions = 1_000 }], UserDirectory.Empty), 100);
+        _rules = new(new([Topic with { Partitions = 1_000 }], UserDirectory.Empty), 100) { SmallGroupSize = 100 };
 
         Settle([.. Enumerable.Range(0, 100).Select(i => $"m{i}")]);
 
@@ -214,6 +214,42 @@ public sealed class ReconcilerTests
 
         IEnumerable<IdleEntry> ExpiredAfter(int days) =>
             new IdleState(_a.State, _ => false).ExpiredGroups(_a.Now.AddDays(days), TimeSpan.FromDays(2));
+    }
+
+    [Fact]
+    public void A_large_group_changes_no_other_members_target_until_it_is_assigned()
+    {
+        _rules = new(new([Topic], UserDirectory.Empty), 100) { SmallGroupSize = 2 };
+        Settle("a", "b");
+        var target = Group.TargetOf("b");
+
+        Assert.All(["c", "d", "e", "f"], id => Assert.True(Send(Join(id)).IsWaiting));
+        Send(new("f", MemberHeartbeat.Leave));
+        var unsubscribed = Send(new("a", _told["a"].Epoch) { Names = [] });
+
+        Assert.Empty(unsubscribed.Assignment!);
+        Assert.Same(target, Group.TargetOf("b"));
+        Assert.Null(Send(new("b", _told["b"].Epoch)).Next);
+        var assigned = _rules.Assign(Group);
+        Assert.Equal(("Assigning", "Reconciling"), (Group.State, assigned.State));
+        Assert.Equal([0, 1, 1, 1, 1], assigned.Targets.Values.Select(t => TopicAssignment.Flatten(t).Count()));
+    }
+
+    [Fact]
+    public void A_session_does_not_count_the_time_in_which_the_coordinator_has_a_request()
+    {
+        Settle("a");
+        var deadlines = new MemberDeadlines(TimeSpan.FromSeconds(10));
+        deadlines.Heard("a", TimeSpan.Zero);
+
+        deadlines.Pause("a", TimeSpan.FromSeconds(4));
+        deadlines.Pause("a", TimeSpan.FromSeconds(5));
+        deadlines.Resume("a", TimeSpan.FromSeconds(6));
+        Assert.Empty(deadlines.Expired(Group, TimeSpan.FromSeconds(29)));
+        deadlines.Resume("a", TimeSpan.FromSeconds(30));
+
+        Assert.Empty(deadlines.Expired(Group, TimeSpan.FromSeconds(35)));
+        Assert.Single(deadlines.Expired(Group, TimeSpan.FromSeconds(36)));
     }
 
     private static MemberHeartbeat Join(string id) =>

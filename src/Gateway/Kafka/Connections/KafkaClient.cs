@@ -65,6 +65,9 @@ internal sealed class KafkaClient(string host, ClientLogin login, IdSource ids) 
     /// <summary>Whether it is shown the automatic broker ids.</summary>
     public bool SeesAllBrokers { get; set; }
 
+    /// <summary>How long its member's commit may wait without ending the session; null until a request has shown that.</summary>
+    public int? CommitHoldMs { get; set; }
+
     /// <summary>The connection is to close once the requests in flight have their responses.</summary>
     public CancellationToken Closing => _closing.Token;
 

@@ -18,7 +18,12 @@ namespace Baton.Gateway.Kafka.Groups;
 /// While nobody leads it they are held; at last they get the error that the client does least about.
 /// </summary>
 internal sealed partial class GroupRequests(
-    Forwarder forwarder, Brokers brokers, IOptions<GatewaySettings> settings, IdSource ids, ILogger<GroupRequests> log)
+    Forwarder forwarder,
+    Brokers brokers,
+    IOptions<GatewaySettings> settings,
+    IOptions<KafkaSettings> kafka,
+    IdSource ids,
+    ILogger<GroupRequests> log)
 {
     private const string NeedsUpgrade = "group.protocol=consumer needs version 0.4.0 on all nodes. Upgrade them, or use classic.";
 
@@ -48,6 +53,7 @@ internal sealed partial class GroupRequests(
     {
         request = InHighestVersion(request, call.Header.Version);
         LogReasons(request);
+        NoteSession(request, call.Client);
 
         // Its nodes would serve the offsets and members from before the detach.
         if (brokers.Known is { Role.IsReadOnlyCopy: true } && !(await brokers.ReadAsync(call.Aborted)).IsPrimary)
@@ -77,7 +83,7 @@ internal sealed partial class GroupRequests(
         };
         try
         {
-            using var answer = await forwarder.AnswerAsync(forwarded, TimeSpan.FromMilliseconds(settings.Value.HoldMs), call.Aborted);
+            using var answer = await forwarder.AnswerAsync(forwarded, HoldOf(request, call.Client), call.Aborted);
             answer.ThrowIfRefused();
 
             // The answer's bytes are used again when it is disposed of.
@@ -128,6 +134,32 @@ internal sealed partial class GroupRequests(
         return request is ConsumerGroupHeartbeatRequest && call.Client.Login.Identity is { IsSuperuser: false } caller
             ? caller.AclNames.Aggregate(query, (known, name) => known.Add("principal", name))
             : query;
+    }
+
+    // A classic member gives up its partitions after a session without a heartbeat's response, and that may wait behind two commits.
+    // In the consumer protocol the coordinator times the session, and does not count such waits.
+    private void NoteSession(object request, KafkaClient client)
+    {
+        if (request is JoinGroupRequest or ConsumerGroupHeartbeatRequest)
+        {
+            var holdMs = request is JoinGroupRequest join ? join.SessionTimeoutMs / 3 : kafka.Value.HoldMs;
+            client.CommitHoldMs = Math.Min(holdMs, client.CommitHoldMs ?? kafka.Value.HoldMs);
+        }
+    }
+
+    /// <summary>A write waits as long as its client safely can, because a retry would queue behind the same backlog.</summary>
+    private TimeSpan HoldOf(object request, KafkaClient client)
+    {
+        var writeMs = request switch
+        {
+            // The error sends the client to the primary.
+            _ when brokers.Known is { IsPrimary: false } => 0,
+            OffsetCommitRequest { MemberId.Length: > 0 } => client.CommitHoldMs ?? 0,
+            OffsetCommitRequest or OffsetDeleteRequest or DeleteGroupsRequest or ConsumerGroupHeartbeatRequest =>
+                client.CommitHoldMs ?? kafka.Value.HoldMs,
+            _ => 0,
+        };
+        return TimeSpan.FromMilliseconds(Math.Max(writeMs, settings.Value.HoldMs));
     }
 
     // The reasons (KIP-800) are for the log alone, and KafkaApi.BodyVersion lacks them.

@@ -32,9 +32,10 @@ internal sealed partial class ConsumerGroups
             return null;
         }
 
+        using var pause = PauseSession(groupId, join.MemberId.Length > 0 ? join.MemberId : newId);
         try
         {
-            await store.WriteAsync(MetadataWrite.Decided(Commands), ct);
+            await WriteGroupAsync(groupId, MetadataWrite.Decided(Commands), ct);
         }
         catch (ApiException e) when (e.Error.Limit is { } limit)
         {

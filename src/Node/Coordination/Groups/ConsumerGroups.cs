@@ -29,6 +29,9 @@ internal sealed partial class ConsumerGroups(
     TimeProvider time,
     ILogger<ConsumerGroups> log)
 {
+    /// <summary>The least time between two assignments of a large group.</summary>
+    private static readonly TimeSpan AssignmentInterval = TimeSpan.FromSeconds(1);
+
     private TimeSpan Now => time.GetElapsedTime(0);
 
     private TimeSpan SessionTimeout => TimeSpan.FromMilliseconds(settings.Value.ConsumerSessionTimeoutMs);
@@ -50,10 +53,17 @@ internal sealed partial class ConsumerGroups(
             _ = catalogs.Current.CheckPattern(pattern);
         }
 
+        if (request.Epoch == MemberHeartbeat.Join)
+        {
+            _ = SessionOf(groupId);
+        }
+
+        using var pause = PauseSession(groupId, request.MemberId);
         var result = request.Epoch > 0 ? Decide(state, groupId, request) : null;
         if (result is null or { Next: not null })
         {
-            result = await WriteAsync(name, request, ct);
+            // A member that leaves need not wait for the response.
+            result = await WriteAsync(name, request, request.Epoch < 0 ? CancellationToken.None : ct);
         }
         else if (result.Error == GroupError.None && (result.Epoch != request.Epoch || result.Assignment is not null))
         {
@@ -86,6 +96,18 @@ internal sealed partial class ConsumerGroups(
         return group;
     }
 
+    /// <summary>Stops a member's session clock while the coordinator has its request. Null for a classic group.</summary>
+    public IDisposable? PauseSession(string groupId, string memberId)
+    {
+        if (FindSession(groupId) is not { } session)
+        {
+            return null;
+        }
+
+        session.Deadlines.Pause(memberId, Now);
+        return new SessionPause(session.Deadlines, memberId, time);
+    }
+
     /// <summary>Whether a member may commit these offsets; null unless the group has members of the consumer protocol.</summary>
     public GroupError? CheckCommit(
         MetadataState state, string groupId, string memberId, int epoch, IEnumerable<OffsetCommitTopic> topics)
@@ -104,7 +126,7 @@ internal sealed partial class ConsumerGroups(
         string groupId, Func<ModernGroup, IReadOnlyList<(string MemberId, string Reason)>> choose, CancellationToken ct)
     {
         var (name, removed, isModern) = (groupId, (IReadOnlyList<(string MemberId, string Reason)>)[], false);
-        await store.WriteAsync(MetadataWrite.Decided(Without), ct);
+        await WriteGroupAsync(groupId, MetadataWrite.Decided(Without), ct);
         foreach (var (memberId, reason) in removed)
         {
             LogRemoved(log, Names.Shown(memberId), Names.Shown(name), reason);
@@ -116,6 +138,7 @@ internal sealed partial class ConsumerGroups(
         {
             var stored = head.Groups.GetValueOrDefault(groupId);
             isModern = stored?.Modern is not null;
+            removed = [];
             if (stored?.Modern is not { } group || (removed = choose(group)).Count == 0)
             {
                 return [];
@@ -126,15 +149,15 @@ internal sealed partial class ConsumerGroups(
         }
     }
 
-    /// <summary>Removes the members whose session or rebalance timeout has passed, and forgets the deadlines of empty groups.</summary>
-    public async Task ExpireAsync(CancellationToken ct)
+    /// <summary>Removes expired members, computes deferred assignments, and forgets the deadlines of empty groups.</summary>
+    public async Task TickAsync(CancellationToken ct)
     {
         if (store.CheckRole() is not null)
         {
             return;
         }
 
-        var (present, removals) = (sessions.Present, new List<Task>());
+        var (present, writes) = (sessions.Present, new List<Task>());
         if (present.ShouldStartModern(Now))
         {
             // Dead members send nothing that would start their timeouts.
@@ -153,14 +176,22 @@ internal sealed partial class ConsumerGroups(
                 {
                     present.Modern.TryRemove(groupId, out _);
                 }
+
+                continue;
             }
-            else if (session.Deadlines.Expired(group, Now).Count > 0)
+
+            if (session.Deadlines.Expired(group, Now).Count > 0)
             {
-                removals.Add(RemoveAsync(groupId, latest => session.Deadlines.Expired(latest, Now), ct));
+                writes.Add(RemoveAsync(groupId, latest => session.Deadlines.Expired(latest, Now), ct));
+            }
+
+            if (group.IsAssigning && Now >= session.NextAssignmentAt)
+            {
+                writes.Add(session.WriteAsync(store, MetadataWrite.Decided(head => Assign(head, groupId, session)), ct));
             }
         }
 
-        await Task.WhenAll(removals);
+        await Task.WhenAll(writes);
     }
 
     /// <summary>Starts the timeouts of all groups, as <see cref="ClassicGroups.Sweep"/> does for classic ones.</summary>
@@ -178,13 +209,34 @@ internal sealed partial class ConsumerGroups(
         }
     }
 
+    private IReadOnlyList<MetadataCommand> Assign(MetadataState head, string groupId, ModernSession session)
+    {
+        if (head.Groups.GetValueOrDefault(groupId) is not { Modern: { IsAssigning: true } group, Name: { } name })
+        {
+            return [];
+        }
+
+        var commands = CommandsOf(head, name, Rules(head).Assign(group));
+        session.NextAssignmentAt = Now + AssignmentInterval;
+        return commands;
+    }
+
+    private Task WriteGroupAsync(string groupId, MetadataWrite write, CancellationToken ct) =>
+        FindSession(groupId) is { } session ? session.WriteAsync(store, write, ct) : store.WriteAsync(write, ct);
+
+    private ModernSession? FindSession(string groupId)
+    {
+        _ = Find(store.Cached, groupId);
+        return sessions.Present.Modern.GetValueOrDefault(groupId);
+    }
+
     private async Task<HeartbeatResult> WriteAsync(string name, MemberHeartbeat request, CancellationToken ct)
     {
         var (groupId, wanted, result) = (KafkaNames.GroupOf(name), new List<MetadataCommand>(), (HeartbeatResult)null!);
         GroupSession? upgraded = null;
         try
         {
-            await store.WriteAsync(MetadataWrite.Decided(Commands) with { RoomFor = wanted }, ct);
+            await WriteGroupAsync(groupId, MetadataWrite.Decided(Commands) with { RoomFor = wanted }, ct);
             return result;
         }
         catch (ApiException e) when (e.Error.Limit is { } limit)
@@ -258,9 +310,14 @@ internal sealed partial class ConsumerGroups(
         var followsLoss = Now - present.PromotedAt < timeouts.SessionTimeout
             && store.Cached.Mirror?.Promotion?.Mode != PromotionMode.Lossless;
         var withholdsUntil = followsLoss ? Now + TimeSpan.FromMilliseconds(timeouts.HeartbeatIntervalMs) : TimeSpan.Zero;
-        return present.Modern.GetOrAdd(groupId, new ModernSession(new(timeouts.SessionTimeout), Now, withholdsUntil));
+        return present.Modern.GetOrAdd(groupId, new ModernSession(groupId, new(timeouts.SessionTimeout), Now, withholdsUntil));
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Removed member {Member} from group {Group}: {Reason}")]
     private static partial void LogRemoved(ILogger log, string member, string group, string reason);
+
+    private sealed class SessionPause(MemberDeadlines deadlines, string memberId, TimeProvider time) : IDisposable
+    {
+        public void Dispose() => deadlines.Resume(memberId, time.GetElapsedTime(0));
+    }
 }

@@ -3,15 +3,8 @@ using System.Collections.Immutable;
 using Baton.Core.Api;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
-using Baton.Core.ModernGroups;
 
 namespace Baton.Node.Coordination.Groups;
-
-/// <summary>What a coordinator has in memory of a group of the consumer protocol. Times are of its monotonic clock.</summary>
-/// <param name="Deadlines">When each member expires.</param>
-/// <param name="LoadedAt">When the coordinator first met the group.</param>
-/// <param name="WithholdsUntil">No member gets a partition before this time.</param>
-internal sealed record ModernSession(MemberDeadlines Deadlines, TimeSpan LoadedAt, TimeSpan WithholdsUntil);
 
 /// <summary>The groups in memory during one term and role.</summary>
 /// <param name="beganAt">A timestamp of the clock.</param>

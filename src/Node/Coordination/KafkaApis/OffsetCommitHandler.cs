@@ -35,6 +35,7 @@ internal sealed class OffsetCommitHandler(LimitMonitor limits) : IKafkaHandler<O
             return Rejected(request, commits.Count, GroupCaps.OffsetsPerGroup);
         }
 
+        using var pause = coordinator.ConsumerGroups.PauseSession(groupId, request.MemberId);
         try
         {
             if (commits.Count > 0)
@@ -45,6 +46,18 @@ internal sealed class OffsetCommitHandler(LimitMonitor limits) : IKafkaHandler<O
         catch (ApiException e) when (e.Error.Limit is { } limit)
         {
             return Rejected(request, commits.Count, limit);
+        }
+        catch (ApiException) when (refusal != GroupError.None)
+        {
+            // The change of members may only be queued. A gateway would repeat the commit until it is durable, and delay others.
+            await coordinator.Store.FlushAsync();
+            refusal = CheckMember(coordinator.Store.Cached);
+            if (refusal == GroupError.None)
+            {
+                throw;
+            }
+
+            return Failed(request, refusal.ToKafka());
         }
 
         limits.Observe(GroupCaps.OffsetsPerGroup, coordinator.Store.Cached.Groups.GetValueOrDefault(groupId)?.OffsetCount ?? 0);
@@ -78,8 +91,11 @@ internal sealed class OffsetCommitHandler(LimitMonitor limits) : IKafkaHandler<O
             ?? coordinator.ClassicGroups.CheckCommit(request.GroupId, request.MemberId, request.InstanceId, request.Generation);
 
         // Under the log's lock, so that no commit lands behind the record that gives its partition to another member.
-        ApiError? CheckAgain(MetadataState head) =>
-            CheckMember(head) == GroupError.None ? null : new(ApiErrorCode.Unavailable, "the group's members have just changed: retry");
+        ApiError? CheckAgain(MetadataState head)
+        {
+            refusal = CheckMember(head);
+            return refusal == GroupError.None ? null : new(ApiErrorCode.Unavailable, "the group's members have just changed: retry");
+        }
     }
 
     private static OffsetCommitResponse Failed(OffsetCommitRequest request, KafkaError error)

@@ -108,6 +108,7 @@ internal sealed class MetadataStore
     public Task FlushAsync() => WriteAsync(MetadataWrite.Decided(_ => []) with { Level = WriteLevel.Durable }, CancellationToken.None);
 
     /// <summary>Writes commands, if the cluster's role and the state allow them.</summary>
+    /// <remarks>A confirmed write is dropped if it is cancelled before it is queued: its client has gone, or will retry.</remarks>
     /// <exception cref="ApiException">
     /// The role or the state rejects a command; NotLeader; Unavailable: the log, the quorum or a secondary has failed, and the write may
     /// have taken effect.
@@ -116,7 +117,7 @@ internal sealed class MetadataStore
     {
         if (write.Level != WriteLevel.Confirmed)
         {
-            return await AppendAsync(write, awaitedBy: null);
+            return await AppendAsync(write, awaitedBy: null, CancellationToken.None);
         }
 
         // A decision tells its client of the whole state, so it waits for the secondaries whatever it writes.
@@ -128,7 +129,7 @@ internal sealed class MetadataStore
             await _log.Mirror.Secondaries.AdmitAsync();
         }
 
-        var append = await Eviction.WithRoomAsync(write.RoomFor, () => AppendAsync(write, awaitedBy), ct);
+        var append = await Eviction.WithRoomAsync(write.RoomFor, () => AppendAsync(write, awaitedBy, ct), ct);
         _metrics.Written(append.Commands);
         if (write.WhenDurable is { } whenDurable)
         {
@@ -155,13 +156,13 @@ internal sealed class MetadataStore
     public Task<(long ProducerId, Task Durable)> QueueProducerIdAsync() =>
         _log.AppendProducerIdAsync(hasPeers: () => _role.Standing is { Replicates: true }, _ids);
 
-    private async Task<MetadataAppend> AppendAsync(MetadataWrite write, PairRole? awaitedBy)
+    private async Task<MetadataAppend> AppendAsync(MetadataWrite write, PairRole? awaitedBy, CancellationToken ct)
     {
         var encoded = write.Commands is { } known ? new EncodedCommands(known, write.Producer, write.IsRepeatable) : null;
         MetadataAppend append;
         try
         {
-            append = await _log.AppendAsync(Decide);
+            append = await _log.AppendAsync(Decide, ct);
         }
         catch (ApiException e) when (awaitedBy is not null
             && e.Error is { Code: ApiErrorCode.Conflict or ApiErrorCode.NotFound, Limit: null })
@@ -171,6 +172,7 @@ internal sealed class MetadataStore
             throw;
         }
 
+        write.WhenQueued?.Invoke();
         if (write.Level != WriteLevel.Queued)
         {
             await SettledAsync(append.Durable);

@@ -29,7 +29,7 @@ internal sealed record MetadataWrite
     public IReadOnlyList<MetadataCommand>? Commands { get; }
 
     /// <summary>The commands, by the state with everything that is queued. It is called again after an eviction.</summary>
-    public Func<MetadataState, IReadOnlyList<MetadataCommand>> Decide { get; }
+    public Func<MetadataState, IReadOnlyList<MetadataCommand>> Decide { get; init; }
 
     public WriteLevel Level { get; init; }
 
@@ -52,6 +52,9 @@ internal sealed record MetadataWrite
     /// Set for what mirroring writes, which clients could not. It is accepted while the replicate configuration has this version.
     /// </summary>
     public long? MirroredUnder { get; init; }
+
+    /// <summary>Is called when <see cref="MetadataStore.Queued"/> has the commands.</summary>
+    public Action? WhenQueued { get; init; }
 
     /// <summary>Work that follows the write, and must not wait for a quorum or a secondary that is away.</summary>
     public Func<MetadataAppend, Task>? WhenDurable { get; init; }

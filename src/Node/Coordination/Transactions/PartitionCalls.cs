@@ -25,7 +25,10 @@ internal sealed class PartitionCalls(
     public const int MaxChannels = 1_000;
 
     /// <summary>A marker that takes longer is still written, and the next attempt finds it.</summary>
-    private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>How often a call without a response checks that its node still leads.</summary>
+    private static readonly TimeSpan RouteCheckInterval = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(50);
 
@@ -116,16 +119,48 @@ internal sealed class PartitionCalls(
             // Without an id, it shares the link of the replicas. Any node of the cluster serves only the channels that it leads.
             OverLink = (message, end) => HttpCalls.SendAsync(links, new(NodeId: "", to.Endpoint), message, end),
         };
+        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var response = peers.Node(to.NodeId, to.Endpoint).CallAsync(call, attempt.Token);
         try
         {
-            return (await peers.Node(to.NodeId, to.Endpoint).CallAsync(call, ct)).Read<PartitionsResponse>();
+            return await WaitWhileLeaderAsync(response, to, request.Channels, ct)
+                ? (await response).Read<PartitionsResponse>()
+                : Failed($"node {to.NodeId} is no longer the leader");
         }
         catch (PeerCallException e)
         {
             monitor.CallFailed(request.Channels[0], to, e);
-            return new PartitionsResponse(
-                new Dictionary<string, PartitionTransactions>(StringComparer.Ordinal),
-                new Dictionary<string, string>(StringComparer.Ordinal) { [request.Channels[0]] = e.Message });
+            return Failed(e.Message);
+        }
+        finally
+        {
+            await attempt.CancelAsync();
+            await ((Task)response).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        PartitionsResponse Failed(string reason) => new(
+            new Dictionary<string, PartitionTransactions>(StringComparer.Ordinal),
+            new Dictionary<string, string>(StringComparer.Ordinal) { [request.Channels[0]] = reason });
+    }
+
+    /// <summary>Waits for a call to end. False if one of its channels gets another leader first: a slow one keeps the call.</summary>
+    private async Task<bool> WaitWhileLeaderAsync(Task call, LeaderHint to, IReadOnlyList<string> called, CancellationToken ct)
+    {
+        while (true)
+        {
+            await call.WaitAsync(RouteCheckInterval, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ct.ThrowIfCancellationRequested();
+            if (call.IsCompleted)
+            {
+                return true;
+            }
+
+            // The term is that of the first channel. It also rises if the node has restarted.
+            var leaders = (await ReadRouteAsync()).Channels;
+            if (called.Any(c => leaders.GetValueOrDefault(c)?.NodeId != to.NodeId) || leaders[called[0]].Term != to.Term)
+            {
+                return call.IsCompleted;
+            }
         }
     }
 

@@ -55,7 +55,7 @@ internal sealed class TransactionDecisions(MetadataStore store, MirrorRole role,
 
     /// <summary>Decides under the log's lock, and returns when the decision and the state that it rests on are safe.</summary>
     /// <param name="decide">The rule.</param>
-    /// <param name="ct">Ends the waits, not the write.</param>
+    /// <param name="ct">Ends the waits, but not a write that is queued.</param>
     /// <param name="waitsForLag">See <see cref="MetadataWrite.WaitsForLag"/>.</param>
     /// <param name="roomFor">See <see cref="MetadataWrite.RoomFor"/>.</param>
     /// <returns>The decision, and the state that it was made on.</returns>
