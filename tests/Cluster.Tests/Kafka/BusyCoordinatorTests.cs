@@ -1,3 +1,4 @@
+using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Gateways;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Kafka.Transactions;
@@ -15,6 +16,7 @@ public sealed class BusyCoordinatorTests
     private const string Markers = "POST /transactions/partitions";
 
     private static readonly ConsumerGroupHeartbeatRequest Join = new("g", "m", 0, null, null, 60_000, ["t"], null, null, []);
+    private static readonly JoinGroupRequest ClassicJoin = new("g", 45_000, 60_000, "", "pod", "other", [new("range", new byte[1])]);
     private static readonly OffsetCommitRequest Commit = new("g", -1, "", null, -1, [new("t", [new(0, 1)])]);
 
     [Theory]
@@ -73,8 +75,7 @@ public sealed class BusyCoordinatorTests
             var commit = Commit;
             if (sessionMs is { } timeoutMs)
             {
-                var join = new JoinGroupRequest("g", timeoutMs, 60_000, "", "pod", "other", [new("range", new byte[1])]);
-                var joined = await s.Client.CallAsync<JoinGroupResponse>(join);
+                var joined = await s.Client.CallAsync<JoinGroupResponse>(ClassicJoin with { SessionTimeoutMs = timeoutMs });
                 await s.Client.ErrorsAsync(new SyncGroupRequest("g", joined.Generation, joined.MemberId, "pod", null, null, []));
                 commit = Commit with { MemberId = joined.MemberId, Generation = joined.Generation };
             }
@@ -125,6 +126,22 @@ public sealed class BusyCoordinatorTests
 
             await s.Cluster.EventuallyAsync("the next transaction begins", async () => await s.Client.ErrorsAsync(app.Add(0)) is []);
             Assert.Equal((1, !moves), (calls.Count, backlog.IsCompleted));
+        });
+
+    [Fact]
+    public Task Under_RPO_0_a_group_forms_in_one_rebalance_although_the_secondary_is_slow() => TestCluster.RunAsync(
+        KafkaScenario.Smallest with { Regions = 2 },
+        async cluster =>
+        {
+            await cluster.Operator.InsistAsync("topics create t -c a");
+            await cluster.Pair.AttachAsync();
+            await cluster.Operator.InsistAsync("rpo 0 -c a --yes");
+            using var client = await cluster.ConnectAsync(cluster.A);
+            var joined = await client.CallAsync<JoinGroupResponse>(ClassicJoin);
+
+            cluster.B.Pause(TimeSpan.FromSeconds(3));
+
+            Assert.Empty(await client.ErrorsAsync(new SyncGroupRequest("g", joined.Generation, joined.MemberId, "pod", null, null, [])));
         });
 
     private static void StallJournal(KafkaScenario s, double seconds = 8)

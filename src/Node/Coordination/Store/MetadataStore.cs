@@ -28,6 +28,9 @@ internal sealed class MetadataStore
     /// <summary>An idle secondary fetches once a second.</summary>
     private static readonly TimeSpan Recently = TimeSpan.FromSeconds(2);
 
+    /// <summary>The default request timeout of Kafka's clients.</summary>
+    private static readonly TimeSpan SlowSecondaryTimeout = TimeSpan.FromSeconds(30);
+
     private readonly MetadataLog _log;
     private readonly MetadataCopy _copy;
     private readonly MirrorRole _role;
@@ -35,6 +38,7 @@ internal sealed class MetadataStore
     private readonly MetadataSettings _settings;
     private readonly string _nodeId;
     private readonly IdSource _ids;
+    private readonly TimeProvider _time;
 
     public MetadataStore(
         MetadataLog log,
@@ -44,10 +48,12 @@ internal sealed class MetadataStore
         MetadataMetrics metrics,
         IOptions<MetadataSettings> settings,
         IOptions<NodeSettings> node,
-        IdSource ids)
+        IdSource ids,
+        TimeProvider time)
     {
         (_log, _copy, _role, _metrics, _settings, _nodeId) = (log, copy, role, metrics, settings.Value, node.Value.Id);
         _ids = ids;
+        _time = time;
         Eviction = createEviction(this);
     }
 
@@ -92,7 +98,7 @@ internal sealed class MetadataStore
 
         if (proof.HasFlag(Confirmation.Replicated))
         {
-            checks.Add(WaitForSecondariesAsync(state.LastLsn, _role.Mirror));
+            checks.Add(WaitForSecondariesAsync(state.LastLsn, _role.Mirror, WhileOnlySlow(ct)));
         }
 
         if (proof.HasFlag(Confirmation.Primary) || proof.HasFlag(Confirmation.RecentlyPrimary))
@@ -123,10 +129,13 @@ internal sealed class MetadataStore
         // A decision tells its client of the whole state, so it waits for the secondaries whatever it writes.
         var awaitedBy = write.Commands is null || IsMirrored(write.Commands) ? _role.Mirror : null;
 
+        // Groups and transactions would retry or rebalance, and wait as long again. An operator is told the reason instead.
+        var isAwaited = write.Commands is null or [.., CommitOffset or SetGroupMembership] ? WhileOnlySlow(ct) : null;
+
         // Under RPO 0 the wait comes after the write. A client that belongs elsewhere is told so, not kept waiting.
         if (write.WaitsForLag && awaitedBy is { MaxLagMs: > 0 } && CheckRole() is null)
         {
-            await _log.Mirror.Secondaries.AdmitAsync();
+            await _log.Mirror.Secondaries.AdmitAsync(isAwaited);
         }
 
         var append = await Eviction.WithRoomAsync(write.RoomFor, () => AppendAsync(write, awaitedBy, ct), ct);
@@ -141,7 +150,7 @@ internal sealed class MetadataStore
             await WaitForQuorumAsync(append.LastLsn, ct);
         }
 
-        await WaitForSecondariesAsync(append.LastLsn, awaitedBy);
+        await WaitForSecondariesAsync(append.LastLsn, awaitedBy, isAwaited);
         return append;
     }
 
@@ -207,8 +216,16 @@ internal sealed class MetadataStore
         return _role.CheckCommands(commands, head);
     }
 
-    private Task WaitForSecondariesAsync(long lsn, PairRole? mirror) =>
-        mirror is null ? Task.CompletedTask : _log.Mirror.Secondaries.ConfirmAsync(lsn, mirror);
+    private Task WaitForSecondariesAsync(long lsn, PairRole? mirror, Func<bool>? isAwaited = null) =>
+        mirror is null ? Task.CompletedTask : _log.Mirror.Secondaries.ConfirmAsync(lsn, mirror, isAwaited);
+
+    /// <summary>Holds while every secondary still fetches, and the caller still waits for this coordinator.</summary>
+    private Func<bool> WhileOnlySlow(CancellationToken ct)
+    {
+        var began = _time.GetTimestamp();
+        return () => !ct.IsCancellationRequested && !Ended && CheckRole() is null && _time.GetElapsedTime(began) < SlowSecondaryTimeout
+            && _role.Mirror?.Secondaries.All(s => _log.Mirror.Secondaries.ProblemOf(s.ClusterId) is null) == true;
+    }
 
     private async Task WaitForQuorumAsync(long lsn, CancellationToken ct)
     {
