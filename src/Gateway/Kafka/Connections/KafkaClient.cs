@@ -66,7 +66,7 @@ internal sealed class KafkaClient(string host, ClientLogin login, IdSource ids) 
     public bool SeesAllBrokers { get; set; }
 
     /// <summary>How long its member's commit may wait without ending the session; null until a request has shown that.</summary>
-    public int? CommitHoldMs { get; set; }
+    public TimeSpan? CommitTimeout { get; set; }
 
     /// <summary>The connection is to close once the requests in flight have their responses.</summary>
     public CancellationToken Closing => _closing.Token;

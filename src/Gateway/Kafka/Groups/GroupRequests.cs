@@ -18,12 +18,7 @@ namespace Baton.Gateway.Kafka.Groups;
 /// While nobody leads it they are held; at last they get the error that the client does least about.
 /// </summary>
 internal sealed partial class GroupRequests(
-    Forwarder forwarder,
-    Brokers brokers,
-    IOptions<GatewaySettings> settings,
-    IOptions<KafkaSettings> kafka,
-    IdSource ids,
-    ILogger<GroupRequests> log)
+    Forwarder forwarder, Brokers brokers, IOptions<GatewaySettings> settings, IdSource ids, ILogger<GroupRequests> log)
 {
     private const string NeedsUpgrade = "group.protocol=consumer needs version 0.4.0 on all nodes. Upgrade them, or use classic.";
 
@@ -76,6 +71,7 @@ internal sealed partial class GroupRequests(
         var forwarded = new ForwardedRequest(HttpMethod.Post, null, Paths[request.GetType()], query, body)
         {
             Wait = WaitOf(request),
+            Timeout = TimeoutOf(request, call.Client),
             Slack = SlackPerOffset * ((request as OffsetCommitRequest)?.Topics.Sum(t => t.Partitions.Count) ?? 0),
             ClientStamp = request is OffsetCommitRequest or OffsetDeleteRequest or DeleteGroupsRequest or JoinGroupRequest { MemberId: "" }
                 ? call.Client.NextGroupStamp()
@@ -83,7 +79,7 @@ internal sealed partial class GroupRequests(
         };
         try
         {
-            using var answer = await forwarder.AnswerAsync(forwarded, HoldOf(request, call.Client), call.Aborted);
+            using var answer = await forwarder.AnswerAsync(forwarded, TimeSpan.FromMilliseconds(settings.Value.HoldMs), call.Aborted);
             answer.ThrowIfRefused();
 
             // The answer's bytes are used again when it is disposed of.
@@ -138,29 +134,24 @@ internal sealed partial class GroupRequests(
 
     // A classic member gives up its partitions after a session without a heartbeat's response, and that may wait behind two commits.
     // In the consumer protocol the coordinator times the session, and does not count such waits.
-    private void NoteSession(object request, KafkaClient client)
+    private static void NoteSession(object request, KafkaClient client)
     {
         if (request is JoinGroupRequest or ConsumerGroupHeartbeatRequest)
         {
-            var holdMs = request is JoinGroupRequest join ? join.SessionTimeoutMs / 3 : kafka.Value.HoldMs;
-            client.CommitHoldMs = Math.Min(holdMs, client.CommitHoldMs ?? kafka.Value.HoldMs);
+            var known = client.CommitTimeout ?? ForwardedRequest.MaxTimeout;
+            var safe = request is JoinGroupRequest join ? TimeSpan.FromMilliseconds(Math.Max(0, join.SessionTimeoutMs)) / 3 : known;
+            client.CommitTimeout = safe < known ? safe : known;
         }
     }
 
-    /// <summary>A write waits as long as its client safely can, because a retry would queue behind the same backlog.</summary>
-    private TimeSpan HoldOf(object request, KafkaClient client)
+    /// <summary>A slow coordinator is waited for as long as the client safely can: a retry would queue behind the same backlog.</summary>
+    private static TimeSpan TimeoutOf(object request, KafkaClient client) => request switch
     {
-        var writeMs = request switch
-        {
-            // The error sends the client to the primary.
-            _ when brokers.Known is { IsPrimary: false } => 0,
-            OffsetCommitRequest { MemberId.Length: > 0 } => client.CommitHoldMs ?? 0,
-            OffsetCommitRequest or OffsetDeleteRequest or DeleteGroupsRequest or ConsumerGroupHeartbeatRequest =>
-                client.CommitHoldMs ?? kafka.Value.HoldMs,
-            _ => 0,
-        };
-        return TimeSpan.FromMilliseconds(Math.Max(writeMs, settings.Value.HoldMs));
-    }
+        // These succeed after the hold, which keeps the client's session.
+        HeartbeatRequest or LeaveGroupRequest => TimeSpan.Zero,
+        OffsetCommitRequest { MemberId.Length: > 0 } => client.CommitTimeout ?? TimeSpan.Zero,
+        _ => client.CommitTimeout ?? ForwardedRequest.MaxTimeout,
+    };
 
     // The reasons (KIP-800) are for the log alone, and KafkaApi.BodyVersion lacks them.
     private void LogReasons(object request)
