@@ -41,7 +41,7 @@ public sealed class ReleasedImportingPairTests(ReleasedImportingPair pair) : ICl
         var continued = new List<SentBatch>();
         foreach (var last in pair.Producers)
         {
-            continued.Add(await AssertContinuesAsync(pair.B, last));
+            continued.Add(await ProducerAssert.ContinuesAsync(pair.B, last));
         }
 
         await pair.SwitchedOverAsync(async () =>
@@ -49,7 +49,7 @@ public sealed class ReleasedImportingPairTests(ReleasedImportingPair pair) : ICl
             foreach (var (stored, last) in pair.Producers.Zip(continued))
             {
                 Assert.Equal((stored.Name, stored.Offset), (stored.Name, await stored.SendAgainAsync(pair.A)));
-                await AssertContinuesAsync(pair.A, last);
+                await ProducerAssert.ContinuesAsync(pair.A, last);
             }
         });
     }
@@ -63,7 +63,7 @@ public sealed class ReleasedImportingPairTests(ReleasedImportingPair pair) : ICl
         {
             var first = await SentBatch.SendAsync(pair.B, before.Topic, "new under this name", before.ProducerId, before.Sequence);
 
-            await AssertStoredOnceAsync(pair.B, before, first);
+            await ProducerAssert.StoredOnceAsync(pair.B, before, first);
         }
     }
 
@@ -78,7 +78,7 @@ public sealed class ReleasedImportingPairTests(ReleasedImportingPair pair) : ICl
 
             var partition = new TopicPartition(topic.Name, 0);
             Assert.Equal(pair.Recorded(pair.B, partition), await KafkaPair.ReadAsync(pair.B, partition));
-            await AssertContinuesAsync(pair.B, pair.ProducersOfDeleted.Single(batch => batch.Topic == topic.Name));
+            await ProducerAssert.ContinuesAsync(pair.B, pair.ProducersOfDeleted.Single(batch => batch.Topic == topic.Name));
             await AssertMirroredAsync(topic.Name);
         }
     }
@@ -143,32 +143,6 @@ public sealed class ReleasedImportingPairTests(ReleasedImportingPair pair) : ICl
         using var producer = KafkaPair.Producer(pair.B);
         Assert.Equal(copied[^1].Offset + 1, Assert.Single(await KafkaPair.ProduceAsync(producer, Imported[0], "new")));
         await AssertMirroredAsync(KafkaNames.TopicOf(Imported[0].Topic));
-    }
-
-    private static async Task<SentBatch> AssertContinuesAsync(LocalCluster cluster, SentBatch last)
-    {
-        // 0.5.0 stored no digests, so the leader compares with its log.
-        var other = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => SentBatch.SendAsync(cluster, last.Topic, "other records", last.ProducerId, last.Sequence));
-        Assert.Contains(nameof(Baton.Kafka.KafkaError.OutOfOrderSequenceNumber), other.Message, StringComparison.Ordinal);
-
-        Assert.Equal((last.Name, last.Offset), (last.Name, await last.SendAgainAsync(cluster)));
-        var next = await last.SendNextAsync(cluster, $"new, after {last.Name}");
-        Assert.Equal(next.Offset, await next.SendAgainAsync(cluster));
-
-        await AssertStoredOnceAsync(cluster, last, next);
-        return next;
-    }
-
-    private static async Task AssertStoredOnceAsync(LocalCluster cluster, params SentBatch[] batches)
-    {
-        var read = await KafkaPair.ReadAsync(cluster, new(batches[0].Topic, 0));
-        foreach (var batch in batches)
-        {
-            Assert.Equal(
-                batch.Values().Select((value, index) => (batch.Offset + index, (string?)value)),
-                read.Where(record => batch.Values().Contains(record.Value, StringComparer.Ordinal)).Select(r => (r.Offset, r.Value)));
-        }
     }
 
     private async Task AssertGroupsAsync(LocalCluster cluster)

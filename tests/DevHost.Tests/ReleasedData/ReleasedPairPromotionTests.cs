@@ -15,7 +15,7 @@ public sealed class ReleasedPairPromotionTests : IAsyncLifetime
 
     public Task DisposeAsync() => _pair.DisposeAsync();
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task The_secondary_promotes_itself_without_loss_and_the_former_primary_returns_as_its_secondary()
     {
         var (a, b) = (_pair.A, _pair.B);

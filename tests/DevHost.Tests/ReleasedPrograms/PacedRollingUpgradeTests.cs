@@ -11,11 +11,18 @@ namespace Baton.DevHost.Tests.ReleasedPrograms;
 [Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
 public sealed class PacedRollingUpgradeTestsFrom030() : PacedRollingUpgradeTests("bea6c7c", "unknown", hasConsumerProtocol: false);
 
-[Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
+[Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
 public sealed class PacedRollingUpgradeTestsFrom040() : PacedRollingUpgradeTests("799176bb", "0.4.0", hasConsumerProtocol: true);
 
 [Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
-public sealed class PacedRollingUpgradeTestsFrom050() : PacedRollingUpgradeTests("28618c5a", "0.5.0", hasConsumerProtocol: true)
+public sealed class PacedRollingUpgradeTestsFrom050() : BudgetedRollingUpgradeTests("28618c5a", "0.5.0");
+
+[Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
+public sealed class PacedRollingUpgradeTestsFrom060() : BudgetedRollingUpgradeTests("8e89aab5", "0.6.0");
+
+/// <summary>From 0.5.0 on, the templates give a cluster a budget of writes and one preferred leader.</summary>
+public abstract class BudgetedRollingUpgradeTests(string release, string old)
+    : PacedRollingUpgradeTests(release, old, hasConsumerProtocol: true)
 {
     protected override (string Name, string Value) ReleasedPacing => ("Wal__WritesPerSecond", "30");
 

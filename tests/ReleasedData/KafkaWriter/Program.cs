@@ -12,7 +12,9 @@ if (args is not [var commit, var folder])
 Directory.CreateDirectory(folder);
 var data = Path.Combine(folder, "clusters");
 var scribe = new Scribe();
-#if IMPORT
+#if FAILOVER
+await FailoverScenario.WriteAsync(scribe, data);
+#elif IMPORT
 await ImportScenario.WriteAsync(scribe, data);
 #elif WITNESS
 await WitnessScenario.WriteAsync(scribe, data);

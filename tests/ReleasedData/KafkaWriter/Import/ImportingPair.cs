@@ -79,10 +79,10 @@ public static class ImportingPair
         [Orders, Events, .. Tasks, .. Phases.SelectMany(p => new[] { p.Restored, p.Renamed }).Select(t => new TopicPartition(t, 0))];
 
     /// <summary>Starts a with its one node, and b with so many of its two.</summary>
-    public static Task<LocalCluster[]> StartPairAsync(LocalMachine machine, int nodesOfB) => Task.WhenAll(
-        machine.StartClusterAsync("a", o => At(FirstPort, Options(o)), CancellationToken.None),
+    public static Task<LocalCluster[]> StartPairAsync(LocalMachine machine, int nodesOfB, int firstPort = FirstPort) => Task.WhenAll(
+        machine.StartClusterAsync("a", o => At(firstPort, Options(o)), CancellationToken.None),
         machine.StartClusterAsync(
-            "b", o => At(FirstPort + 2, Options(o)) with { Nodes = 2, NodesAtFirst = nodesOfB }, CancellationToken.None));
+            "b", o => At(firstPort + 2, Options(o)) with { Nodes = 2, NodesAtFirst = nodesOfB }, CancellationToken.None));
 
     /// <summary>Starts c, which stands for the Kafka cluster. An import knows it by its ids, so any port will do.</summary>
     public static Task<LocalCluster> StartSourceAsync(LocalMachine machine) =>
