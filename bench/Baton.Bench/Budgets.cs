@@ -40,6 +40,10 @@ internal sealed class Budgets
     public void AddRatio(string what, Samples ratios) =>
         Row(what, ratios.Count.ToString(CultureInfo.InvariantCulture), Ratio(ratios.Median), Ratio(ratios.Least), "", "");
 
+    /// <summary>A ratio that must reach <paramref name="least"/>.</summary>
+    public void AddRatio(string what, double ratio, double least) =>
+        Row(what, "", Ratio(ratio), "", $"≥ {Ratio(least)}", ratio >= least ? "ok" : "NOT");
+
     /// <summary>A row for comparison.</summary>
     public void AddText(string what, string median, string worst) => Row(what, "", median, worst, "", "");
 

@@ -8,6 +8,15 @@ internal static class ReadBack
 {
     public static Deliveries Run(ClientConfig client, List<TopicPartitionOffset> start, TimeSpan timeout, CancellationToken ct)
     {
+        var output = new Deliveries(start.Count);
+        Run(client, start, (partition, value) => output.Add(partition, NumberedMessage.Read(value).Sequence), timeout, ct);
+        return output;
+    }
+
+    /// <summary>Gives <paramref name="read"/> each value, with the index of its partition in <paramref name="start"/>.</summary>
+    public static void Run(
+        ClientConfig client, List<TopicPartitionOffset> start, Action<int, byte[]> read, TimeSpan timeout, CancellationToken ct)
+    {
         var config = new ConsumerConfig(client)
         {
             GroupId = "check",
@@ -21,7 +30,7 @@ internal static class ReadBack
         using var consumer = new ConsumerBuilder<Ignore, byte[]>(config).Build();
         consumer.Assign(start);
         var indexes = start.Index().ToDictionary(p => p.Item.TopicPartition, p => p.Index);
-        var (output, unfinished, clock) = (new Deliveries(start.Count), indexes.Keys.ToHashSet(), Stopwatch.StartNew());
+        var (unfinished, clock) = (indexes.Keys.ToHashSet(), Stopwatch.StartNew());
         while (unfinished.Count > 0)
         {
             ct.ThrowIfCancellationRequested();
@@ -36,11 +45,9 @@ internal static class ReadBack
                     unfinished.Remove(end.TopicPartition);
                     break;
                 case { } message:
-                    output.Add(indexes[message.TopicPartition], NumberedMessage.Read(message.Message.Value).Sequence);
+                    read(indexes[message.TopicPartition], message.Message.Value);
                     break;
             }
         }
-
-        return output;
     }
 }

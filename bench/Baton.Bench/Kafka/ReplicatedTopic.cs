@@ -83,7 +83,7 @@ internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partit
         return partitions;
     }
 
-    private static async Task<long> CreateTopicAsync(LocalCluster cluster, string name, int partitions, CancellationToken ct)
+    public static async Task<long> CreateTopicAsync(LocalCluster cluster, string name, int partitions, CancellationToken ct)
     {
         long? id = null;
         try
@@ -103,5 +103,5 @@ internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partit
     }
 
     // A channel without replicas may get another leader than the topic, which would then have to share the write budget.
-    private static LocalClusterOptions Options(LocalClusterOptions options) => options with { Nodes = Nodes, Channels = 0, KafkaPort = 0 };
+    public static LocalClusterOptions Options(LocalClusterOptions options) => options with { Nodes = Nodes, Channels = 0, KafkaPort = 0 };
 }
