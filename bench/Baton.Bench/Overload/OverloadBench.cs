@@ -121,7 +121,13 @@ internal static class OverloadBench
         await failovers.AddToAsync(budgets, run.Kills, ct);
         await second.KillAsync();
 
-        LocalClusterOptions Configure(LocalClusterOptions options) =>
-            plan.Conditions.Apply(machine, ReplicatedTopic.Options(options)) with { GatewaySettings = GatewayMemory, IsThrowaway = true };
+        LocalClusterOptions Configure(LocalClusterOptions options) => plan.Conditions.Apply(machine, ReplicatedTopic.Options(options)) with
+        {
+            // A replicate configuration must list a channel.
+            Channels = plan.IsPair ? 1 : 0,
+            ReplicationFactor = ReplicatedTopic.Nodes,
+            GatewaySettings = GatewayMemory,
+            IsThrowaway = true,
+        };
     }
 }
