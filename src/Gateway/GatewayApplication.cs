@@ -130,7 +130,7 @@ internal static partial class GatewayApplication
         services.AddSingleton<RouteTable>();
         services.AddSingleton<ProducerPools>();
         services.AddSingleton<Stopping>();
-        services.AddSingleton(s => new AnswerMemory(Settings(s).MaxAnswerBytesInFlight));
+        services.AddSingleton(s => new AnswerMemory(Settings(s).MaxAnswerBytesInFlight, s.GetRequiredService<TimeProvider>()));
         services.AddSingleton<NodeConnections>();
         services.AddSingleton<ILinks, ReleasedNodeLinks>();
         services.AddSingleton<Attempts>();
@@ -163,6 +163,8 @@ internal static partial class GatewayApplication
         var overload = services.GetRequiredService<OverloadMonitor>();
         services.GetRequiredService<ProduceAdmission>().ReportTo(overload);
         overload.Track(bodies.Limit, "requests wait for memory", () => bodies.UsedBytes, bodies.Waits);
+        var responses = services.GetRequiredService<AnswerMemory>();
+        overload.Track(responses.Limit, "fetches wait for memory", () => responses.TakenBytes, responses.Waits);
     }
 
     private static void AddGauges(IServiceProvider services)

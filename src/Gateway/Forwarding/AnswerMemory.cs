@@ -1,4 +1,6 @@
 using Baton.Core.Fairness;
+using Baton.Core.Limits;
+using Baton.Edge.Limits;
 
 namespace Baton.Gateway.Forwarding;
 
@@ -6,7 +8,7 @@ namespace Baton.Gateway.Forwarding;
 /// Bounds the memory of the node responses in flight. A response to an HTTP client that finds no room is streamed. A Kafka fetch cannot be
 /// streamed, so a batch that exceeds its share waits for room. Small batches overtake large ones, but not for ever.
 /// </summary>
-internal sealed class AnswerMemory(long maxBytes)
+internal sealed class AnswerMemory(long maxBytes, TimeProvider time)
 {
     /// <summary>With a smaller share, a consumer that is behind spends its time on round trips.</summary>
     private const int UsefulShareBytes = 256 * 1024;
@@ -16,6 +18,13 @@ internal sealed class AnswerMemory(long maxBytes)
     private long _waits;
     private long _takenBytes;
     private bool _hasCutRead;
+
+    public Limit Limit { get; } = new(
+        "response_bytes_in_flight",
+        Math.Max(1, maxBytes),
+        "Look for consumers that read slowly. Add gateways, or raise their memory and Gateway:MaxAnswerBytesInFlight.");
+
+    public WaitMeter Waits { get; } = new(time);
 
     public long TakenBytes => Volatile.Read(ref _takenBytes);
 
@@ -105,7 +114,9 @@ internal sealed class AnswerMemory(long maxBytes)
             Grant();
         }
 
+        Waits.Enter();
         await granted.Task.WaitAsync(giveUp).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Waits.Leave();
         lock (_lock)
         {
             if (!granted.Task.IsCompleted)

@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
+using Baton.Edge.Limits;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Listener;
 using Microsoft.AspNetCore.Connections;
@@ -27,6 +28,8 @@ public sealed class StalledConsumerTests
             Assert.InRange(s.Gateway.Service<AnswerMemory>().TakenBytes, 0, BudgetBytes);
             Assert.InRange((s.Cluster.Now - began).TotalSeconds, 0, 4);
         }
+
+        Assert.Equal("response_bytes_in_flight", Assert.Single(s.Gateway.Service<OverloadMonitor>().Problems()).Subject);
     });
 
     [Fact]
