@@ -24,6 +24,7 @@ public sealed class BatonStorage
     private BatonStorage(
         TableServiceClient tables,
         TableServiceClient singleAttemptTables,
+        TableServiceClient journalTables,
         BlobServiceClient blobs,
         BlobServiceClient singleAttemptBlobs,
         StorageHedges hedges,
@@ -33,6 +34,7 @@ public sealed class BatonStorage
         Hedges = hedges;
         Tables = tables;
         SingleAttemptTables = singleAttemptTables;
+        JournalTables = journalTables;
         Blobs = blobs;
         SingleAttemptBlobs = singleAttemptBlobs;
     }
@@ -58,6 +60,9 @@ public sealed class BatonStorage
 
     /// <summary>Copies that were sent of the log's calls because a response was overdue.</summary>
     public long HedgedCalls => Hedges.BlobWrites.Copies + Hedges.BlobReads.Copies + Hedges.Rows.Copies;
+
+    /// <summary>As <see cref="SingleAttemptTables"/>, with a blob's timeout: appends that keep timing out end a leadership.</summary>
+    internal TableServiceClient JournalTables { get; }
 
     internal StorageHedges Hedges { get; }
 
@@ -114,7 +119,9 @@ public sealed class BatonStorage
         var tables = TableOptions(MaxRetries, CallTimeout, transport, configureTables);
         var hedges = new StorageHedges(hedgeTime);
         tables.AddPolicy(hedges.TableListener, HttpPipelinePosition.PerRetry);
-        var singleAttemptTables = TableOptions(maxRetries: 0, SingleAttemptTimeout, Transport(options.MaxConnections), configureTables);
+        var urgentTransport = Transport(options.MaxConnections);
+        var singleAttemptTables = TableOptions(maxRetries: 0, SingleAttemptTimeout, urgentTransport, configureTables);
+        var journalTables = TableOptions(maxRetries: 0, CallTimeout, urgentTransport, configureTables);
         var blobs = BlobOptions(MaxRetries, transport);
         var singleAttempt = BlobOptions(maxRetries: 0, transport);
         configureBlobs(blobs);
@@ -122,7 +129,7 @@ public sealed class BatonStorage
         blobs.RetryPolicy ??= new BlobRetryPolicy(blobs.Retry);
         if (!string.IsNullOrWhiteSpace(options.ConnectionString))
         {
-            return WithKey(options, tables, singleAttemptTables, blobs, singleAttempt, hedges, setup);
+            return WithKey(options, tables, singleAttemptTables, journalTables, blobs, singleAttempt, hedges, setup);
         }
 
         var blobUri = Endpoint(options.BlobServiceUri, nameof(StorageOptions.BlobServiceUri), "blob");
@@ -134,6 +141,7 @@ public sealed class BatonStorage
         return new BatonStorage(
             new TableServiceClient(tableUri, credential, tables),
             new TableServiceClient(tableUri, credential, singleAttemptTables),
+            new TableServiceClient(tableUri, credential, journalTables),
             new BlobServiceClient(blobUri, credential, blobs),
             new BlobServiceClient(blobUri, credential, singleAttempt),
             hedges,
@@ -147,6 +155,7 @@ public sealed class BatonStorage
         StorageOptions options,
         TableClientOptions tables,
         TableClientOptions singleAttemptTables,
+        TableClientOptions journalTables,
         BlobClientOptions blobs,
         BlobClientOptions singleAttempt,
         StorageHedges hedges,
@@ -168,6 +177,7 @@ public sealed class BatonStorage
             return new BatonStorage(
                 new TableServiceClient(forTables, tables),
                 new TableServiceClient(forTables, singleAttemptTables),
+                new TableServiceClient(forTables, journalTables),
                 new BlobServiceClient(options.ConnectionString, blobs),
                 new BlobServiceClient(options.ConnectionString, singleAttempt),
                 hedges,

@@ -39,7 +39,7 @@ internal sealed class AzureTableSegments(BatonStorage storage) : IAppendBlobs
     private readonly TableClient _table = storage.Tables.GetTableClient(TableName);
 
     // For the calls that an acknowledgement waits for. Their caller retries, and must notice throttling.
-    private readonly TableClient _singleAttempt = storage.SingleAttemptTables.GetTableClient(TableName);
+    private readonly TableClient _singleAttempt = storage.JournalTables.GetTableClient(TableName);
 
     // Saves the next append a read. A process appends to one journal segment at a time.
     private volatile Header? _lastWritten;

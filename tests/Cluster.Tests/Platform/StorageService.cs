@@ -47,8 +47,14 @@ internal sealed class StorageService
     /// <summary>Decides about every call.</summary>
     public Func<VirtualProcess, HttpRequestMessage, StorageFault> Faults { get; set; } = (_, _) => StorageFault.None;
 
+    /// <summary>How much longer the service takes for a call. It counts towards the caller's timeout.</summary>
+    public Func<HttpRequestMessage, TimeSpan> Delay { get; set; } = _ => TimeSpan.Zero;
+
     /// <summary>Runs in the caller before each call, which is sent only when this has completed.</summary>
     public Func<HttpRequestMessage, Task> Before { get; set; } = _ => Task.CompletedTask;
+
+    public static bool IsAppend(HttpRequestMessage request) =>
+        request.RequestUri!.Query.Contains("comp=appendblock", StringComparison.Ordinal);
 
     /// <summary>Sends a client's calls over the network. The SDK's own timers are real, so its timeout moves to the transport.</summary>
     public static void Connect(ClientOptions client, VirtualProcess caller, IReadOnlyList<StorageService> accounts) =>
@@ -63,7 +69,7 @@ internal sealed class StorageService
         var body = request.Content is null ? [] : await request.Content.ReadAsByteArrayAsync(ct);
         await Before(request);
         var fault = Faults(caller, request);
-        var serviceTime = TimeSpan.FromMilliseconds(fault switch
+        var serviceTime = Delay(request) + TimeSpan.FromMilliseconds(fault switch
         {
             StorageFault.None => _random.Next(3, 12),
             StorageFault.Late => _random.Next(500, 15_000),
