@@ -64,6 +64,11 @@ public sealed record Peer
         {
             var linked = request.OverLink is null ? null : await request.OverLink(message, deadline.Token);
             using var response = linked ?? await SendAsync(message, deadline.Token);
+            if (request.TimesOnlySilence)
+            {
+                response.Content = new ProgressContent(response.Content, () => deadline.Restart(request.Timeout));
+            }
+
             await response.Content.LoadIntoBufferAsync(_client.MaxResponseBytes, deadline.Token);
             return new PeerResponse(Name, response, await response.Content.ReadAsByteArrayAsync(CancellationToken.None));
         }

@@ -4,11 +4,14 @@ namespace Baton.Edge.Peers;
 /// <param name="Method">Its method.</param>
 /// <param name="Path">Its path and query, below the peer's address.</param>
 /// <param name="Body">Sent as JSON, unless null.</param>
-/// <param name="Timeout">For all of it, from connecting to the last byte of the response.</param>
+/// <param name="Timeout">From connecting to the last byte of the response, unless <see cref="TimesOnlySilence"/>.</param>
 public sealed record PeerRequest(HttpMethod Method, string Path, object? Body, TimeSpan Timeout)
 {
     /// <summary>Is tried first. It returns null if the peer has no link, and the request then goes over HTTP.</summary>
     public Func<HttpRequestMessage, CancellationToken, Task<HttpResponseMessage?>>? OverLink { get; init; }
+
+    /// <summary>The timeout restarts whenever a part of the response arrives, so a thin link only slows the call.</summary>
+    public bool TimesOnlySilence { get; init; }
 
     /// <summary>A GET.</summary>
     public static PeerRequest Get(string path, TimeSpan timeout) => new(HttpMethod.Get, path, Body: null, timeout);

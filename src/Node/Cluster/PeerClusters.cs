@@ -29,10 +29,10 @@ internal sealed class PeerException(string message, Exception? inner = null) : E
 /// </summary>
 internal sealed class PeerClusters(TimeProvider time, Connector connector) : IPeerRoles, IDisposable
 {
-    /// <summary>What a small call may take.</summary>
+    /// <summary>How long a small call waits for the next byte of its response.</summary>
     public static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>What a call that carries records or all metadata may take.</summary>
+    /// <summary>The same for a call that carries records or all metadata.</summary>
     public static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>An idle control plane in Azure takes up to this long to start.</summary>
@@ -166,7 +166,8 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IPe
         PeerResponse response;
         try
         {
-            response = await _client.OtherCluster(address, peer.Token?.Trim()).CallAsync(request, ct);
+            // A retry would ask for the same bytes over the same link.
+            response = await _client.OtherCluster(address, peer.Token?.Trim()).CallAsync(request with { TimesOnlySilence = true }, ct);
         }
         catch (PeerCallException e)
         {

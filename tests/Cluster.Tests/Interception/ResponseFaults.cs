@@ -17,6 +17,16 @@ internal static class ResponseFaults
         await next(http);
     };
 
+    /// <summary>The response's body arrives at this rate, as over a thin link.</summary>
+    public static Func<HttpContext, RequestDelegate, Task> Trickle(VirtualProcess server, int bytesPerSecond) => async (http, next) =>
+    {
+        foreach (var chunk in (await CaptureAsync(http, next)).Chunk(bytesPerSecond / 4))
+        {
+            await server.SleepAsync(TimeSpan.FromSeconds((double)chunk.Length / bytesPerSecond));
+            await http.Response.Body.WriteAsync(chunk);
+        }
+    };
+
     /// <summary>The program never gets the request, and the caller no response.</summary>
     public static async Task LoseRequestAsync(HttpContext http, RequestDelegate _) =>
         await Task.Delay(Timeout.InfiniteTimeSpan, http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
