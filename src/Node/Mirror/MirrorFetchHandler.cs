@@ -39,6 +39,9 @@ internal sealed class MirrorFetchHandler(
     private readonly ConditionalWeakTable<Partition, ConcurrentDictionary<string, (long Lsn, long TimeTick)>> _verified = [];
     private readonly ConcurrentDictionary<string, long> _heardAt = new(StringComparer.Ordinal);
 
+    /// <summary>What the secondaries have yet to store of the responses.</summary>
+    public SecondaryBacklog Backlog { get; } = new(time);
+
     /// <summary>How long ago <paramref name="secondary"/> fetched here; null where it never has.</summary>
     public TimeSpan? SilenceOf(string secondary) => _heardAt.TryGetValue(secondary, out var at) ? time.GetElapsedTime(at) : null;
 
@@ -79,6 +82,11 @@ internal sealed class MirrorFetchHandler(
             await ShipAsync(part, request.ClusterId, Interlocked.Read(ref room) > 0 ? share : 0, token);
             Interlocked.Add(ref room, -part.Batches.Sum(b => b.Length));
         }));
+        Backlog.Shipped(
+            request.ClusterId,
+            from part in parts
+            where part.Outcome == MirrorOutcome.Shipped
+            select (part.Led!.Log, part.Position.End.Lsn, part.Batches.Sum(batch => batch.LongLength)));
         return (new MirrorFetchHead([.. moved.Select(p => p.ToPart())]), [.. moved.SelectMany(p => p.Batches)]);
 
         bool HasNews(Part part) => part.Outcome != MirrorOutcome.Shipped || part.Led!.Log.Ended

@@ -31,6 +31,7 @@ internal sealed class WitnessWatch(
     MirrorRole role,
     ChannelTable channels,
     PeerClusters peers,
+    MirrorFetchHandler fetches,
     FailureMessages messages,
     IOptions<NodeSettings> self,
     TimeProvider time,
@@ -156,7 +157,7 @@ internal sealed class WitnessWatch(
         var silent = secondary is null ? TimeSpan.Zero : SilenceOf(secondary);
         var stalled = stall.Sample(secondary is null || silent is null ? silent : new[] { silent, StallOf(secondary) }.Max(), elapsed);
         silence.Sample(silent, elapsed);
-        var timedOutAt = secondary is null ? null : channels.Held().Max(c => c.Mirror.Secondaries.TimedOutAt(secondary));
+        var timedOutAt = secondary is null ? null : NotBusy(secondary).Max(c => c.Mirror.Secondaries.TimedOutAt(secondary));
         var (slow, delay) = (timeouts.Sample(timedOutAt, time.GetElapsedTime(0)), PeerSilence.PrimaryDelay(witness.DelayMs));
         var loss = stalled >= delay ? $"cluster {secondary} has not kept up with node {self.Value.Id} for {stalled.TotalSeconds:0} s"
             : slow >= delay ? $"cluster {secondary} has been too slow for the writes of node {self.Value.Id} for {slow.TotalSeconds:0} s"
@@ -179,10 +180,13 @@ internal sealed class WitnessWatch(
         : null;
 
     // An idle partition that is not fetched holds up nobody.
-    private TimeSpan? StallOf(string secondary) => channels.Held()
+    private TimeSpan? StallOf(string secondary) => NotBusy(secondary)
         .Where(c => MetadataChannel.Is(c.Name) || role.PlaceOf(c.Name).Kind == ChannelKind.Mirrored
             || c.PChannel?.Cdc.Progress().Count > 0)
         .Select(c => c.Mirror.Secondaries.LagOf(secondary)).DefaultIfEmpty().Max();
+
+    // Overload slows the writers down, and must not cost them RPO 0.
+    private IEnumerable<LedChannel> NotBusy(string secondary) => channels.Held().Where(c => !fetches.Backlog.IsBusy(c.Log, secondary));
 
     // Beside the samples, which must not wait for the queue.
     private async Task SendAsync(Watch watch, string? loss, CancellationToken ct)
