@@ -11,11 +11,14 @@ internal readonly record struct Delivery(long Offset, Region By)
 {
     /// <summary>How often the batch was sent, if its producer counts that.</summary>
     public int? Attempts { get; init; }
+
+    /// <summary>How many of those ended with the client's own timeout, or with a broken connection.</summary>
+    public int AbandonedAttempts { get; init; }
 }
 
 /// <summary>
-/// A producer that retries without end. An idempotent one has five batches of a partition in flight, and a plain one has one. After a
-/// failure it waits for those in flight, and sends again from its oldest batch, as Kafka's clients do.
+/// A producer that retries without end. After a failure it waits for the batches in flight, and sends again from its oldest, as Kafka's
+/// clients do.
 /// </summary>
 internal sealed class Producer(KafkaClient client, ProducerId? id, string? transactionalId = null)
 {
@@ -24,7 +27,8 @@ internal sealed class Producer(KafkaClient client, ProducerId? id, string? trans
     /// <summary>A batch has failed for good, and the producer must be replaced.</summary>
     public bool HasFailed { get; private set; }
 
-    private int MaxInFlight => id is null ? 1 : 5;
+    /// <summary>For each partition.</summary>
+    public int MaxInFlight { get; init; } = id is null ? 1 : 5;
 
     /// <summary>An idempotent producer, or with <paramref name="transactionalId"/> a transactional one.</summary>
     public static async Task<(Producer Producer, ProducerId Id)> InitAsync(
@@ -111,15 +115,22 @@ internal sealed class Producer(KafkaClient client, ProducerId? id, string? trans
         var timeout = client.RequestTimeout;
         var request = new ProduceRequest(
             transactionalId, client.Options.Acks, (int)timeout.TotalMilliseconds, [new(lane.Topic, [new(lane.Partition, batch.Bytes)])]);
+        var sentAt = client.Cluster.Now;
         batch.Attempts++;
         var result = (await leader.CallAsync<ProduceResponse>(request, timeout)).Topics[0].Partitions[0];
         if (result.Error != KafkaError.None)
         {
+            // An error at about the request's timeout is that timeout, as the broker has measured it.
+            batch.EarlyErrors += client.Cluster.Now - sentAt < timeout * 0.9 ? 1 : 0;
             throw new KafkaException(result.Error, $"{lane.Topic}-{lane.Partition} at {leader.Host}: {result.ErrorMessage}");
         }
 
         lane.Pending.Remove(batch);
-        batch.Report.SetResult(new Delivery(result.BaseOffset, client.Cluster.RegionAt(leader.Host)) { Attempts = batch.Attempts });
+        batch.Report.SetResult(new Delivery(result.BaseOffset, client.Cluster.RegionAt(leader.Host))
+        {
+            Attempts = batch.Attempts,
+            AbandonedAttempts = batch.Attempts - 1 - batch.EarlyErrors,
+        });
     }
 
     private sealed class Batch(byte[] bytes)
@@ -127,6 +138,9 @@ internal sealed class Producer(KafkaClient client, ProducerId? id, string? trans
         public byte[] Bytes => bytes;
 
         public int Attempts { get; set; }
+
+        /// <summary>Error responses before the request's timeout.</summary>
+        public int EarlyErrors { get; set; }
 
         public TaskCompletionSource<Delivery> Report { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

@@ -8,7 +8,7 @@ namespace Baton.Cluster.Tests.Life;
 /// <summary>The applications that run through a whole life. Whatever they are told goes into the ledger.</summary>
 internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics topics, Pace pace)
 {
-    private const int MaxBacklog = 8, MaxMembers = 3;
+    private const int MaxBacklog = 8, MaxMembers = 3, BurstProducers = 6, BurstBatches = 15;
 
     private static readonly ClientOptions Java = new();
     private static readonly ClientOptions Librdkafka =
@@ -86,6 +86,24 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
         await Task.WhenAll(messages.Select(sent => SendAsync(client, producer, [sent])));
         client.Process.Kill();
     }
+
+    /// <summary>Plain producers pipeline batches to three partitions for about so long.</summary>
+    public Task BurstAsync(TimeSpan duration) => Task.WhenAll(Enumerable.Range(0, BurstProducers).Select(async number =>
+    {
+        (string Topic, int Index)[] partitions = [(Topics.Orders, 0), (Topics.Orders, 1), (Topics.Queue, 0)];
+        var options = (number % 2 == 0 ? Java : Librdkafka) with { PointedAt = () => ledger.Acknowledging };
+        var client = new KafkaClient(cluster, $"burst{_started++}", options);
+        var producer = new Producer(client, id: null) { MaxInFlight = 5 };
+        var sends = new List<Task>();
+        foreach (var (topic, index) in cluster.Random.GetItems(partitions, BurstBatches))
+        {
+            sends.Add(SendAsync(client, producer, ledger.SendBatch(client.Name, isIdempotent: false, topic, index)));
+            await client.Process.SleepAsync(2 * cluster.Random.NextDouble() * duration / BurstBatches);
+        }
+
+        await Task.WhenAll(sends);
+        client.Process.Kill();
+    }));
 
     public bool AddMember()
     {

@@ -62,6 +62,14 @@ internal static class Faults
         }
     }
 
+    /// <summary>Each append takes three to five seconds, and none fails.</summary>
+    public static void SlowDownAppends(TestCluster cluster, StorageService storage, TimeSpan duration)
+    {
+        var until = cluster.Now + duration;
+        storage.Delay = request =>
+            TimeSpan.FromMilliseconds(cluster.Now < until && StorageService.IsAppend(request) ? cluster.Random.Next(3_000, 5_000) : 0);
+    }
+
     /// <summary>The node's writes to its logs take effect, and it gets no response.</summary>
     public static void LoseWriteResponses(TestCluster cluster, Server node, TimeSpan duration) =>
         AddStorageFaults(cluster, node.Region.Storage, duration, (caller, request) =>

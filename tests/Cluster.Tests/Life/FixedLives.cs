@@ -52,7 +52,7 @@ internal static class FixedLives
             Event(Detach, wait: 3), Event(DeleteTopic), Event(Reattach), Event(RotateSecretWithoutPeer), Event(RotateSecret),
             Event(ChangeReplicationFactor), Event(KillNode, lasts: 3),
         ]),
-        Life(6, Shape.Witness, [], [Event(OverrideWitness, lasts: 5), Event(TakeBack, lasts: 5)]),
+        Life(6, Shape.Witness, [], [Event(OverrideWitness, lasts: 5), Event(TakeBack, lasts: 5), Event(SlowStorageUnderBurst, lasts: 12)]),
     ];
 
     private static LifePlan Life(int seed, Shape shape, string[] settings, LifeEvent[] events) =>

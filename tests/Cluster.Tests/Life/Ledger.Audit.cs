@@ -16,8 +16,8 @@ internal sealed partial class Ledger
     public void Audit(Polled log, TimeSpan until)
     {
         Read(log);
-        CheckOrder(log);
         CheckCopies(log);
+        CheckOrder(log);
         CheckNothingLost(log, until);
         CheckNothingSkipped(log);
     }
@@ -81,28 +81,36 @@ internal sealed partial class Ledger
         }
     }
 
-    // Without idempotence only a client's own retry may write a message again, and never a gateway's.
+    // Without idempotence a retry may write a message again. Only the client's own timeout, a broken connection or an outage explains
+    // that. Slow storage does not, and neither does a new leader.
     private void CheckCopies(Polled log)
     {
-        foreach (var (value, copies) in log.Messages.CountBy(message => message.Value, StringComparer.Ordinal))
+        var unexplained = log.Messages.CountBy(message => message.Value, StringComparer.Ordinal)
+            .Where(copies => _explainedRetries.ContainsKey(copies.Key))
+            .Select(copies => (Value: copies.Key, Count: copies.Value - 1 - _explainedRetries[copies.Key]))
+            .Where(extra => extra.Count > 0)
+            .ToList();
+        if (unexplained.Count > 0)
         {
-            if (_attempts.TryGetValue(value, out var attempts) && copies > attempts)
-            {
-                throw new ViolationException(Promise.OnceInOrder, $"{log.Partition} has {value} {copies} times, from {attempts} attempts");
-            }
+            throw new ViolationException(
+                Promise.OnceInOrder,
+                $"{log.Partition} has {unexplained.Sum(extra => extra.Count)} duplicates that no fault explains, "
+                + $"the first of {unexplained[0].Value}");
         }
     }
 
+    // A plain producer's message may be out of order only after a retry that a fault explains.
     private void CheckOrder(Polled log)
     {
         var last = new Dictionary<string, Message>(StringComparer.Ordinal);
         foreach (var message in log.Messages)
         {
-            if (this[message].IdempotentProducer is not { } producer)
+            if (this[message].IdempotentProducer is null && _explainedRetries.GetValueOrDefault(message.Value, -1) != 0)
             {
                 continue;
             }
 
+            var producer = this[message].Producer;
             if (last.TryGetValue(producer, out var before) && this[before].Number >= this[message].Number)
             {
                 throw new ViolationException(Promise.OnceInOrder, $"{log.Partition} has {message} after {before}");

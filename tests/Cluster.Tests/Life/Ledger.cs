@@ -11,7 +11,10 @@ namespace Baton.Cluster.Tests.Life;
 /// <param name="IdempotentProducer">Null for a plain one, which may write it twice.</param>
 /// <param name="Number">Increases with each message.</param>
 /// <param name="At">When.</param>
-internal sealed record Sent(Message Message, string Topic, int Index, string? IdempotentProducer, int Number, TimeSpan At);
+internal sealed record Sent(Message Message, string Topic, int Index, string? IdempotentProducer, int Number, TimeSpan At)
+{
+    public string Producer => Message.Value.Split('#')[0];
+}
 
 /// <summary>A cluster has told a client that a message is at an offset, in an acknowledgement or in a fetch.</summary>
 internal sealed record Fact(Message Message, string How, Region By, TimeSpan At)
@@ -29,7 +32,7 @@ internal sealed partial class Ledger(TestCluster cluster)
     private static readonly TimeSpan PromptAck = TimeSpan.FromMilliseconds(200);
 
     private readonly Dictionary<string, string> _hidden = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, int> _attempts = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _explainedRetries = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Partition> _onlyIn = new(StringComparer.Ordinal);
     private readonly Dictionary<(string Topic, int Index), string> _lastNewKey = [];
     private readonly List<(Polled Polled, TimeSpan At)> _polls = [];
@@ -39,7 +42,10 @@ internal sealed partial class Ledger(TestCluster cluster)
     private readonly Dictionary<Partition, Fact> _highestAck = [];
     private readonly Dictionary<Region, TimeSpan> _lostSince = [];
     private readonly HashSet<Region> _stalePrimaries = [];
-    private TimeSpan _securedUntil;
+    private TimeSpan _securedUntil, _outageUntil;
+
+    /// <summary>Something was broken on purpose since the last audit.</summary>
+    public bool HasOutage => _outageUntil == TimeSpan.MaxValue;
 
     /// <summary>A cluster was replaced by a promotion with loss, since the last audit.</summary>
     public bool HasLoss => _lostSince.Count > 0;
@@ -132,6 +138,9 @@ internal sealed partial class Ledger(TestCluster cluster)
         }
     }
 
+    /// <summary>Until the next audit shows that the clusters have recovered, a batch may fail although it was written.</summary>
+    public void BeginOutage() => _outageUntil = TimeSpan.MaxValue;
+
     /// <summary>What a region has said since the last audit, and not before <paramref name="since"/>, may be lost.</summary>
     public void ExcuseLoss(Region region, TimeSpan since = default) => _lostSince.TryAdd(region, since);
 
@@ -155,6 +164,7 @@ internal sealed partial class Ledger(TestCluster cluster)
     public void Secure(TimeSpan until)
     {
         _securedUntil = until;
+        _outageUntil = HasOutage ? until : _outageUntil;
         _lostSince.Clear();
         _stalePrimaries.Clear();
         _highestAck.Clear();
@@ -192,7 +202,7 @@ internal sealed partial class Ledger(TestCluster cluster)
 
         if (delivery.Attempts is { } attempts)
         {
-            _attempts[sent.Message.Value] = attempts;
+            _explainedRetries[sent.Message.Value] = sent.At < _outageUntil ? attempts - 1 : delivery.AbandonedAttempts;
         }
 
         if (delivery.Attempts == 1 && cluster.Now - sent.At < PromptAck)

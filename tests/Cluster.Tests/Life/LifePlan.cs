@@ -46,6 +46,9 @@ internal enum EventKind
     /// <summary>More than a journal block arrives at once, beside the other applications.</summary>
     BulkLoad,
 
+    /// <summary>Appends take seconds while plain producers pipeline to several partitions. That is no outage.</summary>
+    SlowStorageUnderBurst,
+
     /// <summary>The operator aborts a transaction whose producer then tries to commit it.</summary>
     AbortTransaction,
 

@@ -53,6 +53,11 @@ internal sealed partial class LifeRun
     private async Task StartAsync(LifeEvent next)
     {
         var region = next.AtSecondary && _pair is not null ? _cluster.PeerOf(_ledger.Acknowledging) : _ledger.Acknowledging;
+        if (next.Kind is EventKind.PauseClient or >= EventKind.KillNode)
+        {
+            _ledger.BeginOutage();
+        }
+
         _importer.Step();
         await (next.Kind switch
         {

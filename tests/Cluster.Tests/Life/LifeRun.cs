@@ -95,6 +95,7 @@ internal sealed partial class LifeRun
             await (next.Kind switch
             {
                 EventKind.Settle => SettleAsync(),
+                EventKind.SlowStorageUnderBurst => OverloadAsync(next),
                 _ when LifePlan.Procedures.Contains(next.Kind) => RunProcedureAsync(next),
                 _ => StartAsync(next),
             });
@@ -132,6 +133,7 @@ internal sealed partial class LifeRun
             _pace.Rush();
             await _cluster.AdvanceAsync(Lead);
             _waitingFor = $"the procedure {procedure.Kind}";
+            _ledger.BeginOutage();
             await _pair!.RunProcedureAsync(procedure, primary);
         }
     }

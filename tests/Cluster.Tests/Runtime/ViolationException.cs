@@ -18,7 +18,7 @@ internal enum Promise
     /// <summary>A producer or a group member that was replaced can neither write nor commit.</summary>
     ZombiesAreFenced,
 
-    /// <summary>An idempotent producer's messages, and an exactly-once application's output, are there once and in order.</summary>
+    /// <summary>Messages are there once and in order. Only a fault excuses an exception, and only for a plain producer.</summary>
     OnceInOrder,
 
     /// <summary>An offset means one message, to every client and in both clusters.</summary>
@@ -29,6 +29,9 @@ internal enum Promise
 
     /// <summary>Once faults stop, applications go on, the pair is protected again, and status says that all is well.</summary>
     Recovers,
+
+    /// <summary>Slow storage causes no failover and no promotion.</summary>
+    SlowIsNotDead,
 
     /// <summary>While an application is stuck, status does not say that all is well.</summary>
     HonestStatus,
