@@ -106,7 +106,6 @@ internal static partial class KafkaDoor
         services.AddSingleton<ListConfigResourcesHandler>();
         services.AddSingleton<GroupConfigs>();
         services.AddSingleton<BatchSender>();
-        services.AddSingleton<WriteProbes>();
         services.AddSingleton<PartitionOutages>();
         services.AddSingleton<ProduceAdmission>();
         services.AddSingleton<SmallTopics>();
