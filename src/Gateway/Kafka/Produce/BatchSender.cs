@@ -48,8 +48,7 @@ internal sealed class BatchSender(
 
     private TimeSpan Hold => TimeSpan.FromMilliseconds(settings.Value.HoldMs);
 
-    /// <summary>Outlasts the failover of a silent host, also where <c>Gateway:HoldMs</c> was raised with the heartbeat timeout.</summary>
-    private TimeSpan FailoverTime => TimeSpan.FromMilliseconds(Math.Max(gateway.Value.HoldMs - 1_000, 4_000));
+    private TimeSpan FailoverTime => gateway.Value.StallTimeout();
 
     /// <summary>Whether the batch's client still waits for it.</summary>
     public bool IsWanted(QueuedBatch batch) => !batch.Aborted.IsCancellationRequested && LeftFor(batch) > TimeSpan.Zero;
