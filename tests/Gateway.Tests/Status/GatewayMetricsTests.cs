@@ -45,7 +45,7 @@ public sealed partial class GatewayMetricsTests
 
     // | `name`, type | …, or as in the table that gateways share with nodes: | `name` | type | …
     [GeneratedRegex(
-        @"^\| `(?<name>baton_(gateway|tls|job|limit)_[a-z_]+)`(,| \|) (?<type>counter|gauge|histogram) \|",
+        @"^\| `(?<name>baton_(gateway|tls|job|limit|budget)_[a-z_]+)`(,| \|) (?<type>counter|gauge|histogram) \|",
         RegexOptions.Multiline | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
         1000)]
     private static partial Regex Row();

@@ -49,7 +49,7 @@ internal sealed class KafkaClient(string host, ClientLogin login, IdSource ids) 
     public long ConnectedAt { get; init; }
 
     /// <summary>The connection's socket, if the transport has one.</summary>
-    public Socket? Socket { private get; init; }
+    public Socket? Socket { get; init; }
 
     /// <summary>Is cancelled by <see cref="CheckConnectionAsync"/>.</summary>
     public CancellationToken Disconnected => _disconnected.Token;
@@ -84,7 +84,7 @@ internal sealed class KafkaClient(string host, ClientLogin login, IdSource ids) 
     /// <summary>Finds out whether it has closed the connection behind requests that are still unread. That costs a system call.</summary>
     public async Task CheckConnectionAsync()
     {
-        if (Socket is { } socket && TcpState.IsClosedByPeer(socket))
+        if (TcpState.IsClosedByPeer(Socket))
         {
             await _disconnected.CancelAsync();
         }

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
-using System.Net.Sockets;
 using Baton.Edge.Answers;
 using Baton.Gateway.Forwarding;
+using Baton.Gateway.Kafka.Connections;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Options;
@@ -14,10 +14,6 @@ namespace Baton.Gateway.Kafka.Listener;
 /// </summary>
 internal sealed class ResponseWriter(AnswerMemory memory, IOptions<KafkaSettings> settings, TimeProvider time)
 {
-    // Linux: the socket option TCP_INFO, and the position of tcpi_bytes_acked in it.
-    private const int TcpInfo = 11;
-    private const int BytesAckedAt = 120;
-
     /// <summary>It outlasts several retransmissions of a lost packet.</summary>
     private static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(3);
 
@@ -33,32 +29,10 @@ internal sealed class ResponseWriter(AnswerMemory memory, IOptions<KafkaSettings
         return output.WritePiecesAsync(response, flush => AwaitClientAsync(connection, flush, gone), gone);
     }
 
-    /// <summary>
-    /// What the client's host has received; 0 if that is unknown. A flush alone shows progress too late: the kernel accepts more only when
-    /// a third of its buffer is free, which may be above a megabyte.
-    /// </summary>
-    private static long AcknowledgedBytes(ConnectionContext connection)
-    {
-        if (!OperatingSystem.IsLinux() || connection.Features.Get<IConnectionSocketFeature>()?.Socket is not { } socket)
-        {
-            return 0;
-        }
-
-        Span<byte> info = stackalloc byte[BytesAckedAt + sizeof(long)];
-        try
-        {
-            var length = socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, info);
-            return length == info.Length ? BitConverter.ToInt64(info[BytesAckedAt..]) : 0;
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            // The connection has just ended, which also ends the flush.
-            return 0;
-        }
-    }
-
+    // A flush alone shows progress too late: the kernel accepts more only when a third of its buffer is free, perhaps a megabyte.
     private async Task AwaitClientAsync(ConnectionContext connection, Task flush, CancellationToken gone)
     {
+        var socket = connection.Features.Get<IConnectionSocketFeature>()?.Socket;
         var progressedAt = time.GetTimestamp();
         var acknowledged = 0L;
         while (true)
@@ -71,7 +45,7 @@ internal sealed class ResponseWriter(AnswerMemory memory, IOptions<KafkaSettings
                 return;
             }
 
-            if (AcknowledgedBytes(connection) is var bytes && bytes > acknowledged)
+            if (TcpState.AcknowledgedBytes(socket) is var bytes && bytes > acknowledged)
             {
                 acknowledged = bytes;
                 progressedAt = time.GetTimestamp();
