@@ -5,6 +5,7 @@ using Baton.Edge.Queues;
 using Baton.Edge.Settings;
 using Baton.Edge.Telemetry;
 using Baton.Edge.Tls;
+using Baton.Node.Cluster;
 using Baton.Node.Hosting;
 using Baton.Node.Hosting.ClusterApi;
 using Baton.Node.Hosting.Requests;
@@ -38,7 +39,8 @@ internal static class NodeApplication
         builder.Services.AddOptionalQueues(builder.Configuration);
         var id = builder.Configuration[$"{NodeSettings.Section}:{nameof(NodeSettings.Id)}"];
         var cluster = builder.Configuration[$"{ClusterSettings.Section}:{nameof(ClusterSettings.Id)}"];
-        builder.Services.AddTelemetryExport(builder.Configuration, new TelemetrySource("baton-node", id, cluster));
+        var source = new TelemetrySource("baton-node", id, cluster) { StoredLogCategories = [typeof(AuditTrail).FullName!] };
+        builder.Services.AddTelemetryExport(builder.Configuration, source);
         builder.AddOutage();
         HttpDoor.Add(builder, () =>
         {

@@ -49,6 +49,10 @@ internal static class Exporters
                 .ConfigureResource(resource => Describe(resource, source))
                 .AddAzureMonitorMetricExporter(o => o.ConnectionString = azure)
                 .Build()));
+            if (source.StoredLogCategories is { } categories)
+            {
+                LogExport.Add(telemetry, azure, categories);
+            }
         }
 
         void SetProtocol(OtlpExporterOptions options)

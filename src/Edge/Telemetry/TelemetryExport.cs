@@ -78,4 +78,11 @@ public static class TelemetryExport
 /// <param name="Service">The kind of program, where <c>OTEL_SERVICE_NAME</c> says no other.</param>
 /// <param name="Instance">Which of them; null where processes come and go without a name.</param>
 /// <param name="Cluster">Its cluster; null where it does not know.</param>
-public sealed record TelemetrySource(string Service, string? Instance = null, string? Cluster = null);
+public sealed record TelemetrySource(string Service, string? Instance = null, string? Cluster = null)
+{
+    /// <summary>
+    /// If set, Azure Monitor gets the program's warnings and errors, and the information of these log categories. Null for a program
+    /// whose platform stores its log.
+    /// </summary>
+    public IReadOnlyList<string>? StoredLogCategories { get; init; }
+}
