@@ -117,6 +117,8 @@ resource gateway 'Microsoft.App/containerApps@2025-01-01' = {
                   { name: 'Kafka__Port', value: string(kafkaPort) }
                   { name: 'Kafka__AdvertisedHost', value: kafkaHost }
                   { name: 'Kafka__BrokerIds', value: kafkaBrokerIds }
+                  // The ingress silently drops a connection after four idle minutes. Clients notice when the gateway closes it first.
+                  { name: 'Kafka__MaxIdleMs', value: '200000' }
                   // A variable and no file: when the secret changes, the platform starts the gateways again.
                   { name: 'Kafka__Certificate', secretRef: 'kafka-certificate' }
                 ]

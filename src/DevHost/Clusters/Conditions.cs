@@ -21,6 +21,7 @@ public sealed record Conditions(StorageProfile? Storage, int? PaceMs = null, boo
         WritesPerSecond = 30,
         LeaderPolicy = Core.Cluster.LeaderPolicy.PreferCoordinator,
         WarmsUp = true,
+        KafkaMaxIdleMs = 200_000,
     };
 
     /// <summary>The nodes' <c>Wal:WritesPerSecond</c>; null leaves it unset.</summary>
@@ -32,8 +33,12 @@ public sealed record Conditions(StorageProfile? Storage, int? PaceMs = null, boo
     /// <inheritdoc cref="LocalClusterOptions.WarmsUp"/>
     public bool WarmsUp { get; init; }
 
+    /// <inheritdoc cref="LocalClusterOptions.KafkaMaxIdleMs"/>
+    public int? KafkaMaxIdleMs { get; init; }
+
     /// <summary>Pacing and leaders are those of <see cref="Deployed"/>, whatever the storage and TLS.</summary>
-    public bool IsPacedAsDeployed => this with { Storage = Deployed.Storage, UsesTls = Deployed.UsesTls, WarmsUp = true } == Deployed;
+    public bool IsPacedAsDeployed =>
+        PaceMs == Deployed.PaceMs && WritesPerSecond == Deployed.WritesPerSecond && LeaderPolicy == Deployed.LeaderPolicy;
 
     /// <summary>With the write budget and the leader policy of <see cref="Deployed"/>, unless others were given.</summary>
     public Conditions Paced() => this with
@@ -49,6 +54,7 @@ public sealed record Conditions(StorageProfile? Storage, int? PaceMs = null, boo
         WritesPerSecond = WritesPerSecond ?? options.WritesPerSecond,
         LeaderPolicy = LeaderPolicy ?? options.LeaderPolicy,
         WarmsUp = WarmsUp || options.WarmsUp,
+        KafkaMaxIdleMs = KafkaMaxIdleMs ?? options.KafkaMaxIdleMs,
         Tls = UsesTls ? machine.Certificates : options.Tls,
     };
 

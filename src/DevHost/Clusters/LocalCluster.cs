@@ -390,6 +390,7 @@ public sealed class LocalCluster : IAsyncDisposable
         if (kafkaPort is { } kafka)
         {
             environment["Kafka__Port"] = kafka.ToString(CultureInfo.InvariantCulture);
+            SetUnlessInherited(environment, "Kafka__MaxIdleMs", _options.KafkaMaxIdleMs?.ToString(CultureInfo.InvariantCulture));
         }
 
         _options.Tls?.ConfigureGateway(environment);

@@ -48,6 +48,9 @@ public sealed record LocalClusterOptions
     /// <summary>The nodes' <c>Wal:WritesPerSecond</c>, unless the environment has one.</summary>
     public int? WritesPerSecond { get; init; }
 
+    /// <summary>The gateways' <c>Kafka:MaxIdleMs</c>, unless the environment has one.</summary>
+    public int? KafkaMaxIdleMs { get; init; }
+
     /// <summary>The nodes warm up for a failover, as deployed ones do. On shared cores that slows the start.</summary>
     public bool WarmsUp { get; init; }
 

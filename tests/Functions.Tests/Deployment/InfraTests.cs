@@ -165,6 +165,8 @@ public sealed partial class InfraTests
         Assert.Equal($"{local.LeaderPolicy}", AppSettings(azd)["Placement:LeaderPolicy"]);
         Assert.Equal($"{local.WritesPerSecond}", node["Wal__WritesPerSecond"]);
         Assert.Equal($"{local.PaceMs}", node["Wal__PaceMs"]);
+        Assert.Equal($"{local.KafkaMaxIdleMs}", gateway["Kafka__MaxIdleMs"]);
+        Assert.True(local.KafkaMaxIdleMs < 240_000, "The gateway must close an idle connection before Azure drops it.");
         Assert.Equal(local.UsesTls, node.ContainsKey("Tls__Certificate"));
 
         // A local cluster sets neither.
