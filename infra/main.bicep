@@ -282,6 +282,14 @@ module namesBack 'private-names.bicep' = if (isPrivateNetwork(newPeerId)) {
   dependsOn: [namesThere]
 }
 
+// Last, because azd gets the output BATON_PROVISIONING only if all else succeeds. azd gives each deployment a new name.
+module provisioning 'provisioning.bicep' = {
+  name: 'provisioning'
+  scope: group
+  params: { name: deployment().name }
+  dependsOn: [hosts, namesThere, namesBack]
+}
+
 // What the deployment of the nodes and the gateways refers to: deploy/aks/node.tmpl.yaml, gateway.parameters.json, deploy/hooks.
 output AZURE_AKS_CLUSTER_NAME string = hosts.outputs.kubernetesName
 output AZURE_CONTAINER_REGISTRY_ENDPOINT string = hosts.outputs.registryEndpoint
@@ -307,6 +315,7 @@ output BATON_NODE_SUBNET string = network.outputs.nodeAddresses
 output BATON_OBSOLETE_ROLES string = join(cluster.outputs.obsoleteRoles, ' ')
 output BATON_OIDC_ISSUER string = empty(oidcAudience) ? '' : '${environment().authentication.loginEndpoint}${tenant().tenantId}/v2.0'
 output BATON_PEERED_NETWORK_ID string = peerNetworkId
+output BATON_PROVISIONING string = deployment().name
 output BATON_QUEUES_HOST string = cluster.outputs.queuesHost
 output BATON_QUEUES_ID string = cluster.outputs.queuesId
 output BATON_RESOURCE_MANAGER_URL string = environment().resourceManager

@@ -2,6 +2,7 @@
 # Runs before "azd down", and with --restore after it, so that "azd up" rebuilds the same cluster. The settings and the CA are outputs,
 # because "azd env refresh" restores only those. But "azd down" deletes every output from the environment.
 source "$(dirname "$0")/requests.sh"
+source "$(dirname "$0")/versions.sh"
 
 if [ "${1-}" = --restore ]; then
   kept=$(printf '%s' "${BATON_KEPT_VALUES-}" | jq -Rj @base64d)
@@ -12,15 +13,17 @@ fi
 kept=''
 keep() { kept+=$(assignment "$1" "$2")$'\n'; }
 
-# keep_secret VARIABLE NAME. An environment from "azd env refresh" has no secrets, and a copied one may have outdated ones.
-keep_secret() {
-  [ -n "${BATON_KEY_VAULT_URL-}" ] && [ -z "${unreadable-}" ] || return 0
-  if vault GET "$2"; then
-    keep "$1" "$(field .value)"
+# has_secret NAME: sets $stored. An environment from "azd env refresh" has no secrets, and a copied one may have outdated ones.
+has_secret() {
+  [ -n "${BATON_KEY_VAULT_URL-}" ] && [ -z "${unreadable-}" ] || return 1
+  if vault GET "$1"; then
+    stored=$(field .value)
+    return
   elif [ "$status" != 404 ]; then
     unreadable=$failure
     echo "A rebuilt cluster gets only the secrets that this environment has, because the Key Vault cannot be read: $failure" >&2
   fi
+  return 1
 }
 
 infra=$(dirname "$0")/../../infra
@@ -36,12 +39,21 @@ while read -r keyword name _; do
   esac
 done <"$infra/main.bicep"
 
-keep_secret BATON_CURRENT_CLUSTER_SECRET cluster-secret
-keep_secret BATON_CURRENT_REPLICATION_SECRET replication-secret
-keep_secret BATON_CURRENT_CLIENT_SECRET client-secret
-keep_secret BATON_CURRENT_GATEWAY_SECRET gateway-secret
-[ -n "${BATON_TLS_CA_KEY-}" ] || keep_secret BATON_TLS_CA_KEY tls-ca-key
-[ -n "${BATON_KAFKA_CERTIFICATE-}" ] || keep_secret BATON_KAFKA_CERTIFICATE kafka-certificate
+for kind in CLUSTER REPLICATION CLIENT GATEWAY; do
+  name=$(tr '[:upper:]' '[:lower:]' <<<$kind)-secret
+  has_secret "$name" || continue
+  current=$stored
+  keep "BATON_CURRENT_${kind}_SECRET" "$current"
+  has_secret "alternate-$name" || continue
+  [ "$stored" != "$current" ] || stored=''
+  keep "BATON_ALTERNATE_${kind}_SECRET" "$stored"
+done
+if has_secret tls-ca-key && [[ -z ${BATON_TLS_CA_KEY-} || $(public_key "$stored") == "$(certified_key "${BATON_TLS_CA-}")" ]]; then
+  keep BATON_TLS_CA_KEY "$stored"
+fi
+if has_secret kafka-certificate && { is_unchanged BATON_KAFKA_CERTIFICATE || ! renews "${BATON_KAFKA_CERTIFICATE-}" "$stored"; }; then
+  keep BATON_KAFKA_CERTIFICATE "$stored"
+fi
 
 # Nothing else changes yet: azd asks for confirmation only after this hook.
 set_values "$(assignment BATON_KEPT_VALUES "$(printf '%s' "$kept" | jq -Rsj @base64)")"

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Runs before provisioning, which writes the secrets and the CA's key from azd's environment into the Key Vault. Fills in those that the
-# environment lacks: from the vault if the cluster exists, and generated only if it never had them. Stops rather than lock anybody out.
+# environment lacks: from the vault if the cluster exists, and generated only if it never had them. Stops rather than lock anybody out,
+# or replace a value in the vault by an older one.
 source "$(dirname "$0")/group.sh"
-need openssl
+source "$(dirname "$0")/versions.sh"
 
 list_resources
 vault_id=$(resource kv-baton-)
@@ -62,6 +63,10 @@ settle_secret() {
   read_stored "$name"
   current=$stored older=$(configured_secret "$1")
   value=${!variable:-$current}
+  if [ -n "$current" ] && is_unchanged "$variable" "$alternate"; then
+    follow_vault "$name" "$variable" "$alternate" "$current"
+    return
+  fi
 
   # Equal to its alternate: the second step of a rotation, with the new value set in the configuration as for 0.4.0.
   if [ -n "$older" ] && [[ -z $value || $value == "${!alternate-}" ]]; then
@@ -83,6 +88,16 @@ settle_secret() {
   [ "$value" = "${!variable-}" ] || values+=$(assignment "$variable" "$value")$'\n'
 }
 
+# follow_vault NAME VARIABLE ALTERNATE_VARIABLE CURRENT: takes over the steps of a rotation that another machine has made.
+follow_vault() {
+  read_stored "alternate-$1"
+  [ -z "$unreadable" ] || return 0
+  [ "${!2-}" != "$4" ] || [ "${!3:-$4}" != "${stored:-$4}" ] || return 0
+  [ "$stored" != "$4" ] || stored=''
+  echo "Taking $2 and $3 from the Key Vault, where they have changed." >&2
+  values+=$(assignment "$2" "$4")$'\n'$(assignment "$3" "$stored")$'\n'
+}
+
 # check_rotation NAME VARIABLE ALTERNATE_VARIABLE VALUE CURRENT: what callers send now must stay valid.
 check_rotation() {
   [ "$4" = "$5" ] || [ "${!3-}" = "$5" ] ||
@@ -92,9 +107,6 @@ If another machine rotated it, run: azd env set $2 \"\". To rotate it here, see 
   [ -z "$stored" ] || [ "$stored" = "$5" ] || [ -n "${!3+set}" ] ||
     fail "Another machine is rotating $1. Set $3 to the Key Vault's alternate-$1, or to \"\" to end the rotation."
 }
-
-decode() { printf '%s' "$1" | openssl base64 -d -A; }
-public_key() { decode "$1" | openssl pkey -pubout 2>/dev/null; }
 
 # certificates.sh creates a CA if BATON_TLS_CA is empty, and checks that the key belongs to it otherwise.
 settle_ca() {
@@ -107,10 +119,51 @@ setting Tls__Ca, up to the comma."
   elif [ -z "${BATON_TLS_CA_KEY-}" ]; then
     [ -z "$stored" ] || values+=$(assignment BATON_TLS_CA_KEY "$stored")$'\n'
   elif [ -n "$hosts" ] && [ -n "$stored" ] && [ "$(public_key "$stored")" != "$(public_key "${BATON_TLS_CA_KEY-}")" ]; then
-    [ "$(decode "${BATON_TLS_OTHER_CA-}" | openssl x509 -noout -pubkey 2>/dev/null)" = "$(public_key "$stored")" ] ||
+    [ "$(certified_key "${BATON_TLS_OTHER_CA-}")" = "$(public_key "$stored")" ] ||
       fail "BATON_TLS_CA_KEY differs from the Key Vault's tls-ca-key, so the running nodes would no longer be trusted.
 If another machine replaced the CA, run azd env refresh, and set BATON_TLS_CA_KEY to \"\". To replace it here, see
 docs/reference/deployment.md."
+  fi
+}
+
+# certificates.sh replaces the result if it is due, or from another CA.
+settle_node_certificate() {
+  local own=${BATON_TLS_NODE_CERTIFICATE-} theirs
+  [ -n "$own" ] || return 0
+  read_stored node-certificate
+  theirs=$(printf '%s\n' "$stored" | openssl base64 -A)
+  if [[ $(date_of "$theirs" end) > $(date_of "$own" end) ]]; then
+    values+=$(assignment BATON_TLS_NODE_CERTIFICATE "$theirs")$'\n'
+  fi
+}
+
+# With an empty value, the template leaves the vault's certificate alone.
+settle_kafka_certificate() {
+  local own=${BATON_KAFKA_CERTIFICATE-} keep="To keep the vault's, run: azd env set BATON_KAFKA_CERTIFICATE \"\""
+  [ -n "$own" ] || return 0
+  read_stored kafka-certificate
+  [[ (-n $stored && $stored != "$own") || (-n $unreadable && -n $hosts) ]] || return 0
+  [ "${BATON_KAFKA_CERTIFICATE_REPLACES-}" != "$(digest "$stored")" ] || return 0
+
+  if is_unchanged BATON_KAFKA_CERTIFICATE; then
+    echo "Keeping the Key Vault's kafka-certificate, and clearing BATON_KAFKA_CERTIFICATE, which was provisioned before." >&2
+    values+=$(assignment BATON_KAFKA_CERTIFICATE '')$'\n'
+  elif [ -n "$unreadable" ]; then
+    fail "BATON_KAFKA_CERTIFICATE may be outdated, and the Key Vault cannot be read: $unreadable"$'\n'"$access_advice"$'\n'"$keep"
+  elif ! renews "$own" "$stored"; then
+    fail "BATON_KAFKA_CERTIFICATE ($(validity "$own")) does not renew the Key Vault's ($(validity "$stored")).
+$keep
+To replace it anyway, run: azd env set BATON_KAFKA_CERTIFICATE_REPLACES $(digest "$stored")"
+  fi
+}
+
+validity() {
+  local start
+  start=$(date_of "$1" start)
+  if [ -n "$start" ]; then
+    echo "valid from $start to $(date_of "$1" end)"
+  else
+    echo "no PEM or PFX file in base64"
   fi
 }
 
@@ -124,6 +177,8 @@ for kind in cluster replication client gateway; do
   settle_secret $kind
 done
 settle_ca
+settle_node_certificate
+settle_kafka_certificate
 
 # Two cases cannot wait for access: a first provisioning, which assigns the role, and one that repairs a private network from outside.
 if [ -n "$unreadable" ]; then

@@ -46,6 +46,23 @@ public sealed class DownHookTests : IAsyncLifetime
     }
 
     [Fact, Needs(Tool.Shell)]
+    public async Task A_rebuilt_cluster_gets_no_outdated_certificate_key_or_alternate()
+    {
+        using var old = new NewCertificate("any");
+        using var renewed = new NewCertificate("any", toDay: 5);
+        _host.Variables["BATON_KAFKA_CERTIFICATE"] = _host.Variables["BATON_TLS_CA_KEY"] = old.Pem;
+        _host.Vault["kafka-certificate"] = _host.Vault["tls-ca-key"] = _host.Variables["BATON_TLS_CA"] = renewed.Pem;
+        _host.Variables["BATON_ALTERNATE_CLIENT_SECRET"] = "revoked";
+        _host.Vault["client-secret"] = _host.Vault["alternate-client-secret"] = "rotated";
+
+        await DownAsync();
+
+        Assert.Equal(renewed.Pem, _host.Variables["BATON_KAFKA_CERTIFICATE"]);
+        Assert.Equal(renewed.Pem, _host.Variables["BATON_TLS_CA_KEY"]);
+        Assert.Equal("", _host.Variables["BATON_ALTERNATE_CLIENT_SECRET"]);
+    }
+
+    [Fact, Needs(Tool.Shell)]
     public async Task A_closed_vault_does_not_prevent_the_deletion()
     {
         _host.Script("GET /vault/secrets/cluster-secret", (403, "ForbiddenByConnection"));

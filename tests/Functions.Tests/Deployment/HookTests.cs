@@ -122,6 +122,24 @@ public sealed class HookTests : IAsyncLifetime
         await _host.PassesAsync(service: null, "preprovision");
     }
 
+    [Theory, Needs(Tool.Shell)]
+    [InlineData("preprovision")]
+    [InlineData("predeploy")]
+    public async Task Settings_from_before_another_machines_provisioning_are_not_applied(string hook)
+    {
+        const string Last = $"GET {HookHost.Group}/providers/Microsoft.Resources/deployments/provisioning";
+        _host.Only = "settings.sh";
+        _host.Variables["BATON_PROVISIONING"] = "baton-a-1";
+        _host.Script(Last, (404, ""), (503, ""), (200, """{"properties": {"outputs": {"name": {"value": "baton-a-2"}}}}"""));
+
+        await _host.PassesAsync(service: null, hook);
+        Assert.Contains("Cannot tell", await _host.FailsAsync(service: null, hook), StringComparison.Ordinal);
+        Assert.Contains("azd env refresh", await _host.FailsAsync(service: null, hook), StringComparison.Ordinal);
+
+        _host.Variables["BATON_PROVISIONING"] = "baton-a-2";
+        await _host.PassesAsync(service: null, hook);
+    }
+
     [Fact, Needs(Tool.Shell)]
     public async Task A_resource_lock_does_not_fail_the_deployment_but_another_refusal_does()
     {

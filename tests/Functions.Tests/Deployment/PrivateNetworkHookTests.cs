@@ -12,6 +12,7 @@ public sealed class PrivateNetworkHookTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _host = await HookHost.StartAsync();
+        _host.Only = "private-network.sh";
         _host.Variables["BATON_PRIVATE_NETWORK"] = "true";
         _host.Vault["client-secret"] = "never printed";
     }

@@ -1,8 +1,9 @@
+using System.Text;
 using System.Text.Json.Nodes;
 
 namespace Baton.Functions.Tests.Deployment;
 
-/// <summary><c>deploy/hooks/secrets.sh</c> never gives a cluster that exists a new secret or CA.</summary>
+/// <summary><c>deploy/hooks/secrets.sh</c> never gives a cluster that exists a new secret or CA, nor an outdated one.</summary>
 [RealTime("child processes")]
 public sealed class SecretHookTests : IAsyncLifetime
 {
@@ -10,6 +11,7 @@ public sealed class SecretHookTests : IAsyncLifetime
     private const string Alternate = "BATON_ALTERNATE_CLIENT_SECRET";
     private const string Ca = "BATON_TLS_CA";
     private const string CaKey = "BATON_TLS_CA_KEY";
+    private const string Kafka = "BATON_KAFKA_CERTIFICATE";
     private const string Resources = $"GET {HookHost.Group}/resources";
     private const string Old = "client-secret-$HOME-value";
     private const string New = "rotated-secret-value";
@@ -176,7 +178,8 @@ public sealed class SecretHookTests : IAsyncLifetime
             (_host.Variables[Client], _host.Variables[Alternate]) = (current, alternate);
             await PassesAsync();
 
-            Assert.Equal(current, _host.Variables[Client]);
+            Assert.Equal((current, alternate), (_host.Variables[Client], _host.Variables[Alternate]));
+            await ProvisionedAsync();
             (_host.Vault["client-secret"], _host.Vault["alternate-client-secret"]) = (current, alternate.Length > 0 ? alternate : current);
         }
     }
@@ -222,6 +225,86 @@ public sealed class SecretHookTests : IAsyncLifetime
         await PassesAsync();
     }
 
+    [Theory, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [InlineData(Old, New, New, "")]
+    [InlineData(New, Old, New, "")]
+    [InlineData(Old, "", Old, New)]
+    public async Task An_unchanged_environment_follows_a_rotation_that_another_machine_has_continued(
+        string own, string ownAlternate, string current, string alternate)
+    {
+        HasCluster();
+        _host.Variables[Client] = own;
+        _host.Variables[Alternate] = ownAlternate;
+        await ProvisionedAsync();
+        _host.Vault["client-secret"] = current;
+        _host.Vault["alternate-client-secret"] = alternate.Length > 0 ? alternate : current;
+
+        await PassesAsync();
+
+        Assert.Equal((current, alternate), (_host.Variables[Client], _host.Variables[Alternate]));
+    }
+
+    [Theory, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [InlineData(-5, 1)]
+    [InlineData(-5, 9)]
+    [InlineData(-1, 1)]
+    public async Task A_Kafka_certificate_that_starts_or_ends_earlier_replaces_the_vaults_only_on_request(int fromDay, int toDay)
+    {
+        using var own = new NewCertificate("kafka", fromDay, toDay);
+        using var stored = new NewCertificate("kafka", fromDay: -3, toDay: 5);
+        HasCluster();
+        _host.Variables[Kafka] = own.Pem;
+        _host.Vault["kafka-certificate"] = stored.Pfx;
+
+        var advice = (await _host.FailsAsync(service: null, "preprovision")).TrimEnd().Split(' ');
+        _host.Variables[advice[^2]] = advice[^1];
+        await PassesAsync();
+
+        Assert.Equal(own.Pem, _host.Variables[Kafka]);
+    }
+
+    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    public async Task A_renewed_Kafka_certificate_is_provisioned_once_and_then_yields_to_the_vault()
+    {
+        using var stored = new NewCertificate("kafka", fromDay: -3);
+        using var renewed = new NewCertificate("kafka", toDay: 5);
+        HasCluster();
+        _host.Variables[Kafka] = renewed.Pfx;
+        _host.Vault["kafka-certificate"] = stored.Pem;
+        await PassesAsync();
+        Assert.Equal(renewed.Pfx, _host.Variables[Kafka]);
+
+        await ProvisionedAsync();
+        await PassesAsync();
+        Assert.Equal("", _host.Variables[Kafka]);
+    }
+
+    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    public async Task A_Kafka_certificate_is_not_provisioned_unchecked_from_outside_a_private_network()
+    {
+        HasCluster();
+        _host.Variables["BATON_PRIVATE_NETWORK"] = "true";
+        _host.Variables[Kafka] = "any";
+        _host.Script("GET /vault/secrets/kafka-certificate", (403, "ForbiddenByConnection"));
+
+        await StopsAsync($"{Kafka} may be outdated");
+    }
+
+    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    public async Task The_nodes_keep_a_certificate_that_another_machine_has_renewed()
+    {
+        using var own = new NewCertificate("node");
+        using var renewed = new NewCertificate("node", toDay: 5);
+        HasCluster();
+        _host.Variables["BATON_TLS_NODE_CERTIFICATE"] = own.Pem;
+        _host.Vault["node-certificate"] = await File.ReadAllTextAsync(renewed.File);
+
+        await PassesAsync();
+
+        var provisioned = Convert.FromBase64String(_host.Variables["BATON_TLS_NODE_CERTIFICATE"]);
+        Assert.Equal(_host.Vault["node-certificate"], Encoding.ASCII.GetString(provisioned));
+    }
+
     private static string Variable(string kind) => $"BATON_CURRENT_{kind.ToUpperInvariant()}_SECRET";
 
     private static string Stored(string kind) => $"{kind}-secret-$HOME-value";
@@ -258,6 +341,13 @@ public sealed class SecretHookTests : IAsyncLifetime
         var output = await _host.PassesAsync(service: null, "preprovision");
         Assert.All(Secrets, secret => Assert.DoesNotContain(secret!, output, StringComparison.Ordinal));
         return output;
+    }
+
+    private async Task ProvisionedAsync()
+    {
+        _host.Only = null;
+        await _host.PassesAsync(service: null, "postprovision");
+        _host.Only = "secrets.sh";
     }
 
     private async Task StopsAsync(string advice)

@@ -1,0 +1,53 @@
+using System.Net;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Baton.Functions.Tests.Deployment;
+
+/// <summary><c>deploy/hooks/kafka-port.sh</c>, with the real openssl and a listener of the test's own.</summary>
+[RealTime("child processes")]
+public sealed class KafkaPortHookTests
+{
+    private const string Name = "kafka.example.com";
+
+    [Theory, Needs(Tool.Shell)]
+    [InlineData(Name, 1, true, 0, "completed a TLS handshake")]
+    [InlineData(Name, -1, true, 1, "its certificate expired")]
+    [InlineData("other.example.com", 1, true, 1, "is not for BATON_KAFKA_HOST")]
+    [InlineData(Name, 1, false, 1, "Check the gateways' log")]
+    public async Task The_deployment_passes_only_if_the_port_serves_a_current_certificate_for_its_name(
+        string name, int toDay, bool usesTls, int exitCode, string expected)
+    {
+        using var files = new NewCertificate(name, fromDay: -2, toDay);
+        using var certificate = X509Certificate2.CreateFromPemFile(files.File, files.KeyFile);
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listener =>
+        {
+            if (usesTls)
+            {
+                listener.UseHttps(certificate);
+            }
+        }));
+        await using var server = builder.Build();
+        await server.StartAsync();
+        await using var host = await HookHost.StartAsync();
+        host.Only = "kafka-port.sh";
+        host.Variables["BATON_KAFKA_HOST"] = Name;
+        host.Variables["BATON_HOOK_TIMEOUT"] = "0";
+
+        // Replaces the fixed port by the listener's.
+        await host.ToolAsync("openssl", $$"""
+            PATH=${PATH#*:}
+            [ "$1" = s_client ] || exec openssl "$@"
+            [ "$2 $3" = "-connect 127.0.0.1:9092" ] && shift 3 &&
+              exec openssl s_client -connect {{new Uri(server.Urls.Single()).Authority}} "$@"
+            """);
+        var result = await host.RunAsync(service: null, "postdeploy");
+
+        Assert.Contains(expected, result.Output, StringComparison.Ordinal);
+        Assert.Equal(exitCode, result.ExitCode);
+    }
+}
