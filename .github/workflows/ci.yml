@@ -17,6 +17,10 @@ concurrency:
 
 jobs:
   gate:
+    strategy:
+      fail-fast: false
+      matrix:
+        node: [20, 24] # the oldest that Baton accepts, and one that is still supported
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
@@ -29,12 +33,12 @@ jobs:
           dotnet-version: 10.0.x
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: ${{ matrix.node }}
       - run: .ci/run
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:
-          name: gate
+          name: gate-node-${{ matrix.node }}
           path: TestResults/**/*.trx
           retention-days: 14
 
@@ -58,7 +62,7 @@ jobs:
           dotnet-version: 10.0.x
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 24
       - run: ./install.sh
       - run: PATH="$HOME/.dotnet/tools:$PATH" node .ci/first-message.cjs
 
@@ -69,7 +73,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [logic, cluster, processes, faults, chaos]
+        part: [logic, cluster, processes, faults, chaos, audit]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -79,7 +83,7 @@ jobs:
           dotnet-version: 10.0.x
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 24
 
       - name: Install Kubernetes' control plane
         id: kubernetes
@@ -110,6 +114,39 @@ jobs:
             TestResults/**/*.trx
             TestResults/**/*.log
           retention-days: 14
+
+  # The control plane under Microsoft's host. This job has not run yet.
+  core-tools:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v4
+        with:
+          dotnet-version: 10.0.x
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: npm install --global azure-functions-core-tools@4
+
+      # The pinned extension cannot connect to a local broker: Azure/azure-functions-dotnet-worker#3175.
+      # docs/operate/deploy.md asks for an upgrade too.
+      - name: Publish the function app with a newer Service Bus extension
+        run: |
+          sed -i '/Worker.Extensions.ServiceBus"/s/"5.7.0"/"5.23.0"/' Directory.Packages.props
+          dotnet publish src/Functions -c Release --output "$RUNNER_TEMP/app"
+          git checkout Directory.Packages.props
+
+      - name: Start it, and send the probe of baton doctor
+        env:
+          BATON_TESTS: all
+          BATON_PUBLISHED_APP: ${{ runner.temp }}/app
+        run: |
+          dotnet test tests/Functions.Tests --filter CoreToolsTests --logger trx --results-directory TestResults
+          grep -rq 'outcome="Passed"' TestResults
 
   # What azd builds, with the tools that it uses. Nothing is deployed.
   packages:

@@ -14,6 +14,7 @@ public enum Tool
     Kubernetes,
     NewPicture,
     Promtool,
+    PublishedApp,
     Shell,
     Tmpfs,
     Unix,
@@ -42,6 +43,8 @@ internal static class Tools
 
     public static string? KafkaJars => Variable("BATON_KAFKA_JARS");
 
+    public static string? PublishedApp => Variable("BATON_PUBLISHED_APP");
+
     public static string? Kubernetes(string program) =>
         Variable("BATON_KUBERNETES") is { } folder ? Path.Combine(folder, program) : OnPath(program);
 
@@ -62,6 +65,7 @@ internal static class Tools
             "Install conda-forge's kubernetes-server, kubernetes-client and etcd, and give their folder in BATON_KUBERNETES.",
         Tool.NewPicture when Variable("BATON_PICTURE") is null => "BATON_PICTURE=new replaces the manual's picture.",
         Tool.Promtool when Promtool is null => "There is no promtool on the PATH. Install Prometheus, or give its path in BATON_PROMTOOL.",
+        Tool.PublishedApp when PublishedApp is null => "Install Core Tools, and give the published function app in BATON_PUBLISHED_APP.",
         Tool.Shell when ShellPrograms.Any(program => OnPath(program) is null) => $"The hooks need {string.Join(", ", ShellPrograms)}.",
         Tool.Tmpfs => SmallFileSystem.SkipReason,
         Tool.Unix when OperatingSystem.IsWindows() => "This system has no signals or file modes.",
