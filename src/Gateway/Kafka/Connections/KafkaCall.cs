@@ -20,7 +20,7 @@ internal sealed class KafkaCall(RequestHeader header, KafkaClient client, Reques
     public CancellationToken Aborted => aborted;
 
     /// <summary>See <see cref="RequestBuffer.Waited"/>.</summary>
-    public TimeSpan WaitedForMemory { get; } = buffer.Waited;
+    public TimeSpan WaitedForMemory { get; init; }
 
     /// <summary>How long the batches of a Produce may wait; zero unless it was admitted.</summary>
     public TimeSpan ProduceTimeout { get; set; }

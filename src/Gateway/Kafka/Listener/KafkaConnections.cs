@@ -182,7 +182,7 @@ internal sealed partial class KafkaConnections(
             }
 
             var header = MessageCodec.ReadHeader(request.Bytes, out var body);
-            call = new KafkaCall(header, client, request, gone);
+            call = new KafkaCall(header, client, request, gone) { WaitedForMemory = request.Waited };
             call.Answer = await answers.AnswerAsync(call, body, requests);
             return call;
         }

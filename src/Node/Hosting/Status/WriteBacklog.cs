@@ -1,13 +1,14 @@
 using Baton.Core.Status;
 using Baton.Edge.Status;
 using Baton.Node.Channels;
+using Baton.Node.Cluster;
 using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Hosting.Status;
 
-/// <summary>Reports that writes queue for storage on this node. Unlike a gateway, a leader sees the load of all clients.</summary>
-internal sealed class WriteBacklog(ChannelTable channels, IOptions<NodeSettings> node) : IProblemSource
+/// <summary>Reports that writes queue for storage or a secondary. Unlike a gateway, a leader sees the load of all clients.</summary>
+internal sealed class WriteBacklog(ChannelTable channels, MirrorRole role, IOptions<NodeSettings> node) : IProblemSource
 {
     /// <summary>Above the slowest pace and a full block's write.</summary>
     private static readonly TimeSpan OverloadedFrom = TimeSpan.FromSeconds(2);
@@ -27,5 +28,23 @@ internal sealed class WriteBacklog(ChannelTable channels, IOptions<NodeSettings>
                 "Check the storage account's latency. If that is normal, compress, or spread the leaders over more nodes: "
                 + "`baton doctor` compares the load with the cluster's size.");
         }
+
+        foreach (var secondary in role.Mirror is { MaxLagMs: 0 } mirror ? mirror.Secondaries.Select(s => s.ClusterId) : [])
+        {
+            if (WaitFor(secondary) is var wait && wait >= OverloadedFrom)
+            {
+                yield return new ServiceProblem(
+                    ServiceProblem.Overloaded,
+                    id,
+                    FormattableString.Invariant(
+                        $"Node {id} is overloaded: under RPO 0, writes have waited {wait.TotalSeconds:0} s for cluster {secondary}."),
+                    $"Check the status of {secondary} and the network between the regions. If both are well, compress, or add nodes.");
+            }
+        }
     }
+
+    // A secondary that does not fetch is not overloaded, and has a problem of its own in the status.
+    private TimeSpan WaitFor(string secondary) => channels.Held().Select(led => led.Mirror.Secondaries)
+        .Where(progress => progress.ProblemOf(secondary) is null)
+        .Select(progress => progress.LagOf(secondary)).DefaultIfEmpty().Max();
 }

@@ -6,6 +6,7 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
+using Baton.Node.Hosting.Status;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;
 
 namespace Baton.Cluster.Tests.Kafka.Produce;
@@ -75,18 +76,22 @@ public sealed class OverloadTests
     });
 
     [Fact]
-    public Task A_batch_that_waits_for_a_slow_secondary_is_sent_once() => TestCluster.RunAsync(Pair.Plan, async cluster =>
+    public Task A_batch_that_waits_for_a_slow_secondary_is_sent_once_and_reported() => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         await cluster.Operator.InsistAsync("topics create t -c a");
         await cluster.Pair.AttachAsync();
         await cluster.Operator.InsistAsync("rpo 0 -c a --yes");
         using var client = await cluster.ConnectAsync(cluster.A);
         await client.WriteAsync(Plain(0));
-        var sent = LinkTap.Batches(await cluster.A.Client.LeaderAsync("t-0"));
+        var leader = await cluster.A.Client.LeaderAsync("t-0");
+        var sent = LinkTap.Batches(leader);
         cluster.B.Pause(TimeSpan.FromSeconds(10));
 
-        Assert.Equal(None, (await client.WriteAsync(Plain(1))).Error);
+        var write = client.WriteAsync(Plain(1));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(3));
 
+        Assert.Matches("overloaded.*for cluster b", Assert.Single(leader.Service<WriteBacklog>().Problems()).Cause);
+        Assert.Equal(None, (await write).Error);
         Assert.Equal(1, sent.Count);
     });
 
