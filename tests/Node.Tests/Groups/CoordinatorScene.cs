@@ -33,6 +33,8 @@ internal sealed class CoordinatorScene(CatalogueScene cluster) : ILogInterceptor
 
     public ConcurrentQueue<int> Blocks { get; } = new();
 
+    public MetadataCalls Calls { get; } = new();
+
     public TestProducer Client => new(() => cluster.Leader);
 
     public MetadataState State => Service<MetadataCopy>().State;
@@ -127,7 +129,7 @@ internal sealed class CoordinatorScene(CatalogueScene cluster) : ILogInterceptor
     public Task<T> CallAsync<T>(LogCall call, Func<Task<T>> send, CancellationToken ct)
     {
         Blocks.Enqueue(call.Bytes);
-        return send();
+        return Calls.CallAsync(call, send, ct);
     }
 
     public ValueTask DisposeAsync() => cluster.DisposeAsync();

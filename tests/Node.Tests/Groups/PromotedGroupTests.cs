@@ -2,6 +2,7 @@ using Baton.Core.Mirror;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;
+using Baton.Node.Coordination.Store;
 using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Groups;
@@ -70,6 +71,38 @@ public sealed class PromotedGroupTests(NodeFixture fixture) : IClassFixture<Node
         _a.ChangeMirroring(standing => standing with { MaxLagMs = null });
         await Eventually.HoldsAsync(() => _a.State.Mirror!.Sync!.Phase == SyncPhase.Unconfirmed, "a has stopped waiting");
         await JoinAsync(joined.MemberId);
+    }
+
+    [Fact]
+    public async Task A_member_gets_no_assignment_that_was_being_written_when_its_cluster_became_a_secondary()
+    {
+        await _b.Cluster.LoseAsync(_b.Cluster.Leader.Id, noticed: false);
+        var joined = await _a.JoinAsync(CoordinatorScene.Join(_member.MemberId) with { InstanceId = Instance });
+        var write = _a.Calls.HoldAppends();
+        var sync = _a.Leader.HandleAsync(
+            new SyncGroupRequest(CoordinatorScene.Group, joined.Generation, joined.MemberId, Instance, null, null, []));
+        await TestMachine.UntilIdleAsync();
+        Assert.False(sync.IsCompleted);
+
+        await BecomeSecondaryAsync();
+        write.SetResult();
+
+        await Assert.ThrowsAsync<Core.Api.ApiException>(() => sync);
+    }
+
+    [Fact]
+    public async Task A_former_primary_does_not_confirm_that_the_other_cluster_has_its_state()
+    {
+        await _b.Cluster.LoseAsync(_b.Cluster.Leader.Id, noticed: false);
+        await BecomeSecondaryAsync();
+
+        await Assert.ThrowsAsync<Core.Api.ApiException>(() => _a.Coordinator.Store.ReadConfirmedAsync(Confirmation.Replicated, default));
+    }
+
+    private async Task BecomeSecondaryAsync()
+    {
+        _a.ChangeMirroring(standing => standing with { Source = "b" });
+        await Eventually.HoldsAsync(() => _a.Service<MirrorRole>().Mirror is PairRole.Secondary, "a is a secondary");
     }
 
     private async Task JoinAsync(string memberId)

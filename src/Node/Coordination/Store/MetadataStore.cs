@@ -87,9 +87,16 @@ internal sealed class MetadataStore
     public Task<MetadataState> ReadQueuedAsync() => _log.Log.LockedAsync(() => _log.Head);
 
     /// <summary><see cref="Cached"/> as of the call, once <paramref name="proof"/> holds for it.</summary>
-    /// <exception cref="ApiException">NotLeader; Unavailable: a secondary is silent.</exception>
+    /// <exception cref="ApiException">NotLeader; Unavailable: a secondary is silent, or this cluster has become one.</exception>
     public async Task<MetadataState> ReadConfirmedAsync(Confirmation proof, CancellationToken ct)
     {
+        // The cluster has stopped being the primary since the request was admitted. It has no secondary that could confirm anything.
+        var mirror = _role.Mirror;
+        if (proof.HasFlag(Confirmation.Replicated) && mirror is PairRole.Secondary)
+        {
+            throw MirrorAccess.Changing.ToExceptionWithRetryAfter();
+        }
+
         var (state, checks) = (Cached, new List<Task>());
         if (proof.HasFlag(Confirmation.Leader))
         {
@@ -98,7 +105,7 @@ internal sealed class MetadataStore
 
         if (proof.HasFlag(Confirmation.Replicated))
         {
-            checks.Add(WaitForSecondariesAsync(state.LastLsn, _role.Mirror, WhileOnlySlow(ct)));
+            checks.Add(WaitForSecondariesAsync(state.LastLsn, mirror, WhileOnlySlow(ct)));
         }
 
         if (proof.HasFlag(Confirmation.Primary) || proof.HasFlag(Confirmation.RecentlyPrimary))
