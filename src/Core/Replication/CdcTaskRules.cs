@@ -98,8 +98,26 @@ public static class CdcTaskRules
         return CheckDeparture(task, clusterId, report.Departure) ?? CheckSalvage(report.Salvage);
     }
 
+    /// <summary>
+    /// Whether the failback came before the report of the promotion, as when the task had no valid token. No later configuration may come
+    /// to end the task, so the report does.
+    /// </summary>
+    public static bool IsOvertaken(CdcTask task, CdcReport report, ReplicateConfigurationMeta meta)
+    {
+        ArgumentNullException.ThrowIfNull(task);
+        ArgumentNullException.ThrowIfNull(meta);
+        return report is { Departure.From.ClusterId: { } clusterId } && task.Version <= meta.Version
+            && ReplicateRoles.SourceOf(meta.Configuration, clusterId) == task.TargetCluster;
+    }
+
     /// <summary>The task after <paramref name="report"/>, which fits it; the same where the report says nothing new.</summary>
-    public static CdcTask Report(CdcTask task, CdcReport report)
+    public static CdcTask Report(CdcTask task, CdcReport report, ReplicateConfigurationMeta meta)
+    {
+        var next = Reported(task, report);
+        return next.State == CdcTaskState.Superseded && IsOvertaken(task, report, meta) ? next with { State = CdcTaskState.Ended } : next;
+    }
+
+    private static CdcTask Reported(CdcTask task, CdcReport report)
     {
         ArgumentNullException.ThrowIfNull(task);
         ArgumentNullException.ThrowIfNull(report);

@@ -56,22 +56,14 @@ internal sealed class CdcReportReceive(
             throw wrong.ToException();
         }
 
-        var task = CdcTaskRules.Report(stored.Task, report);
-
-        // The failback came before the report, as when the task had no valid token. No later configuration may come to end it.
-        var isOvertaken = task.State == CdcTaskState.Superseded && task.Version <= configuration.Meta.Version
-            && ReplicateRoles.SourceOf(configuration.Meta.Configuration, cluster.Id) == target;
-        if (isOvertaken)
-        {
-            task = task with { State = CdcTaskState.Ended };
-        }
-
+        var task = CdcTaskRules.Report(stored.Task, report, configuration.Meta);
         if (!ReferenceEquals(task, stored.Task))
         {
             await tasks.ReplaceAsync(stored, task, cancellationToken);
         }
 
-        if (isOvertaken)
+        // Nodes read their tasks when the version rises. A retry raises it too, since a crash may have come between the two writes.
+        if (task.State == CdcTaskState.Ended && CdcTaskRules.IsOvertaken(task, report, configuration.Meta))
         {
             await configurations.RaiseVersionAsync(configuration, cancellationToken);
         }

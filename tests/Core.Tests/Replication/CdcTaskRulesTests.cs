@@ -21,6 +21,21 @@ public sealed class CdcTaskRulesTests
     private static IReadOnlyList<CdcTask> Present(CdcTaskState state = CdcTaskState.Running) =>
         [.. CdcTaskRules.Apply([], Change(Alone, ToTwo)).Select(t => t with { State = state })];
 
+    private static CdcTask Report(CdcTask task, CdcReport report) => CdcTaskRules.Report(task, report, new(ToTwo, 3, false, null));
+
+    [Fact]
+    public void A_report_that_the_failback_has_overtaken_ends_the_task_and_its_retry_is_recognised()
+    {
+        var failedBack = new ReplicateConfigurationMeta(FromTwo, 4, false, null);
+        var report = new CdcReport(7, Departure: Departure);
+
+        var task = CdcTaskRules.Report(Present()[0], report, failedBack);
+
+        Assert.Equal(CdcTaskState.Ended, task.State);
+        Assert.True(CdcTaskRules.IsOvertaken(task, report, failedBack));
+        Assert.False(CdcTaskRules.IsOvertaken(task with { Version = 5 }, report, failedBack));
+    }
+
     [Fact]
     public void A_source_gets_a_task_for_each_channel_and_target_that_starts_at_the_first_record()
     {
@@ -150,11 +165,11 @@ public sealed class CdcTaskRulesTests
     [Fact]
     public void An_ended_task_stays_ended()
     {
-        var ended = CdcTaskRules.Report(Present()[0], new CdcReport(7, Ended: true));
+        var ended = Report(Present()[0], new CdcReport(7, Ended: true));
 
         Assert.Equal(CdcTaskState.Ended, ended.State);
-        Assert.Same(ended, CdcTaskRules.Report(ended, new CdcReport(7, Ended: true)));
-        Assert.Same(ended, CdcTaskRules.Report(ended, new CdcReport(7, Departure: Departure)));
+        Assert.Same(ended, Report(ended, new CdcReport(7, Ended: true)));
+        Assert.Same(ended, Report(ended, new CdcReport(7, Departure: Departure)));
     }
 
     [Fact]
@@ -162,16 +177,16 @@ public sealed class CdcTaskRulesTests
     {
         static CdcReport Through(long lsn, long count = 2) => new(7, Departure: Departure, Salvage: new SalvageList(lsn, count, [new(61, 62, count)]));
 
-        var superseded = CdcTaskRules.Report(Present()[0], new CdcReport(7, Departure: Departure));
+        var superseded = Report(Present()[0], new CdcReport(7, Departure: Departure));
         Assert.Equal((CdcTaskState.Superseded, Departure, null), (superseded.State, superseded.Departure, superseded.Salvage));
 
-        var known = CdcTaskRules.Report(superseded, Through(70));
+        var known = Report(superseded, Through(70));
         Assert.Equal(70, known.Salvage!.ThroughLsn);
-        Assert.Same(known, CdcTaskRules.Report(known, Through(70)));
-        Assert.Same(known, CdcTaskRules.Report(known, Through(69, 5)));
-        Assert.Same(known, CdcTaskRules.Report(known, new CdcReport(7, Departure: Departure)));
-        Assert.Same(known, CdcTaskRules.Report(known, Through(80) with { Departure = Departure with { BroadcastId = 901 } }));
-        Assert.Equal(1, CdcTaskRules.Report(known, Through(70, 1)).Salvage!.Count);
-        Assert.Equal(80, CdcTaskRules.Report(known, Through(80)).Salvage!.ThroughLsn);
+        Assert.Same(known, Report(known, Through(70)));
+        Assert.Same(known, Report(known, Through(69, 5)));
+        Assert.Same(known, Report(known, new CdcReport(7, Departure: Departure)));
+        Assert.Same(known, Report(known, Through(80) with { Departure = Departure with { BroadcastId = 901 } }));
+        Assert.Equal(1, Report(known, Through(70, 1)).Salvage!.Count);
+        Assert.Equal(80, Report(known, Through(80)).Salvage!.ThroughLsn);
     }
 }
