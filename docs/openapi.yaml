@@ -5334,6 +5334,7 @@ components:
         superseded: {$ref: '#/components/schemas/Supersession'}
         readOnlyCopyOf: {type: string, description: The primary that detached this cluster as read-only.}
         replacedBy: {$ref: '#/components/schemas/ReplicateCluster'}
+        formerPrimary: {$ref: '#/components/schemas/ReplicateCluster'}
     ReplicateDeparture:
       description: >-
         A channel's position in its source at a forced promotion. Records up to that position are here; later ones are
@@ -6123,6 +6124,7 @@ components:
         problem: {type: string}
         transactions: {$ref: '#/components/schemas/TransactionReport'}
         cut: {$ref: '#/components/schemas/CutStatus'}
+        epoch: {type: integer, format: int64, description: The epoch that the promotion has begun.}
         importing: {type: array, items: {type: string}, description: 'In a dry run: the topics whose import it would end.'}
     TopicMessage:
       type: object
@@ -6319,6 +6321,17 @@ components:
         readOnly: {type: boolean, description: The secondaries that the configuration detaches keep rejecting writes.}
         ignoreVeto: {type: boolean}
         ignoreWitness: {type: boolean, description: 'Goes on although the witness is unreachable, or does not list the secondary.'}
+        takeBack:
+          type: boolean
+          description: >-
+            With `forceUpdate`: promotes a primary too, since the other cluster may have replaced it unnoticed. With a witness it needs
+            `ignoreWitness`. Each request begins a new epoch.
+        aboveEpoch:
+          type: integer
+          format: int64
+          minimum: 0
+          maximum: 1000000
+          description: 'With `forceUpdate`: an epoch that the other cluster may have reached. Implies `takeBack`.'
         rotateTokens: {type: boolean, description: 'The tokens replace those in force. Not with `forceUpdate`.'}
     UpdateReplicateConfigurationResponse:
       description: The outcome of an update.

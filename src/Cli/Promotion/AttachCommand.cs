@@ -7,6 +7,7 @@ using Baton.Cli.Text;
 using Baton.Cli.Witness;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
+using Baton.Core.PairCommands;
 using Baton.Core.Replication;
 
 namespace Baton.Cli.Promotion;
@@ -72,7 +73,11 @@ internal static class AttachCommand
         using var other = new ClusterApi(NamedCluster.Of(asked.Parsed.GetValue(Other)!)) { Reason = asked.Cluster.Reason };
         var mine = await AttachedCluster.ReadAsync(asked.Cluster, cancellationToken);
         var theirs = await AttachedCluster.ReadAsync(other, cancellationToken);
-        CheckRoles(mine, theirs, asked.Parsed.GetValue(Discard));
+        if (CommandRules.CheckAttach(mine.View, theirs.View, asked.Parsed.GetValue(Discard)) is { } refusal)
+        {
+            throw new RefusedException(Printable.Plain(refusal));
+        }
+
         var rotates = asked.Parsed.GetValue(RotateTokens);
         if (rotates && new[] { mine, theirs }.FirstOrDefault(c => c.Api.Cluster.Secrets.ReplicationSecret is null) is { } without)
         {
@@ -150,33 +155,6 @@ internal static class AttachCommand
             }
 
             await ConfigurationChange.ApplyAsync(there, request, ct);
-        }
-    }
-
-    private static void CheckRoles(AttachedCluster mine, AttachedCluster theirs, bool discards)
-    {
-        // The roles also show a promotion that this cluster has not heard of, and older control planes check neither.
-        var isPromoted = theirs.View.ForceUpdated && CdcTaskRules.HasEdge(mine.View.Configuration, mine.Id, theirs.Id);
-        if ((mine.View.Superseded?.By ?? (isPromoted ? theirs.Id : null)) is { } successor && !(discards && successor == theirs.Id))
-        {
-            throw new RefusedException(Printable.Plain(AttachRules.Superseded(mine.Id, successor).Detail));
-        }
-
-        if (mine.View.Role == ClusterRole.Secondary)
-        {
-            throw new RefusedException($"{mine.Id} is itself a secondary: run this on its primary, with --cluster.");
-        }
-
-        if (mine.View.Configuration is { Witness: not null } pair && pair.Find(theirs.Id) is null)
-        {
-            throw new RefusedException($"{mine.Id} has a witness, which allows only one secondary. Run `baton witness remove` first.");
-        }
-
-        if (ReplicateRoles.SourceOf(theirs.View.Configuration, theirs.Id) is { } followed && followed != mine.Id)
-        {
-            throw new RefusedException(Printable.Plain(
-                $"{theirs.Id} follows {followed}. `baton detach` it there first. "
-                + $"If {followed} is gone, `baton promote` {theirs.Id} first."));
         }
     }
 

@@ -6,6 +6,7 @@ using Baton.Cli.Text;
 using Baton.Cli.Witness;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
+using Baton.Core.PairCommands;
 using Baton.Core.Replication;
 
 namespace Baton.Cli.Promotion;
@@ -76,6 +77,11 @@ internal static class DetachCommand
         var what = (left is null ? $"{id} will become a standalone cluster." : $"{left} will no longer replicate from {id}.")
             + (view.Configuration.Witness is null ? "" : " The witness is removed.")
             + (warning is null ? "" : $" {warning}{(view.Superseded is null ? " Or detach with --read-only." : "")}");
+        if (asked.Parsed.GetValue(Gone) && view.ReplacedBy is null && CommandRules.ClusterToReplace(view) is { } lost && detached.Count > 0)
+        {
+            what += $" If {lost.ClusterId} may have been promoted, run `baton promote --take-back` instead: it then stops when it returns.";
+        }
+
         if (!await Confirmation.AskAsync(asked, id, what, cancellationToken))
         {
             return ExitCode.Wrong;

@@ -6,7 +6,7 @@ namespace Baton.Cli.Promotion;
 /// <summary>What no rule can prevent after an override. Commands say it before they ask or act.</summary>
 internal static class OverrideRisk
 {
-    /// <summary>For a promotion that overrides the witness, or takes a primary's place back.</summary>
+    /// <summary>For a promotion of mirrored topics.</summary>
     public static IEnumerable<string> OfPromotion(string id, string other, bool ignoresWitness)
     {
         if (ignoresWitness)
@@ -15,7 +15,7 @@ internal static class OverrideRisk
         }
 
         yield return $"Risk: if {other} was promoted again since {id} last heard from it, {other} may prevail when they meet. "
-            + $"What {id} has acknowledged is then left for `baton salvage`.";
+            + $"What {id} has acknowledged is then left for `baton salvage`. --above-epoch prevents that.";
     }
 
     /// <summary>For every other command that has <c>--ignore-witness</c>.</summary>

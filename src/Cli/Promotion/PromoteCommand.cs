@@ -5,6 +5,7 @@ using Baton.Cli.Text;
 using Baton.Cli.Witness;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
+using Baton.Core.PairCommands;
 using Baton.Core.Replication;
 using Baton.Core.Settings;
 using Baton.DevHost.Commands;
@@ -34,6 +35,15 @@ internal static class PromoteCommand
     {
         Description = "`baton rpo off` ran while this cluster was unreachable. Aborts open transactions and rewinds groups.",
     };
+    private static readonly Option<bool> TakeBack = new("--take-back")
+    {
+        Description = "Promote a cluster that takes itself for the primary, because the other one may have been promoted and is lost.",
+    };
+    private static readonly Option<long?> AboveEpoch = new("--above-epoch")
+    {
+        Description = "Begin above this epoch, which the other cluster's last take-back has printed. Implies --take-back.",
+        HelpName = "n",
+    };
     private static readonly Option<TimeSpan?> PrimaryTimeout = DurationOption.Create(
         "--primary-timeout",
         "How long to wait for an unresponsive primary before treating it as down. "
@@ -52,6 +62,8 @@ internal static class PromoteCommand
         DryRun,
         KeepAll,
         RpoWasOff,
+        TakeBack,
+        AboveEpoch,
         PrimaryTimeout,
         WitnessCommand.Ignore,
         ClusterCommand.Reason,
@@ -61,7 +73,10 @@ internal static class PromoteCommand
     {
         var configuration = await ReadAsync(asked, cancellationToken);
         var id = configuration.ClusterId;
-        if (await ReportEarlierPromotionAsync(asked, configuration, cancellationToken))
+        var isFormerPrimary = configuration.Role != ClusterRole.Secondary;
+        var aboveEpoch = asked.Parsed.GetValue(AboveEpoch);
+        var takesBack = aboveEpoch is not null || (isFormerPrimary && asked.Parsed.GetValue(TakeBack));
+        if (!takesBack && await ReportEarlierPromotionAsync(asked, configuration, cancellationToken))
         {
             return ExitCode.Clean;
         }
@@ -72,18 +87,21 @@ internal static class PromoteCommand
                 : asked.Parsed.GetValue(RpoWasOff) ? PromotionMode.Cut
                 : null,
             IgnoreWitness = asked.Parsed.GetValue(WitnessCommand.Ignore),
+            TakeBack = takesBack,
+            AboveEpoch = aboveEpoch,
         };
         var plan = await PlanAsync(asked, configuration, order, cancellationToken);
 
         // With a witness, the cluster may promote itself at any moment.
         var hasWitness = configuration.Configuration?.Witness is not null;
-        if (hasWitness && await ReportEarlierPromotionAsync(asked, await ReadAsync(asked, cancellationToken), cancellationToken))
+        var mayBeDone = hasWitness && !takesBack;
+        if (mayBeDone && await ReportEarlierPromotionAsync(asked, await ReadAsync(asked, cancellationToken), cancellationToken))
         {
             return ExitCode.Clean;
         }
 
         var witness = plan.Preconditions.FirstOrDefault(p => p.What == PromotionChecks.WitnessAllows);
-        var (source, isFormerPrimary) = (plan.Source ?? "its primary", configuration.Role != ClusterRole.Secondary);
+        var source = plan.Source ?? "its primary";
         var failed = plan.Preconditions.Where(p => !p.Passed && !(p.Forcible && asked.Parsed.GetValue(Force))).ToList();
         if (!asked.Json)
         {
@@ -104,8 +122,8 @@ internal static class PromoteCommand
 
             InterruptedImports.Print(asked.Output, plan.Expected);
             var ignoresWitness = order.IgnoreWitness && configuration.Configuration?.Witness is not null;
-            var isOverride = plan.Source is not null && (isFormerPrimary || ignoresWitness);
-            foreach (var risk in isOverride ? OverrideRisk.OfPromotion(id, source, ignoresWitness) : [])
+            var hasEpochs = plan.Source is not null && (isFormerPrimary || configuration.Configuration?.Topics is not null);
+            foreach (var risk in hasEpochs ? OverrideRisk.OfPromotion(id, source, ignoresWitness) : [])
             {
                 asked.Output.Line(Printable.Plain(risk));
             }
@@ -119,6 +137,7 @@ internal static class PromoteCommand
                 _ when failed.All(p => p.Forcible) => "Nothing was changed. Use --force to promote anyway.",
                 _ when witness is { Passed: false } => Printable.Plain("Nothing was changed. --force does not override the witness. "
                     + $"--ignore-witness does, and may lose acknowledged writes: first make sure that {source} is down."),
+                _ when plan.Source is null && TakeBackAdvice(configuration) is { } advice => $"Nothing was changed. {advice}",
                 _ => "Nothing was changed.",
             }));
             return failed.Count > 0 ? ExitCode.Wrong : ExitCode.Clean;
@@ -145,9 +164,15 @@ internal static class PromoteCommand
                 {
                     PrintResult(asked.Output, answer, source, asked.Cluster.Now, asked.Parsed.GetValue(KeepAll), witness is not null);
                 }
+
+                if ((isFormerPrimary || takesBack) && answer.Promotion?.Topics?.Epoch is { } epoch)
+                {
+                    asked.Output.Line(Printable.Plain(
+                        $"{id} is in epoch {epoch}. Should you promote {source} before it has reached {id}, add `--above-epoch {epoch}`."));
+                }
             });
         }
-        catch (RefusedException) when (hasWitness)
+        catch (RefusedException) when (mayBeDone)
         {
             if (!await ReportEarlierPromotionAsync(asked, await ReadAsync(asked, cancellationToken), cancellationToken))
             {
@@ -177,11 +202,23 @@ internal static class PromoteCommand
         };
         if (how is not null)
         {
-            asked.Print(view, () => asked.Output.Line(Printable.Plain($"{view.ClusterId} was already promoted {how}.")));
+            asked.Print(view, () =>
+            {
+                asked.Output.Line(Printable.Plain($"{view.ClusterId} was already promoted {how}."));
+                if (TakeBackAdvice(view) is { } advice)
+                {
+                    asked.Output.Line(advice);
+                }
+            });
         }
 
         return how is not null;
     }
+
+    private static string? TakeBackAdvice(ReplicateConfigurationView view) =>
+        CommandRules.ClusterToReplace(view) is { ClusterId: { } other }
+            ? Printable.Plain(CommandRules.TakeBackAdvice(other, view.Configuration?.Witness is not null))
+            : null;
 
     private static bool IsLossless(PromotionReport? report) => report?.Topics?.Cut?.Mode == PromotionMode.Lossless;
 
@@ -193,19 +230,6 @@ internal static class PromoteCommand
         $"Data loss: all that {successor} has acknowledged since its promotion. If it comes back, `baton salvage` lists that there. "
         + "Open Kafka transactions are aborted, and groups rewind.");
 
-    /// <summary>The cluster that has replaced this primary. With the override, its secondary may have: the control plane decides.</summary>
-    private static async Task<ReplicateCluster?> SuccessorAsync(
-        Asked asked, ReplicateConfigurationView view, UpdateReplicateConfigurationRequest order, CancellationToken ct)
-    {
-        if (view is { ReplacedBy: null, Configuration: { Witness: not null } pair } && order.IgnoreWitness
-            && (await Preconditions.OfDryRunAsync(asked.Cluster, order, ct)).Item1.Passed)
-        {
-            return pair.Clusters!.First(c => c!.ClusterId != view.ClusterId);
-        }
-
-        return view.ReplacedBy;
-    }
-
     private static async Task<PromotionPlan> PlanAsync(
         Asked asked,
         ReplicateConfigurationView configuration,
@@ -216,13 +240,21 @@ internal static class PromoteCommand
             "this cluster is a secondary",
             configuration.Role == ClusterRole.Secondary,
             $"it is {configuration.Role.ToString().ToLowerInvariant()}");
-        var source = isSecondary.Passed
-            ? configuration.Configuration!.Find(ReplicateRoles.SourceOf(configuration.Configuration, configuration.ClusterId))
-            : await SuccessorAsync(asked, configuration, order, cancellationToken);
-        if (source is null)
+        if (CommandRules.ClusterToReplace(configuration) is not { } source)
+        {
+            var why = order.TakeBack ? (await Preconditions.OfDryRunAsync(asked.Cluster, order, cancellationToken)).Precondition : null;
+            return new PromotionPlan(configuration.ClusterId, null, [why is { Passed: false } ? why : isSecondary], null);
+        }
+
+        // With the override, the control plane decides whether a primary's secondary may have replaced it.
+        var mayBePromoted = isSecondary.Passed || configuration.ReplacedBy is not null || order.TakeBack
+            || (order.IgnoreWitness && (await Preconditions.OfDryRunAsync(asked.Cluster, order, cancellationToken)).Precondition.Passed);
+        if (!mayBePromoted)
         {
             return new PromotionPlan(configuration.ClusterId, null, [isSecondary], null);
         }
+
+        var replaced = order.TakeBack && configuration.ReplacedBy is null ? "this cluster may be replaced" : "this cluster was replaced";
 
         // The probe comes first: it may take long, and the rest must be current when the operator confirms.
         var timeout = asked.Parsed.GetValue(PrimaryTimeout)
@@ -235,7 +267,7 @@ internal static class PromoteCommand
             configuration.ClusterId,
             source.ClusterId,
             [
-                isSecondary.Passed ? isSecondary : new Precondition("this cluster was replaced", true, $"by {source.ClusterId}"),
+                isSecondary.Passed ? isSecondary : new Precondition(replaced, true, $"by {source.ClusterId}"),
                 taken,
                 .. witness is null ? Array.Empty<Precondition>() : [witness],
                 new Precondition("the primary is gone", isGone, finding, Forcible: true),

@@ -30,6 +30,14 @@ public sealed record UpdateReplicateConfigurationRequest(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IgnoreWitness { get; init; }
 
+    /// <summary>With a force update: promotes a primary too, since the other cluster may have replaced it unnoticed.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool TakeBack { get; init; }
+
+    /// <summary>With a force update: an epoch that the other cluster may have reached. It implies <see cref="TakeBack"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? AboveEpoch { get; init; }
+
     /// <summary>The configuration's tokens replace those in force. Without this, a different token is rejected as a mistake.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RotateTokens { get; init; }
@@ -85,6 +93,9 @@ public sealed record ReplicateConfigurationView(
 
     /// <summary>The id and the address of the cluster that was promoted in this one's place, also if only the witness says so.</summary>
     public ReplicateCluster? ReplacedBy { get; init; }
+
+    /// <summary>The id and the address of the primary that this cluster has replaced, until it has a secondary again.</summary>
+    public ReplicateCluster? FormerPrimary { get; init; }
 }
 
 /// <summary>What an operator must know of a forced promotion. In the answer to a dry run: as it would be now, without steps.</summary>

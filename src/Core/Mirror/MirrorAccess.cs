@@ -56,7 +56,7 @@ public static class MirrorAccess
     /// ones would process records twice. So that consumer is sent to the primary, if its address is known.
     /// </summary>
     public static bool ServesOffsets(PairRole? role, MirrorState? state, bool requireStable) =>
-        state is { IsCopy: true } && ((role as Secondary)?.Source ?? (role as ReadOnlyCopy)?.Of) is { } primary
+        state is { IsCopy: true } && role?.CopiedPrimary is { } primary
             ? !requireStable || primary.Kafka is null
             : role?.Handover is not null;
 

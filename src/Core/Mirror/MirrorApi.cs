@@ -220,12 +220,22 @@ public sealed record MirrorRoleView(
     public bool Opposes(string other, string? promotedFrom) => PromotedFrom == other
         || (promotedFrom == ClusterId && Primary == ClusterId && Secondaries?.Contains(other, StringComparer.Ordinal) == true);
 
-    /// <summary>Whether this cluster must tell <paramref name="other"/> that it has replaced it: that may be unable to ask.</summary>
+    /// <summary>
+    /// Whether this cluster must tell <paramref name="other"/> its role. One that it has replaced may be unable to ask. One that has
+    /// detached it no longer asks, and must still report a split brain.
+    /// </summary>
     public bool MustTell(MirrorRoleView other)
     {
         ArgumentNullException.ThrowIfNull(other);
-        return Opposes(other.ClusterId, other.PromotedFrom) && Epoch > other.KnownEpoch;
+        return (Opposes(other.ClusterId, other.PromotedFrom) && Epoch > other.KnownEpoch)
+            || (Primary == ClusterId && other.Secondaries is [] && other.Splits(KafkaClusterId, Epoch));
     }
+
+    /// <summary>
+    /// Whether Kafka clients take this cluster for the same one as a primary with that id and epoch, and can write to both. In a switchover
+    /// both clusters name themselves for a moment, but in one epoch.
+    /// </summary>
+    public bool Splits(string kafkaClusterId, long epoch) => Primary == ClusterId && KafkaClusterId == kafkaClusterId && Epoch != epoch;
 
     /// <summary>Whether this cluster writes without <paramref name="secondary"/>, which has copied <paramref name="epoch"/>.</summary>
     public bool Disowns(string secondary, long epoch) =>

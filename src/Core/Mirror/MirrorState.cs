@@ -83,7 +83,7 @@ public sealed record MirrorState(Guid Lineage, string KafkaClusterId, IReadOnlyL
         && Slots.SequenceEqual(other.Slots, StringComparer.Ordinal)
         && (UnmarkedTxnIds ?? []).SequenceEqual(other.UnmarkedTxnIds ?? [])
         && (Lineage, Topics, Source, Version) == (other.Lineage, other.Topics, other.Source, other.Version)
-        && (Sync, Promotion) == (other.Sync, other.Promotion)
+        && (Sync, Promotion, KafkaClusterId) == (other.Sync, other.Promotion, other.KafkaClusterId)
         && (Epoch, HighestEpoch, BaseEpoch) == (other.Epoch, other.HighestEpoch, other.BaseEpoch);
 
     /// <inheritdoc/>

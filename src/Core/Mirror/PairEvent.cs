@@ -74,7 +74,11 @@ public abstract record PairEvent
     /// <param name="WonBy">Its operation, if that has claimed the witness.</param>
     /// <param name="SkippedWitness">Its override could not write the witness.</param>
     public sealed record Forced(TopicFilter? Topics, long BroadcastId, PromotionMode? Mode, string? WonBy, bool SkippedWitness)
-        : Configured;
+        : Configured
+    {
+        /// <summary>An epoch that the other cluster may have reached, as the operator says; else 0.</summary>
+        public long AboveEpoch { get; init; }
+    }
 
     /// <summary>Another cluster says that it was promoted in this one's place.</summary>
     /// <param name="Notice">What it says.</param>

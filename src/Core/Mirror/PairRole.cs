@@ -31,6 +31,9 @@ public abstract partial record PairRole
         _ => [],
     };
 
+    /// <summary>The primary whose topics it has copies of, as a secondary or a read-only copy; else null.</summary>
+    public MirrorPeer? CopiedPrimary => (this as Secondary)?.Source ?? (this as ReadOnlyCopy)?.Of;
+
     /// <summary>The clusters that may be promoted in this one's place.</summary>
     public IReadOnlyList<MirrorPeer> Candidates => this switch
     {

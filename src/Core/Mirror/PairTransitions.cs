@@ -125,7 +125,7 @@ public static class PairTransitions
 
     private static PairRole Promote(PairRole role, Forced forced, long version)
     {
-        // A switchover or a detach of its primary may have arrived since the promotion was decided.
+        // Any other role is that of a take-back, or a switchover or a detach has arrived since the promotion was decided.
         var former = role switch
         {
             Secondary secondary => secondary.Source,
@@ -135,11 +135,17 @@ public static class PairTransitions
         var basis = former is null
             ? role.Basis
             : Since(role, version, new RoleOrigin.Promotion(former.ClusterId, forced.BroadcastId, forced.Mode));
-        basis = basis with { Topics = forced.Topics ?? role.Topics, DiscardVersion = 0 };
+        basis = basis with
+        {
+            Topics = forced.Topics ?? role.Topics,
+            DiscardVersion = 0,
+            SuccessorEpoch = Math.Max(basis.SuccessorEpoch, forced.AboveEpoch),
+        };
         var won = forced.WonBy is not null && role.Witness is { } witness
             ? witness with { Phase = WitnessPhase.Alone, PromotionId = forced.WonBy }
             : null;
-        return former is null ? new Standalone(basis) : new Promoted(basis, former, won, forced.SkippedWitness ? role.Witness : null);
+        var unwritten = forced.SkippedWitness ? role.Witness : (role as Promoted)?.OverriddenWitness;
+        return former is null ? new Standalone(basis) : new Promoted(basis, former, won, unwritten);
     }
 
     // Of several successors the first stays.

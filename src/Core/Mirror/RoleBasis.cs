@@ -11,7 +11,7 @@ public sealed record RoleBasis(TopicFilter? Topics, RoleOrigin Origin)
     /// <summary>The configuration version at which it last stopped being a secondary or a replaced primary; else 0.</summary>
     public long PrimarySince { get; init; }
 
-    /// <summary>The highest epoch in which a successor has said that it has replaced this cluster; else 0.</summary>
+    /// <summary>The highest epoch in which a successor has replaced this cluster, as that or an operator has said; else 0.</summary>
     public long SuccessorEpoch { get; init; }
 
     /// <summary>

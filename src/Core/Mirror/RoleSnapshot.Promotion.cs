@@ -92,23 +92,23 @@ public readonly partial record struct RoleSnapshot
         return state.Knowing(primary.Epoch) with { Sync = state is { IsCopy: true, Sync: not null } ? SyncState.Off : state.Sync };
     }
 
-    /// <summary>The clusters that this one has replaced, and that still say that they accept writes.</summary>
-    public IReadOnlyList<string> Rivals()
+    /// <summary>The clusters that accept writes beside this one, under its Kafka cluster id or despite a promotion between them.</summary>
+    /// <param name="told">What a cluster that this one does not ask has said of itself, if any.</param>
+    public IReadOnlyList<MirrorRoleView> Rivals(MirrorRoleView? told)
     {
-        if (Standing is not { Role: not PairRole.Replaced and { Promotion: { } promotion } } standing
-            || PromotionUnder(standing) is not null)
+        if (Standing is not { Role: { } role and not PairRole.Replaced } standing || Metadata.Mirror is not { } state
+            || MirrorAccess.CheckWrite(role, state) is not null || PromotionUnder(standing) is not null)
         {
             return [];
         }
 
+        var id = ClusterId;
+        var asked = ViewsUnder(standing).Where(view => view.Splits(state.KafkaClusterId, state.Epoch) || Competes(view));
+        return [.. told?.Splits(state.KafkaClusterId, state.Epoch) == true ? asked.Append(told) : asked];
+
         // One that has no secondary and has replaced nobody was detached by its operator.
-        return
-        [
-            .. from view in ViewsUnder(standing)
-               where view.ClusterId == promotion.From && view.Primary == view.ClusterId
-               where view is not { Secondaries: [], PromotedFrom: null }
-               select view.ClusterId,
-        ];
+        bool Competes(MirrorRoleView view) => view.Primary == view.ClusterId && view is not { Secondaries: [], PromotedFrom: null }
+            && (view.ClusterId == role.Promotion?.From || (view.PromotedFrom == id && view.Epoch != state.Epoch));
     }
 
     /// <summary>The response of a cluster that opposes this one. It may be old news, or of a lower epoch.</summary>

@@ -26,7 +26,7 @@ public readonly partial record struct RoleSnapshot
             ClusterId,
             state?.KafkaClusterId ?? ClusterId,
             state?.BrokerIdOf(ClusterId) ?? 1,
-            promoted ?? ((mirror as PairRole.Secondary)?.Source ?? (mirror as PairRole.ReadOnlyCopy)?.Of)?.ClusterId ?? ClusterId,
+            promoted ?? mirror.CopiedPrimary?.ClusterId ?? ClusterId,
             [.. BrokersOf(advertised, state)])
         {
             Topics = mirror.Topics,

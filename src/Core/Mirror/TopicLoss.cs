@@ -12,6 +12,9 @@ namespace Baton.Core.Mirror;
 /// <param name="Problem">Why the partitions are not known, where they are not.</param>
 public sealed record TopicLoss(IReadOnlyList<PartitionMirror> Partitions, long? MaxLagMs, string? Problem = null)
 {
+    /// <summary>The epoch that the promotion has begun; null in a dry run, or if it had not begun in time.</summary>
+    public long? Epoch { get; init; }
+
     /// <summary>What the promotion did with Kafka transactions; null before it.</summary>
     public Transactions.TransactionReport? Transactions { get; init; }
 

@@ -13,6 +13,9 @@ public sealed class PeerSilence
     /// <summary>How much longer a secondary waits for a primary whose nodes respond but do not serve it, as with slow storage.</summary>
     public static readonly TimeSpan DegradedGrace = TimeSpan.FromMinutes(2);
 
+    /// <summary>A shorter silence is normal: an idle secondary fetches the metadata once a second.</summary>
+    public static readonly TimeSpan HealthyWithin = TimeSpan.FromSeconds(2.5);
+
     private static readonly TimeSpan MaxStep = 2 * Interval;
 
     /// <summary>Half of the time for which a gateway holds a Kafka batch by default, so that producers get no error.</summary>

@@ -27,27 +27,6 @@ public sealed record WitnessChange(string ClusterId, ReplicateConfiguration Want
     public static bool MustRelease(PairRole? role, ReplicateConfiguration wanted) =>
         role is Primary or HandingOver && role.Witness is { MayBeListed: true } && NeedsRelease(role, wanted);
 
-    /// <summary>
-    /// Whether a forced promotion may take this cluster for replaced; null if that depends on a <paramref name="reading"/>. With the
-    /// override that includes a primary that has not read the witness yet, or cannot: its listed secondary may have promoted itself.
-    /// </summary>
-    public static bool? IsReplaced(string clusterId, ReplicateStanding row, bool ignoresWitness, WitnessReading? reading)
-    {
-        ArgumentNullException.ThrowIfNull(row);
-        return row.Role switch
-        {
-            // Further secondaries would go on following it, or its successor.
-            Replaced replaced => replaced.Peers.Count <= 1,
-            (Primary or HandingOver) and { Witness: { } witness } when ignoresWitness => reading switch
-            {
-                null => null,
-                { Record: { } record } => WitnessRules.OwnedBy(record, clusterId, row.Version) is null,
-                _ => witness.MayBeListed,
-            },
-            _ => false,
-        };
-    }
-
     /// <summary>The error for an update that removes the witness of a secondary that has missed writes, and may not know it.</summary>
     public static ApiError WentOnAlone(string secondary) => ApiError.Conflict(
         $"This cluster has gone on without {secondary}, which may know that only from the witness. Wait until it is back, or "
@@ -64,10 +43,9 @@ public sealed record WitnessChange(string ClusterId, ReplicateConfiguration Want
     public WitnessStep? Release(ReplicateStanding row, WitnessReading? reading)
     {
         ArgumentNullException.ThrowIfNull(row);
-        if (row.Role is Replaced { Witness: not null, Successor.ClusterId: var successor }
-            && CdcTaskRules.HasEdge(Wanted, ClusterId, successor))
+        if (KeepsSuccessor(row.Role) is { } refusal)
         {
-            return PromotedInstead(successor);
+            return refusal;
         }
 
         if (row.Role is not ((Primary or HandingOver) and { Witness: { } witness } role) || !NeedsRelease(role, Wanted)
@@ -132,16 +110,13 @@ public sealed record WitnessChange(string ClusterId, ReplicateConfiguration Want
                 + $"If {primary} is gone for good, {Flag} promotes {ClusterId} at its consistent cut and loses those writes."));
 
     // A configuration that keeps the successor as the secondary would end the witness or RPO 0, and with them what stops this cluster.
-    private WitnessStep? TakeBack(ReplicateStanding row, WitnessReading? reading)
-    {
-        if (row.Role is not Replaced { Witness: not null, Successor.ClusterId: var successor }
-            || ReplicateRoles.SourceOf(Wanted, ClusterId) is not null)
-        {
-            return null;
-        }
+    private WitnessStep.Reject? KeepsSuccessor(PairRole? role) =>
+        role is Replaced { Witness: not null, Successor.ClusterId: var successor } && CdcTaskRules.HasEdge(Wanted, ClusterId, successor)
+            ? PromotedInstead(successor)
+            : null;
 
-        return CdcTaskRules.HasEdge(Wanted, ClusterId, successor) ? PromotedInstead(successor) : Claim(row, reading);
-    }
+    private WitnessStep? TakeBack(ReplicateStanding row, WitnessReading? reading) =>
+        row.Role is Replaced && ReplicateRoles.SourceOf(Wanted, ClusterId) is null ? KeepsSuccessor(row.Role) ?? Claim(row, reading) : null;
 
     private WitnessStep? Create(ReplicateStanding row, WitnessReading? reading)
     {

@@ -26,8 +26,11 @@ internal sealed record Fenced(long BroadcastId, BroadcastMessage Message, bool M
     /// <summary>Its override could not write the witness, which is tried again afterwards.</summary>
     public bool SkippedWitness { get; init; }
 
-    /// <summary>The cluster is no secondary, but a primary that was replaced.</summary>
+    /// <summary>The cluster is no secondary, but a primary that was replaced, or may have been.</summary>
     public bool WasReplaced { get; init; }
+
+    /// <summary>See <see cref="PromotionInput.AboveEpoch"/>.</summary>
+    public long AboveEpoch { get; init; }
 }
 
 /// <summary>What became of fencing in. None of these: there is nothing left but to finish.</summary>
@@ -92,6 +95,8 @@ internal sealed class FenceIn(
         }
 
         var began = $"{fenced.Message.VChannels.Count} channels, broadcast {fenced.BroadcastId}"
+            + (promotion.TakeBack ? ", as a take-back" : "")
+            + (promotion.AboveEpoch > 0 ? $", above epoch {promotion.AboveEpoch}" : "")
             + (promotion.IgnoreWitness ? ", ignoring the witness" : "");
         await Task.WhenAll(
             broadcasts.AddAsync(BroadcastRules.Create(fenced.BroadcastId, fenced.Message, time.GetUtcNow()), cancellationToken),
@@ -122,8 +127,12 @@ internal sealed class FenceIn(
             return new FenceState();
         }
 
-        var isReplaced = await witness.IsReplacedAsync(await read, promotion.IgnoreWitness, cancellationToken);
-        switch (ForceUpdateCheck.Check(await asked, (await read).Meta, cluster.Id, forceUpdate.Enabled, isReplaced))
+        var update = new UpdateReplicateConfigurationRequest(await asked, ForceUpdate: true)
+        {
+            IgnoreWitness = promotion.IgnoreWitness,
+            TakeBack = promotion.TakeBack,
+        };
+        switch (await witness.AdmitPromotionAsync(await read, update, forceUpdate.Enabled, cancellationToken))
         {
             case ForceUpdateDecision.Refused(var error):
                 return new FenceState(Refused: error);
@@ -147,12 +156,13 @@ internal sealed class FenceIn(
                     await operations.KeepNoteAsync(id, AutomaticOperations.PairNote, pair, cancellationToken);
                 }
 
+                var isReplaced = ReplicateRoles.SourceOf(left, cluster.Id) is null;
                 var mirrorsTopics = left.Topics is not null || isReplaced;
                 var message = ConfigurationMessage.Forced(state, await asked, mirrorsTopics);
                 var broadcastId = await broadcasts.AllocateIdAsync(cancellationToken);
                 var fenced = new Fenced(broadcastId, message, mirrorsTopics, isReplaced ? null : left.MaxLagMs);
                 fenced = fenced with { HasWitness = hasWitness, SkippedWitness = hasSkipped, WasReplaced = isReplaced };
-                return new FenceState(Fenced: fenced);
+                return new FenceState(Fenced: fenced with { AboveEpoch = promotion.AboveEpoch });
         }
     }
 }

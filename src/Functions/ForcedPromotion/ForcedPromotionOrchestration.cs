@@ -21,6 +21,14 @@ internal sealed record PromotionInput(string OperationId, DateTimeOffset Request
     /// <summary>The operator's override of the witness.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IgnoreWitness { get; init; }
+
+    /// <summary>The operator lets a primary be promoted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool TakeBack { get; init; }
+
+    /// <summary>See <see cref="PairEvent.Forced.AboveEpoch"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long AboveEpoch { get; init; }
 }
 
 /// <summary>A promotion as its activities get it.</summary>
@@ -36,6 +44,14 @@ internal sealed record PromotionWork(string OperationId, string InstanceId, Date
     /// <summary>The operator's override of the witness.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IgnoreWitness { get; init; }
+
+    /// <summary>The operator lets a primary be promoted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool TakeBack { get; init; }
+
+    /// <summary>See <see cref="PairEvent.Forced.AboveEpoch"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long AboveEpoch { get; init; }
 }
 
 /// <summary>How far a round of a promotion came.</summary>
@@ -98,6 +114,8 @@ internal static class ForcedPromotionOrchestration
         {
             PromoteAs = promotion.PromoteAs,
             IgnoreWitness = promotion.IgnoreWitness,
+            TakeBack = promotion.TakeBack,
+            AboveEpoch = promotion.AboveEpoch,
         };
         var (activity, waits) = (nameof(PromoteChannels), 0);
         for (var round = 0; round < Backoff.RoundsPerExecution; round++)

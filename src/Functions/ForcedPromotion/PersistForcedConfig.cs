@@ -1,3 +1,4 @@
+using Azure;
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Mirror;
@@ -48,7 +49,10 @@ internal sealed class PersistForcedConfig(
         }
 
         var wonBy = fenced.HasWitness ? operationId : null;
-        var forced = new PairEvent.Forced(configuration.Topics, fenced.BroadcastId, promoteAs, wonBy, fenced.SkippedWitness);
+        var forced = new PairEvent.Forced(configuration.Topics, fenced.BroadcastId, promoteAs, wonBy, fenced.SkippedWitness)
+        {
+            AboveEpoch = fenced.AboveEpoch,
+        };
         var stored = await conditional.RunAsync("the replicate configuration", StoreAsync, cancellationToken);
         logger.LogInformation(
             "Promotion {OperationId}: applied configuration version {Version} (forceUpdate=true)", operationId, stored.Meta.Version);
@@ -70,7 +74,8 @@ internal sealed class PersistForcedConfig(
                     throw failure.ToException();
                 }
 
-                return await StoreAsync(ct);
+                // The next round reads the row that the release has written.
+                throw new RequestFailedException(StatusCodes.Status412PreconditionFailed, "The release has changed the configuration.");
             }
 
             var left = LeftBy(appended, current.Meta);

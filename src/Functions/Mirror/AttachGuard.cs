@@ -24,28 +24,24 @@ internal sealed class AttachGuard(
     /// <summary>Null if the update, which is valid and not forced, may start.</summary>
     public async Task<ApiError?> CheckAsync(UpdateReplicateConfigurationRequest update, StoredConfiguration stored, CancellationToken ct)
     {
-        var (wanted, current) = (update.Configuration!, stored.Meta.Configuration);
+        var wanted = update.Configuration!;
         if (update.ReadOnly && await CheckReadOnlyAsync(update, stored, ct) is { } unsupported)
         {
             return unsupported;
         }
 
-        // A secondary only waits for its primary's configuration.
-        if (wanted.Topics is not { } topics || ReplicateRoles.SourceOf(current, cluster.Id) is not null)
+        if (wanted.Topics is not { } topics)
         {
             return null;
         }
 
-        if (ReplicateRoles.SourceOf(wanted, cluster.Id) is { } source)
-        {
-            // A switchover waits until the successor has everything.
-            var isSwitchover = stored.Superseded is null && MirrorConfiguration.SuccessorIn(current, wanted, cluster.Id) is not null;
-            return update.Discard || isSwitchover ? null : await CheckSourceAsync(PeerOf(source), topics, ct);
-        }
-
-        var added = ReplicateRoles.TargetsOf(wanted, cluster.Id).Where(t => stored.Role?.Peer(t) is null).Select(PeerOf).ToList();
         return ReplicateAdmission.CheckConfiguration(wanted, cluster.Id, stored.Superseded)
-            ?? (update.Discard || added.Count == 0 ? null : await CheckTargetsAsync(added, topics, ct));
+            ?? stored.Admission(cluster.Id).ToCompare(update) switch
+            {
+                ({ } source, _) => await CheckSourceAsync(PeerOf(source), topics, ct),
+                (_, { Count: > 0 } added) => await CheckTargetsAsync([.. added.Select(PeerOf)], topics, ct),
+                _ => null,
+            };
 
         MirrorPeer PeerOf(string id) => new(id, wanted.Find(id)!.Uri!, wanted.Find(id)!.Token, null);
     }

@@ -83,6 +83,7 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
         {
             Transactions = status.Transactions,
             Cut = status.Cut,
+            Epoch = status.TakesWrites ? status.Epoch : null,
             Importing = status.Importing,
         };
     }

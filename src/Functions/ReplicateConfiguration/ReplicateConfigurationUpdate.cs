@@ -15,7 +15,6 @@ using Baton.Functions.Settings;
 using Baton.Functions.Timeline;
 using Baton.Functions.Topology;
 using Baton.Functions.Witness;
-using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.ReplicateConfiguration;
 
@@ -61,22 +60,17 @@ internal sealed class ReplicateConfigurationUpdate(
             throw new ApiException(ApiErrorCode.InvalidArgument, $"'waitMs' must be from 0 to {RequestValues.MaxWaitMs}.");
         }
 
-        if (update is { ForceUpdate: true, RotateTokens: true })
-        {
-            throw new ApiException(ApiErrorCode.InvalidArgument, "A force update cannot rotate tokens: omit 'rotateTokens'.");
-        }
-
-        if (update is not ({ PromoteAs: null } or { ForceUpdate: true, PromoteAs: PromotionMode.Cut or PromotionMode.KeepAll }))
-        {
-            throw new ApiException(ApiErrorCode.InvalidArgument, "'promoteAs' must be cut or keepAll, and needs 'forceUpdate'.");
-        }
-
         var stored = await configurations.ReadAsync(cancellationToken);
+        var admission = stored.Admission(cluster.Id);
+        if (admission.CheckFlags(update) is { } wrong)
+        {
+            throw wrong.ToException();
+        }
+
         var wanted = MirrorConfiguration.Kept(update.Configuration, stored.Meta.Configuration);
-        update = WithOverride(update with { Configuration = ReplicateTokens.Kept(wanted, stored.Meta.Configuration) }, stored);
+        update = admission.Completed(update with { Configuration = ReplicateTokens.Kept(wanted, stored.Meta.Configuration) });
         var unchanged = update.ForceUpdate
-            ? IsForceUnchanged(
-                update.Configuration, stored.Meta, await witness.IsReplacedAsync(stored, update.IgnoreWitness, cancellationToken))
+            ? IsForceUnchanged(await witness.AdmitPromotionAsync(stored, update, forceUpdate.Enabled, cancellationToken))
             : await IsUnchangedAsync(update, stored, cancellationToken);
         if (!unchanged && await witness.CheckAsync(update, cancellationToken) is { } refusal)
         {
@@ -113,17 +107,8 @@ internal sealed class ReplicateConfigurationUpdate(
         return await AnswerAsync(request, head, update.ForceUpdate ? TimeSpan.Zero : wait - time.GetElapsedTime(begun), cancellationToken);
     }
 
-    // A secondary that bypasses the witness cannot know that RPO 0 held, and a successor that bypasses it could never take it over.
-    private UpdateReplicateConfigurationRequest WithOverride(UpdateReplicateConfigurationRequest update, StoredConfiguration stored) =>
-        !update.IgnoreWitness || stored.Role?.Witness is null ? update with { IgnoreWitness = false }
-        : update.ForceUpdate ? update with { PromoteAs = update.PromoteAs ?? PromotionMode.Cut }
-        : update.Configuration is { } wanted && MirrorConfiguration.SuccessorIn(stored.Meta.Configuration, wanted, cluster.Id) is not null
-            ? update with { Configuration = wanted with { Witness = null } }
-        : update;
-
-    private bool IsForceUnchanged(Configuration? configuration, ReplicateConfigurationMeta meta, bool isReplaced)
+    private bool IsForceUnchanged(ForceUpdateDecision decision)
     {
-        var decision = ForceUpdateCheck.Check(configuration, meta, cluster.Id, forceUpdate.Enabled, isReplaced);
         if (decision is ForceUpdateDecision.Refused(var error))
         {
             logger.LogWarning("Rejected a force update: {Reason} (forceUpdate=true)", error.Detail);
@@ -160,12 +145,7 @@ internal sealed class ReplicateConfigurationUpdate(
         var configuration = update.Configuration;
         if (configuration is not null && ReplicateEquality.Same(configuration, stored.Meta.Configuration))
         {
-            // Only another configuration ends a supersession, and a promoted cluster has no secondary to drop.
-            return stored.Role is PairRole.Replaced { Was: PairRole.Promoted, Successor.ClusterId: var successor }
-                ? throw ApiError.Conflict(
-                    $"Cluster {successor} was promoted in place of this one. Run `baton attach {cluster.Id} --cluster {successor}`, "
-                    + $"or `baton promote` if {successor} is lost.").ToException()
-                : true;
+            return stored.Admission(cluster.Id).CheckUnchanged() is { } refusal ? throw refusal.ToException() : true;
         }
 
         var state = (await states.ReadAsync(cancellationToken)).State;
@@ -200,11 +180,14 @@ internal sealed class ReplicateConfigurationUpdate(
         var (configuration, suffix) = (update.Configuration!, update.IgnoreWitness ? "-override" : "");
         if (update.ForceUpdate)
         {
+            suffix += update.AboveEpoch is { } epoch ? $"-above-{epoch}" : update.TakeBack ? "-back" : "";
             var id = PromotionOperationId.For(configuration, meta, update.PromoteAs) + suffix;
             var input = new PromotionInput(id, time.GetUtcNow(), Orders.Present)
             {
                 PromoteAs = update.PromoteAs,
                 IgnoreWitness = update.IgnoreWitness,
+                TakeBack = update.TakeBack,
+                AboveEpoch = update.AboveEpoch ?? 0,
             };
             await WantedConfiguration.KeepAsync(operations, id, configuration, CancellationToken.None);
             return await starter.RequestAsync(client, id, ForcedPromotionOrchestration.Name, input, OperationStarter.UnlessSucceeded, CancellationToken.None);

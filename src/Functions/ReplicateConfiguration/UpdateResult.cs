@@ -1,5 +1,5 @@
 using Baton.Core.Api;
-using Baton.Core.Mirror;
+using Baton.Core.PairCommands;
 using Baton.Core.Replication;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
@@ -21,16 +21,10 @@ internal static class AlterOperationId
 internal static class ConfigurationViews
 {
     /// <summary>The view; tokens are never shown.</summary>
-    public static ReplicateConfigurationView ToView(this StoredConfiguration stored, string clusterId) => new(
-        clusterId,
-        ReplicateRoles.RoleOf(stored.Meta.Configuration, clusterId),
-        ReplicateTokens.Hidden(stored.Meta.Configuration),
-        stored.Meta.Version,
-        stored.Meta.ForceUpdated,
-        stored.Meta.ForceUpdateTimestamp,
-        stored.Superseded)
-    {
-        ReadOnlyCopyOf = (stored.Role as PairRole.ReadOnlyCopy)?.Of.ClusterId,
-        ReplacedBy = stored.Role is PairRole.Replaced { Successor: var by } ? new ReplicateCluster(by.ClusterId, by.Uri, null) : null,
-    };
+    public static ReplicateConfigurationView ToView(this StoredConfiguration stored, string clusterId) =>
+        stored.Admission(clusterId).View();
+
+    /// <summary>The rules for an update of it.</summary>
+    public static UpdateAdmission Admission(this StoredConfiguration stored, string clusterId) =>
+        new(clusterId, stored.Meta, stored.Standing);
 }

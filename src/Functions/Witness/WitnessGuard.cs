@@ -1,5 +1,7 @@
 using Baton.Core.Api;
+using Baton.Core.ForcedPromotion;
 using Baton.Core.Mirror;
+using Baton.Core.PairCommands;
 using Baton.Core.Replication;
 using Baton.Core.Witness;
 using Baton.Functions.Mirror;
@@ -42,16 +44,17 @@ internal sealed class WitnessGuard(
         },
         ct);
 
-    /// <summary>See <see cref="WitnessChange.IsReplaced"/>.</summary>
-    public async Task<bool> IsReplacedAsync(StoredConfiguration stored, bool ignoresWitness, CancellationToken cancellationToken) =>
-        WitnessChange.IsReplaced(cluster.Id, stored.Standing, ignoresWitness, reading: null)
+    /// <summary>See <see cref="UpdateAdmission.Promotion"/>.</summary>
+    public async Task<ForceUpdateDecision> AdmitPromotionAsync(
+        StoredConfiguration stored, UpdateReplicateConfigurationRequest update, bool isEnabled, CancellationToken cancellationToken) =>
+        stored.Admission(cluster.Id).Promotion(update, isEnabled, reading: null)
         ?? await conditional.RunAsync(
             "the witness",
             async ct =>
             {
                 var row = await configurations.ReadAsync(ct);
                 var reading = row.Role?.Witness is { } witness ? (await ReadAsync(row, new WitnessStep.Read(witness), ct)).Reading : null;
-                return WitnessChange.IsReplaced(cluster.Id, row.Standing, ignoresWitness, reading)!.Value;
+                return row.Admission(cluster.Id).Promotion(update, isEnabled, reading)!;
             },
             cancellationToken);
 
@@ -118,18 +121,10 @@ internal sealed class WitnessGuard(
     private async Task<bool> TakeAsync(WitnessStage stage, StoredConfiguration stored, CancellationToken ct)
     {
         var (step, reading, snapshot) = await DecideAsync(stage, stored, ct);
-        if (step is WitnessStep.Write write)
+        if (step is WitnessStep.Write write && await store.TryWriteAsync(snapshot!, write, ct) is { } failure)
         {
-            try
-            {
-                await snapshot!.WriteAsync(write.Record, ct);
-                step = write.Then is null ? null : new WitnessStep.Apply(write.Then);
-            }
-            catch (ApiException e)
-            {
-                reading = Failed(e);
-                step = stage(stored.Standing, reading);
-            }
+            reading = Failed(failure);
+            step = stage(stored.Standing, reading);
         }
 
         switch (step)

@@ -93,14 +93,8 @@ internal sealed class WitnessReconciler(
         var evidence = await CollectAsync(stored, reportedBy, ct);
         switch (WitnessRules.Next(cluster.Id, stored.Standing, snapshot.Record, evidence))
         {
-            case WitnessStep.Write(var record, var then):
-                await snapshot.WriteAsync(record, ct);
-                if (then is not null)
-                {
-                    await configurations.ApplyAsync(stored, then, ct);
-                }
-
-                return true;
+            case WitnessStep.Write write:
+                return await store.TryWriteAsync(snapshot, write, ct) is { } failure ? throw failure : true;
             case WitnessStep.Apply { Event: PairEvent.PhaseEntered entered }:
                 await configurations.ApplyAsync(stored, entered, ct);
                 if (Summary(entered.Phase, role.Peers[0].ClusterId, snapshot.Record, evidence) is { } summary)

@@ -53,6 +53,26 @@ internal sealed class WitnessStore(
             : throw new RequestFailedException(StatusCodes.Status412PreconditionFailed, "The configuration changed during the read.");
     }
 
+    /// <summary>Writes the witness, and then applies the event that follows. Returns the witness's failure, if any.</summary>
+    public async Task<ApiException?> TryWriteAsync(WitnessSnapshot snapshot, WitnessStep.Write write, CancellationToken ct)
+    {
+        try
+        {
+            await snapshot.WriteAsync(write.Record, ct);
+        }
+        catch (ApiException e)
+        {
+            return e;
+        }
+
+        if (write.Then is { } happened)
+        {
+            await configurations.ApplyAsync(snapshot.Stored, happened, ct);
+        }
+
+        return null;
+    }
+
     /// <summary>The time, and this cluster's pause.</summary>
     public async Task<WitnessEvidence> ReadPauseAsync(CancellationToken ct)
     {

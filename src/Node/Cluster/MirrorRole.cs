@@ -132,7 +132,7 @@ internal sealed class MirrorRole(
     public MirrorState? StateAsSecondary(MetadataState metadata) => (Snapshot() with { Metadata = metadata }).StateAsSecondary();
 
     /// <inheritdoc cref="RoleSnapshot.Rivals"/>
-    public IReadOnlyList<string> Rivals() => Snapshot().Rivals();
+    public IReadOnlyList<MirrorRoleView> Rivals(MirrorRoleView? told) => Snapshot().Rivals(told);
 
     /// <inheritdoc cref="RoleSnapshot.PromotedUnder"/>
     public string? PromotedUnder(ReplicateStanding standing) => Snapshot().PromotedUnder(standing);

@@ -238,6 +238,7 @@ internal static class NodeServices
         services.AddSingleton<DivergedTopics>();
         services.AddSingleton<SecondaryTokens>();
         services.AddSingleton<MirrorSurveyor>();
+        services.AddSingleton<PromotionProblems>();
         services.AddSingleton<HistoryReader>();
         services.AddSingleton<NodeProbe>();
         services.AddSingleton<SourceGuard>();

@@ -20,6 +20,7 @@ internal sealed class MirrorSurveyor(
     OwnNodes nodes,
     PeerClusters peers,
     SecondaryTokens tokens,
+    PromotionProblems promotionProblems,
     IOptions<NodeSettings> self,
     TimeProvider time,
     ILogger<MirrorSurveyor> log)
@@ -54,7 +55,7 @@ internal sealed class MirrorSurveyor(
         var status = new MirrorSurvey(standing, state, copy.State, said.ToDictionary(StringComparer.Ordinal))
             .Status(withPartitions, time.GetUtcNow());
         status = await tokens.CheckAsync(status, role.ClusterId, standing, ct);
-        status = status with { Problems = [.. status.Problems, .. PromotionProblems.Of(role, peers)] };
+        status = status with { Problems = [.. status.Problems, .. promotionProblems.Find()] };
         return withPartitions || status.Problems.Count > 0 || standing.Role is not PairRole.Secondary { Source: var primary }
             ? status
             : await WithPrimaryAsync(status, primary, ct);
@@ -63,7 +64,7 @@ internal sealed class MirrorSurveyor(
     /// <summary>The status for the status page; null where no topics are mirrored. It names what keeps it from being checked.</summary>
     public async Task<MirrorStatus?> ForPageAsync(CancellationToken ct)
     {
-        if (role.Mirror is not { } mirror || (mirror.Peers.Count == 0 && !PromotionProblems.Of(role, peers).Any()))
+        if (role.Mirror is not { } mirror || (mirror.Peers.Count == 0 && !promotionProblems.Find().Any()))
         {
             return null;
         }

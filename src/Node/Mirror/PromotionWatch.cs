@@ -41,9 +41,6 @@ internal sealed class PromotionWatch(
     /// <summary>More than two checks and the time between them. So only a process that was suspended has no valid check.</summary>
     private static readonly TimeSpan ValidFor = TimeSpan.FromSeconds(12);
 
-    /// <summary>An idle secondary fetches the metadata once a second.</summary>
-    private static readonly TimeSpan ServedWithin = TimeSpan.FromSeconds(2.5);
-
     private readonly Signal _wasTold = new();
     private MirrorRoleView? _told;
     private (long Version, string? Successor) _reconnected;
@@ -90,6 +87,11 @@ internal sealed class PromotionWatch(
 
         // Writes then wait until the control plane has noted the loss.
         role.Checked(new PromotionCheck(standing.Version, views, hasLostWitness ? TimeSpan.Zero : expiresAt));
+        if (views.Count == 0)
+        {
+            return;
+        }
+
         var own = role.View();
         await Task.WhenAll(views.Where(own.MustTell).Select(view => TellAsync(standing.Role!.Candidate(view.ClusterId), own, stopping)));
     }
@@ -104,7 +106,7 @@ internal sealed class PromotionWatch(
     };
 
     private bool IsUnserved(MirrorPeer primary) => channels.Find(MetadataChannel.Name)?.Mirror.Copy is { } copy
-        && !(copy.Follows(primary.ClusterId) && time.GetElapsedTime(copy.HeardAt) < ServedWithin);
+        && !(copy.ServedAgo(primary.ClusterId) < PeerSilence.HealthyWithin);
 
     // The other cluster may have been promoted, and be unreachable from here. A take-back would keep what is appended meanwhile.
     private async Task<bool> HasLostWitnessAsync(ReplicateStanding standing, CancellationToken stopping)

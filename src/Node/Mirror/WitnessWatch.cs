@@ -43,9 +43,6 @@ internal sealed class WitnessWatch(
     /// <summary>Between two routine reports while the other cluster is away. They find an operator's promotion of that cluster.</summary>
     private static readonly TimeSpan AwayInterval = TimeSpan.FromSeconds(30);
 
-    /// <summary>An idle secondary fetches the metadata once a second.</summary>
-    private static readonly TimeSpan HealthyWithin = TimeSpan.FromSeconds(2.5);
-
     private volatile Observation _seen = new(null, null, default, default);
     private Watch? _watch;
 
@@ -126,7 +123,7 @@ internal sealed class WitnessWatch(
     {
         var primary = mirror.Source.ClusterId;
         var (responded, served) = channels.Find(MetadataChannel.Name)?.Mirror.Copy is { } copy
-            ? (peers.SilenceOf(primary), copy.Follows(primary) ? time.GetElapsedTime(copy.HeardAt) : (TimeSpan?)null)
+            ? (peers.SilenceOf(primary), copy.ServedAgo(primary))
             : (TimeSpan.Zero, TimeSpan.Zero);
         var (silent, unserved) = (silence.Sample(responded, elapsed), stall.Sample(served, elapsed));
         var delay = TimeSpan.FromMilliseconds(mirror.Witness!.DelayMs);
@@ -170,7 +167,7 @@ internal sealed class WitnessWatch(
         var isSettled = witness.Phase == WitnessPhase.Diverged || !mirror.WantsRpoZero
             || (witness.Phase == WitnessPhase.Protected && standing.Superseded is null);
         return (isSettled || channels.Find(MetadataChannel.Name) is null ? Need.Nothing
-            : stalled < HealthyWithin || standing.Superseded is not null ? Need.Routine
+            : stalled < PeerSilence.HealthyWithin || standing.Superseded is not null ? Need.Routine
             : Need.Waiting, null);
     }
 

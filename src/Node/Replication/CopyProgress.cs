@@ -44,6 +44,9 @@ internal sealed class CopyProgress(TimeProvider time)
     /// <summary>Whether the log has been compared with that of <paramref name="primary"/> and continues it.</summary>
     public bool Follows(string primary) => _known.Primary == primary;
 
+    /// <summary>How long ago <paramref name="primary"/> last served the log; null if the log does not follow it.</summary>
+    public TimeSpan? ServedAgo(string primary) => Follows(primary) ? time.GetElapsedTime(HeardAt) : null;
+
     /// <summary>The link to <paramref name="primary"/>.</summary>
     public ChannelLink LinkTo(string primary)
     {

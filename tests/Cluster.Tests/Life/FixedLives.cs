@@ -50,7 +50,7 @@ internal static class FixedLives
         Life(5, Shape.Asynchronous, [Spread],
         [
             Event(Detach, wait: 3), Event(DeleteTopic), Event(Reattach), Event(RotateSecretWithoutPeer), Event(RotateSecret),
-            Event(ChangeReplicationFactor), Event(KillNode, lasts: 3),
+            Event(ChangeReplicationFactor), Event(KillNode, lasts: 3), Event(TakeBackUnheard, lasts: 5),
         ]),
         Life(6, Shape.Witness, [], [Event(OverrideWitness, lasts: 5), Event(TakeBack, lasts: 5), Event(SlowStorageUnderBurst, lasts: 12)]),
     ];

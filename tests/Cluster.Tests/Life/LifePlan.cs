@@ -98,6 +98,9 @@ internal enum EventKind
 
     /// <summary>The primary is lost, and then its successor. The former primary takes its place back.</summary>
     TakeBack,
+
+    /// <summary>The same, but the successor is lost before the former primary returns, and so cannot tell it.</summary>
+    TakeBackUnheard,
     RotateSecret,
 
     /// <summary>One cluster is lost, and returns with a token that the other rejects.</summary>

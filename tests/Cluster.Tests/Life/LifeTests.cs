@@ -102,6 +102,13 @@ public sealed class LifeTests
     public Task Every_procedure_after_a_switchover_keeps_every_promise(int shape, bool atSecondary) =>
         AssertKeptAsync(Procedures((Shape)shape, atSecondary, [EventKind.Switchover, .. LifePlan.Procedures]));
 
+    [Theory, Tier(Tier.Nightly)]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public Task A_take_back_by_a_primary_that_never_heard_of_its_successor_keeps_every_promise(int shape) =>
+        AssertKeptAsync(Procedures((Shape)shape, atSecondary: false, EventKind.TakeBackUnheard));
+
     private static LifePlan Procedures(Shape shape, bool atSecondary, params EventKind[] kinds) => new(
         Seeds.First, shape, [], [.. kinds.Select((kind, n) => new LifeEvent(n, kind, atSecondary, n, TimeSpan.FromSeconds(5), default))]);
 

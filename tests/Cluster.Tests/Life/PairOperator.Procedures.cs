@@ -15,6 +15,7 @@ internal sealed partial class PairOperator
             EventKind.OverrideWitness when shape != Shape.Witness => Task.CompletedTask,
             EventKind.OverrideWitness => OverrideWitnessAsync(primary, chosen, procedure),
             EventKind.TakeBack => TakeBackAsync(primary, procedure.Duration),
+            EventKind.TakeBackUnheard => TakeBackUnheardAsync(primary, procedure.Duration),
             EventKind.RotateSecret => chosen.RotateReplicationSecretAsync(() => Baton.InsistAsync(RotateTokens(primary))),
             EventKind.RotateSecretWithoutPeer => RotateWithoutPeerAsync(primary, chosen),
             _ => throw new ArgumentOutOfRangeException(nameof(procedure), procedure.Kind, "It is no procedure."),
@@ -62,6 +63,26 @@ internal sealed partial class PairOperator
         bringBackSuccessor();
     }
 
+    private async Task TakeBackUnheardAsync(Region primary, TimeSpan tenure)
+    {
+        var successor = cluster.PeerOf(primary);
+        var lostAt = cluster.Now;
+        var bringBackPrimary = primary.LoseUntilReleased();
+        await FailOverAsync(primary);
+        await cluster.AdvanceAsync(tenure);
+        var bringBackSuccessor = successor.LoseUntilReleased();
+        ledger.ExcuseLoss(successor, since: lostAt);
+
+        // As the runbook says, clients are kept away until the promotion. They would get offsets below the successor's.
+        cluster.Network.Cut(
+            (from, to) => from != cluster.Test && from.Region != primary.Id && primary.Gateways.Any(gateway => gateway.Host == to.Host),
+            2 * PromotionTime);
+        bringBackPrimary();
+        await PromoteByHandAsync(primary, "promote --take-back");
+        await cluster.AdvanceAsync(tenure);
+        bringBackSuccessor();
+    }
+
     private async Task RotateWithoutPeerAsync(Region primary, Region lost)
     {
         var bringBack = lost.LoseUntilReleased();
@@ -86,11 +107,11 @@ internal sealed partial class PairOperator
         return shape == Shape.Witness ? UntilAcknowledgingAsync(cluster.PeerOf(lost)) : PromoteByHandAsync(cluster.PeerOf(lost));
     }
 
-    private async Task PromoteByHandAsync(Region survivor)
+    private async Task PromoteByHandAsync(Region survivor, string command = "promote")
     {
         _isManual = true;
         await cluster.AdvanceAsync(Hesitation);
-        await Baton.InsistAsync($"promote --primary-timeout 1 -c {survivor} --yes{(shape == Shape.Witness ? " --ignore-witness" : "")}");
+        await Baton.InsistAsync($"{command} --primary-timeout 1 -c {survivor} --yes{(shape == Shape.Witness ? " --ignore-witness" : "")}");
         await UntilAcknowledgingAsync(survivor);
     }
 

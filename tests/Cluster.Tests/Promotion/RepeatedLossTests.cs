@@ -6,7 +6,7 @@ using Baton.Core.Replication;
 namespace Baton.Cluster.Tests.Promotion;
 
 /// <summary>The promoted cluster is lost too, and the operator follows what <c>baton</c> says. No offset is used twice.</summary>
-public sealed class RepeatedLossTests
+public sealed partial class RepeatedLossTests
 {
     private const string Channel = "orders-0";
 

@@ -43,10 +43,13 @@ internal static class Checks
         }
 
         var isCopy = after.State is { IsCopy: true };
-        var isBlind = world[World.Other(after.Id)].UnheardEpochs > (isCopy ? 0 : 1);
         var unheard = Math.Min(2, after.UnheardEpochs + (isCopy ? 1 : 2));
-        return world.With(after with { UnheardEpochs = unheard }) with { PromotedLast = isBlind ? null : after.Id };
+        return world.With(after with { UnheardEpochs = unheard }) with { PromotedLast = IsBlind(world, after) ? null : after.Id };
     }
+
+    /// <summary>Whether the other cluster has done more than a promotion of <paramref name="side"/> can assume.</summary>
+    public static bool IsBlind(World world, Side side) =>
+        world[World.Other(side.Id)].UnheardEpochs > (side.State is { IsCopy: true } ? 0 : 1);
 
     private static string? Of(World world, Side side, Side other)
     {

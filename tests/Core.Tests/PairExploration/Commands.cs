@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
+using Baton.Core.Api;
+using Baton.Core.ForcedPromotion;
 using Baton.Core.Mirror;
+using Baton.Core.PairCommands;
 using Baton.Core.Replication;
 using Baton.Core.Witness;
 
@@ -10,7 +13,8 @@ internal sealed record Request(string To, Setup Wanted, bool IgnoresWitness = fa
 
 /// <summary>
 /// The operator's commands, each with every flag that bears on a role. A promotion does not wait for the primary to be gone, as with
-/// <c>--force</c>, and an attach sends the present secrets, as with <c>--rotate-tokens</c>.
+/// <c>--force</c>, and an attach sends the present secrets, as with <c>--rotate-tokens</c>. The product's <see cref="CommandRules"/> and
+/// <see cref="UpdateAdmission"/> decide which are admitted.
 /// </summary>
 internal sealed class Commands(Rules rules)
 {
@@ -42,25 +46,39 @@ internal sealed class Commands(Rules rules)
         }
     }
 
+    /// <summary>The world in which <c>baton promote</c> has started; null if it is refused, or changes nothing.</summary>
+    public World? Promote(World world, Side side, bool ignoresWitness, bool takesBack, long? aboveEpoch = null)
+    {
+        var admission = side.Admission;
+        var sent = new UpdateReplicateConfigurationRequest(Alone(side).Configuration, ForceUpdate: true)
+        {
+            IgnoreWitness = ignoresWitness,
+            TakeBack = takesBack,
+            AboveEpoch = aboveEpoch,
+        };
+        var update = rules.Completed(admission, sent);
+
+        // The check of a primary that may be replaced reads the witness, or fails to.
+        WitnessReading[] readings = [new(world.Witness), new(null)];
+        if (CommandRules.ClusterToReplace(admission.View()) is null || admission.CheckFlags(sent) is not null
+            || !readings.Any(reading => admission.Promotion(update, isEnabled: true, reading) is ForceUpdateDecision.Proceed))
+        {
+            return null;
+        }
+
+        var next = world.With(side with { Running = Promotion(side, update.IgnoreWitness) with { AboveEpoch = update.AboveEpoch ?? 0 } });
+        return next with { IsOverridden = world.IsOverridden || update.IgnoreWitness, Pending = null };
+    }
+
     private static Setup Alone(Side side) => side.Id == "a"
         ? new Setup("a", IsPair: false) { TokenA = side.Setup.TokenA }
         : new Setup("b", IsPair: false) { TokenB = side.Setup.TokenB };
 
-    private static IEnumerable<(string Name, World? Next)> Promotions(World world, Side side)
-    {
-        foreach (var ignores in Flags(side))
-        {
-            // The check of a primary that may be replaced reads the witness, or fails to.
-            var isReplaced = new WitnessReading[] { new(world.Witness), new(null) }
-                .Any(reading => WitnessChange.IsReplaced(side.Id, side.Row, ignores, reading) == true);
-            if (side.Role is PairRole.Secondary || isReplaced)
-            {
-                var next = world.With(side with { Running = Promotion(side, ignores) });
-                next = next with { IsOverridden = world.IsOverridden || ignores, Pending = null };
-                yield return ($"promote{(ignores ? Override : "")}", next);
-            }
-        }
-    }
+    private IEnumerable<(string Name, World? Next)> Promotions(World world, Side side) =>
+        from ignores in Flags(side)
+        let name = ignores ? $"promote{Override}" : "promote"
+        let plain = Promote(world, side, ignores, takesBack: false)
+        select (plain is null ? $"{name} --take-back" : name, plain ?? Promote(world, side, ignores, takesBack: true));
 
     private static bool[] Flags(Side side) => side.Role.Witness is null ? [false] : [false, true];
 
@@ -101,7 +119,7 @@ internal sealed class Commands(Rules rules)
     {
         var target = world[World.Other(source.Id)];
         var isSuperseded = source.Row.Superseded is not null;
-        if (!discards && (isSuperseded || (target.Role is PairRole.Promoted && source.Setup.Feeds(source.Id))))
+        if (CommandRules.CheckAttach(source.Admission.View(), target.Admission.View(), discards) is not null)
         {
             return null;
         }
@@ -163,7 +181,7 @@ internal sealed class Commands(Rules rules)
         var (side, other, wanted) = (world[request.To], world[World.Other(request.To)], request.Wanted);
         if (side.Role is PairRole.Secondary || IsInForce(side, wanted))
         {
-            return true;
+            return side.Admission.CheckUnchanged() is null;
         }
 
         var change = new WitnessChange(side.Id, wanted.Configuration, request.IgnoresWitness, OperationId: null);
@@ -172,7 +190,7 @@ internal sealed class Commands(Rules rules)
             && ReplicateAdmission.CheckConfiguration(wanted.Configuration, side.Id, side.Row.Superseded) is null
             && (!setsWitness || (Links.Mirrors(other, side) && other.IsLossless))
             && (change.UnlistedSecondary(side.Role) is null || side.State?.Sync?.Phase != SyncPhase.Unlisted)
-            && (request.Discards || PassesAttachRules(side, other, wanted));
+            && PassesAttachRules(side, other, new(wanted.Configuration) { Discard = request.Discards });
     }
 
     private static bool Validate((Setup Current, Setup Wanted, string Id) update)
@@ -182,15 +200,14 @@ internal sealed class Commands(Rules rules)
         return ReplicateConfigurationValidator.Validate(wanted, current, update.Id, [$"{update.Id}-ch0"]) is null;
     }
 
-    private static bool PassesAttachRules(Side side, Side other, Setup wanted)
+    private static bool PassesAttachRules(Side side, Side other, UpdateReplicateConfigurationRequest update)
     {
-        if (wanted.Follows(side.Id))
+        var refusal = side.Admission.ToCompare(update) switch
         {
-            var isSwitchover = side.Row.Superseded is null && side.Setup.Feeds(side.Id);
-            return isSwitchover || AttachRules.Check(Links.HistoryOf(side), Links.HistoryOf(other), TopicFilter.All) is null;
-        }
-
-        return !wanted.IsPair || side.Role.Peer(other.Id) is not null
-            || AttachRules.Check(Links.HistoryOf(other), Links.HistoryOf(side) with { SupersededBy = null }, TopicFilter.All) is null;
+            (not null, _) => AttachRules.Check(Links.HistoryOf(side), Links.HistoryOf(other), TopicFilter.All),
+            (_, [_]) => AttachRules.Check(Links.HistoryOf(other), Links.HistoryOf(side) with { SupersededBy = null }, TopicFilter.All),
+            _ => null,
+        };
+        return refusal is null;
     }
 }

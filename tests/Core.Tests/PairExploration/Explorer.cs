@@ -23,7 +23,7 @@ internal sealed class Explorer
     public Explorer(Rules rules)
     {
         _model = new Model(rules);
-        _outcomes = new Outcomes(_model);
+        _outcomes = new Outcomes(_model, rules);
     }
 
     public int StateCount => _fewestCommands.Count;
@@ -73,7 +73,8 @@ internal sealed class Explorer
                 }
             }
 
-            return null;
+            // The state itself is sound, so those behind it are explored either way.
+            return _outcomes.EitherSurvives(world) ? null : Outcomes.Survives;
         }
         catch (ApiException e)
         {

@@ -110,14 +110,13 @@ internal sealed class Links(Rules rules)
 
     private World? Deliver(World world, Side sender, Side receiver, Shipment shipment)
     {
-        var (setup, own) = (shipment.Setup, receiver.Setup);
-        var meta = new ReplicateConfigurationMeta(own.Configuration, receiver.Row.Version, ForceUpdated: false, null);
+        var setup = shipment.Setup;
         var change = new Core.Broadcasts.AlterReplicateConfig(setup.Configuration);
-        var outcome = ConfigArrival.Decide(meta, receiver.Id, change, new ConfigOrigin(sender.Id, 1)).Outcome;
+        var outcome = ConfigArrival.Decide(receiver.Admission.Meta, receiver.Id, change, new ConfigOrigin(sender.Id, 1)).Outcome;
         if (outcome == ConfigArrivalOutcome.Accept)
         {
             var happened = PairEvent.Of(setup.Configuration, receiver.Id, broadcastId: 1, setup.ReadOnly, shipment.IsFailback);
-            world = Checks.Noting(world, receiver, rules.Apply(receiver with { Setup = setup }, happened));
+            world = Checks.Noting(world, receiver, rules.Apply(receiver with { Setup = setup, IsForced = false }, happened));
         }
 
         return outcome == ConfigArrivalOutcome.Refuse ? null : world.With(sender with { Unsent = shipment.Next });
@@ -140,9 +139,10 @@ internal sealed class Links(Rules rules)
             return side.Setup.Feeds(id) ? world.With(side) : world;
         }
 
-        // A cluster cannot compare before its own epoch begins, and a primary notes the epoch only of a cluster that opposes it.
+        // A delivered view counts, whatever the product makes of it. Only for a secondary does that hold before its own epoch has begun,
+        // or after either cluster has left the pair.
         var listens = side.Role is PairRole.Secondary
-            || (Checks.HasBegun(side) && side.Role.Candidate(other.Id) is not null && view.Opposes(id, side.Role.Promotion?.From));
+            || (Checks.HasBegun(side) && side.Role is not PairRole.Standalone && other.Role is not PairRole.Standalone);
         if (listens && Checks.HasBegun(other) && view.Primary == other.Id)
         {
             world = world.With(other with { UnheardEpochs = 0, Override = BlindOverride.None });

@@ -31,6 +31,14 @@ internal sealed class Model(Rules rules)
     public IEnumerable<Step> OneWay(World world, string caller) =>
         Finished(world, Ids.SelectMany(id => _links.OwnSteps(world, id)).Concat(_links.Calls(world, caller)));
 
+    /// <summary>The steps that are left to <paramref name="id"/> when the other cluster is lost.</summary>
+    public IEnumerable<Step> Alone(World world, string id) =>
+        Finished(world, _operations.Steps(world, id).Concat(_links.OwnSteps(world, id)).Concat(_reconciler.Steps(world, id)));
+
+    /// <summary>The operator's last resort: <c>baton promote --take-back --ignore-witness</c>. Null if it is refused.</summary>
+    public World? TakeBack(World world, string id, long? aboveEpoch) =>
+        _commands.Promote(world, world[id], ignoresWitness: true, takesBack: true, aboveEpoch);
+
     public IEnumerable<Step> Commands(World world) => Finished(world, Ids.SelectMany(id => _commands.At(world, id)));
 
     /// <summary>A cluster gets a new replication secret, and the other one keeps the old token.</summary>

@@ -24,6 +24,8 @@ internal sealed record Operation(Setup Wanted, bool IsForced, bool IgnoresWitnes
     /// <summary>The next stage of its <see cref="WitnessChange"/>.</summary>
     public int Stage { get; init; }
 
+    public long AboveEpoch { get; init; }
+
     /// <summary>The witness has started it.</summary>
     public bool IsAutomatic { get; init; }
 
@@ -168,7 +170,7 @@ internal sealed class Operations(Rules rules)
     {
         var wanted = side.Running!.Wanted;
         var happened = PairEvent.Of(wanted.Configuration, side.Id, broadcastId: 1, wanted.ReadOnly);
-        var next = rules.Apply(side with { Setup = wanted, Running = null, PairNote = null }, happened);
+        var next = rules.Apply(side with { Setup = wanted, IsForced = false, Running = null, PairNote = null }, happened);
         return Checks.Noting(world, side, next) with { Violation = Checks.OfHandover(side, next) };
     }
 
@@ -176,8 +178,11 @@ internal sealed class Operations(Rules rules)
     {
         var operation = side.Running!;
         var wonBy = operation.PairNote is null ? null : Operation.Id;
-        var happened = new PairEvent.Forced(null, BroadcastId: 1, Mode: null, wonBy, operation.HasSkippedWitness);
-        var next = side with { Setup = operation.Wanted, Running = null, Unsent = null, PairNote = operation.PairNote };
+        var happened = new PairEvent.Forced(null, BroadcastId: 1, Mode: null, wonBy, operation.HasSkippedWitness)
+        {
+            AboveEpoch = operation.AboveEpoch,
+        };
+        var next = side with { Setup = operation.Wanted, IsForced = true, Running = null, Unsent = null, PairNote = operation.PairNote };
         return Checks.Noting(world, side, rules.Apply(next, happened));
     }
 }

@@ -4,9 +4,11 @@ using Baton.Core.Witness;
 namespace Baton.Core.Tests.PairExploration;
 
 /// <summary>The properties about what follows from a state once the faults stop.</summary>
-internal sealed class Outcomes(Model model)
+internal sealed class Outcomes(Model model, Rules rules)
 {
-    public const string EndAsOne = "two writable clusters end as one if either can reach the other, and say so until then";
+    public const string EndAsOne = "two writable clusters end as one if either can reach the other";
+    public const string Reported = "two writable clusters both say so, unless one is detached and has a Kafka cluster id of its own";
+    public const string Survives = "either survivor can be promoted above the other's offsets, and stays the primary";
     public const string ComesToRest = "a pair without faults comes to rest";
     public const string Restorable = "documented commands restore a protected pair";
 
@@ -17,18 +19,26 @@ internal sealed class Outcomes(Model model)
 
     private readonly Dictionary<World, World?> _atRest = [];
     private readonly Dictionary<World, bool> _isRestorable = [];
+    private readonly HashSet<(World, string, long?)> _survivors = [];
 
     /// <summary>The property that <paramref name="world"/> breaks, or null.</summary>
     public string? Of(World world)
     {
-        if (AreRivals(world) && (!Model.Ids.All(id => SaysSo(world, id))
-            || Model.Ids.Any(caller => Reaches(world, caller) && AreRivals(Run(world, w => model.OneWay(w, caller))))))
+        if (AreRivals(world) && Model.Ids.Any(caller => Reaches(world, caller) && AreRivals(Run(world, w => model.OneWay(w, caller)))))
         {
             return EndAsOne;
         }
 
+        if ((AreRivals(world) || LookAlike(world)) && !Model.Ids.All(id => SaysSo(world[id], world[World.Other(id)])))
+        {
+            return Reported;
+        }
+
         return AtRest(world) is not { } rested ? ComesToRest : IsRestorable(rested) ? null : Restorable;
     }
+
+    /// <summary>Whether <see cref="Survives"/> holds. A state that was tried before is not reported again.</summary>
+    public bool EitherSurvives(World world) => Model.Ids.All(id => CanSurvive(world, id));
 
     /// <summary>The world when all is up and nothing happens any more; null if that takes too long.</summary>
     public World? AtRest(World world)
@@ -56,11 +66,21 @@ internal sealed class Outcomes(Model model)
     private static bool AreRivals(World world) =>
         Array.TrueForAll(Model.Ids, id => world[id] is { Stored.AcceptsWrites: true, Role: not PairRole.Standalone });
 
-    /// <summary>With the other's view, a cluster stops or names its rival. A primary reports a silent secondary anyway.</summary>
-    private static bool SaysSo(World world, string id)
+    // Two clusters that have each detached the other have no address to ask.
+    private static bool LookAlike(World world) => world is { A.Stored.AcceptsWrites: true, B.Stored.AcceptsWrites: true }
+        and not { A.Role: PairRole.Standalone, B.Role: PairRole.Standalone }
+        && world.A.Stored.View.KafkaClusterId == world.B.Stored.View.KafkaClusterId;
+
+    /// <summary>The states from which <see cref="Survives"/> is not tried.</summary>
+    private static bool IsExcused(World world, Side survivor, Side lost)
     {
-        var known = world[id].Stored.Knowing(world[World.Other(id)].Stored.View);
-        return known.SupersededBy is not null || known.Rivals().Count > 0 || world[id].Role.Secondaries.Count > 0;
+        var isChanging = world is not { A.Running: null, B.Running: null, Pending: null }
+            || !(lost.Role is PairRole.Secondary or PairRole.ReadOnlyCopy || Checks.HasBegun(lost));
+
+        // An override has dropped the witness unwritten. The secondary had won it, and completes that promotion when it returns.
+        var hasUnseenClaim = survivor.Role.WatchedWitness is null && lost.Role is PairRole.Secondary { Witness: not null }
+            && world.Witness?.IsClaimedBy(lost.Id, survivor.Id) == true;
+        return isChanging || hasUnseenClaim || survivor.Role is PairRole.Standalone or PairRole.ReadOnlyCopy;
     }
 
     private static bool Reaches(World world, string caller) => world[World.Other(caller)].Secret == 0;
@@ -87,6 +107,46 @@ internal sealed class Outcomes(Model model)
     };
 
     private static Side Forgetting(Side side) => side with { UnheardEpochs = 0, Override = BlindOverride.None };
+
+    /// <summary>Once the roles have been exchanged, one cluster stops, or this one names the other as its rival.</summary>
+    private bool SaysSo(Side side, Side other)
+    {
+        if (side.Role is not PairRole.Standalone)
+        {
+            var known = side.Stored.Knowing(other.Stored.View);
+            return known.SupersededBy is not null || rules.Rivals(known, null).Any();
+        }
+
+        return other.Stored.Knowing(side.Stored.View).SupersededBy is not null
+            || (rules.MustTell(other.Stored.View, side.Stored.View) && rules.Rivals(side.Stored.Knowing(null), other.Stored.View).Any());
+    }
+
+    /// <summary>
+    /// The other cluster is lost between two operations, the operator promotes this one, and the other returns. A refusal is no excuse:
+    /// only the outcome counts. The operator names the other's epoch only where the promotion would be blind.
+    /// </summary>
+    private bool CanSurvive(World world, string id)
+    {
+        var lost = world[World.Other(id)];
+        if (IsExcused(world, world[id], lost))
+        {
+            return true;
+        }
+
+        var aboveEpoch = Checks.IsBlind(world, world[id]) ? lost.State?.Epoch : null;
+        if (!_survivors.Add((Forgetting(world), id, aboveEpoch)))
+        {
+            return true;
+        }
+
+        // A primary that was not promoted may wait for its secondary, which `baton rpo off` ends.
+        var started = model.TakeBack(world, id, aboveEpoch);
+        var promoted = Run(started ?? world, w => model.Alone(w, id));
+        var survivor = promoted[id].Stored;
+        return (started is null ? survivor.AcceptsWrites : survivor.AcknowledgesAlone) && !(survivor.State!.Epoch <= lost.AheadIn)
+            && AtRest(promoted) is { } rested && rested[id].Stored.AcceptsWrites
+            && !(AreRivals(rested) && Model.Ids.Any(caller => Reaches(rested, caller)));
+    }
 
     private World? FirstStep(World world, Cause cause) => model.Automatic(world).FirstOrDefault(step => step.Cause == cause)?.Next;
 

@@ -29,6 +29,14 @@ public sealed class RevertedFixTests(ITestOutputHelper output)
                     : side.State,
             }),
         },
+        ["only a primary that has heard of its successor can be promoted"] = new()
+        {
+            Completed = (admission, update) => admission.Completed(update with { TakeBack = false, AboveEpoch = null }),
+        },
+        ["a rival that has detached this cluster is not reported"] = new()
+        {
+            Rivals = (known, _) => known.Rivals(told: null).Where(view => view is not { Secondaries: [], PromotedFrom: null }),
+        },
         ["a disowned secondary promotes itself"] = new() { StateAsSecondary = known => known.Metadata.Mirror },
         ["an override forgets the witness that it could not write"] = Rewriting((_, after) => after with { OverriddenWitness = null }),
         ["only a former primary can find a promotion"] = new() { MustTell = (_, _) => false },
@@ -60,6 +68,17 @@ public sealed class RevertedFixTests(ITestOutputHelper output)
         var findings = new Explorer(Bugs[bug]).Explore(start, depth: 2, stopAt: property);
 
         output.WriteLine(Assert.Single(findings, finding => finding.Property == property).ToString());
+    }
+
+    [Theory]
+    [InlineData("only a primary that has heard of its successor can be promoted", Outcomes.Survives, "a: Primary, epoch 0")]
+    [InlineData("a rival that has detached this cluster is not reported", Outcomes.Reported, "a: Standalone, epoch 0")]
+    public void It_finds_the_failures_of_a_former_primary_that_never_heard_of_the_promotion(string bug, string property, string former)
+    {
+        var finding = Assert.Single(new Explorer(Bugs[bug]).Explore(Attached, depth: 2, stopAt: property), f => f.Property == property);
+
+        output.WriteLine(finding.ToString());
+        Assert.Contains($"{former}, has writes of its own; b: Promoted, epoch 1", finding.Steps[^1], StringComparison.Ordinal);
     }
 
     private static Rules Rewriting(Func<ReplicateStanding, StoredRole, StoredRole> rewrite) => new()

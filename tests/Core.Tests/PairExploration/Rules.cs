@@ -1,4 +1,6 @@
+using Baton.Core.Api;
 using Baton.Core.Mirror;
+using Baton.Core.PairCommands;
 using Baton.Core.Replication;
 
 namespace Baton.Core.Tests.PairExploration;
@@ -16,6 +18,12 @@ internal sealed record Rules
     public Func<MirrorState, long, MirrorState> Served { get; init; } = (state, highestEpoch) => state.Knowing(highestEpoch);
 
     public Func<MirrorRoleView, MirrorRoleView, bool> MustTell { get; init; } = (own, other) => own.MustTell(other);
+
+    /// <summary>A request as the control plane understands it.</summary>
+    public Func<UpdateAdmission, UpdateReplicateConfigurationRequest, UpdateReplicateConfigurationRequest> Completed { get; init; } =
+        (admission, update) => admission.Completed(update);
+
+    public Func<RoleSnapshot, MirrorRoleView?, IEnumerable<MirrorRoleView>> Rivals { get; init; } = (known, told) => known.Rivals(told);
 
     public Side Apply(Side side, PairEvent happened) => side with { Row = After(side.Row, happened) };
 }

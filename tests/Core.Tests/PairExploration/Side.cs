@@ -1,4 +1,5 @@
 using Baton.Core.Mirror;
+using Baton.Core.PairCommands;
 using Baton.Core.Replication;
 
 namespace Baton.Core.Tests.PairExploration;
@@ -13,6 +14,9 @@ internal sealed record Side(Setup Setup, Stored Stored)
     public ReplicateStanding Row { get => Stored.Row; init => Stored = Stored.Of(Id, value, State); }
 
     public MirrorState? State { get => Stored.State; init => Stored = Stored.Of(Id, Row, value); }
+
+    /// <summary>A promotion has stored its configuration.</summary>
+    public bool IsForced { get; init; }
 
     /// <summary>The operation that holds its cluster lock.</summary>
     public Operation? Running { get; init; }
@@ -36,6 +40,8 @@ internal sealed record Side(Setup Setup, Stored Stored)
     public BlindOverride Override { get; init; }
 
     public PairRole Role => Row.Role!;
+
+    public UpdateAdmission Admission => new(Id, new ReplicateConfigurationMeta(Setup.Configuration, Row.Version, IsForced, null), Row);
 
     /// <summary>A fetch brings the records with the metadata, so a copy that has the promise of RPO 0 has a synchronous cut.</summary>
     public bool IsLossless => State is { IsCopy: true, Sync.Phase: SyncPhase.On };

@@ -129,11 +129,15 @@ internal static class MirrorEndpoints
     private static async Task<IResult> HealthAsync(HttpContext context, LagWatch lag) =>
         Json(await lag.HealthAsync(context.RequestAborted));
 
-    private static async Task<IResult> ToldRoleAsync(HttpContext context, MirrorRole role, PromotionWatch watch)
+    private static async Task<IResult> ToldRoleAsync(HttpContext context, MirrorRole role, PromotionWatch watch, PromotionProblems problems)
     {
         var view = await JsonBody.ReadAsync<MirrorRoleView>(context.Request);
         CheckEpoch(view.Epoch);
-        watch.Told(view);
+        if (!problems.TryNoteDetached(view))
+        {
+            watch.Told(view);
+        }
+
         return Json(role.View());
     }
 

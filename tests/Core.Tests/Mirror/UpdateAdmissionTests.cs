@@ -1,0 +1,47 @@
+using Baton.Core.Api;
+using Baton.Core.ForcedPromotion;
+using Baton.Core.Mirror;
+using Baton.Core.PairCommands;
+using Baton.Core.Replication;
+using static Baton.Core.Tests.Witness.WitnessPair;
+
+namespace Baton.Core.Tests.Mirror;
+
+/// <summary>Force updates at c1, the primary of c2.</summary>
+public sealed class UpdateAdmissionTests
+{
+    private static readonly UpdateReplicateConfigurationRequest Promotion = new(new([Unwitnessed.Find("c1")]), ForceUpdate: true);
+
+    [Fact]
+    public void A_primary_refuses_a_force_update_in_the_released_words_and_names_the_take_back()
+    {
+        var error = Assert.IsType<ForceUpdateDecision.Refused>(At(Unwitnessed).Promotion(Promotion, isEnabled: true, null)).Error;
+
+        Assert.Equal(
+            ApiError.InvalidArgument("force_update can only be used on secondary clusters, current cluster is primary. "
+                + "If c2 was promoted in its place and is lost, run `baton promote --take-back` (\"takeBack\": true)."),
+            error);
+    }
+
+    [Fact]
+    public void A_take_back_overrides_neither_the_setting_nor_the_witness()
+    {
+        var takeBack = Promotion with { TakeBack = true };
+
+        Assert.IsType<ForceUpdateDecision.Proceed>(At(Unwitnessed).Promotion(takeBack, isEnabled: true, null));
+        Assert.IsType<ForceUpdateDecision.Refused>(At(Unwitnessed).Promotion(takeBack, isEnabled: false, null));
+        Assert.IsType<ForceUpdateDecision.Refused>(At(Witnessed).Promotion(takeBack, isEnabled: true, null));
+    }
+
+    [Fact]
+    public void A_take_back_needs_a_force_update_a_pair_and_an_epoch_in_range()
+    {
+        Assert.Null(At(Unwitnessed).CheckFlags(Promotion with { AboveEpoch = UpdateAdmission.MaxAboveEpoch }));
+        Assert.NotNull(At(Unwitnessed).CheckFlags(Promotion with { AboveEpoch = -1 }));
+        Assert.NotNull(At(Unwitnessed).CheckFlags(Promotion with { TakeBack = true, ForceUpdate = false }));
+        Assert.NotNull(At(Promotion.Configuration!).CheckFlags(Promotion with { TakeBack = true }));
+    }
+
+    private static UpdateAdmission At(ReplicateConfiguration configuration) =>
+        new("c1", new(configuration, 1, false, null), new ReplicateStanding(0, false).After(PairEvent.Of(configuration, "c1")));
+}
