@@ -31,7 +31,8 @@ internal sealed class SendProducer(KafkaClient client, ProducerId? id, int retri
                     await client.LeaderAsync(message.Topic, message.Partition);
                 }
 
-                var attempt = AttemptAsync(_turn, await client.LeaderAsync(messages[0].Topic, messages[0].Partition), messages);
+                var leader = await client.LeaderAsync(messages[0].Topic, messages[0].Partition);
+                var attempt = AttemptAsync(_turn, leader, messages);
                 _turn = attempt;
                 return await attempt;
             }
