@@ -612,13 +612,14 @@ paths:
       security: [functionKey: []]
       parameters:
         - {$ref: '#/components/parameters/nodeId'}
+        - {$ref: '#/components/parameters/direct'}
       requestBody:
         description: Up to 32 KiB.
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NodeFailedRequest'}}}
       responses:
         '202':
-          description: The report is in its queue.
+          description: The report is queued, or with `direct` handled.
           content: {application/json: {schema: {$ref: '#/components/schemas/NodeFailedAccepted'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -631,13 +632,14 @@ paths:
       security: [gatewaySecret: []]
       parameters:
         - {$ref: '#/components/parameters/nodeId'}
+        - {$ref: '#/components/parameters/direct'}
       requestBody:
         description: Up to 32 KiB.
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NodeFailedRequest'}}}
       responses:
         '202':
-          description: The report is queued.
+          description: The report is queued, or with `direct` handled.
           content: {application/json: {schema: {$ref: '#/components/schemas/NodeFailedAccepted'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -777,16 +779,18 @@ paths:
   /api/witness/reports:
     post:
       operationId: reportToWitness
-      summary: Has the control plane reconcile with the witness. For nodes without a Service Bus connection.
+      summary: Has the control plane reconcile with the witness. For nodes.
       tags: [replication]
       security: [functionKey: []]
+      parameters:
+        - {$ref: '#/components/parameters/direct'}
       requestBody:
         description: Up to 1 KiB.
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/WitnessReport'}}}
       responses:
         '202':
-          description: The report is queued.
+          description: The report is queued, or with `direct` handled.
           content: {application/json: {schema: {$ref: '#/components/schemas/WitnessReport'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -2985,6 +2989,7 @@ components:
     channel: {name: channel, in: path, required: true, schema: {$ref: '#/components/schemas/Channel'}}
     name: {name: name, in: path, required: true, description: A channel., schema: {$ref: '#/components/schemas/Channel'}}
     nodeId: {name: nodeId, in: path, required: true, schema: {$ref: '#/components/schemas/Id'}}
+    direct: {name: direct, in: query, description: Handles the report without the queue., schema: {type: boolean, default: false}}
     targetCluster: {name: targetCluster, in: path, required: true, schema: {$ref: '#/components/schemas/Id'}}
     broadcastId: {name: id, in: path, required: true, schema: {type: integer, format: int64, minimum: 1}}
     txnId: {name: id, in: path, required: true, schema: {type: integer, format: int64, minimum: 1}}

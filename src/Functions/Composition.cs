@@ -146,6 +146,7 @@ internal static class Composition
         services.AddSingleton<LateReports>();
         services.AddSingleton<OpenHints>();
         services.AddSingleton<FastPath>();
+        services.AddSingleton<FailureReportHandler>();
         services.AddHostedService<FailoverWarmUp>();
         services.AddSingleton<SwitchoverTarget>();
         services.AddSingleton<SwitchoverSchedule>();

@@ -127,6 +127,7 @@ internal static partial class GatewayApplication
         services.AddSingleton<GatewayMetrics>();
         services.AddSingleton<RouteClient>();
         services.AddSingleton<RouteDemand>();
+        services.AddSingleton<RouteDoubt>();
         services.AddSingleton<RouteTable>();
         services.AddSingleton<ProducerPools>();
         services.AddSingleton<Stopping>();

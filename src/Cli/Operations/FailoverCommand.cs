@@ -41,8 +41,7 @@ internal static class FailoverCommand
         if (led.Count > 0)
         {
             var report = new NodeFailedRequest(asked.Cluster.Reason ?? "requested by an operator", "operator", eventId);
-            await asked.Cluster.SendAsync<object>(
-                HttpMethod.Post, $"api/nodes/{Uri.EscapeDataString(id)}/failed", report, cancellationToken);
+            await ReportAsync(asked.Cluster, id, report, cancellationToken);
         }
 
         var after = await MovedAsync(asked.Cluster, before, led, cancellationToken);
@@ -62,7 +61,22 @@ internal static class FailoverCommand
         return moved.Count == led.Count ? ExitCode.Clean : ExitCode.Wrong;
     }
 
-    // The report is a message that is worked on a moment later.
+    // Directly, since the queue or its trigger may be the reason why the cluster has not done it by itself.
+    private static async Task ReportAsync(ClusterApi cluster, string id, NodeFailedRequest report, CancellationToken cancellationToken)
+    {
+        var path = $"api/nodes/{Uri.EscapeDataString(id)}/failed";
+        try
+        {
+            await cluster.SendAsync<object>(HttpMethod.Post, $"{path}?direct=true", report, cancellationToken);
+        }
+        catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.InvalidArgument))
+        {
+            // A control plane up to 0.6.0 does not know the parameter.
+            await cluster.SendAsync<object>(HttpMethod.Post, path, report, cancellationToken);
+        }
+    }
+
+    // A queued report is handled a moment later.
     private static async Task<TopologyView> MovedAsync(
         ClusterApi cluster, TopologyView topology, Dictionary<string, long> led, CancellationToken cancellationToken)
     {

@@ -15,6 +15,7 @@ namespace Baton.DevHost.Clusters;
 public sealed class ClusterClient : IDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(3);
     private readonly HttpClient _http;
     private readonly Uri _controlPlane;
     private readonly ClusterSecrets _secrets;
@@ -229,10 +230,7 @@ public sealed class ClusterClient : IDisposable
             {
                 while (waitingFor.TryPeek(out var channel))
                 {
-                    // The client secret may be turned off.
-                    var answer = await LeaderAsync<ChannelStatus>(
-                        HttpMethod.Get, channel, "status", null, asControlPlane: true, cancellationToken);
-                    if (answer.Body is not { Role: "leader" })
+                    if (!await IsServedAsync(channel, cancellationToken))
                     {
                         return false;
                     }
@@ -282,4 +280,20 @@ public sealed class ClusterClient : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
+
+    // Until the nodes of a restarted cluster have joined, the route has their old addresses, which may be silent.
+    private async Task<bool> IsServedAsync(string channel, CancellationToken cancellationToken)
+    {
+        using var limit = new Core.Time.Deadline(StatusTimeout, TimeProvider.System, cancellationToken);
+        try
+        {
+            // The client secret may be turned off.
+            var answer = await LeaderAsync<ChannelStatus>(HttpMethod.Get, channel, "status", null, asControlPlane: true, limit.Token);
+            return answer.Body is { Role: "leader" };
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
 }

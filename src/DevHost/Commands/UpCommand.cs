@@ -201,12 +201,12 @@ internal static class UpCommand
                 return 0;
             }
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             return 0;
         }
         catch (Exception e) when (e is InvalidOperationException or TimeoutException or IOException or UnauthorizedAccessException
-            or ApiAnswerException)
+            or ApiAnswerException or OperationCanceledException)
         {
             Terminal.Console.MarkupLine($"[red]Baton did not start.[/] {Markup.Escape(e.Message)}");
             return 1;

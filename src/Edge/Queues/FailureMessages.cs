@@ -13,13 +13,20 @@ namespace Baton.Edge.Queues;
 /// <summary>
 /// Reports that a node is gone, or that it cannot lead: into the queue of urgent messages itself where this process has a connection to
 /// it, and by the control plane's <c>POST /api/nodes/{id}/failed</c> otherwise, which puts the same message there.
+/// A report that has changed nothing is also sent <em>directly</em>: the HTTP function then handles it, without a queue or its trigger.
 /// </summary>
 public sealed class FailureMessages : IDisposable
 {
+    /// <summary>The query parameter of a direct report. A control plane up to 0.6.0 rejects it with 400.</summary>
+    public const string Direct = "direct";
+
     private const int MaxReason = 1_000;
     private const int MaxObserver = 200;
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>The HTTP functions may have to start first.</summary>
+    private static readonly TimeSpan DirectTimeout = TimeSpan.FromSeconds(15);
 
     private readonly TimeProvider _time;
     private readonly IMessageQueues? _queues;
@@ -44,6 +51,9 @@ public sealed class FailureMessages : IDisposable
         _controlPlane = _client.ControlPlane(controlPlane.Value);
         _apiPath = controlPlane.Value.ApiPath;
     }
+
+    /// <summary>How long an observer leaves a report to the queue alone.</summary>
+    public static TimeSpan DirectAfter { get; } = TimeSpan.FromSeconds(3);
 
     /// <summary>The message that says what <paramref name="report"/> says of a node.</summary>
     /// <exception cref="ApiException"><see cref="ApiErrorCode.InvalidArgument"/>: it says nothing that can be acted on.</exception>
@@ -87,15 +97,13 @@ public sealed class FailureMessages : IDisposable
     }
 
     /// <summary>Sends a report about the other cluster to its queue.</summary>
-    /// <exception cref="ApiException">It names no node, or may not have been sent.</exception>
+    /// <exception cref="ApiException">It may not have been sent.</exception>
     public static Task EnqueueAsync(IMessageQueues queues, WitnessReport report, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(queues);
         ArgumentNullException.ThrowIfNull(report);
         var queue = report.IsRoutine ? QueueNames.Routine : QueueNames.Urgent;
-        return Names.IsValidId(report.ReportedBy)
-            ? queues.SendAsync(queue, JsonSerializer.Serialize(report, BatonJson.Options), cancellationToken)
-            : throw Invalid("'reportedBy' must be the id of a node.");
+        return queues.SendAsync(queue, JsonSerializer.Serialize(report, BatonJson.Options), cancellationToken);
     }
 
     /// <summary>A message as it is sent, of a node that there is not.</summary>
@@ -116,22 +124,32 @@ public sealed class FailureMessages : IDisposable
             return;
         }
 
-        await PostAsync($"nodes/{nodeId}/failed", report, cancellationToken);
+        await PostAsync($"nodes/{nodeId}/failed", report, CallTimeout, cancellationToken);
     }
 
     /// <summary>The same for a report about the other cluster.</summary>
     /// <exception cref="ApiException">It may not have been taken.</exception>
-    public Task SendAsync(WitnessReport report, CancellationToken cancellationToken) =>
-        _queues is not null ? EnqueueAsync(_queues, report, cancellationToken) : PostAsync("witness/reports", report, cancellationToken);
+    public Task SendAsync(WitnessReport report, CancellationToken cancellationToken) => _queues is not null
+        ? EnqueueAsync(_queues, report, cancellationToken)
+        : PostAsync("witness/reports", report, CallTimeout, cancellationToken);
+
+    /// <summary>Returns when the control plane has handled the report.</summary>
+    /// <exception cref="ApiException">It may not have.</exception>
+    public Task SendDirectAsync(string nodeId, NodeFailedRequest report, CancellationToken cancellationToken) =>
+        PostAsync($"nodes/{nodeId}/failed?{Direct}=true", report, DirectTimeout, cancellationToken);
+
+    /// <inheritdoc cref="SendDirectAsync(string, NodeFailedRequest, CancellationToken)"/>
+    public Task SendDirectAsync(WitnessReport report, CancellationToken cancellationToken) =>
+        PostAsync($"witness/reports?{Direct}=true", report, DirectTimeout, cancellationToken);
 
     /// <inheritdoc/>
     public void Dispose() => _client.Dispose();
 
-    private async Task PostAsync(string route, object report, CancellationToken cancellationToken)
+    private async Task PostAsync(string route, object report, TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
         {
-            var response = await _controlPlane.CallAsync(PeerRequest.Post($"{_apiPath}/{route}", report, CallTimeout), cancellationToken);
+            var response = await _controlPlane.CallAsync(PeerRequest.Post($"{_apiPath}/{route}", report, timeout), cancellationToken);
             response.EnsureSuccess();
         }
         catch (PeerCallException e)

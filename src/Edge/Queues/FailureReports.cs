@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Baton.Core.Api;
 using Baton.Core.Detection;
@@ -9,7 +8,8 @@ namespace Baton.Edge.Queues;
 
 /// <summary>
 /// Sends what a gateway or node has witnessed to the control plane, in the background. The same observation of one incarnation is sent
-/// once a second for as long as it is made, because a message may be lost.
+/// once a second for as long as it is made, because a message may be lost. A failover ends the incarnation, so an observation that is
+/// still made after <see cref="FailureMessages.DirectAfter"/> has changed nothing, and is sent directly too.
 /// </summary>
 /// <param name="messages">Sends a report.</param>
 /// <param name="time">The clock.</param>
@@ -28,97 +28,144 @@ public sealed partial class FailureReports(
     /// <summary>After a report that was not taken.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>When the next report of each node may go, as a timestamp.</summary>
-    private readonly ConcurrentDictionary<(string NodeId, long? Incarnation, string? ObservedBy), long> _nextAt = new();
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(string NodeId, long? Incarnation, string? ObservedBy), Observation> _observations = [];
 
     // A report sets out on its finder's thread: in the pool it would wait behind all the requests that broke in the same moment.
-    private readonly Channel<FailureReport> _queue =
-        Channel.CreateBounded<FailureReport>(new BoundedChannelOptions(MaxQueued) { AllowSynchronousContinuations = true });
+    private readonly Channel<Pending> _forQueue =
+        Channel.CreateBounded<Pending>(new BoundedChannelOptions(MaxQueued) { AllowSynchronousContinuations = true });
+
+    // These have their own senders, because a queue that is down keeps each of its senders for seconds.
+    private readonly Channel<Pending> _direct = Channel.CreateBounded<Pending>(MaxQueued);
+
+    private TimeSpan Now => time.GetElapsedTime(0);
 
     /// <summary>Queues a report, unless its like was sent within the last second. Returns at once.</summary>
     public void Send(FailureReport report)
     {
         ArgumentNullException.ThrowIfNull(report);
-        var now = time.GetTimestamp();
-        var (nodeId, request) = report;
-        var key = (nodeId, request.Incarnation, request.ObservedBy);
-        if (_nextAt.TryGetValue(key, out var next))
+        Pending pending;
+        lock (_lock)
         {
-            if (now < next || !_nextAt.TryUpdate(key, After(now, Interval), next))
+            var observation = ObservationOf(report);
+            if (Now < observation.NextAt)
             {
                 return;
             }
-        }
-        else
-        {
-            Forget(now);
-            if (!_nextAt.TryAdd(key, After(now, Interval)))
+
+            observation.NextAt = Now + Interval;
+            var reason = report.Request.Reason[..Math.Min(report.Request.Reason.Length, MaxReason)];
+            pending = new Pending(report.NodeId, report.Request with { Reason = reason }, observation);
+            if (Now >= observation.NextDirectAt && _direct.Writer.TryWrite(pending))
             {
-                return;
+                observation.NextDirectAt = TimeSpan.MaxValue;
             }
         }
 
-        var reason = request.Reason[..Math.Min(request.Reason.Length, MaxReason)];
-        if (!_queue.Writer.TryWrite(new FailureReport(nodeId, request with { Reason = reason })))
+        if (!_forQueue.Writer.TryWrite(pending))
         {
             count?.Invoke("dropped");
         }
     }
 
     /// <summary>Several at once: one node's report must not wait for that of another.</summary>
-    public IEnumerable<Job> Jobs() => Enumerable.Repeat(
-        new Job("failure-reports", "Run `baton doctor`: without the control plane's queue, a failover starts late.", SendNextAsync)
+    public IEnumerable<Job> Jobs() =>
+    [
+        .. Senders("failure-reports", "without the control plane's queue, a failover starts late", _forQueue, SendAsync),
+        .. Senders("direct-failure-reports", "a failover now depends on the control plane's queue", _direct, SendDirectAsync),
+    ];
+
+    private static IEnumerable<Job> Senders(string name, string effect, Channel<Pending> reports, Func<Pending, JobRun, Task> sendAsync)
+    {
+        var job = new Job(name, $"Run `baton doctor`: {effect}.", SendNextAsync)
         {
             Interval = TimeSpan.Zero,
             ForgetAfter = TimeSpan.FromSeconds(30),
-        },
-        MaxAtOnce);
+        };
+        return Enumerable.Repeat(job, MaxAtOnce);
 
-    private async Task SendNextAsync(JobRun run)
-    {
-        var next = _queue.Reader.ReadAsync(run.Token).AsTask();
-        await run.IdleAsync(next);
+        async Task SendNextAsync(JobRun run)
+        {
+            var next = reports.Reader.ReadAsync(run.Token).AsTask();
+            await run.IdleAsync(next);
 
-        // No backoff: Send limits the retries, and the report of another node must not wait.
-        run.NextAfter = TimeSpan.Zero;
-        await SendAsync(await next, run.Token);
+            // No backoff: Send limits the retries, and the report of another node must not wait.
+            run.NextAfter = TimeSpan.Zero;
+            await sendAsync(await next, run);
+        }
     }
 
-    private async Task SendAsync(FailureReport report, CancellationToken ct)
+    private async Task SendAsync(Pending report, JobRun run)
     {
         try
         {
-            await messages.SendAsync(report.NodeId, report.Request, ct);
+            await messages.SendAsync(report.NodeId, report.Request, run.Token);
             count?.Invoke("sent");
             LogReported(log, report.NodeId, report.Request.Incarnation, report.Request.Reason);
         }
         catch (ApiException)
         {
             count?.Invoke("failed");
-            _nextAt[(report.NodeId, report.Request.Incarnation, report.Request.ObservedBy)] = After(time.GetTimestamp(), RetryInterval);
+            lock (_lock)
+            {
+                report.Observation.NextAt = Now + RetryInterval;
+            }
+
             throw;
         }
     }
 
-    /// <summary>Nodes restart without end, and each time with another incarnation.</summary>
-    private void Forget(long now)
+    private async Task SendDirectAsync(Pending report, JobRun run)
     {
-        if (_nextAt.Count < MaxRemembered)
+        try
         {
-            return;
+            await messages.SendDirectAsync(report.NodeId, report.Request, run.Token);
+            LogReportedDirectly(log, report.NodeId);
         }
-
-        foreach (var (key, next) in _nextAt)
+        catch (ApiException e)
         {
-            if (next < now)
+            // Status shows a control plane that is down, and one of an earlier release is no fault.
+            run.BackOff(e.Message);
+        }
+        finally
+        {
+            lock (_lock)
             {
-                _nextAt.TryRemove(key, out _);
+                report.Observation.NextDirectAt = Now + Interval;
             }
         }
     }
 
-    private long After(long now, TimeSpan span) => now + (long)(span.TotalSeconds * time.TimestampFrequency);
+    private Observation ObservationOf(FailureReport report)
+    {
+        var key = (report.NodeId, report.Request.Incarnation, report.Request.ObservedBy);
+        if (_observations.TryGetValue(key, out var known))
+        {
+            return known;
+        }
+
+        // Nodes restart without end, and each time with another incarnation.
+        if (_observations.Count >= MaxRemembered)
+        {
+            _observations.Remove(_observations.MinBy(o => o.Value.NextAt).Key);
+        }
+
+        return _observations[key] = new Observation { NextAt = Now, NextDirectAt = Now + FailureMessages.DirectAfter };
+    }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Reported node {NodeId} (incarnation {Incarnation}) as unreachable: {Reason}")]
     private static partial void LogReported(ILogger log, string nodeId, long? incarnation, string reason);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Sent the report of node {NodeId} over HTTP too: the queued one changed nothing")]
+    private static partial void LogReportedDirectly(ILogger log, string nodeId);
+
+    private sealed record Pending(string NodeId, NodeFailedRequest Request, Observation Observation);
+
+    private sealed class Observation
+    {
+        public TimeSpan NextAt { get; set; }
+
+        /// <summary><see cref="TimeSpan.MaxValue"/> while a direct report is in flight.</summary>
+        public TimeSpan NextDirectAt { get; set; }
+    }
 }

@@ -5,6 +5,7 @@ using Baton.Edge.Queues;
 using Baton.Edge.Telemetry;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Requests;
+using Baton.Functions.Tables;
 using Baton.Functions.Timeline;
 
 namespace Baton.Functions.Failover;
@@ -25,6 +26,9 @@ internal sealed class FastPath(
     /// </summary>
     public static readonly TimeSpan RoutineDelay = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>How long the sender of a direct report waits for the routine queue.</summary>
+    private static readonly TimeSpan RoutineWait = TimeSpan.FromSeconds(1);
+
     /// <summary>Moves the channels that <paramref name="evidence"/> is about away from its node, if the evidence stands.</summary>
     /// <param name="evidence">The report.</param>
     /// <param name="eventId">Its id: the same again is the same happening on the timeline.</param>
@@ -33,8 +37,22 @@ internal sealed class FastPath(
     /// <param name="cancellationToken">Gives up; what is written by then stands.</param>
     /// <returns>The plan that is in force now.</returns>
     /// <exception cref="ApiException">The routine queue takes nothing. The same report again sends the message.</exception>
-    public async Task<FailoverPlan> RunAsync(
-        FailureEvidence evidence, string eventId, string reason, DateTimeOffset? observedAt, CancellationToken cancellationToken)
+    public Task<FailoverPlan> RunAsync(
+        FailureEvidence evidence, string eventId, string reason, DateTimeOffset? observedAt, CancellationToken cancellationToken) =>
+        RunAsync(evidence, eventId, reason, observedAt, SendOrThrowAsync, cancellationToken);
+
+    /// <summary>The same for a direct report, which succeeds although the queues or their triggers are down.</summary>
+    public Task<FailoverPlan> RunDirectAsync(
+        FailureEvidence evidence, string eventId, string reason, CancellationToken cancellationToken) =>
+        RunAsync(evidence, eventId, reason, observedAt: null, RecordAndTrySendAsync, cancellationToken);
+
+    private async Task<FailoverPlan> RunAsync(
+        FailureEvidence evidence,
+        string eventId,
+        string reason,
+        DateTimeOffset? observedAt,
+        Func<ReconcileRequest, TimeSpan, CancellationToken, Task> sendAsync,
+        CancellationToken cancellationToken)
     {
         evidence = evidence with { Reason = reason };
         var queued = time.GetUtcNow() - observedAt;
@@ -64,10 +82,18 @@ internal sealed class FastPath(
                 : null,
             AwaitsLeaders: MayHaveMoved(done.Plan) >= LargeFailover.Channels);
         var delay = routine.AwaitsLeaders ? LargeFailover.WindowOf(MayHaveMoved(done.Plan)) : RoutineDelay;
-        var message = JsonSerializer.Serialize(routine, BatonJson.Options);
+        await sendAsync(routine, delay, cancellationToken);
+        return done.Plan;
+    }
+
+    private Task SendAsync(ReconcileRequest routine, TimeSpan delay, CancellationToken cancellationToken) =>
+        queues.SendAsync(QueueNames.Routine, JsonSerializer.Serialize(routine, BatonJson.Options), delay, cancellationToken);
+
+    private async Task SendOrThrowAsync(ReconcileRequest routine, TimeSpan delay, CancellationToken cancellationToken)
+    {
         try
         {
-            await queues.SendAsync(QueueNames.Routine, message, delay, cancellationToken);
+            await SendAsync(routine, delay, cancellationToken);
         }
         catch (ApiException) when (routine.Failover is { } report)
         {
@@ -75,8 +101,24 @@ internal sealed class FastPath(
             await timeline.AddAsync(report.ToEntry(routine), cancellationToken);
             throw;
         }
+    }
 
-        return done.Plan;
+    // The message writes the same entry again. Without it, the metadata leader or the timer requests the reconciliation later.
+    private async Task RecordAndTrySendAsync(ReconcileRequest routine, TimeSpan delay, CancellationToken cancellationToken)
+    {
+        var sending = SendAsync(routine, delay, CancellationToken.None).WaitAsync(RoutineWait, time, cancellationToken);
+        var recording = routine.Failover is { } report ? timeline.AddAsync(report.ToEntry(routine), cancellationToken) : Task.CompletedTask;
+        try
+        {
+            await Task.WhenAll(recording, sending);
+        }
+        catch (Exception e) when (e is ApiException or TimeoutException || StorageFault.IsTransient(e))
+        {
+            logger.LogWarning(
+                "Failover {EventId} is done, but its timeline entry or reconciliation may be missing: {Reason}",
+                routine.EventId,
+                e.Message);
+        }
     }
 
     // Gateways and nodes all report the same failure. The later reports move nothing, and do not know how much the first one has moved.

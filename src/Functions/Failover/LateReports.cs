@@ -12,13 +12,13 @@ namespace Baton.Functions.Failover;
 internal sealed class LateReports(HeartbeatStore heartbeats, FailoverOptions options, TimeProvider time, ILogger<LateReports> logger)
 {
     /// <summary>Whether the node that was reported as silent has been heard of since, and is not silent now.</summary>
-    public async Task<bool> HeardSinceAsync(UrgentFailoverMessage report, CancellationToken cancellationToken)
-    {
-        if (time.GetUtcNow() - report.ObservedAt < options.LateReport)
-        {
-            return false;
-        }
+    public async Task<bool> HeardSinceAsync(UrgentFailoverMessage report, CancellationToken cancellationToken) =>
+        time.GetUtcNow() - report.ObservedAt >= options.LateReport
+        && await RecentHeartbeatAsync(report, cancellationToken) > report.ObservedAt;
 
+    /// <summary>The time of the reported node's last heartbeat; null if the node is silent now.</summary>
+    public async Task<DateTimeOffset?> RecentHeartbeatAsync(UrgentFailoverMessage report, CancellationToken cancellationToken)
+    {
         DateTimeOffset? kept;
         try
         {
@@ -34,9 +34,9 @@ internal sealed class LateReports(HeartbeatStore heartbeats, FailoverOptions opt
                 report.EventId,
                 report.NodeId,
                 e.Message);
-            return false;
+            return null;
         }
 
-        return kept > report.ObservedAt && kept + options.HeartbeatTimeout > time.GetUtcNow();
+        return kept + options.HeartbeatTimeout > time.GetUtcNow() ? kept : null;
     }
 }

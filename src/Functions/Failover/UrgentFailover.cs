@@ -1,12 +1,8 @@
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Detection;
 using Baton.Core.Witness;
-using Baton.Edge.Telemetry;
-using Baton.Functions.Pause;
 using Baton.Functions.Probes;
-using Baton.Functions.Requests;
 using Baton.Functions.Timeline;
 using Baton.Functions.Witness;
 
@@ -27,9 +23,7 @@ internal sealed record UrgentFailoverOutputs(
 /// </para>
 /// </summary>
 internal sealed class UrgentFailover(
-    FastPath fastPath,
-    LateReports lateReports,
-    HeldReports heldReports,
+    FailureReportHandler handler,
     ProbeStore probes,
     WitnessReconciler witness,
     TimelineStore timeline,
@@ -73,45 +67,11 @@ internal sealed class UrgentFailover(
         message = message.ObservedAt == default ? message with { ObservedAt = time.GetUtcNow() } : message;
         FailoverMetrics.QueueWait.Record(Math.Max(0, (time.GetUtcNow() - message.ObservedAt).TotalSeconds));
 
-        using var span = FailoverTrace.Begin(FastPath.Span, message.Traceparent)?.SetTag("baton.node", message.NodeId);
-        var kind = KindOf(message.ObservedBy, message.Leaderships is not null);
-        var heardSince = kind == FailureEvidenceKind.HeartbeatLost && await lateReports.HeardSinceAsync(message, cancellationToken);
-        var evidence = new FailureEvidence(message.NodeId, kind, message.Incarnation, message.Leaderships, heardSince);
-        Orders.Continue(message.Order);
-
-        // Again where a pause ends between the plan and its keeping.
-        FailoverPlan plan;
-        do
-        {
-            plan = await fastPath.RunAsync(evidence, message.EventId, message.Reason, message.ObservedAt, cancellationToken);
-        }
-        while (plan.Outcome == FailoverOutcome.HeldBack
-            && !await heldReports.KeepAsync(plan.State, message, kind == FailureEvidenceKind.HeartbeatLost, cancellationToken));
-
-        switch (plan.Outcome)
-        {
-            case FailoverOutcome.UnknownNode:
-                return await DeadLetterAsync(body, message.EventId, $"it names node '{message.NodeId}', which this cluster does not have", cancellationToken);
-            case FailoverOutcome.StaleEvidence or FailoverOutcome.InCooldown:
-                logger.LogInformation(
-                    "Ignoring failure report {EventId} for node {NodeId}: {Outcome}", message.EventId, message.NodeId, plan.Outcome);
-                break;
-            default:
-                break;
-        }
-
-        return new UrgentFailoverOutputs();
+        return await handler.HandleAsync(message, isDirect: false, cancellationToken) == FailoverOutcome.UnknownNode
+            ? await DeadLetterAsync(
+                body, message.EventId, $"it names node '{message.NodeId}', which this cluster does not have", cancellationToken)
+            : new UrgentFailoverOutputs();
     }
-
-    // Only who watches the rows knows that heartbeats have stopped, and only operators are to be obeyed; every other observer merely
-    // suspects.
-    internal static FailureEvidenceKind KindOf(string? observedBy, bool hasLeaderships) => observedBy switch
-    {
-        _ when hasLeaderships => FailureEvidenceKind.CannotLead,
-        FailureDetector.HeartbeatReporter => FailureEvidenceKind.HeartbeatLost,
-        "operator" => FailureEvidenceKind.Operator,
-        _ => FailureEvidenceKind.Suspicion,
-    };
 
     // At once, with its reason, and as a success: delivering it again could not help, and meanwhile it would stand before others.
     private async Task<UrgentFailoverOutputs> DeadLetterAsync(ReadOnlyMemory<byte> body, string? eventId, string reason, CancellationToken cancellationToken)

@@ -91,7 +91,15 @@ internal sealed class PauseLift(
                     : throw new ApiException(ApiErrorCode.NotFound, "Automatic failover is not paused.");
             },
             CancellationToken.None);
-        await end.RunAsync(CancellationToken.None);
+        try
+        {
+            await end.RunAsync(CancellationToken.None);
+        }
+        catch (ApiException e) when (e.Error.Code == ApiErrorCode.Unavailable)
+        {
+            logger.LogWarning("The pause is lifted, but deferred failovers wait for the nodes' next reports: {Reason}", e.Message);
+        }
+
         if (await witness.CopyPauseAsync(CancellationToken.None) is { } failure)
         {
             logger.LogWarning("Failed to lift the pause in the witness; the timer retries within 5 minutes: {Reason}", failure.Detail);

@@ -1,24 +1,38 @@
+using Baton.Core.Api;
 using Baton.Core.Witness;
 using Baton.Edge.Queues;
 using Baton.Functions.Access;
 using Baton.Functions.Hosting;
+using Baton.Functions.Requests;
 
 namespace Baton.Functions.Witness;
 
-/// <summary><c>POST /api/witness/reports</c>: queues the report of a node that has no Service Bus connection of its own.</summary>
-internal sealed class WitnessReportReceive(ClusterAccess access, IMessageQueues queues)
+/// <summary>
+/// <c>POST /api/witness/reports</c>: queues the report of a node that has no Service Bus connection of its own. With
+/// <c>direct=true</c> the report is handled here instead.
+/// </summary>
+internal sealed class WitnessReportReceive(ClusterAccess access, IMessageQueues queues, WitnessReconciler witness)
 {
     private const int MaxBodyBytes = 1024;
 
-    /// <summary>Queues it, and responds with 202.</summary>
+    /// <summary>Queues or handles it, and responds with 202.</summary>
     [Function("WitnessReport")]
+    [KnowsQuery(FailureMessages.Direct)]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "witness/reports")] HttpRequest request,
+        [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken)
     {
         access.RequireNode(request);
         var report = await RequestBody.ReadAsync<WitnessReport>(request, MaxBodyBytes, cancellationToken);
-        await FailureMessages.EnqueueAsync(queues, report, cancellationToken);
-        return Results.Json(report, Core.Api.BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
+        if (!Names.IsValidId(report.ReportedBy))
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, "'reportedBy' must be the id of a node.");
+        }
+
+        await (request.QueryBoolean(FailureMessages.Direct) == true
+            ? witness.RunAsync(client, report.IsRoutine ? null : report.ReportedBy, cancellationToken)
+            : FailureMessages.EnqueueAsync(queues, report, cancellationToken));
+        return Results.Json(report, BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
     }
 }

@@ -19,6 +19,7 @@ internal sealed class NodeMonitor(
     RouteTable routes,
     RouteClient client,
     RouteDemand demand,
+    RouteDoubt doubt,
     FailureReports reports,
     IOptions<GatewaySettings> settings,
     TimeProvider time,
@@ -175,6 +176,7 @@ internal sealed class NodeMonitor(
         if (result == ProbeResult.Reachable)
         {
             _traffic.GetValueOrDefault(node.Leader!.NodeId)?.Heard();
+            doubt.Clear();
         }
 
         lock (_lock)
@@ -193,6 +195,7 @@ internal sealed class NodeMonitor(
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, node.Left);
         var (silent, result) = (node.Leader!, ProbeResult.Unknown);
+        doubt.Raise();
         var witnesses = nodes.Where(n => n != node).OrderBy(_ => random.Next()).Take(Witnesses)
             .ToDictionary(n => client.ProbeAsync(n.Leader!, silent, probe.Timeout, end.Token), n => n.Leader!.NodeId);
         string? witness = null;
@@ -201,6 +204,7 @@ internal sealed class NodeMonitor(
             if ((result = await asked) != ProbeResult.Unknown)
             {
                 witness = witnesses[asked];
+                doubt.Clear();
                 break;
             }
         }

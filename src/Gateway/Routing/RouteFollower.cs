@@ -11,12 +11,14 @@ namespace Baton.Gateway.Routing;
 /// <summary>
 /// Follows the route, by long polls at two nodes, and at the control plane only where no node of the route answers. While requests wait
 /// for a newer route, a node is asked to look into the storage for it, and two more where that takes long. While nobody answers the last
-/// route stays: nodes serve on, and so does the gateway.
+/// route stays: nodes serve on, and so does the gateway. Old addresses are silent, so a <see cref="RouteDoubt"/> has the control plane
+/// asked beside the calls that still wait for their timeouts.
 /// </summary>
 internal sealed partial class RouteFollower(
     RouteClient client,
     RouteTable routes,
     RouteDemand demand,
+    RouteDoubt doubt,
     GatewayMetrics metrics,
     KnownNames names,
     TimeProvider time,
@@ -36,6 +38,9 @@ internal sealed partial class RouteFollower(
     /// </summary>
     private static readonly TimeSpan NextLookAfter = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Time for each of the nodes that look to respond. So an ordinary failover does not wake the HTTP functions.</summary>
+    private static readonly TimeSpan DoubtWait = TimeSpan.FromSeconds(1);
+
     /// <summary>For those who waited to find that a newer route is what they wanted.</summary>
     private static readonly TimeSpan AfterNews = TimeSpan.FromMilliseconds(20);
 
@@ -53,7 +58,7 @@ internal sealed partial class RouteFollower(
         var first = random.Next(ushort.MaxValue, int.MaxValue / 2);
         var polls = Enumerable.Range(0, PollsAtOnce).Select(i => JobOf(run => RefreshAsync(first + i, looks: false, i, run)));
         var looks = Enumerable.Range(0, LooksAtOnce).Select(i => JobOf(run => RefreshAsync(first + PollsAtOnce + i, looks: true, i, run)));
-        return polls.Concat(looks);
+        return polls.Concat(looks).Append(JobOf(ResolveDoubtAsync));
 
         static Job JobOf(Func<JobRun, Task> runAsync) =>
             new("route", "Check that the gateway reaches the nodes or the control plane. It uses its last route meanwhile.", runAsync)
@@ -64,6 +69,19 @@ internal sealed partial class RouteFollower(
                 // Each node that hangs costs a whole long poll.
                 HungAfter = TimeSpan.FromMinutes(10),
             };
+    }
+
+    // The polls report a control plane that fails, and the next silence raises the doubt again.
+    private async Task ResolveDoubtAsync(JobRun run)
+    {
+        var raised = doubt.Raised;
+        await run.IdleAsync(raised);
+        await PauseAsync(DoubtWait, run.Token);
+        if (doubt.Raised == raised)
+        {
+            doubt.Clear();
+            await AskAsync(asked: null, looks: true, run.Token);
+        }
     }
 
     /// <summary>Asks one node after the other, until one responds.</summary>
@@ -115,6 +133,11 @@ internal sealed partial class RouteFollower(
 
         // Giving up a poll costs its connection, so a node keeps it for as long as it is in the route. The control plane is to sleep.
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, looks ? CancellationToken.None : asked?.Left ?? newer);
+        if (looks && node is not null)
+        {
+            doubt.Raise();
+        }
+
         try
         {
             var route = node is not null
@@ -126,6 +149,7 @@ internal sealed partial class RouteFollower(
                 return $"{Name(node)} has an older route, version {route.Version}";
             }
 
+            doubt.Clear();
             var isNews = route?.Version > since;
             metrics.Polled(isNews && await TakeAsync(route!) ? "changed" : "unchanged", node is not null);
             if (looks)
@@ -143,6 +167,11 @@ internal sealed partial class RouteFollower(
         }
         catch (PeerCallException e)
         {
+            if (node is not null && since == routes.Version)
+            {
+                doubt.Raise();
+            }
+
             metrics.Polled("failed", node is not null);
             return e.Message;
         }

@@ -29,6 +29,7 @@ internal sealed partial class CannotLead(FailureMessages failures, IOptions<Node
     private long _incarnation;
     private bool _mayBegin;
     private volatile bool _sending;
+    private Task _sendingDirect = Task.CompletedTask;
 
     /// <summary>Reports are on their way.</summary>
     public bool IsSending => _sending;
@@ -69,6 +70,23 @@ internal sealed partial class CannotLead(FailureMessages failures, IOptions<Node
         }
 
         Begin();
+    }
+
+    /// <summary>These channels have not moved. Those that were reported are reported again, directly.</summary>
+    public void Repeat(IReadOnlyList<ChannelAtTerm> unmoved)
+    {
+        lock (_lock)
+        {
+            Due[] reported =
+            [
+                .. unmoved.Where(c => _settled.GetValueOrDefault(c.Channel) == c.Term || _due.GetValueOrDefault(c.Channel)?.Term == c.Term)
+                    .Select(c => new Due(c.Channel, c.Term, "this node cannot open the channel's log")),
+            ];
+            if (reported.Length > 0 && _sendingDirect.IsCompleted)
+            {
+                _sendingDirect = SendDirectAsync(reported, _incarnation);
+            }
+        }
     }
 
     /// <summary>Forgets what was reported and what is to be: another incarnation comes, at other terms.</summary>
@@ -137,15 +155,7 @@ internal sealed partial class CannotLead(FailureMessages failures, IOptions<Node
 
         try
         {
-            await failures.SendAsync(
-                node.Value.Id,
-                new NodeFailedRequest(
-                    first.Reason,
-                    node.Value.Id,
-                    EventId(still),
-                    incarnation,
-                    [.. still.Select(d => new ChannelAtTerm(d.Channel, d.Term))]),
-                CancellationToken.None);
+            await failures.SendAsync(node.Value.Id, ReportOf(still, incarnation), CancellationToken.None);
             Settle(still);
             return true;
         }
@@ -156,6 +166,25 @@ internal sealed partial class CannotLead(FailureMessages failures, IOptions<Node
             return false;
         }
     }
+
+    private async Task SendDirectAsync(Due[] round, long incarnation)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
+        {
+            foreach (var some in round.Chunk(Leaderships.Max))
+            {
+                await failures.SendDirectAsync(node.Value.Id, ReportOf(some, incarnation), CancellationToken.None);
+            }
+        }
+        catch (ApiException e)
+        {
+            LogDirectFailed(log, round.Length, e.Message);
+        }
+    }
+
+    private NodeFailedRequest ReportOf(Due[] due, long incarnation) =>
+        new(due[0].Reason, node.Value.Id, EventId(due), incarnation, [.. due.Select(d => new ChannelAtTerm(d.Channel, d.Term))]);
 
     private void Settle(IEnumerable<Due> settled)
     {
@@ -191,6 +220,11 @@ internal sealed partial class CannotLead(FailureMessages failures, IOptions<Node
         Message = "Failed to report that this node cannot lead channel {Channel} at term {Term} and {Others} other channels "
             + "(attempt {Try} of {MaxTries}): {Reason}")]
     private static partial void LogNotTaken(ILogger log, string channel, long term, int others, int @try, int maxTries, string reason);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Failed to report over HTTP that this node cannot lead {Channels} channels, retrying: {Reason}")]
+    private static partial void LogDirectFailed(ILogger log, int channels, string reason);
 
     private sealed class Due(string channel, long term, string reason)
     {

@@ -13,6 +13,9 @@ internal sealed partial class ChannelTable
     /// <summary>Tries to lead a channel last this many times <c>Node:OpenGiveUpMs</c> before this node joins again for a new term: the time in which its report should have moved the channel on.</summary>
     private const int RejoinAfterGiveUps = 3;
 
+    /// <summary>Before that, the report is repeated without the queue.</summary>
+    private const double RepeatAfterGiveUps = 1.5;
+
     /// <summary>Channels of an order whose opening is traced: a node may take over ten thousand.</summary>
     private const int MostTraced = 32;
 
@@ -70,7 +73,6 @@ internal sealed partial class ChannelTable
     /// <param name="trace">The span that has them opened, where that is traced.</param>
     public int Order(IReadOnlyList<ChannelAtTerm> channels, string? trace = null)
     {
-        window.Begin(channels.Count(c => c.Term > Math.Max(1, TermOrdered(c.Channel))));
         var news = new HashSet<string>(StringComparer.Ordinal);
         var lifetime = Volatile.Read(ref _lifetime).Token;
         foreach (var (channel, term) in channels)
@@ -83,6 +85,35 @@ internal sealed partial class ChannelTable
         }
 
         return news.Count;
+    }
+
+    /// <summary>Repeats the report of the channels that this node cannot lead and still should, if another node could take them.</summary>
+    public void ReportUnmoved(IReadOnlyList<Assignment> assignments)
+    {
+        if (cluster.Known?.Nodes.Values.Count(n => n.IsLive) > 1)
+        {
+            cannotLead.Repeat([.. assignments.Where(IsUnmoved).Select(a => new ChannelAtTerm(a.Channel, a.Term))]);
+        }
+
+        bool IsUnmoved(Assignment assigned) => IsToLead(assigned) && _slots.TryGetValue(assigned.Channel, out var slot)
+            && slot.FailedTerm == assigned.Term && time.GetElapsedTime(slot.FailedSince) >= RepeatAfterGiveUps * GiveUp;
+    }
+
+    /// <summary>The cause of a failure is gone. If the channel is still closed by it, it gets a new term, here or elsewhere.</summary>
+    public async Task RetryAsync(string channel, ChannelFailure failure, string reason)
+    {
+        var slot = await EnterAsync(channel);
+        try
+        {
+            if (ReferenceEquals(slot.Failure, failure))
+            {
+                AskForTerm(slot, channel, slot.SeenTerm, reason);
+            }
+        }
+        finally
+        {
+            slot.Turn.Release();
+        }
     }
 
     /// <summary>Opens nothing more that was ordered and has not been begun.</summary>

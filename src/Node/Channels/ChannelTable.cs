@@ -23,7 +23,6 @@ internal sealed partial class ChannelTable(
     ChannelOpener opener,
     OpenOrders orders,
     TermWaits waits,
-    TakeoverWindow window,
     CannotLead cannotLead,
     ICluster cluster,
     NodeMetrics metrics,
@@ -272,14 +271,20 @@ internal sealed partial class ChannelTable(
             && (led.Log.Storage is JournalledWriter { HasJournalWritten: false }
                 || Held().Any(other => other.Name != MetadataChannel.Name)))
         {
-            slot.Failed(led.Term, time.GetTimestamp());
-            slot.HalfOpenedTerm = led.Term;
-            cannotLead.Add(led.Name, led.Term, "its log failed");
+            AskForTerm(slot, led.Name, led.Term, "its log failed");
         }
         else
         {
             RaiseTrouble($"the log of channel {led.Name} failed at term {led.Term}");
         }
+    }
+
+    // The report moves the channel. If no other node can take it, this one rejoins: see Follow.
+    private void AskForTerm(ChannelSlot slot, string channel, long spentTerm, string reason)
+    {
+        slot.Failed(spentTerm, time.GetTimestamp());
+        slot.HalfOpenedTerm = spentTerm;
+        cannotLead.Add(channel, spentTerm, reason);
     }
 
     /// <summary>Closes what is open, if it is <paramref name="led"/> or that is null. False where it was closed already.</summary>

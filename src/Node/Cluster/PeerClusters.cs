@@ -7,6 +7,7 @@ using Baton.Core.Replication;
 using Baton.Core.Time;
 using Baton.Edge.Connections;
 using Baton.Edge.Peers;
+using Baton.Node.Runtime;
 
 namespace Baton.Node.Cluster;
 
@@ -24,7 +25,7 @@ internal sealed class PeerException(string message, Exception? inner = null) : E
 }
 
 /// <summary>
-/// Calls to the nodes of other clusters. Their control plane is asked only when none of the known nodes responds, so it sleeps while
+/// Calls to the nodes of other clusters. Their control plane is asked only when a node fails or is silent, so it sleeps while
 /// mirroring runs. No proxy and no redirects: a token goes to the configured address and to the nodes that are named there.
 /// </summary>
 internal sealed class PeerClusters(TimeProvider time, Connector connector) : IPeerRoles, IDisposable
@@ -37,8 +38,6 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IPe
 
     /// <summary>An idle control plane in Azure takes up to this long to start.</summary>
     private static readonly TimeSpan ControlPlaneTimeout = TimeSpan.FromSeconds(30);
-
-    private static readonly TimeSpan ControlPlaneBackoff = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, KnownNodes> _known = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, long> _respondedAt = new(StringComparer.Ordinal);
@@ -87,32 +86,37 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IPe
 
     /// <summary>The response of the first node of <paramref name="peer"/> that gives one.</summary>
     /// <exception cref="PeerException">None does.</exception>
-    public async Task<T> AskAnyNodeAsync<T>(MirrorPeer peer, string path, CancellationToken ct)
+    public Task<T> AskAnyNodeAsync<T>(MirrorPeer peer, string path, CancellationToken ct) => new NodeSearch<T>(
+        peer.ClusterId, Of(peer), (node, token) => CallAsync<T>(peer, node, path, null, ShortTimeout, token), () => NodesAsync(peer), time)
+        .RunAsync(ct);
+
+    /// <summary>A call that may take long. It ends early if the route names another metadata leader meanwhile.</summary>
+    /// <exception cref="PeerException">It failed.</exception>
+    public async Task<T> CallMetadataLeaderAsync<T>(
+        MirrorPeer peer, Uri leader, string path, object body, TimeSpan timeout, CancellationToken ct)
     {
-        var known = Of(peer);
-        PeerException? failure = null;
-        for (var round = 0; round < 2; round++)
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var call = CallAsync<T>(peer, leader, path, body, timeout, end.Token);
+        try
         {
-            if (round > 0)
+            while (!call.IsCompleted)
             {
-                await known.RefreshAsync(() => NodesAsync(peer), ControlPlaneBackoff, time).WaitAsync(ct);
+                await Waits.ForAnyAsync([call], ShortTimeout, time, ct);
+
+                // A route that cannot be read says nothing about the call.
+                if (!call.IsCompleted && MetadataLeaderAsync(peer, end.Token) is var present
+                    && await Task.WhenAny(call, present) == present && present.IsCompletedSuccessfully && await present != leader)
+                {
+                    throw new PeerException($"{leader.Authority} no longer leads the metadata of cluster {peer.ClusterId}");
+                }
             }
 
-            foreach (var node in known.Nodes)
-            {
-                try
-                {
-                    return await CallAsync<T>(peer, node, path, null, ShortTimeout, ct);
-                }
-                catch (PeerException e)
-                {
-                    failure = e;
-                    known.Demote(node);
-                }
-            }
+            return await call;
         }
-
-        throw failure ?? new PeerException($"cluster {peer.ClusterId} has no live node");
+        finally
+        {
+            await end.CancelAsync();
+        }
     }
 
     /// <summary>A call whose response is JSON; a GET where there is no <paramref name="body"/>.</summary>
@@ -229,46 +233,5 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IPe
             IsPermanent = status is < 500 and not (StatusCodes.Status421MisdirectedRequest or StatusCodes.Status429TooManyRequests)
                 && problem.Code != nameof(ApiErrorCode.ReplicateViolation),
         };
-    }
-
-    /// <summary>The nodes of one cluster, those that failed last.</summary>
-    private sealed class KnownNodes(string address)
-    {
-        private readonly Lock _gate = new();
-        private Task? _refresh;
-        private long _refreshedAt;
-
-        public string Address => address;
-
-        public IReadOnlyList<Uri> Nodes { get; private set; } = [];
-
-        public void Learn(IReadOnlyList<Uri> nodes)
-        {
-            lock (_gate)
-            {
-                Nodes = [.. Nodes.Intersect(nodes).Union(nodes.Where(n => n.IsAbsoluteUri && n.IsHttp()))];
-            }
-        }
-
-        public void Demote(Uri node)
-        {
-            lock (_gate)
-            {
-                Nodes = [.. Nodes.OrderBy(n => n == node)];
-            }
-        }
-
-        public Task RefreshAsync(Func<Task<IReadOnlyList<Uri>>> readAsync, TimeSpan backoff, TimeProvider time)
-        {
-            lock (_gate)
-            {
-                if (_refresh is null || (_refresh.IsCompleted && time.GetElapsedTime(_refreshedAt) >= backoff))
-                {
-                    (_refresh, _refreshedAt) = (Task.Run(async () => Learn(await readAsync())), time.GetTimestamp());
-                }
-
-                return _refresh;
-            }
-        }
     }
 }

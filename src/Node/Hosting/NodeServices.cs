@@ -42,6 +42,7 @@ using Baton.Node.Mirror.Salvage;
 using Baton.Node.Partitions;
 using Baton.Node.PChannels.Broadcasts;
 using Baton.Node.PChannels.Cdc;
+using Baton.Node.Repair;
 using Baton.Node.Replicas;
 using Baton.Node.Runtime;
 using Baton.Node.Runtime.Metrics;
@@ -170,6 +171,7 @@ internal static class NodeServices
         services.AddJobs<Membership>();
         services.AddJobs<StandbyRefresh>();
         services.AddJobs<FailureReports>();
+        services.AddJobs<RescuedChannels>();
         services.AddSingleton<PeerMonitor>();
         AddLinks(services);
         AddMetadata(services);

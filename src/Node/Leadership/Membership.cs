@@ -121,8 +121,36 @@ internal sealed partial class Membership(
         await _leave.CancelAsync();
         await _stayed.Task.WaitAsync(ct);
         channels.TakeNothingOn();
-        await drain.RunAsync(ExitCode == LostExitCode ? 0 : Incarnation, ct);
+        var incarnation = ExitCode == LostExitCode ? 0 : Incarnation;
+        await Task.WhenAll(drain.RunAsync(incarnation, ct), BeatUntilLeftAsync(incarnation, drain.Over));
     }
+
+    // The hand-over may wait for a cold start of the control plane, and silence would turn it into a failover. These heartbeats open and
+    // close nothing.
+    private async Task BeatUntilLeftAsync(long incarnation, CancellationToken over)
+    {
+        var isMember = incarnation > 0;
+        while (isMember)
+        {
+            try
+            {
+                await Task.Delay(UntilNextHeartbeat(), time, over);
+                _heartbeatBeganAt = time.GetTimestamp();
+                isMember = await cluster.BeatAsync(Heartbeat(incarnation, channels.Held()), over) is { MustRejoin: false, Removed: false };
+            }
+            catch (Exception) when (over.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (ControlPlaneException e)
+            {
+                LogBeatFailed(log, settings.Value.Id, e.Message);
+            }
+        }
+    }
+
+    private HeartbeatRequest Heartbeat(long incarnation, IReadOnlyList<LedChannel> held) =>
+        new(incarnation, [.. held.Select(c => c.Heartbeat()), .. replicas.Heartbeats()]);
 
     private Task StopAsync()
     {
@@ -263,8 +291,7 @@ internal sealed partial class Membership(
             var held = channels.Held();
             try
             {
-                HeartbeatChannel[] said = [.. held.Select(c => c.Heartbeat()), .. replicas.Heartbeats()];
-                var answer = await cluster.BeatAsync(new HeartbeatRequest(Incarnation, said), ct);
+                var answer = await cluster.BeatAsync(Heartbeat(Incarnation, held), ct);
                 (answered, storageTime) = (true, time.GetElapsedTime(_heartbeatBeganAt));
                 _standing.Heard();
                 if (answer.Removed)
@@ -284,6 +311,7 @@ internal sealed partial class Membership(
                 metadata.Hear(answer.Metadata);
                 follower.Follow(answer.Assignments);
                 channels.Release(held, answer.Assignments);
+                channels.ReportUnmoved(answer.Assignments);
                 if (!takeover.IsOpen)
                 {
                     replicas.Follow(answer.Assignments);

@@ -187,7 +187,7 @@ internal sealed class MetadataMirror(
             var askedAt = time.GetUtcNow();
             var isLarge = request.SinceLsn == 0 || (request.CutLsn == 0 && own.Mirror?.Sync is not null);
             var timeout = isLarge ? PeerClusters.LongTimeout : ChangesTimeout;
-            var news = await peers.CallAsync<PortableMetadata>(primary, leader, "mirror/metadata", request, timeout, ct);
+            var news = await peers.CallMetadataLeaderAsync<PortableMetadata>(primary, leader, "mirror/metadata", request, timeout, ct);
             await guard.CheckAsync(coordinator.Log.Mirror.Copy, secondary, news.State, ct);
             news = news with { DeletedTopics = [.. deferred, .. news.DeletedTopics] };
 

@@ -41,14 +41,17 @@ internal sealed class PromotionWatch(
     /// <summary>More than two checks and the time between them. So only a process that was suspended has no valid check.</summary>
     private static readonly TimeSpan ValidFor = TimeSpan.FromSeconds(12);
 
+    /// <summary>A cluster repeats its role with each check, so an older one may no longer be true.</summary>
+    private static readonly TimeSpan ToldValidFor = AskWithin + (2 * Every);
+
     private readonly Signal _wasTold = new();
-    private MirrorRoleView? _told;
+    private ToldRole? _told;
     private (long Version, string? Successor) _reconnected;
 
     /// <summary>Another cluster has sent its role. The next check uses it if that cluster cannot be asked.</summary>
     public void Told(MirrorRoleView view)
     {
-        Volatile.Write(ref _told, view);
+        Volatile.Write(ref _told, new ToldRole(view, time.GetTimestamp()));
         _wasTold.Pulse();
     }
 
@@ -140,7 +143,7 @@ internal sealed class PromotionWatch(
         }
 
         // A cluster that rejects the token is running, and says so within this time if it was promoted.
-        if (!role.IsChecked && peers.RejectsToken(peer) && Volatile.Read(ref _told) is null
+        if (!role.IsChecked && peers.RejectsToken(peer) && ToldBy(peer) is null
             && AskWithin - time.GetElapsedTime(began) is { Ticks: > 0 } left)
         {
             await Waits.ForAnyAsync([wasTold], left, time, stopping);
@@ -149,19 +152,30 @@ internal sealed class PromotionWatch(
         return TakeTold(peer) ?? (role.PromotionUnder(standing) is { } known && known.ClusterId == peer.ClusterId ? known : null);
     }
 
-    private MirrorRoleView? TakeTold(MirrorPeer peer) =>
-        Volatile.Read(ref _told)?.ClusterId == peer.ClusterId ? Interlocked.Exchange(ref _told, null) : null;
+    private ToldRole? ToldBy(MirrorPeer peer) =>
+        Volatile.Read(ref _told) is { } told && told.View.ClusterId == peer.ClusterId && time.GetElapsedTime(told.At) < ToldValidFor
+            ? told
+            : null;
 
-    // Any node reports a promotion. Only a secondary's metadata leader can record that it was disowned.
+    private MirrorRoleView? TakeTold(MirrorPeer peer)
+    {
+        var told = ToldBy(peer);
+        Interlocked.CompareExchange(ref _told, null, told);
+        return told?.View;
+    }
+
+    // Any node reports a promotion, and only a secondary's metadata leader can record that it was disowned. All are told, because the route
+    // of a cluster that is just returning still has old addresses.
     private async Task TellAsync(MirrorPeer? peer, MirrorRoleView own, CancellationToken stopping)
     {
         using var limit = new Deadline(AskWithin, time, stopping);
         try
         {
-            if (peer is not null && await peers.RouteAsync(peer, look: false, limit.Token) is var route
-                && (route.NodeAt(route.MetadataLeader) ?? route.NodeAt(0)) is { } node)
+            if (peer is not null)
             {
-                await peers.CallAsync<MirrorRoleView>(peer, node, "mirror/role", own, PeerClusters.ShortTimeout, limit.Token);
+                var route = await peers.RouteAsync(peer, look: false, limit.Token);
+                await Task.WhenAll(route.Nodes.Select(
+                    node => peers.CallAsync<MirrorRoleView>(peer, node, "mirror/role", own, PeerClusters.ShortTimeout, limit.Token)));
             }
         }
         catch (Exception e) when (e is PeerException or OperationCanceledException && !stopping.IsCancellationRequested)
@@ -185,4 +199,6 @@ internal sealed class PromotionWatch(
             await led.Cdc.ReconnectAsync(successor, cdc);
         }
     }
+
+    private sealed record ToldRole(MirrorRoleView View, long At);
 }

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
@@ -26,6 +27,7 @@ namespace Baton.Node.Mirror;
 /// the secondary's metadata       a primary of which no node has responded for the delay, or       urgent
 /// leader                         that has not served it for much longer
 /// </code>
+/// A report that has changed nothing is also sent directly.
 /// </summary>
 internal sealed class WitnessWatch(
     MirrorRole role,
@@ -70,7 +72,7 @@ internal sealed class WitnessWatch(
 
     public IEnumerable<Job> Jobs() =>
     [
-        new("witness-reports", "Run `baton doctor`: without the control plane's queues, the witness is not asked to act.", SampleAsync)
+        new("witness-reports", "Run `baton doctor`: without the control plane's queues, the witness is asked late.", SampleAsync)
         {
             Signals = () => [role.Changed],
         },
@@ -100,9 +102,11 @@ internal sealed class WitnessWatch(
             _ => SampleSecondary(standing, watch.Silence, watch.Stall, watch.Timeouts, elapsed),
         };
         _seen = new(watched, loss, _seen.Loss is null ? time.GetUtcNow() : _seen.Since, watch.Silence.Observed);
+        var directInterval = need == Need.Waiting ? AwayInterval : FailureMessages.DirectAfter;
         if (watch.Reported != (need, standing.Version))
         {
             (watch.Reported, watch.Reports, watch.DueAt) = ((need, standing.Version), 0, TimeSpan.Zero);
+            watch.DirectDueAt = time.GetElapsedTime(0) + directInterval;
         }
 
         if (need == Need.Nothing)
@@ -113,6 +117,12 @@ internal sealed class WitnessWatch(
         {
             watch.DueAt = time.GetElapsedTime(0) + (need == Need.Waiting ? AwayInterval : Backoff.Delay(watch.Reports++, random));
             watch.Sending = SendAsync(watch, loss, run.Token);
+        }
+
+        if (need != Need.Nothing && watch.SendingDirect.IsCompleted && time.GetElapsedTime(0) >= watch.DirectDueAt)
+        {
+            watch.DirectDueAt = time.GetElapsedTime(0) + directInterval;
+            watch.SendingDirect = SendDirectAsync(loss, run.Token);
         }
 
         watch.Failure?.Throw();
@@ -203,6 +213,18 @@ internal sealed class WitnessWatch(
         }
     }
 
+    private async Task SendDirectAsync(string? loss, CancellationToken ct)
+    {
+        try
+        {
+            await messages.SendDirectAsync(new WitnessReport(self.Value.Id, IsRoutine: loss is null), ct);
+        }
+        catch (ApiException e)
+        {
+            log.LogWarning("Failed to send a witness report over HTTP, retrying: {Reason}", e.Message);
+        }
+    }
+
     private sealed record Observation(string? Role, string? Loss, DateTimeOffset Since, TimeSpan Silence);
 
     /// <summary>What was observed and reported in one role.</summary>
@@ -226,7 +248,11 @@ internal sealed class WitnessWatch(
 
         public Task Sending { get; set; } = Task.CompletedTask;
 
-        /// <summary>Of the last report.</summary>
+        public TimeSpan DirectDueAt { get; set; }
+
+        public Task SendingDirect { get; set; } = Task.CompletedTask;
+
+        /// <summary>Of the last report to the queue.</summary>
         public ExceptionDispatchInfo? Failure { get; set; }
     }
 }

@@ -271,6 +271,20 @@ public sealed class WalStore
         return history;
     }
 
+    /// <summary>Whether the damage is in a journal, and the channel's own log has the missing records by now.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task<bool> IsRescuedAsync(WalDamagedException damage, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(damage);
+        if (damage.LastMissingLsn is not { } lastLsn || !damage.Segment.StartsWith(JournalFormat.Folder, StringComparison.Ordinal))
+        {
+            return false;
+        }
+
+        var (own, _) = await ReadOwnHistoryAsync(damage.Channel, cancellationToken).ConfigureAwait(false);
+        return own?.CommittedLsn >= lastLsn;
+    }
+
     /// <summary>The term of the channel's last opener; 0 when it was never opened.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
     public async Task<long> ReadTermAsync(string channel, CancellationToken cancellationToken) =>

@@ -155,7 +155,7 @@ internal sealed class Region
     {
         var disk = new ModelReplicaDisk();
         return new Server(
-            _cluster, this, host, server => NodeApplication.Build(NodeSettings(host, id ?? host), builder => Configure(server, builder)));
+            _cluster, this, host, server => NodeApplication.Build(NodeSettings(server, id ?? host), builder => Configure(server, builder)));
 
         void Configure(Server server, WebApplicationBuilder builder)
         {
@@ -177,11 +177,11 @@ internal sealed class Region
         "Placement:AutoRebalance=true",
     ]);
 
-    private string[] NodeSettings(string host, string id) => Arguments(
+    private string[] NodeSettings(Server node, string id) => Arguments(
     [
         .. StorageAndSecrets(),
         $"Node:Id={id}",
-        $"Node:Endpoint=http://{host}",
+        $"Node:Endpoint=http://{node.Address}",
         "Node:ListenPort=0",
         "Node:RehearseOpening=false",
         $"ControlPlane:Key={FunctionsHost.FunctionKey}",

@@ -30,8 +30,15 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
 
     private WebApplication _app = null!;
     private int _outages;
+    private int _moves;
 
     public string Host => host;
+
+    /// <summary>What a node gives out as its endpoint.</summary>
+    public string Address => _moves == 0 ? host : $"{host}.pod{_moves}";
+
+    /// <summary>Each further process of this node gets a new address, and the old one is then silent.</summary>
+    public bool MovesAtRestart { get; set; }
 
     public Region Region => region;
 
@@ -56,6 +63,13 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
 
     public void Start()
     {
+        if (MovesAtRestart)
+        {
+            var old = Address;
+            _moves++;
+            cluster.Network.Move(host, old, Address);
+        }
+
         Process = cluster.Network.Spawn(host);
         _app = build(this);
         _app.Use((http, next) => GatewayLinks.IsOnLink(http) ? InterceptAsync(http, next) : next(http));
@@ -78,6 +92,14 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
         cluster.Log.Write(host, "(killed)");
         BeginOutage();
         return EndOutage;
+    }
+
+    /// <summary>A node's machine is lost: no connection is reset or refused. The node returns at a new address.</summary>
+    public void Vanish(TimeSpan downtime)
+    {
+        MovesAtRestart = true;
+        cluster.Network.Silence(Process);
+        Kill(downtime);
     }
 
     /// <summary>SIGSTOP, and SIGCONT after <paramref name="duration"/>.</summary>

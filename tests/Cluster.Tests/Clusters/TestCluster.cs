@@ -53,7 +53,7 @@ internal sealed class TestCluster
         (Plan, Random, Ids) = (plan, new Random(plan.Seed), IdSource.Seeded(plan.Seed));
         Network = new Network(Clock, Random);
         Log = new TestLog(Clock, plan.LogLevel, plan.OnLog ?? _lines.Add);
-        Test = Network.Spawn("test");
+        Test = Network.Spawn(Network.TestHost);
         Operator = new Operator(this);
     }
 

@@ -1,9 +1,11 @@
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Platform;
 using Baton.Core.Cluster;
 using Baton.Node.Channels;
+using Baton.Node.Cluster;
 using Baton.Storage.Wal.Journals;
 
 namespace Baton.Cluster.Tests.Failover;
@@ -51,6 +53,28 @@ public sealed class LargeFailoverTests
         }
 
         await load.AgeAsync();
+    });
+
+    [Fact]
+    public Task Openings_that_are_retried_do_not_hold_background_work_back_again() => RunAsync(0, async load =>
+    {
+        var region = load.Cluster.A;
+        var queue = new UrgentQueue(region) { Delivers = report => report.Leaderships is null };
+        await load.UntilInSyncAsync();
+        region.Storage.Faults = (_, call) =>
+            call.RequestUri!.AbsolutePath.Contains("/Wal", StringComparison.Ordinal) ? StorageFault.Throttled : StorageFault.None;
+        region.BusiestNode.Kill(Downtime);
+        await load.Cluster.AdvanceAsync(Downtime);
+
+        for (var second = 0; second < 20; second++)
+        {
+            await load.Cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+            Assert.DoesNotContain(region.Nodes, node => node.Service<TakeoverWindow>().IsOpen);
+        }
+
+        region.Storage.Faults = (_, _) => StorageFault.None;
+        queue.Delivers = _ => true;
+        await load.WriteToAllAsync();
     });
 
     // The seed decides which two nodes a gateway polls for the route.

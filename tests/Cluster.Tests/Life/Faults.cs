@@ -13,11 +13,12 @@ internal static class Faults
         var (network, duration) = (cluster.Network, fault.Duration);
         var node = fault.Choice == 0 ? region.BusiestNode : region.Nodes[fault.Choice % region.Nodes.Count];
         var gateway = region.Gateways[fault.Choice % region.Gateways.Count];
+        var isSilent = fault.Choice % 2 == 1;
         Action inject = fault.Kind switch
         {
-            EventKind.KillNode => () => node.Kill(duration),
+            EventKind.KillNode => () => Kill(node),
             EventKind.KillNodeInWrite => () => region.BusiestNode.Kill(duration),
-            EventKind.KillAllNodes => () => region.Nodes.ToList().ForEach(each => each.Kill(duration)),
+            EventKind.KillAllNodes => () => region.Nodes.ToList().ForEach(Kill),
             EventKind.KillGateway => () => gateway.Kill(duration),
             EventKind.KillControlPlane => () => region.ControlPlane.Kill(duration),
             EventKind.KillNodeAndControlPlane => () => Array.ForEach([region.ControlPlane, node], server => server.Kill(duration)),
@@ -31,7 +32,7 @@ internal static class Faults
             EventKind.StorageOutage => () => network.Isolate(p => p.Host == region.Storage.Host, duration),
             EventKind.FlakyStorage => () => MakeFlaky(cluster, region.Storage, duration),
             EventKind.QueueOutage => () => network.Isolate(p => p.Host == region.Queues.Host, duration),
-            EventKind.LoseRegion => () => region.Lose(duration, isSilent: fault.Choice % 2 == 1),
+            EventKind.LoseRegion => LoseRegion,
             EventKind.LoseRegionAfterCommit => () => region.Lose(duration, isSilent: false),
             EventKind.PauseRegion => () => region.Pause(duration),
             EventKind.IsolateRegion => () => region.Isolate(duration),
@@ -40,6 +41,18 @@ internal static class Faults
             _ => throw new ArgumentOutOfRangeException(nameof(fault), fault.Kind, "It is no fault."),
         };
         inject();
+
+        void Kill(Server server)
+        {
+            Action<TimeSpan> end = isSilent && server.MovesAtRestart ? server.Vanish : server.Kill;
+            end(duration);
+        }
+
+        void LoseRegion()
+        {
+            region.Nodes.ToList().ForEach(Kill);
+            region.Lose(duration, isSilent);
+        }
 
         void Cut(Func<VirtualProcess, bool> one, Func<VirtualProcess, bool> other) =>
             network.Cut((from, to) => (one(from) && other(to)) || (other(from) && one(to)), duration);

@@ -87,6 +87,12 @@ internal sealed partial class LifeRun
 
     private async Task<LifeSummary> LiveAsync(IReadOnlyList<LifeEvent> events)
     {
+        // Most lives run as in Kubernetes, and the others as on machines with fixed addresses.
+        foreach (var node in _cluster.Regions.SelectMany(region => region.Nodes))
+        {
+            node.MovesAtRestart = _cluster.Plan.Seed % 5 != 4;
+        }
+
         await WithinDeadlineAsync(SetUpAsync());
         _cluster.Clock.Watch(WatchStatusAsync());
         foreach (var next in events)

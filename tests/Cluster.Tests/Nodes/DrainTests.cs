@@ -1,8 +1,10 @@
+using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
+using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 using static Baton.Cluster.Tests.Nodes.NodeControls;
 
@@ -85,6 +87,54 @@ public sealed class DrainTests
             Assert.Equal(texts, await cluster.A.BusiestNode.TextsAsync("ch"));
             await cluster.Operator.InsistAsync("status");
         });
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public Task A_channel_that_its_successor_has_closed_for_damage_reopens_once_the_record_is_saved(int nodes) =>
+        RunAsync(nodes, [], async (cluster, node) =>
+        {
+            List<string> texts = [.. Enumerable.Range(0, 60).Select(n => $"record {n}.")];
+            foreach (var text in texts)
+            {
+                await node.AppendAsync("ch", text);
+            }
+
+            await cluster.DamageMessageAsync(JournalFormat.NameOf(1), texts[10]);
+            var leaves = Tap.Intercept(cluster.A.ControlPlane, node.LeaveRoute(), (http, next) =>
+            {
+                node.Pause(AWhile);
+                return next(http);
+            });
+            var stopping = node.TerminateForNowAsync();
+            await cluster.UntilAsync("another node leads", () => Successor() is not null);
+            leaves.Remove();
+            var log = (JournalledWriter)Successor()!.Service<ChannelTable>().Led("ch").Log.Storage;
+            await Assert.ThrowsAsync<WalDamagedException>(log.RollAsync);
+            await cluster.UntilAsync("the channel is closed", () => Successor() is null);
+
+            await stopping;
+
+            await cluster.UntilAsync("it is open again", () => Successor() is not null, 3 * AWhile);
+            Assert.Equal(texts, await Successor()!.TextsAsync("ch"));
+
+            Server? Successor() => cluster.A.Nodes.FirstOrDefault(other => other != node && other.Leads("ch"));
+        });
+
+    [Fact]
+    public Task It_is_not_failed_over_for_silence_while_the_HTTP_functions_start() => RunAsync(nodes: 2, [], async (cluster, node) =>
+    {
+        var started = cluster.AdvanceAsync(2 * AWhile);
+        Tap.Intercept(cluster.A.ControlPlane, node.LeaveRoute(), async (http, next) =>
+        {
+            await started;
+            await next(http);
+        });
+
+        await node.TerminateForNowAsync();
+
+        Assert.True((await cluster.A.StateAsync()).Nodes[node.Host].Left);
+    });
 
     [Fact]
     public Task Readers_that_wait_go_on_waiting_while_it_serves_and_get_what_comes() =>

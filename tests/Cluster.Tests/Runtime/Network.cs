@@ -7,10 +7,14 @@ namespace Baton.Cluster.Tests.Runtime;
 /// <summary>Carries connections and calls between processes. A cut loses nothing that TCP would send again: it holds it back.</summary>
 internal sealed class Network(VirtualClock clock, Random random)
 {
+    public const string TestHost = "test";
+
     private readonly List<Listener> _listeners = [];
     private readonly Dictionary<string, VirtualProcess> _hosts = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, string[]> _balancers = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<Func<VirtualProcess, VirtualProcess, bool>> _cuts = [];
+    private readonly HashSet<string> _oldAddresses = new(StringComparer.OrdinalIgnoreCase);
+    private readonly HashSet<VirtualProcess> _vanished = [];
     private readonly List<Action> _held = [];
     private readonly Dictionary<VirtualProcess, HashSet<VirtualSocket>> _sockets = [];
     private readonly PriorityQueue<Action, long> _closing = new();
@@ -34,6 +38,16 @@ internal sealed class Network(VirtualClock clock, Random random)
 
     /// <summary>Makes <paramref name="name"/> a TCP load balancer over those of the hosts that listen.</summary>
     public void Balance(string name, IEnumerable<string> hosts) => _balancers[name] = [.. hosts];
+
+    /// <summary>Gives a host another address. The old one is silent for good, but the test still reaches the host by its name.</summary>
+    public void Move(string host, string from, string to)
+    {
+        _oldAddresses.Add(from);
+        Balance(to, [host]);
+    }
+
+    /// <summary>Loses all packets from and to a process, so that not even its end resets a connection.</summary>
+    public void Silence(VirtualProcess process) => _vanished.Add(process);
 
     /// <summary>Stops the packets that <paramref name="blocks"/> selects by sender and receiver.</summary>
     public void Cut(Func<VirtualProcess, VirtualProcess, bool> blocks, TimeSpan duration)
@@ -69,6 +83,11 @@ internal sealed class Network(VirtualClock clock, Random random)
 
     public void WhenReachable(VirtualProcess from, VirtualProcess to, Action arrive)
     {
+        if (_vanished.Contains(from) || _vanished.Contains(to))
+        {
+            return;
+        }
+
         if (Reaches(from, to))
         {
             arrive();
@@ -145,7 +164,7 @@ internal sealed class Network(VirtualClock clock, Random random)
         {
             from.Schedule(TimeSpan.FromMilliseconds(1), () => connected.SetException(new SocketException((int)SocketError.HostNotFound)));
         }
-        else
+        else if (!_oldAddresses.Contains(endpoint.Host) || from.Host == TestHost)
         {
             Send(from, to, () => Send(to, from, () => from.Deliver(() => Establish(to))));
         }

@@ -66,6 +66,16 @@ internal static class Outages
     public static void CutOff(this TestCluster cluster, Region region, TimeSpan duration) => cluster.Network.Cut(
         (from, to) => from != cluster.Test && to != cluster.Test && (from.Region == region.Id) != (to.Region == region.Id), duration);
 
+    /// <summary>No queue's trigger runs any more. If <paramref name="areDown"/>, sends time out too.</summary>
+    public static void StopQueues(this Region region, bool areDown)
+    {
+        region.Queues.Triggers.Clear();
+        if (areDown)
+        {
+            region.Client.Cluster.Network.Isolate(process => process.Host == region.Queues.Host, LongerThanAnyTest);
+        }
+    }
+
     /// <summary>Every call gets 503, until <see cref="Heal"/>.</summary>
     public static void Throttle(this StorageService storage) => storage.Faults = (_, _) => StorageFault.Throttled;
 

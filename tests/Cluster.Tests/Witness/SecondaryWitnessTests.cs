@@ -51,7 +51,7 @@ public sealed class SecondaryWitnessTests
                 if (activity == nameof(CompletePromotion) && listings++ == 0)
                 {
                     // Only the promotion is to unlist it, and no later report.
-                    b.Queues.Triggers[QueueNames.Urgent] = _ => Task.FromResult(true);
+                    _ = new UrgentQueue(b);
                     var row = await b.StoredAsync();
                     var store = b.ControlPlane.Service<ReplicateConfigurationStore>();
                     var turned = PairEvent.Of(PlannedSwitchover.Turned(row.Meta.Configuration!, "b"), "b");

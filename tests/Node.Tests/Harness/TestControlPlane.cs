@@ -136,6 +136,13 @@ internal sealed partial class TestControlPlane : IAsyncDisposable
 
     private async Task ServeAsync(HttpContext http, RequestDelegate function)
     {
+        // Only the test moves channels.
+        if (http.Request.Query.ContainsKey(FailureMessages.Direct))
+        {
+            http.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+            return;
+        }
+
         Interlocked.Increment(ref _requestsInFlight);
         try
         {

@@ -23,6 +23,7 @@ namespace Baton.Gateway.Kafka.Mirror;
 internal sealed partial class ClusterWatch(
     RouteClient nodes,
     RouteTable routes,
+    RouteDoubt doubt,
     Brokers brokers,
     OpenConnections connections,
     IOptions<KafkaSettings> settings,
@@ -67,6 +68,11 @@ internal sealed partial class ClusterWatch(
 
         var began = time.GetTimestamp();
         var polled = await Task.WhenAll(routes.LiveNodes.Select(n => PollAsync(n.Leader!, run.Token)));
+        if (polled.Length > 0 && polled.All(p => p.Silent is not null))
+        {
+            doubt.Raise();
+        }
+
         var responses = polled.Where(p => p.Silent is null).Select(p => p.Health);
         Apply(new ClusterHealth([.. responses], [.. polled.Select(p => p.Silent).OfType<string>()]));
         _wellAt = _failingSince is null && polled.All(p => p is (null, null or { Lag: null })) ? time.GetTimestamp() : null;

@@ -12,8 +12,8 @@ namespace Baton.Storage.Wal.Journals;
 /// in what a takeover reads       is found before the hand-over             a new checkpoint in a new segment replaces it
 /// before that                    this node flushes first                   the successor finds the records in the own log
 /// before that                    the successor reads them first            its replica serves them, or that read fails until the flush
-/// before that                    the successor must flush first            the channel closes until a repair, as after a crash
-/// anywhere                       this node dies, or runs out of time       the same
+/// before that                    the successor must flush first            the channel closes, and gets a new term after the flush
+/// anywhere                       this node dies, or runs out of time       the channel closes until a repair, as after a crash
 /// </code>
 /// </remarks>
 internal sealed class JournalRescue(Journal journal, WalStore store)
