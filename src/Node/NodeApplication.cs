@@ -36,7 +36,7 @@ internal static class NodeApplication
         builder.Services.AddTlsTrust(builder.Configuration);
         builder.Services.AddServerCertificate(builder.Configuration, TlsSetting.Section);
         builder.Services.AddJobs<CertificateCheck>();
-        builder.Services.AddOptionalQueues(builder.Configuration);
+        builder.Services.AddOptionalQueues(builder.Configuration, s => s.GetRequiredService<IOptions<ClusterSettings>>().Value.Secret);
         var id = builder.Configuration[$"{NodeSettings.Section}:{nameof(NodeSettings.Id)}"];
         var cluster = builder.Configuration[$"{ClusterSettings.Section}:{nameof(ClusterSettings.Id)}"];
         var source = new TelemetrySource("baton-node", id, cluster) { StoredLogCategories = [typeof(AuditTrail).FullName!] };

@@ -35,20 +35,21 @@ public sealed class FailureMessages : IDisposable
     private readonly Peer _controlPlane;
     private readonly string _apiPath;
 
-    /// <summary>Sends by <paramref name="queues"/> where there are any.</summary>
+    /// <summary>Sends by <paramref name="queues"/> where there are any. Witness reports need <paramref name="nodeSecret"/>.</summary>
     public FailureMessages(
         IOptions<ControlPlaneSettings> controlPlane,
         Connector connector,
         TimeProvider time,
         IdSource ids,
-        IMessageQueues? queues = null)
+        IMessageQueues? queues = null,
+        string? nodeSecret = null)
     {
         ArgumentNullException.ThrowIfNull(controlPlane);
         ArgumentNullException.ThrowIfNull(connector);
         (_time, _queues, _ids) = (time, queues, ids);
         var options = new ConnectionOptions { ConnectTimeout = CallTimeout, UsesProxy = true, FollowsRedirects = true };
         _client = new PeerClient(connector.CreateHandler(options), time);
-        _controlPlane = _client.ControlPlane(controlPlane.Value);
+        _controlPlane = _client.ControlPlane(controlPlane.Value, nodeSecret);
         _apiPath = controlPlane.Value.ApiPath;
     }
 

@@ -15,9 +15,10 @@ public static class QueueServices
     /// Adds <see cref="FailureMessages"/>, and <see cref="IMessageQueues"/> where there is a connection, which is checked at the start
     /// with all other settings. To be called when <paramref name="configuration"/> has them all.
     /// </summary>
-    public static void AddOptionalQueues(this IServiceCollection services, IConfiguration configuration)
+    public static void AddOptionalQueues(
+        this IServiceCollection services, IConfiguration configuration, Func<IServiceProvider, string>? nodeSecret = null)
     {
-        services.AddSingleton<FailureMessages>();
+        services.AddSingleton(s => ActivatorUtilities.CreateInstance<FailureMessages>(s, nodeSecret is null ? [] : [nodeSecret(s)]));
         if (!MessageQueues.AreGiven(configuration))
         {
             return;

@@ -142,6 +142,8 @@ public sealed class AdvisedCommandTests
 
         await cluster.ExpectAsync($"{command} -c {region}");
 
+        // Nodes learn of a new role with their next heartbeat.
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
         await region.Client.AppendAsync(Channel, "after").WaitAsync(TimeSpan.FromSeconds(15), cluster.Test);
     }
 
