@@ -7,7 +7,7 @@ namespace Baton.Core.Mirror;
 /// </summary>
 public sealed class TimeoutStreak
 {
-    /// <summary>How long a write waits. It is less than a gateway's attempt timeout, so that the client is told the reason.</summary>
+    /// <summary>A write that has waited this long counts as timed out. One with a deadline of its own goes on waiting.</summary>
     public static readonly TimeSpan Wait = TimeSpan.FromMilliseconds(1_500);
 
     /// <summary>A secondary counts as slow until this long after a timeout.</summary>

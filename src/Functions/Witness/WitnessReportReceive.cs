@@ -30,9 +30,15 @@ internal sealed class WitnessReportReceive(ClusterAccess access, IMessageQueues 
             throw new ApiException(ApiErrorCode.InvalidArgument, "'reportedBy' must be the id of a node.");
         }
 
-        await (request.QueryBoolean(FailureMessages.Direct) == true
-            ? witness.RunAsync(client, report.IsRoutine ? null : report.ReportedBy, cancellationToken)
-            : FailureMessages.EnqueueAsync(queues, report, cancellationToken));
+        if (request.QueryBoolean(FailureMessages.Direct) == true)
+        {
+            await witness.RunAsync(client, report.IsRoutine ? null : report.ReportedBy, cancellationToken);
+        }
+        else
+        {
+            await FailureMessages.EnqueueAsync(queues, report, cancellationToken);
+        }
+
         return Results.Json(report, BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
     }
 }

@@ -90,7 +90,8 @@ internal static class StatusEndpoints
         JobProblems jobs,
         OutageProblems outages)
     {
-        List<ServiceProblem> problems = [.. limits.Problems(), .. overload.Problems(), .. jobs.PublicProblems(), .. outages.PublicProblems()];
+        List<ServiceProblem> problems =
+            [.. limits.Problems(), .. overload.Problems(), .. jobs.PublicProblems(), .. outages.PublicProblems()];
         var known = routes.Version >= 0;
         var kafka = broker.Door is null ? null : $"{broker.Host}:{broker.Port}";
         return Results.Json(

@@ -55,7 +55,8 @@ internal sealed class RequestBuffer : IDisposable
     /// <param name="budget">Gives room.</param>
     /// <param name="ct">Ends it.</param>
     /// <exception cref="KafkaFormatException">It is longer than any request, or comes too slowly.</exception>
-    public static async ValueTask<RequestBuffer> ReadAsync(PipeReader input, int length, Limit? limit, BodyBudget budget, CancellationToken ct)
+    public static async ValueTask<RequestBuffer> ReadAsync(
+        PipeReader input, int length, Limit? limit, BodyBudget budget, CancellationToken ct)
     {
         if (length <= 0 || length > (limit?.Max ?? BodyLimits.SmallBytes))
         {
