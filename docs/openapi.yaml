@@ -4894,6 +4894,7 @@ components:
         departure: {$ref: '#/components/schemas/ReplicateDeparture', description: 'With ReplicateViolation to a former source: the
             channel''s position at the forced promotion.'}
         channel: {type: string, description: 'With NotFound for a partition''s path: the channel that the partition has now.'}
+        fix: {type: string, description: 'With the refusal of a force update on a primary: how to promote it all the same.'}
         heldBy: {type: string, format: uri, description: 'With Conflict to a join: the address of the other process that
           has the node''s id.'}
         primary: {type: string}

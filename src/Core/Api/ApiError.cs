@@ -123,6 +123,9 @@ public sealed record ApiError(ApiErrorCode Code, string Detail)
     /// <summary>With <see cref="ApiErrorCode.NotFound"/> for a partition's path: the channel that the partition has now.</summary>
     public string? Channel { get; init; }
 
+    /// <summary>What to do, where programs compare the released <see cref="Detail"/>, which so cannot say it.</summary>
+    public string? Fix { get; init; }
+
     /// <summary>The limit that the request exceeded. Repeating the request unchanged does not help.</summary>
     public Limit? Limit { get; init; }
 
@@ -208,6 +211,9 @@ public sealed record Problem(
     /// <summary>With <c>NotFound</c> for a partition's path: the channel that the partition has now.</summary>
     public string? Channel { get; init; }
 
+    /// <summary>With the refusal of a force update on a primary: how to promote it all the same.</summary>
+    public string? Fix { get; init; }
+
     /// <summary>The name of the limit that the request exceeded.</summary>
     public string? Limit { get; init; }
 
@@ -222,6 +228,7 @@ public sealed record Problem(
             Primary = error.Primary,
             Records = error.Records,
             Channel = error.Channel,
+            Fix = error.Fix,
             Limit = error.LimitName,
         };
     }

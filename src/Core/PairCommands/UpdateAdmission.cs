@@ -91,7 +91,7 @@ public sealed record UpdateAdmission(string ClusterId, ReplicateConfigurationMet
             (ForceUpdateDecision.Refused(var error), { Candidates: [var other] } role) when isEnabled && !isReplaced =>
                 new ForceUpdateDecision.Refused(error with
                 {
-                    Detail = $"{error.Detail}. {CommandRules.TakeBackAdvice(other.ClusterId, role.Witness is not null)}",
+                    Fix = CommandRules.TakeBackAdvice(other.ClusterId, role.Witness is not null),
                 }),
             (ForceUpdateDecision.Proceed, not (Secondary or Replaced) and { Witness: not null }) when !update.IgnoreWitness =>
                 new ForceUpdateDecision.Refused(ApiError.Conflict(

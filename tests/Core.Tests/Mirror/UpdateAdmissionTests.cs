@@ -17,10 +17,10 @@ public sealed class UpdateAdmissionTests
     {
         var error = Assert.IsType<ForceUpdateDecision.Refused>(At(Unwitnessed).Promotion(Promotion, isEnabled: true, null)).Error;
 
-        Assert.Equal(
-            ApiError.InvalidArgument("force_update can only be used on secondary clusters, current cluster is primary. "
-                + "If c2 was promoted in its place and is lost, run `baton promote --take-back` (\"takeBack\": true)."),
-            error);
+        var problem = Problem.From(error);
+        Assert.Equal(400, problem.Status);
+        Assert.Equal("force_update can only be used on secondary clusters, current cluster is primary", problem.Detail);
+        Assert.Equal("If c2 was promoted in its place and is lost, run `baton promote --take-back` (\"takeBack\": true).", problem.Fix);
     }
 
     [Fact]
