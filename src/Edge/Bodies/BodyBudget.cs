@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Fairness;
 using Baton.Core.Limits;
 using Baton.Edge.Limits;
 
@@ -18,30 +17,42 @@ namespace Baton.Edge.Bodies;
 /// Without the last line large bodies that come at the same pace would fill the room with their halves, wait for each other, and all be
 /// refused in the end.
 /// </summary>
-/// <param name="maxBytes">Bytes that the large bodies may take together, and the small ones.</param>
-/// <param name="setting">The setting that says so, for the refusal.</param>
-/// <param name="time">The clock of the wait.</param>
-public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
+public sealed class BodyBudget
 {
     /// <summary>How long a body waits for more room at most.</summary>
     public static readonly TimeSpan Wait = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
-    private readonly FairScheduler<(int Bytes, TaskCompletionSource Granted)> _smallQueue = new();
-    private readonly FairScheduler<(int Bytes, TaskCompletionSource Granted)> _largeQueue = new();
-    private long _lastFlow;
+    private readonly long _maxBytes;
+    private readonly string _setting;
+    private readonly BudgetWaiters _smallWaiters;
+    private readonly BudgetWaiters _largeWaiters;
     private long _smallBytes;
     private long _largeBytes;
     private Waiting? _waiting;
 
+    /// <summary>Creates a budget of which nothing is taken.</summary>
+    /// <param name="maxBytes">Bytes that the large bodies may take together, and the small ones.</param>
+    /// <param name="setting">The setting that says so, for the refusal.</param>
+    /// <param name="time">The clock of the wait.</param>
+    public BodyBudget(long maxBytes, string setting, TimeProvider time)
+    {
+        _maxBytes = maxBytes;
+        _setting = setting;
+        Time = time;
+        Waits = new WaitMeter(time);
+        _smallWaiters = new BudgetWaiters(_lock, TryTake, Waits);
+        _largeWaiters = new BudgetWaiters(_lock, TryTake, Waits);
+    }
+
     /// <summary>The clock of waits for room, and of the bodies that have it.</summary>
-    public TimeProvider Time => time;
+    public TimeProvider Time { get; }
 
     /// <summary>The budget of the large bodies, and that of the small ones.</summary>
-    public Limit Limit => new("request_bytes_in_flight", maxBytes, $"Raise {setting}, or add instances.");
+    public Limit Limit => new("request_bytes_in_flight", _maxBytes, $"Raise {_setting}, or add instances.");
 
     /// <summary>The waits in <see cref="TakeAsync"/>.</summary>
-    public WaitMeter Waits { get; } = new(time);
+    public WaitMeter Waits { get; }
 
     /// <summary>Bytes taken of the fuller of the two.</summary>
     public long UsedBytes => Math.Max(Volatile.Read(ref _smallBytes), Volatile.Read(ref _largeBytes));
@@ -62,7 +73,7 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
     /// Whether a sender that holds so much must leave the rest to others. The bound falls as the budget fills, so that heavy senders never
     /// take all of it (dynamic thresholds; Choudhury and Hahne, 1998). One alone gets four fifths.
     /// </summary>
-    public bool ExceedsShare(long heldBytes) => heldBytes > Math.Max(BodyLimits.SmallBytes, 4 * (maxBytes - UsedBytes));
+    public bool ExceedsShare(long heldBytes) => heldBytes > Math.Max(BodyLimits.SmallBytes, 4 * (_maxBytes - UsedBytes));
 
     /// <summary>Takes the first room of a body, up to <see cref="BodyLimits.SmallBytes"/>; whoever got it gives it back once.</summary>
     /// <param name="bytes">How much.</param>
@@ -72,7 +83,7 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
     {
         lock (_lock)
         {
-            if (_smallBytes + bytes > maxBytes && !anyway)
+            if (_smallBytes + bytes > _maxBytes && !anyway)
             {
                 throw Overloaded();
             }
@@ -87,7 +98,7 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
         lock (_lock)
         {
             ref var taken = ref LargePartOf(bytes) > 0 ? ref _largeBytes : ref _smallBytes;
-            var fits = taken + bytes <= maxBytes;
+            var fits = taken + bytes <= _maxBytes;
             taken += fits ? bytes : 0;
             return fits;
         }
@@ -97,33 +108,9 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
     /// <exception cref="OperationCanceledException">Nothing was taken.</exception>
     public async ValueTask TakeAsync(int bytes, CancellationToken ct)
     {
-        var queue = QueueOf(bytes);
-        TaskCompletionSource granted;
-        long flow;
-        lock (_lock)
+        if (!await WaitersFor(bytes).TakeAsync(bytes, ct))
         {
-            if (queue.Count == 0 && TryTake(bytes))
-            {
-                return;
-            }
-
-            granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            flow = ++_lastFlow;
-            queue.Enqueue((bytes, granted), flow, bytes);
-            Grant(queue);
-        }
-
-        Waits.Enter();
-        await granted.Task.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Waits.Leave();
-        lock (_lock)
-        {
-            if (!granted.Task.IsCompleted)
-            {
-                queue.Remove((bytes, granted), flow, bytes);
-                Grant(queue);
-                throw new OperationCanceledException(ct);
-            }
+            throw new OperationCanceledException(ct);
         }
     }
 
@@ -131,7 +118,7 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
     /// <exception cref="ApiException">429: there was no room in time; the body has what it had.</exception>
     public async ValueTask GrowAsync(int bytes, int larger, CancellationToken ct)
     {
-        using var over = new CancellationTokenSource(Wait, time);
+        using var over = new CancellationTokenSource(Wait, Time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(over.Token, ct);
         while (TryGrow(bytes, larger) is { } waiting)
         {
@@ -161,7 +148,7 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
         {
             _smallBytes -= bytes - LargePartOf(bytes);
             _largeBytes -= LargePartOf(bytes);
-            Grant(QueueOf(bytes));
+            WaitersFor(bytes).Grant();
             if (LargePartOf(bytes) > 0)
             {
                 (waiting, _waiting) = (_waiting, null);
@@ -173,16 +160,7 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
 
     private static int LargePartOf(int bytes) => bytes > BodyLimits.SmallBytes ? bytes : 0;
 
-    private FairScheduler<(int Bytes, TaskCompletionSource Granted)> QueueOf(int bytes) =>
-        LargePartOf(bytes) > 0 ? _largeQueue : _smallQueue;
-
-    private void Grant(FairScheduler<(int Bytes, TaskCompletionSource Granted)> queue)
-    {
-        while (queue.TryPeek(out var next) && TryTake(next.Bytes))
-        {
-            queue.Dequeue().Granted.SetResult();
-        }
-    }
+    private BudgetWaiters WaitersFor(int bytes) => LargePartOf(bytes) > 0 ? _largeWaiters : _smallWaiters;
 
     /// <summary>Null where it has the room; else what it waits for.</summary>
     private Waiting? TryGrow(int bytes, int larger)
@@ -190,11 +168,11 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
         var held = LargePartOf(bytes);
         lock (_lock)
         {
-            if (_largeBytes - held + larger <= maxBytes)
+            if (_largeBytes - held + larger <= _maxBytes)
             {
                 _smallBytes -= bytes - held;
                 _largeBytes += larger - held;
-                Grant(_smallQueue);
+                _smallWaiters.Grant();
                 return null;
             }
 
@@ -212,7 +190,7 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
     /// <summary>The 429 for a body that found no room.</summary>
     public ApiException Overloaded() => new(
         ApiErrorCode.Overloaded,
-        $"the bodies of the requests in flight have reached the limit of {maxBytes} bytes ({setting})")
+        $"the bodies of the requests in flight have reached the limit of {_maxBytes} bytes ({_setting})")
     {
         RetryAfterSeconds = 1,
     };

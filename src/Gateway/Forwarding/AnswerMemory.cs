@@ -1,4 +1,3 @@
-using Baton.Core.Fairness;
 using Baton.Core.Limits;
 using Baton.Edge.Limits;
 
@@ -8,28 +7,35 @@ namespace Baton.Gateway.Forwarding;
 /// Bounds the memory of the node responses in flight. A response to an HTTP client that finds no room is streamed. A Kafka fetch cannot be
 /// streamed, so a batch that exceeds its share waits for room. Small batches overtake large ones, but not for ever.
 /// </summary>
-internal sealed class AnswerMemory(long maxBytes, TimeProvider time)
+internal sealed class AnswerMemory
 {
     /// <summary>With a smaller share, a consumer that is behind spends its time on round trips.</summary>
     private const int UsefulShareBytes = 256 * 1024;
 
     private readonly Lock _lock = new();
-    private readonly FairScheduler<(int Bytes, TaskCompletionSource Granted)> _waiting = new();
-    private long _waits;
+    private readonly long _maxBytes;
+    private readonly BudgetWaiters _waiters;
     private long _takenBytes;
     private bool _hasCutRead;
 
-    public Limit Limit { get; } = new(
+    public AnswerMemory(long maxBytes, TimeProvider time)
+    {
+        _maxBytes = maxBytes;
+        Waits = new WaitMeter(time);
+        _waiters = new BudgetWaiters(_lock, TryTakeForBatch, Waits);
+    }
+
+    public Limit Limit => new(
         "response_bytes_in_flight",
-        Math.Max(1, maxBytes),
+        Math.Max(1, _maxBytes),
         "Look for consumers that read slowly. Add gateways, or raise their memory and Gateway:MaxAnswerBytesInFlight.");
 
-    public WaitMeter Waits { get; } = new(time);
+    public WaitMeter Waits { get; }
 
     public long TakenBytes => Volatile.Read(ref _takenBytes);
 
     /// <summary>Half is taken. A fetch then does not hold records to wait for more.</summary>
-    public bool IsScarce => TakenBytes > maxBytes / 2;
+    public bool IsScarce => TakenBytes > _maxBytes / 2;
 
     /// <summary>A sixteenth of what is free, so that slow consumers make the responses of others smaller instead of late.</summary>
     public long ShareBytes
@@ -38,7 +44,7 @@ internal sealed class AnswerMemory(long maxBytes, TimeProvider time)
         {
             lock (_lock)
             {
-                return _waiting.Count == 0 ? (maxBytes - _takenBytes) / 16 : 0;
+                return _waiters.IsEmpty ? (_maxBytes - _takenBytes) / 16 : 0;
             }
         }
     }
@@ -50,7 +56,7 @@ internal sealed class AnswerMemory(long maxBytes, TimeProvider time)
         {
             lock (_lock)
             {
-                return _waiting.Count > 0 || _hasCutRead;
+                return !_waiters.IsEmpty || _hasCutRead;
             }
         }
     }
@@ -85,7 +91,7 @@ internal sealed class AnswerMemory(long maxBytes, TimeProvider time)
     {
         lock (_lock)
         {
-            var fits = _waiting.Count == 0 && _takenBytes + bytes <= maxBytes / 2;
+            var fits = _waiters.IsEmpty && _takenBytes + bytes <= _maxBytes / 2;
             _takenBytes += fits ? bytes : 0;
             return fits;
         }
@@ -104,30 +110,7 @@ internal sealed class AnswerMemory(long maxBytes, TimeProvider time)
     /// Waits for room and takes <paramref name="bytes"/>; false where <paramref name="giveUp"/> came first. More than the whole budget is
     /// granted when nothing else is taken, so that every batch can be read.
     /// </summary>
-    public async Task<bool> TakeAsync(int bytes, CancellationToken giveUp)
-    {
-        var granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var flow = Interlocked.Increment(ref _waits);
-        lock (_lock)
-        {
-            _waiting.Enqueue((bytes, granted), flow, bytes);
-            Grant();
-        }
-
-        Waits.Enter();
-        await granted.Task.WaitAsync(giveUp).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Waits.Leave();
-        lock (_lock)
-        {
-            if (!granted.Task.IsCompleted)
-            {
-                _waiting.Remove((bytes, granted), flow, bytes);
-                Grant();
-            }
-
-            return granted.Task.IsCompleted;
-        }
-    }
+    public Task<bool> TakeAsync(int bytes, CancellationToken giveUp) => _waiters.TakeAsync(bytes, giveUp).AsTask();
 
     /// <summary>Gives back what was taken. A negative number counts what was used beyond that.</summary>
     public void GiveBack(int bytes)
@@ -137,19 +120,16 @@ internal sealed class AnswerMemory(long maxBytes, TimeProvider time)
             lock (_lock)
             {
                 _takenBytes -= bytes;
-                Grant();
+                _waiters.Grant();
                 _hasCutRead &= !HasUsefulShare;
             }
         }
     }
 
-    private void Grant()
+    private bool TryTakeForBatch(int bytes)
     {
-        while (_waiting.TryPeek(out var next) && (_takenBytes == 0 || _takenBytes + next.Bytes <= maxBytes))
-        {
-            var (bytes, granted) = _waiting.Dequeue();
-            _takenBytes += bytes;
-            granted.SetResult();
-        }
+        var fits = _takenBytes == 0 || _takenBytes + bytes <= _maxBytes;
+        _takenBytes += fits ? bytes : 0;
+        return fits;
     }
 }
