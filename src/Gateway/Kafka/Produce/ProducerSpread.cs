@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Metadata;
@@ -26,10 +27,9 @@ internal sealed class ProducerSpread(
     /// <summary>All are forgotten at this number. A producer's next batches bring it back.</summary>
     private const int MaxProducers = 10_000;
 
-    private readonly Lock _gate = new();
-
     /// <summary>The first partitions of each producer. No single connection shows them, once the producer is spread.</summary>
-    private readonly Dictionary<long, HashSet<string>> _channels = [];
+    /// <remarks>Every batch of a small producer reads it, so an entry is replaced and never changed, and reading takes no lock.</remarks>
+    private readonly ConcurrentDictionary<long, string[]> _channels = new();
 
     /// <summary>Takes note of a batch that has arrived. True if it was rejected, and has its response.</summary>
     public bool TryRedirect(SpreadState state, PartitionQueue queue, QueuedBatch batch, KafkaCall call)
@@ -66,21 +66,23 @@ internal sealed class ProducerSpread(
 
     private bool HasManyPartitions(long producerId, KnownPartition partition)
     {
-        lock (_gate)
+        if (!_channels.TryGetValue(producerId, out var channels) && _channels.Count >= MaxProducers)
         {
-            if (_channels.Count >= MaxProducers)
-            {
-                _channels.Clear();
-            }
-
-            var channels = _channels.GetValueOrDefault(producerId) ?? (_channels[producerId] = new(StringComparer.Ordinal));
-            if (channels.Count < ManyPartitions)
-            {
-                channels.Add(partition.Channel);
-            }
-
-            return channels.Count == ManyPartitions;
+            _channels.Clear();
         }
+
+        if (channels is null || ShouldAdd(channels, partition.Channel))
+        {
+            channels = _channels.AddOrUpdate(
+                producerId,
+                static (_, channel) => [channel],
+                static (_, known, channel) => ShouldAdd(known, channel) ? [.. known, channel] : known,
+                partition.Channel);
+        }
+
+        return channels.Length == ManyPartitions;
+
+        static bool ShouldAdd(string[] known, string channel) => known.Length < ManyPartitions && Array.IndexOf(known, channel) < 0;
     }
 }
 
