@@ -92,4 +92,21 @@ public sealed class FairnessTests
 
         Assert.Equal(Enumerable.Repeat(KafkaError.RequestTimedOut, timeouts), errors);
     });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(500)]
+    public Task Many_lookups_by_time_do_not_lengthen_the_wait_for_an_unavailable_partition(int failing) => KafkaScenario.RunAsync(async s =>
+    {
+        await s.CreateTopicAsync("t", 2);
+        Tap.Rewrite<OffsetsAnswer>(s.Node, "POST /channels/offsets", (_, found) =>
+            new([.. found.Channels.Select(c => c.Channel == "t-0" ? c : new(c.Channel, ApiErrorCode.Unavailable))]));
+        ListOffsetsPartition[] all = [.. Enumerable.Range(0, 1_000).Select(n => new ListOffsetsPartition(n < failing ? 1 : 0, -1, n))];
+        var began = s.Cluster.Now;
+
+        var errors = await s.Client.ErrorsAsync(new ListOffsetsRequest(-1, 0, [new("t", all)]));
+
+        Assert.Equal([KafkaError.RequestTimedOut], errors.Distinct());
+        Assert.InRange((s.Cluster.Now - began).TotalSeconds, 4, 5);
+    });
 }

@@ -15,7 +15,7 @@ internal sealed class ChannelReads(
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>A lookup by time reads the log. Each extends the timeouts, or many would never finish.</summary>
+    /// <summary>A lookup by time reads the log. Each that a leader works on extends the timeouts, or many would never finish.</summary>
     private static readonly TimeSpan TimePerLookup = TimeSpan.FromMilliseconds(25);
 
     /// <summary>How long the route of a new channel is waited for.</summary>
@@ -109,7 +109,7 @@ internal sealed class ChannelReads(
                     timeout = ForwardedRequest.MaxTimeout;
                 }
 
-                left = Left(progressedAt, timeout + ReadTimeOf(wanted));
+                left = Left(progressedAt, timeout + ReadTimeOf(wanted.Where((_, i) => IsSlow(found[i]))));
                 if (Array.TrueForAll(found, IsResult) || left == TimeSpan.Zero)
                 {
                     return found;
