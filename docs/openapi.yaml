@@ -3847,6 +3847,7 @@ components:
         name: {type: string}
         type: {type: string, description: '`consumer` for a group of the consumer protocol (KIP-848); absent for a classic group.'}
         assignor: {type: string, description: The server-side assignor of such a group.}
+        isLive: {type: boolean, description: 'With `live=true`: false if no coordinator served the read, so this is what was stored.'}
     GrowTopic:
       description: Adds partitions to a topic.
       type: object

@@ -56,6 +56,7 @@ internal static class GroupsCommand
         {
             Print(asked.Output, groups);
             lag.Print(asked.Output);
+            NoteStoredState(asked.Output, groups);
         });
         return ExitCode.Clean;
     }
@@ -71,8 +72,17 @@ internal static class GroupsCommand
             Print(asked.Output, group);
             offsets.Print(asked.Output);
             lag.Print(asked.Output);
+            NoteStoredState(asked.Output, [group]);
         });
         return ExitCode.Clean;
+    }
+
+    private static void NoteStoredState(Output output, IEnumerable<GroupView> groups)
+    {
+        if (groups.Any(group => group.IsLive == false))
+        {
+            output.Line("State and members are as last stored: no coordinator serves groups here now. In a pair, ask the primary.");
+        }
     }
 
     // The API has only the classic protocol's states, since earlier releases cannot read others.

@@ -139,6 +139,9 @@ public sealed record GroupView(
 
     /// <summary>The server-side assignor of such a group.</summary>
     public string? Assignor { get; init; }
+
+    /// <summary>With <c>live=true</c>: false if no coordinator served the read, so this is what was stored. 0.6.0 leaves it out.</summary>
+    public bool? IsLive { get; init; }
 }
 
 /// <summary>Where a group goes on reading a partition.</summary>

@@ -78,6 +78,22 @@ public sealed class GroupCommandTests
     });
 
     [Fact]
+    public Task A_state_that_no_coordinator_has_given_is_marked_as_stored() => TestCluster.RunAsync(Pair.Plan, async cluster =>
+    {
+        await cluster.Operator.InsistAsync("topics create Orders -c a");
+        await CommitAsync(cluster, 0);
+        await cluster.Pair.AttachAsync();
+
+        foreach (var command in (string[])["groups", "groups Billing"])
+        {
+            await cluster.ExpectEventuallyAsync($"{command} -c b", 0, "as last stored");
+            Assert.DoesNotContain("as last stored", await cluster.ExpectAsync($"{command} -c a"), StringComparison.Ordinal);
+        }
+
+        Assert.False((bool?)JsonNode.Parse(await cluster.ExpectAsync("groups Billing -c b --json"))!["isLive"]);
+    });
+
+    [Fact]
     public Task Offset_end_and_lag_agree_although_clients_go_on_between_the_reads() => RunAsync(async cluster =>
     {
         await CommitAsync(cluster, 4);

@@ -77,21 +77,32 @@ internal static class MetadataEndpoints
         {
             var page = PageAsked.Of(context.Request.Query);
             return drain.AnswerAsync(context, ct => reader.ReadAsync(
-                context.Request, (state, answer) => list(Shown(context, state, null), page, context.UserOf().RightsIn(state), answer), ct));
+                context.Request,
+                (state, answer) => Show(context, state, null, shown => list(shown, page, context.UserOf().RightsIn(state), answer)),
+                ct));
         }).Takes(Caller.Client).TakesQuery(["after", "max", .. filters ?? [], .. options]);
         routes.MapGet($"/metadata/{what}/{{id}}", (string id, HttpContext context, MetadataReader reader, Drain drain) =>
             drain.AnswerAsync(context, ct => reader.ReadAsync(
                 context.Request,
-                (state, answer) => one(Shown(context, state, id), id, context.UserOf().RightsIn(state), answer)
-                    ?? throw new ApiException(ApiErrorCode.NotFound, $"there is no {what[..^1]} {Names.Shown(id)}"),
+                (state, answer) => Show(context, state, id, shown => one(shown, id, context.UserOf().RightsIn(state), answer)
+                    ?? throw new ApiException(ApiErrorCode.NotFound, $"there is no {what[..^1]} {Names.Shown(id)}")),
                 ct))).Takes(Caller.Client).TakesQuery(options);
 
-        MetadataState Shown(HttpContext context, MetadataState state, string? groupId) =>
-            hasLiveState && QueryFlag.Read(context.Request.Query, "live")
-            && context.RequestServices.GetRequiredService<Coordinators>().Current is { } coordinator
+        MetadataAnswer Show(HttpContext context, MetadataState state, string? groupId, Func<MetadataState, MetadataAnswer> view) =>
+            hasLiveState && QueryFlag.Read(context.Request.Query, "live") ? ShowLive(context, state, groupId, view) : view(state);
+    }
+
+    private static MetadataAnswer ShowLive(
+        HttpContext context, MetadataState state, string? groupId, Func<MetadataState, MetadataAnswer> view)
+    {
+        var live = context.RequestServices.GetRequiredService<Coordinators>().Current is { } coordinator
             && coordinator.Store.CheckRole() is null
                 ? coordinator.ClassicGroups.WithLiveGroups(state, groupId)
-                : state;
+                : null;
+        var response = view(live ?? state);
+        return response with { Groups = response.Groups?.Select(Mark).ToList(), Group = response.Group is { } one ? Mark(one) : null };
+
+        GroupView Mark(GroupView group) => group with { IsLive = live is not null };
     }
 
     private static Task<IResult> ListDeletedAsync(HttpContext context, MetadataReader reader, DeletedTopics deleted, Drain drain) =>
