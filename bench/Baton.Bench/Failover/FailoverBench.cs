@@ -60,6 +60,7 @@ internal static class FailoverBench
             conditions.Pace, conditions.Policy, conditions.Profile, conditions.AsDeployed,
         };
         command.Validators.Add(given => RefuseUnused(given, only, age, [firstAge, stops, secondKills], conditions));
+        command.Validators.Add(given => RefuseNoKills(given, only, kills));
         command.Validators.Add(given =>
         {
             if (IsGiven(given, stops) && !IsGiven(given, conditions.Profile) && !IsGiven(given, conditions.AsDeployed))
@@ -101,11 +102,24 @@ internal static class FailoverBench
 
     private static bool IsGiven(CommandResult given, Option option) => given.GetResult(option) is { Implicit: false };
 
+    private static string? Text(CommandResult given, Option option) => given.GetResult(option)?.Tokens is [var token] ? token.Value : null;
+
+    private static bool IsZero(CommandResult given, Option option) => int.TryParse(Text(given, option), out var number) && number == 0;
+
+    private static void RefuseNoKills(CommandResult given, Option only, Option kills)
+    {
+        if (IsZero(given, kills) && Text(given, only) is not (FailoverRun.OnlyAged or FailoverRun.OnlyPartitions))
+        {
+            given.AddError(
+                "--kills 0 leaves a part of this run without rounds: "
+                + $"give at least 1, or use --only {FailoverRun.OnlyAged} or --only {FailoverRun.OnlyPartitions}.");
+        }
+    }
+
     private static void RefuseUnused(
         CommandResult given, Option<string?> only, Option<int> age, Option[] aged, ConditionsOptions conditions)
     {
-        string? Text(Option option) => given.GetResult(option)?.Tokens is [var token] ? token.Value : null;
-        Option[] unused = Text(only) switch
+        Option[] unused = Text(given, only) switch
         {
             null or FailoverRun.OnlyAged => [],
             FailoverRun.OnlyStandIns => [age, .. aged, conditions.Pace, conditions.Policy, conditions.AsDeployed],
@@ -113,10 +127,10 @@ internal static class FailoverBench
         };
         foreach (var option in unused.Where(o => IsGiven(given, o)))
         {
-            given.AddError($"{option.Name} has no effect with --only {Text(only)}: leave one of them out.");
+            given.AddError($"{option.Name} has no effect with --only {Text(given, only)}: leave one of them out.");
         }
 
-        if (Text(only) == FailoverRun.OnlyAged && int.TryParse(Text(age), out var seconds) && seconds == 0)
+        if (Text(given, only) == FailoverRun.OnlyAged && IsZero(given, age))
         {
             given.AddError($"--age 0 skips the part that --only {FailoverRun.OnlyAged} selects: give at least 1.");
         }

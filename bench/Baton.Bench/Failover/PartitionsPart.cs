@@ -51,8 +51,12 @@ internal sealed class PartitionsPart(LocalMachine machine, FailoverRun run, Budg
             await using var etcd = run.Etcd is { } program
                 ? await EtcdOutages.StartAsync(program, Path.Combine(run.Folder, "etcd"), EtcdWriters, run.Seed, EtcdLongestPauseMs, ct)
                 : null;
-            var kill = new Fault("SIGKILL", run.Kills, cluster.KillNodeAsync, node => cluster.StartNodeAsync(node, ct));
-            await CompareAsync(kill, LeaderFault.Kill, topic, producer, etcd);
+            if (run.Kills > 0)
+            {
+                var kill = new Fault("SIGKILL", run.Kills, cluster.KillNodeAsync, node => cluster.StartNodeAsync(node, ct));
+                await CompareAsync(kill, LeaderFault.Kill, topic, producer, etcd);
+            }
+
             if (run.Freezes > 0)
             {
                 var freeze = new Fault("SIGSTOP", run.Freezes, n => cluster.FreezeNodeAsync(n, ct), n => cluster.ThawNodeAsync(n, ct));
