@@ -188,6 +188,7 @@ internal sealed class BatchSender(
     {
         var pipeline = queue.Pipeline!;
         using var tracked = monitor.Track(pipeline.Leader.NodeId);
+        var began = time.GetTimestamp();
 
         // The node of a copy writes nothing for clients. If it is silent, the next check sends the client to the primary.
         var outcome = await pipeline.OutcomeAsync(batch.Sent!, redirects.IsCopy(queue.Topic) ? CheckEvery : LeftFor(batch));
@@ -200,8 +201,7 @@ internal sealed class BatchSender(
 
         if (outcome.Setback is { } setback)
         {
-            var since = batch.Refusal is { } earlier && earlier.Term >= pipeline.Leader.Term ? earlier.Since : time.GetTimestamp();
-            batch.Refusal = new Refusal(since, pipeline.Leader.Term, setback.Detail);
+            batch.Refusal = RefusalAfter(batch.Refusal, setback, pipeline.Leader, began);
             batch.MayBeWritten |= setback.Reason.MayBeDone();
         }
 
@@ -209,6 +209,21 @@ internal sealed class BatchSender(
         attempts.Record(outcome.Setback, pipeline.Leader, pipeline.Destination);
         queue.Rewind();
         return outcome;
+    }
+
+    /// <summary>Each term has its own hold. An attempt uses that up only if the leader has refused it, or was silent throughout.</summary>
+    private Refusal RefusalAfter(Refusal? earlier, Setback setback, RouteEntry leader, long attemptBegan)
+    {
+        var now = time.GetTimestamp();
+        if (earlier is null || earlier.Term < leader.Term)
+        {
+            return new Refusal(now, leader.Term, setback.Detail);
+        }
+
+        var namesSuccessor = setback.Hint?.Term > leader.Term;
+        var isRefused = !namesSuccessor && setback.Reason is RetryReason.Unavailable or RetryReason.NotLeader;
+        var counts = isRefused || monitor.IsSilent(leader.NodeId, time.GetElapsedTime(attemptBegan, now));
+        return new Refusal(counts ? earlier.Since : earlier.Since + (now - attemptBegan), leader.Term, setback.Detail);
     }
 
     // The topic was deleted or replaced, or is still being created: a partition is in the metadata before it has a channel.

@@ -7,7 +7,7 @@ using Baton.Kafka.Records;
 namespace Baton.Gateway.Kafka.Produce;
 
 /// <summary>A partition has no leader, or one that is unreachable or refuses writes.</summary>
-/// <param name="Since">When a batch first met that in this term, as a timestamp.</param>
+/// <param name="Since">When a batch first met that in this term, as a timestamp, plus the time for which the leader has had it.</param>
 /// <param name="Term">The leader's term; 0 if the batch has found none.</param>
 /// <param name="Detail">The last reason, for the client.</param>
 internal sealed record Refusal(long Since, long Term, string Detail);

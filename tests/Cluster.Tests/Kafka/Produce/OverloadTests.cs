@@ -65,6 +65,29 @@ public sealed class OverloadTests
             Assert.Equal([0, 1], await s.WrittenAsync());
         });
 
+    [Theory]
+    [InlineData("reset")]
+    [InlineData("killed")]
+    [InlineData("frozen")]
+    public Task A_wait_at_a_leader_that_first_refused_the_batch_does_not_use_up_the_hold(string fault) =>
+        KafkaScenario.RunAsync(KafkaScenario.Smallest with { Nodes = 2 }, async s =>
+        {
+            await s.CreateTopicAsync("t");
+            var leader = await s.Http.LeaderAsync("t-0");
+            var held = leader.HoldResponses(new TaskCompletionSource().Task);
+            var refusals = 1;
+            LinkTap.Batches(leader, (_, node) => refusals-- > 0 ? throw new ApiException(ApiErrorCode.Unavailable, "not yet") : node());
+            var write = s.Client.WriteAsync(Plain(0));
+            await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(21));
+            held.Remove();
+
+            Action fail = fault switch { "reset" => leader.Links.Reset, "killed" => leader.KillForNow, _ => () => leader.Pause(Slow) };
+            fail();
+
+            Assert.Equal(None, (await write).Error);
+            Assert.Equal([0], await s.WrittenAsync());
+        });
+
     [Fact]
     public Task A_full_leader_is_retried_until_the_deadline() => KafkaScenario.RunAsync(async s =>
     {
