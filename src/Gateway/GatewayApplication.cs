@@ -162,8 +162,11 @@ internal static partial class GatewayApplication
         limits.Track(held.Limit, () => held.Now);
 
         var overload = services.GetRequiredService<OverloadMonitor>();
-        services.GetRequiredService<ProduceAdmission>().ReportTo(overload);
-        overload.Track(bodies.Limit, "requests wait for memory", () => bodies.UsedBytes, bodies.Waits);
+        var admission = services.GetRequiredService<ProduceAdmission>();
+        admission.ReportTo(overload);
+
+        // Requests keep their memory while they wait for admission.
+        overload.Track(bodies.Limit, "requests wait for memory", () => bodies.UsedBytes, bodies.Waits, admission.IsFilledByOutage);
         var responses = services.GetRequiredService<AnswerMemory>();
         overload.Track(responses.Limit, "fetches wait for memory", () => responses.TakenBytes, responses.Waits);
     }

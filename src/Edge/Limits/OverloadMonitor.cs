@@ -38,14 +38,26 @@ public sealed class OverloadMonitor : IProblemSource
     /// <param name="symptom">Who waits for what, as in "requests wait for memory".</param>
     /// <param name="used">Is read at each scrape.</param>
     /// <param name="waits">The budget's owner tells it of every wait.</param>
-    public void Track(Limit limit, string symptom, Func<long> used, WaitMeter waits) => _budgets.Enqueue(new(limit, symptom, used, waits));
+    /// <param name="isFilledByOutage">Whether writes to unavailable partitions fill it. More capacity is then no remedy.</param>
+    public void Track(Limit limit, string symptom, Func<long> used, WaitMeter waits, Func<bool>? isFilledByOutage = null) =>
+        _budgets.Enqueue(new(limit, symptom, used, waits, isFilledByOutage));
 
     /// <inheritdoc/>
-    public IEnumerable<ServiceProblem> Problems() => _budgets.Where(b => b.Waits.Ratio >= OverloadedFrom).Select(b => new ServiceProblem(
-        ServiceProblem.Overloaded,
-        b.Limit.Name,
-        FormattableString.Invariant($"{_process} is overloaded: {b.Symptom} ({b.Limit.Name} is limited to {b.Limit.Max:N0})."),
-        b.Limit.Fix));
+    public IEnumerable<ServiceProblem> Problems() => _budgets
+        .Where(b => b.Waits.Ratio >= OverloadedFrom)
+        .Select(b => b.IsFilledByOutage?.Invoke() == true ? Outage(b.Limit) : Overload(b.Limit, b.Symptom));
 
-    private sealed record Budget(Limit Limit, string Symptom, Func<long> Used, WaitMeter Waits);
+    private ServiceProblem Overload(Limit limit, string symptom) => new(
+        ServiceProblem.Overloaded,
+        limit.Name,
+        FormattableString.Invariant($"{_process} is overloaded: {symptom} ({limit.Name} is limited to {limit.Max:N0})."),
+        limit.Fix);
+
+    private ServiceProblem Outage(Limit limit) => new(
+        ServiceProblem.Limit,
+        limit.Name,
+        $"{_process} makes clients wait: writes to unavailable partitions fill {limit.Name}.",
+        "Restore those partitions' leaders, or the gateway's network path to them. More capacity does not help.");
+
+    private sealed record Budget(Limit Limit, string Symptom, Func<long> Used, WaitMeter Waits, Func<bool>? IsFilledByOutage);
 }

@@ -33,14 +33,18 @@ internal sealed class PartitionOutages(
 
     /// <summary>When the outage of the queue's partition was recorded, as a timestamp; null if it has none.</summary>
     public long? Since(PartitionQueue queue) =>
-        outages.IsEmpty || redirects.IsCopy(queue.Topic) ? null : outages.Since(OutageKind.Writes, NameOf(queue));
+        outages.IsEmpty || redirects.IsCopy(queue.Topic) ? null : outages.Since(OutageKind.Writes, NameOf(queue.Topic, queue.Partition));
+
+    /// <summary>Whether a partition has a recorded outage, or no leader that this gateway reaches.</summary>
+    public bool IsUnavailable(string topic, int partition) =>
+        outages.Since(OutageKind.Writes, NameOf(topic, partition)) is not null || !HasReachableLeader(topic, partition);
 
     /// <summary>Records an outage of the queue's partition.</summary>
     public void Begin(PartitionQueue queue)
     {
         if (!redirects.IsCopy(queue.Topic))
         {
-            outages.Begin(OutageKind.Writes, NameOf(queue), ct => IsOverAsync(queue.Topic, queue.Partition, ct));
+            outages.Begin(OutageKind.Writes, NameOf(queue.Topic, queue.Partition), ct => IsOverAsync(queue.Topic, queue.Partition, ct));
         }
     }
 
@@ -54,13 +58,13 @@ internal sealed class PartitionOutages(
         write.Queue != queue
         && time.GetElapsedTime(write.Arrived) < UsedFor
         && write.Queue.Oldest?.Refusal is null
-        && HasReachableLeader(write.Queue)
-        && (write.Arrived > since || !HasReachableLeader(queue)));
+        && HasReachableLeader(write.Queue.Topic, write.Queue.Partition)
+        && (write.Arrived > since || !HasReachableLeader(queue.Topic, queue.Partition)));
 
-    private static string NameOf(PartitionQueue queue) => $"{queue.Topic}-{queue.Partition}";
+    private static string NameOf(string topic, int partition) => $"{topic}-{partition}";
 
-    private bool HasReachableLeader(PartitionQueue queue) =>
-        topics.Cached(queue.Topic)?.Find(queue.Partition) is { } known
+    private bool HasReachableLeader(string topic, int partition) =>
+        topics.Cached(topic)?.Find(partition) is { } known
         && routes.Find(known.Channel)?.Leader is { } leader
         && nodes.Links.Reaches(NodeConnections.PeerOf(leader));
 

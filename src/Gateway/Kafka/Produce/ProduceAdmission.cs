@@ -18,7 +18,7 @@ namespace Baton.Gateway.Kafka.Produce;
 /// outlasts a timeout  ends the connection   gets REQUEST_TIMED_OUT, and nothing of it is sent
 /// </code>
 /// </remarks>
-internal sealed class ProduceAdmission(IOptions<KafkaSettings> settings, TimeProvider time)
+internal sealed class ProduceAdmission(PartitionOutages outages, IOptions<KafkaSettings> settings, TimeProvider time)
 {
     private const string FewerBatches =
         "Raise the producers' linger.ms, so that they send fewer and larger batches. If the gateways' CPU is busy, add gateways; "
@@ -30,6 +30,7 @@ internal sealed class ProduceAdmission(IOptions<KafkaSettings> settings, TimePro
 
     private readonly Lock _lock = new();
     private readonly AdmissionQueue<Ticket> _queue = new(new(settings.Value.MaxBatchesInFlight, settings.Value.MaxBatchBytesInFlight));
+    private readonly HashSet<Ticket> _admitted = [];
     private readonly WaitMeter _batchWaits = new(time);
     private readonly WaitMeter _byteWaits = new(time);
 
@@ -40,12 +41,29 @@ internal sealed class ProduceAdmission(IOptions<KafkaSettings> settings, TimePro
             new Limit("batches_in_flight", settings.Value.MaxBatchesInFlight, FewerBatches),
             "producers wait, because they send more batches than the cluster writes",
             () => _queue.InFlight.Batches,
-            _batchWaits);
+            _batchWaits,
+            IsFilledByOutage);
         monitor.Track(
             new Limit("batch_bytes_in_flight", settings.Value.MaxBatchBytesInFlight, FewerBytes),
             "producers wait, because they send more bytes than the cluster writes",
             () => _queue.InFlight.Bytes,
-            _byteWaits);
+            _byteWaits,
+            IsFilledByOutage);
+    }
+
+    /// <summary>Whether requests with a batch for an unavailable partition hold more than half of either budget.</summary>
+    public bool IsFilledByOutage()
+    {
+        List<Ticket> admitted;
+        lock (_lock)
+        {
+            admitted = [.. _admitted];
+        }
+
+        var held = admitted.FindAll(
+            ticket => ticket.Request.Topics.Any(t => t.Partitions.Any(p => outages.IsUnavailable(t.Name, p.Index))));
+        return held.Sum(ticket => ticket.Cost.Batches) > settings.Value.MaxBatchesInFlight / 2
+            || held.Sum(ticket => ticket.Cost.Bytes) > settings.Value.MaxBatchBytesInFlight / 2;
     }
 
     /// <summary>Waits until the request may start, and sets its <see cref="KafkaCall.ProduceTimeout"/>.</summary>
@@ -85,7 +103,7 @@ internal sealed class ProduceAdmission(IOptions<KafkaSettings> settings, TimePro
     private Ticket TicketFor(ProduceRequest request)
     {
         var cost = new WriteCost(Math.Max(1, request.Topics.Sum(topic => topic.Partitions.Count)), request.Topics.Sum(BytesOf));
-        return new Ticket(this, request.Topics.MaxBy(BytesOf)?.Name ?? "", cost);
+        return new Ticket(this, request, request.Topics.MaxBy(BytesOf)?.Name ?? "", cost);
 
         static long BytesOf(ProduceTopic topic) => topic.Partitions.Sum(partition => partition.Records?.Length ?? 0L);
     }
@@ -110,7 +128,7 @@ internal sealed class ProduceAdmission(IOptions<KafkaSettings> settings, TimePro
     {
         lock (_lock)
         {
-            if (ticket.Admitted.Task.IsCompleted)
+            if (_admitted.Remove(ticket))
             {
                 _queue.Release(ticket.Topic, ticket.Cost);
                 AdmitWaiting();
@@ -126,12 +144,15 @@ internal sealed class ProduceAdmission(IOptions<KafkaSettings> settings, TimePro
     {
         while (_queue.TryAdmit(out var next))
         {
+            _admitted.Add(next);
             next.Admitted.SetResult();
         }
     }
 
-    private sealed class Ticket(ProduceAdmission admission, string topic, WriteCost cost) : IDisposable
+    private sealed class Ticket(ProduceAdmission admission, ProduceRequest request, string topic, WriteCost cost) : IDisposable
     {
+        public ProduceRequest Request => request;
+
         public string Topic => topic;
 
         public WriteCost Cost => cost;

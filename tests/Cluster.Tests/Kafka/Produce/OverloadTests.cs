@@ -4,6 +4,7 @@ using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
+using Baton.Edge.Limits;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Hosting.Status;
@@ -141,6 +142,23 @@ public sealed class OverloadTests
             Assert.Equal(Enumerable.Range(0, 12), (await bulk).Select(written => (int)written.BaseOffset));
             await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(6));
             Assert.DoesNotContain("overloaded", await StatusAsync(s), StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public Task A_budget_that_is_filled_by_batches_for_a_dead_leader_is_not_called_overload() =>
+        KafkaScenario.RunAsync(["Kafka:MaxBatchesInFlight=4"], async s =>
+        {
+            await s.CreateTopicAsync("t");
+            await s.Client.WriteAsync(Plain(0));
+            s.Node.Kill(TimeSpan.FromSeconds(5));
+            var writes = Task.WhenAll(Enumerable.Range(1, 8).Select(n => s.Client.WriteAsync(Plain(n))));
+            await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(3));
+
+            var problem = Assert.Single(s.Gateway.Service<OverloadMonitor>().Problems());
+
+            Assert.Equal("limit", problem.Kind);
+            Assert.EndsWith("writes to unavailable partitions fill batches_in_flight.", problem.Cause, StringComparison.Ordinal);
+            Assert.All(await writes, written => Assert.Equal(None, written.Error));
         });
 
     [Fact]
