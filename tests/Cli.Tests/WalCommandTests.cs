@@ -5,6 +5,7 @@ using Baton.Core.Wal;
 using Baton.Kafka.Records;
 using Baton.Storage;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Cli.Tests;

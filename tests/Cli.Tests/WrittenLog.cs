@@ -3,6 +3,9 @@ using Azure.Storage.Blobs.Specialized;
 using Baton.Core.Wal;
 using Baton.Storage;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Verification;
+using Baton.Storage.Wal.Writers;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Cli.Tests;

@@ -2,7 +2,7 @@ using Azure.Core;
 using Azure.Data.Tables;
 using Azure.Storage.Blobs;
 using Baton.DevHost.Azurite;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
 
 namespace Baton.Storage.Tests;
 

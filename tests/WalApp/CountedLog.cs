@@ -1,6 +1,8 @@
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Takeover;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.WalApp;
 
@@ -24,7 +26,8 @@ public sealed class CountedLog
         };
         var writer = await journal.OpenAsync(channel, term, replay);
         log.Writer = writer;
-        _ = writer.ProvideState(log.CaptureAsync);
+        writer.OfferState(log.CaptureAsync);
+        _ = writer.TrySaveStateAsync();
         return log;
     }
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.WalApp;
 

@@ -2,7 +2,9 @@ using System.Globalization;
 using Baton.Core.Wal;
 using Baton.Storage;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Takeover;
+using Baton.Storage.Wal.Writers;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.WalApp;
@@ -27,7 +29,7 @@ public sealed class Writers(WriterOptions options, Reports reports, TextReader c
 
         // Every third writer leaves all its records in the journal.
         var store = NewStore(storage, flushes: options.Term % 3 != 0);
-        await using var journal = new NodeJournal(store, "wal-app", opensAtOnce: 1);
+        await using var journal = store.NewJournal("wal-app", opensAtOnce: 1);
         reports.Say(Reports.Ready);
         if (await commands.ReadLineAsync() is null)
         {
@@ -76,7 +78,7 @@ public sealed class Writers(WriterOptions options, Reports reports, TextReader c
     private async Task WarmUpAsync(WalStore store)
     {
         var channel = $"warm-{Guid.NewGuid():N}";
-        await using var journal = new NodeJournal(store, "warm-up", opensAtOnce: 1);
+        await using var journal = store.NewJournal("warm-up", opensAtOnce: 1);
         var writer = await OpenAsync(store, journal, channel, 1);
         for (var i = 0; i < Math.Min(options.SegmentBlocks, WarmUpAppends); i++)
         {

@@ -6,6 +6,7 @@ using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.Storage;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 using Spectre.Console;
 

@@ -8,6 +8,7 @@ using Baton.Core.Recovery;
 using Baton.DevHost.Clusters;
 using Baton.Storage;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Bench.Recovery;

@@ -3,8 +3,10 @@ using Azure;
 using Azure.Storage.Blobs.Models;
 using Baton.Bench.Wal;
 using Baton.Storage;
+using Baton.Storage.Disks;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Bench.Replicas;

@@ -5,6 +5,7 @@ using Baton.DevHost.Clusters;
 using Baton.Storage;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 using Spectre.Console;
 

@@ -1,5 +1,6 @@
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Writers;
 using BenchmarkDotNet.Attributes;
 using BenchmarkDotNet.Configs;
 using BenchmarkDotNet.Diagnosers;

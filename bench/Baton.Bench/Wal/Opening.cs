@@ -1,7 +1,7 @@
 using Azure.Data.Tables;
 using Azure.Storage.Blobs.Specialized;
 using Baton.Storage;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.JournalFormats;
 using Baton.WalApp;
 
 namespace Baton.Bench.Wal;

@@ -5,6 +5,7 @@ using Baton.Core.Wal;
 using Baton.Storage;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Store;
 using Baton.WalApp;
 
 namespace Baton.Bench.Wal;

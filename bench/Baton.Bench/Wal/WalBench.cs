@@ -4,7 +4,8 @@ using Baton.DevHost.Chaos;
 using Baton.DevHost.Commands;
 using Baton.Storage;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Takeover;
 using Microsoft.Extensions.Logging.Abstractions;
 using Spectre.Console;
 
@@ -30,7 +31,7 @@ internal static class WalBench
     }
 
     /// <summary>The journal of a new node, with default settings.</summary>
-    public static NodeJournal NewJournal(BatonStorage storage) => new(NewStore(storage), "bench", opensAtOnce: 32);
+    public static NodeJournal NewJournal(BatonStorage storage) => NewStore(storage).NewJournal("bench", opensAtOnce: 32);
 
     private static WalStore NewStore(BatonStorage storage) =>
         new(storage, new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);

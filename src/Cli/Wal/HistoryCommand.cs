@@ -3,6 +3,7 @@ using System.Globalization;
 using Baton.Cli.Partitions;
 using Baton.Cli.Text;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Verification;
 using Spectre.Console;
 
 namespace Baton.Cli.Wal;

@@ -6,6 +6,7 @@ using Baton.Core.Metadata;
 using Baton.Core.Settings;
 using Baton.Storage;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Verification;
 
 namespace Baton.Cli.Wal;
 

@@ -4,6 +4,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Verification;
 
 namespace Baton.Cli.Wal;
 

@@ -9,6 +9,9 @@ public sealed class RecoveryPlan
     /// <summary>The most concurrent sessions that rebuild a replica, or that are for one that is diverged or far behind.</summary>
     public const int MaxTransfers = 100;
 
+    /// <summary>The sessions that a pair of nodes starts in a second. Their calls and row writes fit one batch.</summary>
+    public const int SessionsPerSecond = 50;
+
     private readonly HashSet<string> _beating = new(StringComparer.Ordinal);
     private readonly Dictionary<(string NodeId, string Channel, string Role), HeartbeatChannel> _accounts = [];
     private readonly TimeSpan _heartbeatTimeout;
@@ -51,7 +54,10 @@ public sealed class RecoveryPlan
         foreach (var (name, channel) in Placement.InOrder(state.Channels))
         {
             var replicas = known.GetValueOrDefault(name) ?? ChannelReplicas.Unknown(name);
-            if (channel.Replicas.Count > 0 && IntentFor(name, state, replicas, budget, (id, kind) => Admit(name, id, kind)) is { } intent)
+
+            // Without room, a row is written only to end its sessions. Otherwise it would be written again when its turn comes.
+            var mayChange = channel.Replicas.Count > 0 && (room > 0 || replicas.Senders.Any(s => s.HasActiveSession));
+            if (mayChange && IntentFor(name, state, replicas, budget, (id, kind) => Admit(name, id, kind)) is { } intent)
             {
                 intents.Add(intent);
             }

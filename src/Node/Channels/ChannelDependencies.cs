@@ -5,7 +5,7 @@ using Baton.Node.Partitions;
 using Baton.Node.PChannels.Broadcasts;
 using Baton.Node.Runtime.Metrics;
 using Baton.Node.Runtime.Settings;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Channels;
@@ -21,7 +21,6 @@ internal sealed class ChannelDependencies(
     ImportGuard imports,
     CleanupLimits cleanup,
     SnapshotTurns snapshotTurns,
-    TakeoverWindow takeover,
     ControlPlaneClient controlPlane,
     AckTurns ackTurns,
     NodeMetrics metrics,
@@ -47,8 +46,6 @@ internal sealed class ChannelDependencies(
     public ImportGuard Imports => imports;
 
     public SnapshotTurns SnapshotTurns => snapshotTurns;
-
-    public TakeoverWindow Takeover => takeover;
 
     public NodeMetrics Metrics => metrics;
 

@@ -4,7 +4,8 @@ using Baton.Core.Replication;
 using Baton.Node.Channels.Recovery;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Takeover;
+using Baton.Storage.Wal.Writers;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Channels;
@@ -44,10 +45,7 @@ internal sealed partial class ChannelOpener(
         // This node or another may have repaired the log since a read failed.
         shared.Store.ReadFailures.Forget(channel);
         var started = shared.Time.GetTimestamp();
-        var recovery = NewRecovery(channel);
-        var replay = recovery.Replay with { Resume = recovery.Metadata is null ? null : held => recovery.Resume(shared.Metadata, held) };
-        var writer = await ClaimAsync(channel, term, replay, withdrawn);
-        recovery = (writer as JournalledWriter)?.Restored as ChannelRecovery ?? recovery;
+        var (writer, recovery) = await ClaimAsync(channel, term, withdrawn);
         var machine = recovery.Machine;
         recovery.Sizes.Keep([.. machine.OpenTransactions.Select(t => t.TxnId)]);
         var led = await LeadAsync(recovery, writer);
@@ -74,11 +72,19 @@ internal sealed partial class ChannelOpener(
         }
     }
 
-    private async Task<IWalWriter> ClaimAsync(string channel, long term, WalReplay replay, CancellationToken withdrawn)
+    private async Task<(IWalWriter Writer, ChannelRecovery Recovery)> ClaimAsync(string channel, long term, CancellationToken withdrawn)
     {
+        var recovery = NewRecovery(channel);
+        var replay = recovery.Replay with { Resume = recovery.Metadata is null ? null : held => recovery.Resume(shared.Metadata, held) };
         try
         {
-            return await TryOpenOwnLogAsync(channel, term, replay) ?? await journal.OpenAsync(channel, term, replay, withdrawn);
+            if (await TryOpenOwnLogAsync(channel, term, replay) is { } own)
+            {
+                return (own, recovery);
+            }
+
+            var journalled = await journal.OpenAsync(channel, term, replay, withdrawn);
+            return (journalled, (ChannelRecovery)journalled.Restored!);
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {

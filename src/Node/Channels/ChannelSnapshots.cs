@@ -4,7 +4,7 @@ using Baton.Core.Wal;
 using Baton.Node.Channels.Recovery;
 using Baton.Node.Log;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Channels;
 
@@ -25,8 +25,8 @@ internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependenci
         led.Name, shared.Settings.SnapshotEveryRecords, shared.SnapshotTurns, ct => led.Snapshots.WriteAndTrimAsync(ct), shared.Time,
         shared.Metrics, shared.Logger)
     {
-        TakesEarly = led.Log.Storage is not JournalledWriter,
-        Pace = led.Metadata is null ? TimeSpan.Zero : shared.Store.Pace,
+        TakesEarly = !led.Log.Storage.Manifest.IsJournalled,
+        Pace = led.Metadata is null ? TimeSpan.Zero : shared.Store.Budget.MetadataPace,
     };
 
     /// <summary>The content of a snapshot that may be partly written. A retry at the same LSN must have the same bytes.</summary>
@@ -39,7 +39,7 @@ internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependenci
     {
         var isLong = _log.Storage.SegmentsBehind(recovery.SnapshotLsn) >= MaxSegmentsRead;
         _worker.Grown(isLong ? shared.Settings.SnapshotEveryRecords : recovery.Records + recovery.ResumedRecords, recovery.PayloadBytes);
-        _ = (_log.Storage as JournalledWriter)?.ProvideState(CaptureStateAsync, after: shared.Takeover.Ended);
+        _log.Storage.OfferState(CaptureStateAsync);
     }
 
     public void OnAppended(IReadOnlyList<WalRecord> records) => _worker.Grown(records.Count, records.Sum(r => (long)r.Payload.Length));
@@ -77,11 +77,7 @@ internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependenci
     /// <summary>Stores the present state so that the next opening needs no record that was written before.</summary>
     public async Task SaveStateAsync(CancellationToken ct)
     {
-        if (_log.Storage is JournalledWriter journalled)
-        {
-            await journalled.ProvideState(CaptureStateAsync).WaitAsync(ct);
-        }
-        else if (_log.Storage.LastDurableLsn > 0)
+        if (!await _log.Storage.TrySaveStateAsync().WaitAsync(ct) && _log.Storage.LastDurableLsn > 0)
         {
             await _log.Storage.RollAsync();
             await WriteAsync(ct);

@@ -21,6 +21,9 @@ internal sealed partial class ChannelTable
 
     private static readonly TimeSpan FollowerWait = TimeSpan.FromMinutes(1);
 
+    /// <summary>How long a run of a background job yields to openings.</summary>
+    private static readonly TimeSpan MaxYield = TimeSpan.FromSeconds(5);
+
     /// <summary>Only an opening that succeeds signals its end.</summary>
     private static readonly TimeSpan OpeningCheck = TimeSpan.FromSeconds(1);
 
@@ -114,6 +117,13 @@ internal sealed partial class ChannelTable
         {
             slot.Turn.Release();
         }
+    }
+
+    /// <summary>Lets the openings in flight go first, for work that grows with the channels and that no client waits for.</summary>
+    public async Task YieldToOpeningsAsync(CancellationToken ct)
+    {
+        await orders.Idle.WaitAsync(MaxYield, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        ct.ThrowIfCancellationRequested();
     }
 
     /// <summary>Opens nothing more that was ordered and has not been begun.</summary>

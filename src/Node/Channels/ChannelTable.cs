@@ -10,7 +10,6 @@ using Baton.Node.Runtime;
 using Baton.Node.Runtime.Metrics;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Channels;
@@ -90,7 +89,7 @@ internal sealed partial class ChannelTable(
     public void UseJournal(bool usesJournal)
     {
         opener.UsesJournal = orders.IsUnbounded = usesJournal;
-        if (usesJournal && Held().Any(led => led.Log.Storage is not JournalledWriter && led.Name != MetadataChannel.Name))
+        if (usesJournal && Held().Any(led => !led.Log.Storage.Manifest.IsJournalled && led.Name != MetadataChannel.Name))
         {
             RaiseTrouble("every node now knows the journal, and its channels enter it at their next term");
         }
@@ -268,8 +267,7 @@ internal sealed partial class ChannelTable(
         // Only a new term repairs a log. A join gives that to every channel of this node, so it is for a node that has no other to lose.
         // A journal that fails at its first block counts as a failed opening: a join would keep the channel on a node that cannot write.
         if (cluster.Known?.Nodes.Values.Count(n => n.IsCandidate) > 1
-            && (led.Log.Storage is JournalledWriter { HasJournalWritten: false }
-                || Held().Any(other => other.Name != MetadataChannel.Name)))
+            && (!led.Log.Storage.HasWritten || Held().Any(other => other.Name != MetadataChannel.Name)))
         {
             AskForTerm(slot, led.Name, led.Term, "its log failed");
         }

@@ -8,7 +8,7 @@ using Baton.Node.Metadata;
 using Baton.Node.Partitions;
 using Baton.Node.PChannels;
 using Baton.Node.Replication;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Channels;
 

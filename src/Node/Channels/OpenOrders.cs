@@ -16,6 +16,7 @@ internal sealed class OpenOrders(int most, TermWaits waits)
     private readonly Dictionary<string, Order> _orders = new(StringComparer.Ordinal);
     private readonly LinkedList<Order> _awaited = [];
     private readonly LinkedList<Order> _others = [];
+    private TaskCompletionSource? _busy;
     private int _underWay;
 
     /// <summary>Orders begin at once, so that the journal takes them over together. It bounds their storage calls itself.</summary>
@@ -32,6 +33,9 @@ internal sealed class OpenOrders(int most, TermWaits waits)
             }
         }
     }
+
+    /// <summary>Completes when no opening is in flight or waiting.</summary>
+    public Task Idle => Volatile.Read(ref _busy)?.Task ?? Task.CompletedTask;
 
     /// <summary>Orders that wait for a place.</summary>
     public int Waiting
@@ -144,6 +148,7 @@ internal sealed class OpenOrders(int most, TermWaits waits)
         while ((_underWay < most || IsUnbounded) && (_awaited.First ?? _others.First)?.Value is { Next: { } next } order)
         {
             _underWay++;
+            _busy ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             order.Place.List!.Remove(order.Place);
             (order.BegunTerm, order.Next) = (next.Term, null);
             _ = WorkAsync(order, next.OpenAsync);
@@ -169,6 +174,10 @@ internal sealed class OpenOrders(int most, TermWaits waits)
             }
 
             BeginWaiting();
+            if (_underWay == 0)
+            {
+                Interlocked.Exchange(ref _busy, null)?.SetResult();
+            }
         }
     }
 

@@ -26,7 +26,7 @@ internal sealed partial class StateFollower(
     ICluster cluster,
     ChannelTable channels,
     MetadataLeader metadata,
-    WalStore store,
+    WriteBudget budget,
     IOptions<NodeSettings> settings,
     TimeProvider time,
     ILogger<StateFollower> log)
@@ -91,7 +91,7 @@ internal sealed partial class StateFollower(
             if (state is not null)
             {
                 channels.UseJournal(state.UsesJournal);
-                store.Leaders = state.FindLeaders().Count();
+                budget.Leaders = state.FindLeaders().Count();
 
                 // Or a new coordinator would forward its first requests to its silent predecessor, and wait until the next heartbeat.
                 if (MetadataChannel.LeaderIn(state) is { } leader)

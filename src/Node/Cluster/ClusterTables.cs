@@ -33,9 +33,8 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
     private readonly TableClient _timeline;
     private readonly string _clusterId;
     private readonly string _nodeId;
-    private readonly WalStore _store;
+    private readonly WriteBudget _budget;
     private readonly EarlyBeat _early;
-    private readonly TakeoverWindow _takeover;
     private readonly Outage _outage;
     private readonly NodeMetrics _metrics;
     private readonly KnownNames _names;
@@ -47,11 +46,10 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
 
     public ClusterTables(
         BatonStorage storage,
-        WalStore store,
+        WriteBudget budget,
         IOptions<NodeSettings> node,
         IOptions<ClusterSettings> cluster,
         EarlyBeat early,
-        TakeoverWindow takeover,
         Outage outage,
         NodeMetrics metrics,
         KnownNames names,
@@ -64,8 +62,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
         _timeline = storage.SingleAttemptTables.GetTableClient(TimelineRow.Table);
         (_clusterId, _nodeId) = (cluster.Value.Id, node.Value.Id);
         _timeout = TimeSpan.FromMilliseconds(node.Value.ControlPlaneTimeoutMs);
-        (_store, _early, _outage, _metrics, _names, _time, _log) = (store, early, outage, metrics, names, time, log);
-        _takeover = takeover;
+        (_budget, _early, _outage, _metrics, _names, _time, _log) = (budget, early, outage, metrics, names, time, log);
     }
 
     /// <inheritdoc/>
@@ -121,7 +118,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
     {
         var before = Known;
         var now = await ReadAsync(isNews, ct);
-        if (before is not null && now.Version > before.Version && !_takeover.IsOpen)
+        if (before is not null && now.Version > before.Version)
         {
             _early.AskSoon();
         }
@@ -186,7 +183,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
 
         Task WriteAsync()
         {
-            var load = new NodeLoad(_store.JournalBytesPerSecond, Environment.ProcessorCount, _store.JournalWritesPerSecond);
+            var load = new NodeLoad(_budget.JournalBytesPerSecond, Environment.ProcessorCount, _budget.JournalWritesPerSecond);
             var row = new NodeBeat(_time.StorageNow, beat.Channels, ProgramVersion.Number) { Load = load };
             return NodeRow.WriteAsync(_nodes, _nodeId, row, attempts.Token);
         }
@@ -208,7 +205,6 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
             if (known is null || isNews || await ClusterStateRow.ReadVersionAsync(_states, _clusterId, ct) != known.Version)
             {
                 var stored = await ClusterStateRow.ReadAsync(_states, _clusterId, _known, ct);
-                _takeover.Begin(stored.State.Channels.Count(c => c.Value.Term > known?.Channels.GetValueOrDefault(c.Key)?.Term));
                 known = stored.State;
                 _names.Learn(known);
                 Volatile.Write(ref _known, stored);

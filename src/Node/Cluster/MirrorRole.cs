@@ -21,7 +21,7 @@ internal sealed class MirrorRole(
     ICluster cluster,
     ClusterFeatures features,
     EarlyBeat early,
-    WalStore store,
+    WriteBudget budget,
     IOptions<ClusterSettings> settings,
     TimeProvider time)
 {
@@ -168,7 +168,7 @@ internal sealed class MirrorRole(
     public MirrorRoleView View()
     {
         var role = Snapshot();
-        return role.View(UptimeFor(role.Check), ServesConsumerProtocol, isPaced: store.Pace > TimeSpan.Zero);
+        return role.View(UptimeFor(role.Check), ServesConsumerProtocol, isPaced: budget.MetadataPace > TimeSpan.Zero);
     }
 
     /// <summary>As <see cref="View"/>, but on a node that has just started only when its secondaries have been asked.</summary>

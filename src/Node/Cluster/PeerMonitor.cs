@@ -24,7 +24,7 @@ namespace Baton.Node.Cluster;
 internal sealed partial class PeerMonitor(
     ICluster cluster,
     BatonStorage storage,
-    WalStore store,
+    WriteBudget budget,
     FailureReports reports,
     IOptions<NodeSettings> node,
     AgreedTime agreed,
@@ -37,9 +37,11 @@ internal sealed partial class PeerMonitor(
 
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan ReplicaCheckInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxReplicaCheckWait = TimeSpan.FromMinutes(1);
 
     private readonly FailureDetector _detector = new(node.Value.Id);
     private long? _replicasCheckedAt;
+    private TimeSpan _replicaCheckWait = ReplicaCheckInterval;
 
     private TimeSpan Interval => TimeSpan.FromMilliseconds(node.Value.HeartbeatIntervalMs);
 
@@ -76,7 +78,7 @@ internal sealed partial class PeerMonitor(
             }
             catch (Exception e) when (!ct.IsCancellationRequested)
             {
-                store.OtherWritesPerSecond = double.PositiveInfinity;
+                budget.OtherWritesPerSecond = double.PositiveInfinity;
 
                 // A gap between polls counts as two intervals of silence at most.
                 LogPollFailed(log, e.Message.Split('\n')[0].Trim());
@@ -100,13 +102,13 @@ internal sealed partial class PeerMonitor(
             reports.Send(report);
         }
 
-        store.OtherWritesPerSecond = all ? WritesOfOtherLeaders(state, heartbeats) : double.PositiveInfinity;
+        budget.OtherWritesPerSecond = all ? WritesOfOtherLeaders(state, heartbeats) : double.PositiveInfinity;
         if (!all)
         {
             // A new metadata leader finds all replicas behind. Its failover has requested a reconciliation, for after the takeover.
             _replicasCheckedAt = time.GetTimestamp();
         }
-        else if (_replicasCheckedAt is not { } last || time.GetElapsedTime(last) >= ReplicaCheckInterval)
+        else if (_replicasCheckedAt is not { } last || time.GetElapsedTime(last) >= _replicaCheckWait)
         {
             _replicasCheckedAt = time.GetTimestamp();
             await CheckReplicasAsync(state, timeout, rules.ReadyLag, ct);
@@ -127,6 +129,7 @@ internal sealed partial class PeerMonitor(
             return;
         }
 
+        _replicaCheckWait = ReplicaCheckInterval;
         var beats = await NodeRow.ReadAllAsync(Rows, ct);
         var plan = new RecoveryPlan(beats, timeout, readyLag, agreed.StorageNow);
         if (plan.IsDue(state) || !ReferenceEquals(HeldFailovers.Heard(state, beats, timeout, agreed.StorageNow), state))
@@ -134,6 +137,11 @@ internal sealed partial class PeerMonitor(
             var eventId = string.Create(CultureInfo.InvariantCulture, $"behind-{state.Version}");
             var message = new RoutineReconcileMessage(eventId, "replicas are behind", agreed.StorageNow);
             await queues.SendAsync(QueueNames.Routine, JsonSerializer.Serialize(message, BatonJson.Options), ct);
+
+            // Each request costs a pass over all channels, and sessions are metered, so asking again sooner gains nothing.
+            var behind = state.Channels.Count(c => c.Value.Replicas.Any(r => r.State != ReplicaProgress.InSync));
+            _replicaCheckWait = TimeSpan.FromSeconds(
+                Math.Clamp(behind / RecoveryPlan.SessionsPerSecond, ReplicaCheckInterval.TotalSeconds, MaxReplicaCheckWait.TotalSeconds));
         }
     }
 

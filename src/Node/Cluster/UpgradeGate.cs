@@ -1,16 +1,22 @@
 using Baton.Core.Cluster;
 using Baton.Edge.Jobs;
+using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Cluster;
 
 /// <summary>
-/// Clears <see cref="WalStore.MayHaveOlderNodes"/> once the cluster's feature level allows it, and logs which node it waits for. It acts
+/// Clears <see cref="WalCompatibility.MayHaveOlderNodes"/> once the cluster's feature level allows it, and logs which node it waits for. It acts
 /// only in low-latency mode or after a spill: until then the flag also keeps the journal short, which a successor must read.
 /// </summary>
 internal sealed partial class UpgradeGate(
-    WalStore store, ICluster cluster, ClusterFeatures features, IOptions<WalOptions> options, ILogger<UpgradeGate> log) : IJobSource
+    WalCompatibility compatibility,
+    ReplicaStore disk,
+    ICluster cluster,
+    ClusterFeatures features,
+    IOptions<WalOptions> options,
+    ILogger<UpgradeGate> log) : IJobSource
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -40,11 +46,11 @@ internal sealed partial class UpgradeGate(
 
     private async Task RunAsync(JobRun run)
     {
-        if (store.MayHaveOlderNodes && (options.Value.LowLatency || store.Spill is { UsedBytes: > 0 }))
+        if (compatibility.MayHaveOlderNodes && (options.Value.LowLatency || disk.Spill is { UsedBytes: > 0 }))
         {
             if (await CheckAsync(run.Token) is not { } reason)
             {
-                store.MayHaveOlderNodes = false;
+                compatibility.MayHaveOlderNodes = false;
             }
             else if (!string.Equals(reason, _logged, StringComparison.Ordinal))
             {
@@ -52,7 +58,7 @@ internal sealed partial class UpgradeGate(
             }
         }
 
-        if (!store.MayHaveOlderNodes)
+        if (!compatibility.MayHaveOlderNodes)
         {
             run.Finish();
         }

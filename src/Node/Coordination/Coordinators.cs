@@ -13,7 +13,7 @@ using Baton.Node.Metadata;
 namespace Baton.Node.Coordination;
 
 /// <summary>Creates the <see cref="Coordinator"/> of each term in which this node leads the metadata, and runs its jobs.</summary>
-internal sealed class Coordinators(ChannelTable channels, TakeoverWindow window, IServiceProvider services) : IJobSource, IProblemSource
+internal sealed class Coordinators(ChannelTable channels, IServiceProvider services) : IJobSource, IProblemSource
 {
     private const string Move = "Fix the cause, or try `baton move __metadata`.";
     private const string PlacementFix = "Run `baton doctor`. Topics may lack leaders, and deleted ones keep their channels meanwhile.";
@@ -89,7 +89,7 @@ internal sealed class Coordinators(ChannelTable channels, TakeoverWindow window,
     private async Task SyncPlacementAsync(Coordinator coordinator, JobRun run)
     {
         // Gateways follow the route, so no client waits for the new leaders to be in the metadata.
-        await window.Ended.WaitAsync(run.Token);
+        await channels.YieldToOpeningsAsync(run.Token);
         await coordinator.Placement.RunAsync(run);
     }
 

@@ -48,11 +48,13 @@ using Baton.Node.Runtime;
 using Baton.Node.Runtime.Metrics;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage;
-using Baton.Storage.Cache;
+using Baton.Storage.Disks;
 using Baton.Storage.Replicas;
 using Baton.Storage.Status;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Cache;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Unflushed;
 using Microsoft.Extensions.Options;
 using HeartbeatRequest = Baton.Kafka.Messages.HeartbeatRequest;
 
@@ -114,8 +116,10 @@ internal static class NodeServices
             s.GetRequiredService<Random>())
         {
             Ids = s.GetRequiredService<IdSource>(),
-            MaySplitBlocks = () => s.GetRequiredService<ClusterFeatures>().Supports(Feature.SplitBlocks),
+            Compatibility = { MaySplitBlocks = () => s.GetRequiredService<ClusterFeatures>().Supports(Feature.SplitBlocks) },
         });
+        services.AddSingleton(s => s.GetRequiredService<WalStore>().Budget);
+        services.AddSingleton(s => s.GetRequiredService<WalStore>().Compatibility);
         services.AddSingleton<NodeSecrets>();
         services.AddSingleton<MetricRegistry>();
         services.AddSingleton<LimitMonitor>();
@@ -150,13 +154,11 @@ internal static class NodeServices
             var store = s.GetRequiredService<WalStore>();
             store.Cache.MaxBytes = node.MaxRecentBytes;
             store.Cache.Replicas = new(() => s.GetService<IReplicaReads>());
-            store.Spill = s.GetRequiredService<ReplicaStore>().Spill;
-            store.MayHaveOlderNodes = true;
-            return new NodeJournal(store, node.Id, node.OpensAtOnce);
+            store.Compatibility.MayHaveOlderNodes = true;
+            return store.NewJournal(node.Id, node.OpensAtOnce, s.GetRequiredService<ReplicaStore>().Spill);
         });
         services.AddSingleton<ChannelDependencies>();
         services.AddSingleton<ChannelOpener>();
-        services.AddSingleton<TakeoverWindow>();
         services.AddSingleton(s => new TermWaits(TermHeader.MaxWaiting, s.GetRequiredService<TimeProvider>()));
         services.AddSingleton(s => new OpenOrders(
             s.GetRequiredService<IOptions<NodeSettings>>().Value.OpensAtOnce, s.GetRequiredService<TermWaits>()));

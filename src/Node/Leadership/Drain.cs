@@ -6,6 +6,7 @@ using Baton.Node.Cluster;
 using Baton.Node.Repair;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Leadership;
@@ -28,7 +29,6 @@ internal sealed partial class Drain(
     ChannelTable channels,
     WalStore store,
     MemoryRescue rescue,
-    TakeoverWindow takeover,
     IOptions<NodeSettings> settings,
     TimeProvider time,
     ILogger<Drain> log) : IDisposable
@@ -75,10 +75,6 @@ internal sealed partial class Drain(
 
         LogLeft(log, settings.Value.Id, taken.Count, served.Count, string.Join(", ", served.Keys.Order(StringComparer.Ordinal).Take(NamesLogged)));
         await _over.CancelAsync();
-
-        // The successor reads the same blob, and clients wait for it.
-        takeover.Begin(taken.Count);
-        await takeover.Ended.WaitAsync(any.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         using var checking = CancellationTokenSource.CreateLinkedTokenSource(_atOnce.Token, cancellationToken);
         await rescue.AfterHandOverAsync(checking.Token);
     }

@@ -11,7 +11,7 @@ using Baton.Node.Repair;
 using Baton.Node.Replicas;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Retries;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.Options;
@@ -45,7 +45,6 @@ internal sealed partial class Membership(
     Drain drain,
     MemoryRescue rescue,
     EarlyBeat early,
-    TakeoverWindow takeover,
     StateFollower follower,
     PeerMonitor monitor,
     CannotLead cannotLead,
@@ -312,11 +311,7 @@ internal sealed partial class Membership(
                 follower.Follow(answer.Assignments);
                 channels.Release(held, answer.Assignments);
                 channels.ReportUnmoved(answer.Assignments);
-                if (!takeover.IsOpen)
-                {
-                    replicas.Follow(answer.Assignments);
-                }
-
+                replicas.Follow(answer.Assignments);
                 if (cluster.Known is { } state)
                 {
                     channels.ForgetDeleted(state);

@@ -5,6 +5,7 @@ using Baton.Core.Time;
 using Baton.Core.Wal;
 using Baton.Node.Runtime;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Log;
 

@@ -3,6 +3,7 @@ using Baton.Core.Channels;
 using Baton.Core.Topics;
 using Baton.Node.Runtime;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Log;
 

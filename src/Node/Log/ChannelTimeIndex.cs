@@ -3,6 +3,7 @@ using Baton.Core.Time;
 using Baton.Core.Topics;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Log;
 

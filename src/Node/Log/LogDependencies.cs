@@ -1,6 +1,6 @@
 using Baton.Core.Api;
 using Baton.Node.Cluster;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 
 namespace Baton.Node.Log;
 

@@ -4,6 +4,8 @@ using Baton.Core.Retries;
 using Baton.Core.Topics;
 using Baton.Core.Wal;
 using Baton.Node.Cluster;
+using Baton.Storage.Retries;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Mirror;
 

@@ -1,6 +1,6 @@
 using Baton.Node.Cluster;
 using Baton.Node.Runtime.Metrics;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 
 namespace Baton.Node.Partitions;
 

@@ -10,7 +10,7 @@ using Baton.Node.Readers;
 using Baton.Node.Replication;
 using Baton.Node.Runtime;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Partitions;
 
@@ -259,7 +259,7 @@ internal sealed class KafkaLog(
         Watermark.Raise(ref _lastCommitted, ends.Committed);
     }
 
-    private long LastLsnNear(long lsn) => (log.Storage as JournalledWriter)?.LastLsnNear(lsn) ?? long.MaxValue;
+    private long LastLsnNear(long lsn) => log.Storage.LastLsnNear(lsn);
 
     // One response covers many channels. A failure of this channel must not hide the others.
     private async Task<T> ReadAsync<T>(long from, Func<Task<T>> readAsync)

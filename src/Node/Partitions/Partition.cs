@@ -8,7 +8,6 @@ using Baton.Kafka.Records;
 using Baton.Node.Cluster;
 using Baton.Node.Log;
 using Baton.Node.Replication;
-using Baton.Storage.Wal.Journals;
 
 namespace Baton.Node.Partitions;
 
@@ -170,9 +169,9 @@ internal sealed class Partition
             RecordBatch.SetMaxTimestamp(payload, KafkaAppends.AppendTimeMs(prepared.Answer!), isAppendTime: true);
         }
 
-        if (Log.Storage is JournalledWriter journal && machine.FillsWindow(batch, journal.QueuedBytes, Log.LastDurableLsn))
+        if (machine.FillsWindow(batch, Log.Storage.QueuedBytes, Log.LastDurableLsn))
         {
-            journal.Hurry();
+            Log.Storage.Hurry();
         }
 
         return prepared;

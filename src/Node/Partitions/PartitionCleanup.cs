@@ -5,6 +5,7 @@ using Baton.Core.Topics;
 using Baton.Core.Wal;
 using Baton.Node.Log;
 using Baton.Node.Replication;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Partitions;
 

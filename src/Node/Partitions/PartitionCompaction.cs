@@ -4,6 +4,8 @@ using Baton.Node.Log;
 using Baton.Node.Partitions.Compaction;
 using Baton.Node.Replication;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Manifests;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Partitions;
 

@@ -5,6 +5,7 @@ using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Repair;

@@ -8,6 +8,7 @@ using Baton.Node.Cluster;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Repair;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Repair;
@@ -50,7 +51,7 @@ internal sealed class LogRepair(
     /// <summary>Carries a plan out, at a term at which nobody leads the channel.</summary>
     public async Task RewriteAsync(string channel, long term, RepairPlan plan, CancellationToken ct)
     {
-        var rewrite = await LogRewrite.BeginAsync(store, channel, term, node.Value.Id, ct);
+        var rewrite = await store.Damaged.BeginRewriteAsync(channel, term, node.Value.Id, ct);
         var (content, state) = Decode(rewrite.Remains, plan.State ?? await rewrite.Remains.ReadStateAsync(ct));
         var firstLsn = await plan.WriteAsync(rewrite, state, ct);
 

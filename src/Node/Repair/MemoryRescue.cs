@@ -3,7 +3,8 @@ using Baton.Core.Time;
 using Baton.Node.Channels;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Takeover;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Repair;

@@ -5,8 +5,8 @@ using Baton.Core.Repair;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Runtime.Settings;
-using Baton.Storage.Wal;
 using Baton.Storage.Wal.Repair;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Repair;
@@ -127,7 +127,7 @@ internal sealed partial class RepairJobs(
         async Task<Func<string, Task<LogRemains?>>> OpenAsync()
         {
             job.Rescued = await rescue.RunAsync(ct);
-            return await LogRemains.OfAsync(store, names, job.Slots, ct);
+            return await store.Damaged.ReadRemainsAsync(names, job.Slots, ct);
         }
     }
 

@@ -2,6 +2,7 @@ using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Repair;

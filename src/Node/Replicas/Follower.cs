@@ -110,19 +110,20 @@ internal sealed partial class Follower(string channel, FollowerLoops loops) : ID
     public long KnownTerm => Volatile.Read(ref _knownTerm);
 
     /// <summary>Takes over what the control plane says, behind the caller's back; null when this node is not to follow the channel any more. What is older than what is known changes nothing.</summary>
-    public void Assign(Assignment? assignment)
+    /// <returns>Whether that is a change.</returns>
+    public bool Assign(Assignment? assignment)
     {
         lock (_gate)
         {
             if (assignment is not null && assignment.Term < _knownTerm)
             {
                 LogOldTerm(loops.Log, Channel, assignment.Term, _knownTerm);
-                return;
+                return false;
             }
 
             if (assignment == _wanted)
             {
-                return;
+                return false;
             }
 
             _knownTerm = Math.Max(_knownTerm, assignment?.Term ?? 0);
@@ -130,6 +131,7 @@ internal sealed partial class Follower(string channel, FollowerLoops loops) : ID
             _ = _reassigned.CancelAsync();
             _reassigned = new CancellationTokenSource();
             _applying = ApplyAfterAsync(_applying);
+            return true;
         }
     }
 

@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Node.Channels;
 using Baton.Node.Log.Feed;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 
 namespace Baton.Node.Replicas;
 

@@ -11,6 +11,7 @@ using Baton.Node.Cluster;
 using Baton.Node.Log.Feed;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Replicas;
@@ -35,7 +36,6 @@ internal sealed partial class MetadataFollower(
     MetadataLeader leader,
     PeerMonitor monitor,
     ChannelTable channels,
-    TakeoverWindow takeover,
     WalStore store,
     FeedConnector feeds,
     MetadataMetrics metrics,
@@ -109,7 +109,7 @@ internal sealed partial class MetadataFollower(
 
             // Nobody pushes: what a leader that this node does not know of has written is seen in the log.
             await Task.WhenAny(heard, opened, Task.Delay(LookPause, time, run.Token));
-            if (!heard.IsCompleted && !takeover.IsOpen && channels.Find(MetadataChannel.Name) is null)
+            if (!heard.IsCompleted && !channels.IsOpening(MetadataChannel.Name, term: 1) && channels.Find(MetadataChannel.Name) is null)
             {
                 await ReadAsync(run.Token);
             }
@@ -132,12 +132,7 @@ internal sealed partial class MetadataFollower(
             if (followed is { } silent)
             {
                 monitor.CallFailed(MetadataChannel.Name, silent, e);
-
-                // Otherwise this node has just read the state, and the new leader is still opening the log.
-                if (!takeover.IsOpen)
-                {
-                    leader.Missed(silent);
-                }
+                leader.Missed(silent);
             }
 
             throw;

@@ -1,7 +1,8 @@
 using Baton.Node.Channels;
-using Baton.Storage.Cache;
+using Baton.Storage.Disks;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Cache;
 
 namespace Baton.Node.Replicas;
 

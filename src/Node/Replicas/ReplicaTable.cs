@@ -12,6 +12,9 @@ namespace Baton.Node.Replicas;
 /// </summary>
 internal sealed class ReplicaTable(FollowerLoops loops, ChannelTable channels) : IDisposable
 {
+    /// <summary>Each change is work for this node and for a leader that has just taken over. Later heartbeats bring the rest.</summary>
+    public const int MaxChangesPerHeartbeat = 100;
+
     private readonly ConcurrentDictionary<string, Follower> _followers = new(StringComparer.Ordinal);
 
     // Keeps a replica from being assigned while it is deleted.
@@ -37,18 +40,25 @@ internal sealed class ReplicaTable(FollowerLoops loops, ChannelTable channels) :
     public void Follow(IReadOnlyList<Assignment> assignments)
     {
         var assigned = new HashSet<string>(StringComparer.Ordinal);
+        var left = channels.OpeningsUnderWay > 0 ? MaxChangesPerHeartbeat / 5 : MaxChangesPerHeartbeat;
         foreach (var assignment in assignments.Where(a => string.Equals(a.Role, Assignments.Replica, StringComparison.Ordinal)))
         {
             assigned.Add(assignment.Channel);
             lock (_assigning)
             {
-                _followers.GetOrAdd(assignment.Channel, channel => new Follower(channel, loops)).Assign(assignment);
+                if (_followers.GetOrAdd(assignment.Channel, channel => new Follower(channel, loops)).Assign(assignment) && --left == 0)
+                {
+                    return;
+                }
             }
         }
 
         foreach (var follower in _followers.Values.Where(f => !assigned.Contains(f.Channel)))
         {
-            follower.Assign(null);
+            if (follower.Assign(null) && --left == 0)
+            {
+                return;
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 using Baton.Edge.Jobs;
 using Baton.Node.Channels;
+using Baton.Storage.Disks;
 using Baton.Storage.Replicas;
 
 namespace Baton.Node.Replicas;

@@ -3,7 +3,8 @@ using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.JournalReads;
+using Baton.Storage.Wal.Takeover;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Replicas;
@@ -14,7 +15,7 @@ internal sealed class StandbyRefresh(
     ChannelOpener opener,
     ICluster cluster,
     ReplicaTable replicas,
-    TakeoverWindow takeover,
+    ChannelTable channels,
     IOptions<NodeSettings> node) : IJobSource
 {
     private (long Version, long Messages) _refreshed;
@@ -26,7 +27,7 @@ internal sealed class StandbyRefresh(
 
     private async Task RunAsync(JobRun run)
     {
-        await takeover.Ended.WaitAsync(run.Token);
+        await channels.YieldToOpeningsAsync(run.Token);
         var messages = replicas.Messages;
         if (cluster.Known is not { UsesJournal: true } state || (state.Version, messages) == _refreshed)
         {

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Baton.Core.Wal;
+using Baton.Storage.Disks;
 using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace Baton.Storage.Replicas;

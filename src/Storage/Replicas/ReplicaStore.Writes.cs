@@ -1,4 +1,5 @@
 using Baton.Core.Wal;
+using Baton.Storage.Disks;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Logging;
 

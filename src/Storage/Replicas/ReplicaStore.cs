@@ -1,6 +1,7 @@
 using Baton.Core.Wal;
+using Baton.Storage.Disks;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Unflushed;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Storage.Replicas;

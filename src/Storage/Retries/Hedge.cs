@@ -1,5 +1,3 @@
-using Baton.Storage.Wal;
-
 namespace Baton.Storage.Retries;
 
 /// <summary>Sends copies of a call whose response is overdue. Only for reads, and for writes that are conditional or idempotent.</summary>
@@ -125,7 +123,7 @@ internal sealed class Hedge(TimeProvider? time, Func<long>? throttles = null)
         public long SentAt { get; }
 
         /// <summary>It has ended without a definite response.</summary>
-        public bool IsUncertain => Call.IsCanceled || (Call.Exception is { } failure && AzureWalStorage.IsUncertain(failure));
+        public bool IsUncertain => Call.IsCanceled || (Call.Exception is { } failure && CallFailures.IsUncertain(failure));
 
         public async Task DiscardAsync()
         {

@@ -2,7 +2,7 @@ using Azure;
 using Baton.Core.Status;
 using Baton.Core.Time;
 using Baton.Storage.Cluster;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
 
 namespace Baton.Storage.Status;
 

@@ -16,7 +16,7 @@ public sealed class WalTermRefusedException : Exception
     public long CurrentTerm { get; }
 }
 
-/// <summary>The log continues in a journal, so only a <see cref="Journals.NodeJournal"/> can open it.</summary>
+/// <summary>The log continues in a journal, so only a <c>NodeJournal</c> can open it.</summary>
 public sealed class WalJournalledException : Exception
 {
     internal WalJournalledException(string channel)

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json.Serialization;
 using Baton.Core.Replication;
 using Baton.Core.Topics;
+using Baton.Storage.Wal.Segments;
 
 namespace Baton.Storage.Wal;
 
@@ -9,7 +10,7 @@ namespace Baton.Storage.Wal;
 /// <param name="Channel">The channel.</param>
 /// <param name="Term">Term of the last opener; only a higher one may open.</param>
 /// <param name="Owner">
-/// Who that was, for people to read; empty where the channel was deleted and its log is gone (<see cref="WalDiscard"/>).
+/// Who that was, for people to read; empty where the channel was deleted and its log is gone (<c>WalDiscard</c>).
 /// </param>
 /// <param name="OpenId">Which opening that was: tells an opener whose answer was lost that the entity is its own.</param>
 /// <param name="Segments">The segments in order of their LSNs. All but the last are sealed.</param>
@@ -64,6 +65,10 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     [JsonIgnore]
     public IEnumerable<WalSegment> AllSegments => (Compacted?.Segments ?? []).Concat(Segments);
 
+    /// <summary>The bytes of all sealed segments, compacted or not.</summary>
+    [JsonIgnore]
+    public long SealedBytes => AllSegments.Sum(s => s.LengthBytes ?? 0);
+
     /// <summary>Rises with every change: of two copies, the one with the higher revision is the newer.</summary>
     public long Revision { get; init; }
 
@@ -95,7 +100,7 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     /// <summary>The snapshots kept, oldest first; the last is the current one.</summary>
     public IReadOnlyList<WalSnapshotEntry> Snapshots { get; init; } = [];
 
-    /// <summary>Of the metadata log: see <see cref="Wal.RecentPlaces"/>. Versions before 0.4.0 write none, and drop them.</summary>
+    /// <summary>Of the metadata log: the places of recent blocks. Versions before 0.4.0 write none, and drop them.</summary>
     public string? RecentPlaces { get; init; }
 
     /// <summary>What readers have asked to be kept for them.</summary>

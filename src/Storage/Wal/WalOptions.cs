@@ -1,3 +1,5 @@
+using Baton.Core.Journals;
+
 namespace Baton.Storage.Wal;
 
 /// <summary>Section <c>Wal</c>: bounds of the log. The defaults suit; tests lower them to see the edges.</summary>
@@ -96,17 +98,14 @@ public sealed class WalOptions
     /// <summary>Longest time, in milliseconds, for which one pin keeps history; a reader that takes longer sets it again. Bounds what a reader that died can hold.</summary>
     public long MaxPinMs { get; set; } = 24L * 60 * 60 * 1_000;
 
-    /// <summary>What a block may hold beside its headers: within Azure's limit, unless <see cref="MaxBatchBytes"/> is above it.</summary>
-    internal int MaxBlockBodyBytes => Math.Max(MaxBatchBytes, AzureAppendBlobs.MaxBlockBytes) - Journals.JournalFormat.HeaderRoomBytes;
-
     /// <summary>Blocks of a journal from one incremental checkpoint to the next. Not a setting: models lower it.</summary>
     internal int CheckpointBlocks { get; init; } = 24;
 
     /// <summary>Bytes of batches that scans of journals keep. The rest is read again, a segment at a time. Models lower it.</summary>
-    internal long MaxScannedBytes { get => field > 0 ? field : MaxUnflushedBytes / 4; init; }
+    internal long MaxScannedBytes { get => field > 0 ? field : JournalBudget.ScannedBytes; init; }
 
-    /// <summary>Bytes that one call of a flush carries.</summary>
-    internal long FlushBlockBytes => Math.Min(MaxBatchBytes, MaxSegmentBytes);
+    internal JournalBudget JournalBudget =>
+        new(MaxUnflushedBytes, MaxSpilledBytes, Math.Min(MaxBatchBytes, MaxSegmentBytes), TimeSpan.FromMilliseconds(FlushAfterMs));
 
     /// <summary>Throws when a value makes no sense; the message names the setting, its value and what it may be.</summary>
     /// <exception cref="InvalidOperationException">One does not.</exception>

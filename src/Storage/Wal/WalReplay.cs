@@ -6,10 +6,10 @@ namespace Baton.Storage.Wal;
 /// the state had; null to rebuild from records alone.</param>
 public sealed record WalReplay(Func<WalEntry, ValueTask> OnRecord, Func<WalSnapshot, ValueTask<bool>>? OnSnapshot = null)
 {
-    /// <summary>What it rebuilds, for <see cref="Journals.JournalledWriter.Restored"/>.</summary>
+    /// <summary>What it rebuilds, for <c>JournalledWriter.Restored</c>.</summary>
     public object? Target { get; init; }
 
-    /// <summary>Gives the <see cref="IWalWriter.CaptureSeekIndex"/> that the accepted snapshot carried.</summary>
+    /// <summary>Gives the <c>IWalWriter.CaptureSeekIndex</c> that the accepted snapshot carried.</summary>
     public Func<WalSeekIndex?>? SeekIndex { get; init; }
 
     /// <summary>Reduces an appended batch to what the state needs of it, for a journal's incremental checkpoints.</summary>

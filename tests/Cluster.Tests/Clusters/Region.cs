@@ -6,8 +6,8 @@ using Baton.Gateway;
 using Baton.Node;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
-using Baton.Storage.Replicas;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Disks;
+using Baton.Storage.Wal.Unflushed;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -5,12 +5,13 @@ using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Platform;
 using Baton.Core.Cluster;
 using Baton.Node.Channels;
-using Baton.Node.Cluster;
+using Baton.Node.Replicas;
 using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Takeover;
 
 namespace Baton.Cluster.Tests.Failover;
 
-/// <summary>Failovers of so many partitions that background work waits for them.</summary>
+/// <summary>Failovers of many partitions.</summary>
 public sealed class LargeFailoverTests
 {
     private const int Partitions = 40;
@@ -56,20 +57,22 @@ public sealed class LargeFailoverTests
     });
 
     [Fact]
-    public Task Openings_that_are_retried_do_not_hold_background_work_back_again() => RunAsync(0, async load =>
+    public Task Openings_that_are_retried_do_not_hold_replicas_back() => RunAsync(0, async load =>
     {
         var region = load.Cluster.A;
         var queue = new UrgentQueue(region) { Delivers = report => report.Leaderships is null };
         await load.UntilInSyncAsync();
         region.Storage.Faults = (_, call) =>
             call.RequestUri!.AbsolutePath.Contains("/Wal", StringComparison.Ordinal) ? StorageFault.Throttled : StorageFault.None;
-        region.BusiestNode.Kill(Downtime);
+        var killed = region.BusiestNode;
+        killed.Kill(Downtime);
         await load.Cluster.AdvanceAsync(Downtime);
 
         for (var second = 0; second < 20; second++)
         {
             await load.Cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
-            Assert.DoesNotContain(region.Nodes, node => node.Service<TakeoverWindow>().IsOpen);
+            var replicas = region.Nodes.Where(node => node != killed).SelectMany(node => node.Service<ReplicaTable>().Followed());
+            Assert.All(replicas, replica => Assert.True(replica.KnownTerm > 1));
         }
 
         region.Storage.Faults = (_, _) => StorageFault.None;

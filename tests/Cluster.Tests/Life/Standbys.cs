@@ -5,7 +5,9 @@ using Baton.Cluster.Tests.Runtime;
 using Baton.Node.Channels;
 using Baton.Node.Channels.Recovery;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.JournalReads;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Takeover;
 
 namespace Baton.Cluster.Tests.Life;
 

@@ -4,7 +4,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Wal;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Cluster.Tests.Metadata;

@@ -2,7 +2,7 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Cluster.Tests.Mirror;

@@ -5,6 +5,7 @@ using Baton.Core.Api;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.Journals;
 using static Baton.Cluster.Tests.Nodes.NodeControls;
 

@@ -8,7 +8,7 @@ using Baton.Functions.Topology;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Store;
 using Microsoft.AspNetCore.Http;
 using static Baton.Cluster.Tests.Nodes.NodeControls;
 
@@ -41,7 +41,7 @@ public sealed class MembershipTests
         cluster.A.FailHeartbeatsOf(node);
         await cluster.AdvanceAsync(LongerThanThat);
 
-        await using (var rival = new NodeJournal(cluster.A.ControlPlane.Service<WalStore>(), "rival", opensAtOnce: 1))
+        await using (var rival = cluster.A.ControlPlane.Service<WalStore>().NewJournal("rival", opensAtOnce: 1))
         {
             var term = node.Service<ChannelTable>().Led("lost").Term + 1;
             await rival.OpenAsync("lost", term, new WalReplay(_ => ValueTask.CompletedTask));

@@ -3,7 +3,7 @@ using Baton.Cluster.Tests.Nodes;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 
 namespace Baton.Cluster.Tests.Recovery;
 

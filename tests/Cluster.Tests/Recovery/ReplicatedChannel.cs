@@ -5,8 +5,10 @@ using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 using Baton.Core.Time;
 using Baton.Core.Wal;
+using Baton.Storage.Disks;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -5,6 +5,8 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Cluster.Tests.Recovery;
 

@@ -180,7 +180,7 @@ public sealed class RecoveryPlanProperties
         var after = c.Applied();
         var room = c.AtOnce - after.Values.Sum(k => k.Senders.Count(s => s.HasActiveSession));
         var again = c.Intents(after);
-        Assert.All(again, i => Assert.True(room > 0 && i.RecoveryTargets.Count > 0, "nothing but sessions that there is room for now is asked for again"));
+        Assert.True(room > 0 || again.Count == 0, "only what there is room for now is asked for again");
         Assert.All(again.SelectMany(i => i.RecoveryTargets.Select(t => after[i.Channel].Find(t.Key))), s => Assert.False(s?.HasActiveSession));
 
         // With room for all, once is enough.

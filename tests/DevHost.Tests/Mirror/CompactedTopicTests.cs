@@ -5,6 +5,7 @@ using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.Storage;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Verification;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.Mirror;

@@ -4,6 +4,7 @@ using Baton.DevHost.Tests.EndToEnd;
 using Baton.DevHost.Tests.Kafka;
 using Baton.Storage;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Verification;
 using Confluent.Kafka.Admin;
 
 namespace Baton.DevHost.Tests.ReleasedPrograms;

@@ -9,7 +9,7 @@ using Baton.Edge.Queues;
 using Baton.Node.Tests.Harness;
 using Baton.Storage;
 using Baton.Storage.Cluster;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Cluster;
@@ -57,10 +57,10 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
 
         scene.Plane.Assign("node-1", term: 1, own);
         scene.Plane.Assign("node-2", term: 1, other);
-        await Eventually.HoldsAsync(() => store.Leaders == 2, "it counts both leaders");
+        await Eventually.HoldsAsync(() => store.Budget.Leaders == 2, "it counts both leaders");
 
         scene.Plane.Assign("node-1", term: 2, other);
-        await Eventually.HoldsAsync(() => store.Leaders == 1, "it has the whole budget");
+        await Eventually.HoldsAsync(() => store.Budget.Leaders == 1, "it has the whole budget");
     }
 
     [Fact]
@@ -73,16 +73,16 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
         scene.Plane.Assign("node-2", term: 1, NodeFixture.NewChannel());
 
         await NodeRow.WriteAsync(scene.Plane.NodeTable, "node-2", heartbeat with { Load = new(0, 2, WritesPerSecond: 2) }, default);
-        await Eventually.HoldsAsync(() => store.OtherWritesPerSecond == 2, "it knows what node-2 writes");
+        await Eventually.HoldsAsync(() => store.Budget.OtherWritesPerSecond == 2, "it knows what node-2 writes");
 
         await NodeRow.WriteAsync(scene.Plane.NodeTable, "node-2", heartbeat, default);
-        await Eventually.HoldsAsync(() => double.IsInfinity(store.OtherWritesPerSecond), "an older node leaves nothing");
+        await Eventually.HoldsAsync(() => double.IsInfinity(store.Budget.OtherWritesPerSecond), "an older node leaves nothing");
 
         await NodeRow.WriteAsync(scene.Plane.NodeTable, "node-2", heartbeat with { Load = new(0, 2) }, default);
-        await Eventually.HoldsAsync(() => store.OtherWritesPerSecond == 0, "node-2 is idle");
+        await Eventually.HoldsAsync(() => store.Budget.OtherWritesPerSecond == 0, "node-2 is idle");
 
         scene.Plane.Assign("node-2", term: 2, MetadataChannel.Name);
-        await Eventually.HoldsAsync(() => double.IsInfinity(store.OtherWritesPerSecond), "the rest is for node-2 now");
+        await Eventually.HoldsAsync(() => double.IsInfinity(store.Budget.OtherWritesPerSecond), "the rest is for node-2 now");
     }
 
     [Theory]

@@ -4,7 +4,8 @@ using Azure.Data.Tables;
 using Baton.Storage;
 using Baton.Storage.Cluster;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Node.Tests.Harness;
@@ -61,7 +62,7 @@ public class NodeFixture : IAsyncLifetime
     /// <summary>Takes a channel over as another node would.</summary>
     internal async Task FenceAsync(string channel, long term)
     {
-        await using var journal = new NodeJournal(OpenStore(), "another node", opensAtOnce: 1);
+        await using var journal = OpenStore().NewJournal("another node", opensAtOnce: 1);
         await journal.OpenAsync(channel, term, new WalReplay(_ => ValueTask.CompletedTask));
     }
 

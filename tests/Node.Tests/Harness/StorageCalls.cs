@@ -1,5 +1,5 @@
-using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
 
 namespace Baton.Node.Tests.Harness;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.JournalFormats;
 
 namespace Baton.Node.Tests.Harness;
 

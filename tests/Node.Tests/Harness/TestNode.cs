@@ -11,9 +11,11 @@ using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Leadership;
 using Baton.Storage;
-using Baton.Storage.Replicas;
+using Baton.Storage.Disks;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Takeover;
+using Baton.Storage.Wal.Unflushed;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -239,7 +241,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     /// <summary>Writes the states from which successors open its journalled channels, if it has any.</summary>
     public Task CheckpointAsync(bool rolls = false) =>
-        Services.GetRequiredService<NodeJournal>().Current?.Upkeep.CheckpointAsync(rolls) ?? Task.CompletedTask;
+        Services.GetRequiredService<NodeJournal>().Current?.CheckpointAsync(rolls) ?? Task.CompletedTask;
 
     /// <summary>Reads that wait for the channel to grow.</summary>
     public int WaitingReaders(string channel) => Services.GetRequiredService<ChannelTable>().Find(channel)?.PChannel!.Reads.Waiting ?? 0;

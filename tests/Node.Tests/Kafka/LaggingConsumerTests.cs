@@ -3,8 +3,10 @@ using Baton.Core.Time;
 using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Replicas;
+using Baton.Storage.Disks;
 using Baton.Storage.Replicas;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Takeover;
+using Baton.Storage.Wal.Unflushed;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Kafka;
@@ -72,7 +74,7 @@ public sealed class LaggingConsumerTests(NodeFixture fixture) : IClassFixture<No
         var (journal, replicas) = (node.Services.GetRequiredService<NodeJournal>(), node.Services.GetRequiredService<ReplicaStore>());
         await node.AppendAsync(scene.Channel, "secret");
 
-        await journal.Current!.Upkeep.Flushes.Spill.SpillAsync();
+        await journal.Current!.Spill.WriteAsync();
 
         Assert.Equal((0, 1), (journal.UnflushedBytes, Files()));
         Assert.Equal(["secret"], await node.TextsAsync(scene.Channel));

@@ -1,7 +1,8 @@
 using Baton.Node.Channels.Recovery;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.Writers;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Node.Tests.Kafka;
@@ -84,7 +85,7 @@ public sealed class OffsetsByTimeTests(NodeFixture fixture) : IClassFixture<Node
     {
         await _scene.ProduceAsync(new Message("k", "last", Timestamp: 0));
         var recovery = new ChannelRecovery(TestNode.ClusterId, _scene.Channel, NullLogger.Instance);
-        await using var journal = new NodeJournal(fixture.OpenStore(), "old", opensAtOnce: 1);
+        await using var journal = fixture.OpenStore().NewJournal("old", opensAtOnce: 1);
         var writer = await journal.OpenAsync(_scene.Channel, _scene.SkipTerms(), recovery.Replay);
         var snapshot = new ChannelSnapshot(ChannelSnapshot.Present, recovery.Machine.EncodeSnapshot(), [], []);
         await writer.WriteSnapshotAsync(recovery.Machine.LastLsn, snapshot.Encode(), default);

@@ -1,7 +1,7 @@
 using Baton.Node.Log;
 using Baton.Node.Metadata;
 using Baton.Node.Replication;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Tests.Layers;
 

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Node.Tests.Harness;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Leadership;

@@ -3,7 +3,7 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Replicas;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Messages;

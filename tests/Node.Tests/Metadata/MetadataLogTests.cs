@@ -1,6 +1,8 @@
 using Baton.Core.Cluster;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Segments;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Node.Tests.Metadata;

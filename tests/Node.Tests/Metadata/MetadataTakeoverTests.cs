@@ -5,7 +5,7 @@ using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Metadata;
 using Baton.Node.Tests.Harness;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Segments;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Metadata;

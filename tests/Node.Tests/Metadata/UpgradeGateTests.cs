@@ -1,7 +1,9 @@
 using Baton.Core.Cluster;
 using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
+using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Metadata;
@@ -21,10 +23,10 @@ public sealed class UpgradeGateTests(NodeFixture fixture) : IClassFixture<NodeFi
 
         await scene.LoseAsync("old");
         await WaitsBecauseAsync("Node old is down");
-        Assert.True(store.MayHaveOlderNodes);
+        Assert.True(store.Compatibility.MayHaveOlderNodes);
 
         await scene.AddAsync("old");
-        await Eventually.HoldsAsync(() => !store.MayHaveOlderNodes, "the mode is in effect");
+        await Eventually.HoldsAsync(() => !store.Compatibility.MayHaveOlderNodes, "the mode is in effect");
 
         Task WaitsBecauseAsync(string reason) => Eventually.HoldsAsync(
             async () => (await gate.CheckAsync(default))?.StartsWith(reason, StringComparison.Ordinal) == true, reason);
@@ -36,10 +38,11 @@ public sealed class UpgradeGateTests(NodeFixture fixture) : IClassFixture<NodeFi
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1);
         var services = scene.Leader.Services;
         var store = services.GetRequiredService<WalStore>();
-        Assert.True(store.MayHaveOlderNodes);
+        Assert.True(store.Compatibility.MayHaveOlderNodes);
 
-        Assert.Single(await store.Spill!.WriteAsync([[new WalRawBatch(1, 1, 1, new byte[100])]]));
+        var spill = services.GetRequiredService<ReplicaStore>().Spill!;
+        Assert.Single(await spill.WriteAsync([[new WalRawBatch(1, 1, 1, new byte[100])]]));
 
-        await Eventually.HoldsAsync(() => !store.MayHaveOlderNodes, "flushes may wait for the disk");
+        await Eventually.HoldsAsync(() => !store.Compatibility.MayHaveOlderNodes, "flushes may wait for the disk");
     }
 }

@@ -2,8 +2,9 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.Node.Hosting.Lag;
 using Baton.Node.Tests.Harness;
-using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.Takeover;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit.Abstractions;
 
@@ -74,7 +75,7 @@ public sealed class EveryBlobTests(NodeFixture fixture, ITestOutputHelper output
         await WriteAsync();
         await scene.Leader.FlushAsync();
         await WriteAsync();
-        await journal.Current.Upkeep.CheckpointAsync(rolls: true);
+        await journal.Current.CheckpointAsync(rolls: true);
         await WriteAsync();
         await scene.FollowsAsync(Copied);
 

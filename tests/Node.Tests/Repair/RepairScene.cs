@@ -8,6 +8,8 @@ using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Transactions;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Verification;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Repair;

@@ -8,8 +8,9 @@ using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Transactions;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
-using Baton.Storage.Wal.Repair;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Takeover;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -72,7 +73,7 @@ public sealed class RepairTests(NodeFixture fixture) : IClassFixture<NodeFixture
             var store = new WalStore(
                 new InterceptedLogs(scene.Storage, calls), new() { MaxAttempts = 1 }, TestMachine.Time, NullLoggerFactory.Instance);
             var repair = ActivatorUtilities.CreateInstance<LogRepair>(scene.Leader.Services, store);
-            var (plan, _) = await repair.ScanAsync((await (await LogRemains.OfAsync(store, [channel], null, default))(channel))!, default);
+            var (plan, _) = await repair.ScanAsync((await (await store.Damaged.ReadRemainsAsync([channel], null, default))(channel))!, default);
             calls.Before = StorageCalls.FailFrom(calls.Count + nth);
 
             var failure = await Record.ExceptionAsync(() => repair.RewriteAsync(channel, 2, plan, default));

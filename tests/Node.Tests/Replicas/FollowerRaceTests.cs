@@ -4,7 +4,7 @@ using Baton.Node.Log.Feed;
 using Baton.Node.Replicas;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Replicas;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

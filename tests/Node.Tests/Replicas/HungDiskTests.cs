@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Node.Tests.Harness;
+using Baton.Storage.Disks;
 using Baton.Storage.Replicas;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;

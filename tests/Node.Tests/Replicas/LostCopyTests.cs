@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Node.Tests.Harness;
-using Baton.Storage.Replicas;
+using Baton.Storage.Disks;
 
 namespace Baton.Node.Tests.Replicas;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Node.Tests.Harness;
-using Baton.Storage.Replicas;
+using Baton.Storage.Disks;
 
 namespace Baton.Node.Tests.Replicas;
 

@@ -3,7 +3,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Wal;
 using Baton.Node.Replicas;
 using Baton.Node.Tests.Harness;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 

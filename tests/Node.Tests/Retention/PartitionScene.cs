@@ -9,6 +9,8 @@ using Baton.Node.Channels;
 using Baton.Node.Runtime.Settings;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Verification;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;

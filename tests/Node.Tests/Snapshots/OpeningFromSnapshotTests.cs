@@ -3,6 +3,7 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.Node.Tests.Harness;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Tests.Snapshots;
 

@@ -3,7 +3,8 @@ using Baton.Node.Channels.Recovery;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Transactions;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Takeover;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 

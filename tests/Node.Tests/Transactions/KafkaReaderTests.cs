@@ -2,7 +2,7 @@ using System.Net.Http.Headers;
 using Baton.Core.Api;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.JournalFormats;
 
 namespace Baton.Node.Tests.Transactions;
 

@@ -8,7 +8,8 @@ using Baton.Simulation.Tests.DataPath;
 using Baton.Simulation.Tests.Replicas;
 using Baton.Simulation.Tests.Replication;
 using Baton.Simulation.Tests.Runtime;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Simulation.Tests.Clusters;

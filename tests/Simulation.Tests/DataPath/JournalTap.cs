@@ -2,8 +2,8 @@ using Baton.Core.Channels;
 using Baton.Core.Wal;
 using Baton.Node.Channels.Recovery;
 using Baton.Simulation.Tests.Clusters;
-using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
 
 namespace Baton.Simulation.Tests.DataPath;
 

@@ -11,7 +11,7 @@ using Baton.Node.Replicas;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Replicas;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Takeover;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -120,7 +120,7 @@ internal sealed class RealNode(World world, SimNode node)
         while (true)
         {
             await node.Actor.Sleep(20, 200);
-            await (Get<NodeJournal>().Current?.Upkeep.Flushes.Spill.SpillAsync() ?? Task.CompletedTask);
+            await (Get<NodeJournal>().Current?.Spill.WriteAsync() ?? Task.CompletedTask);
             if (world.Scheduler.Chance(20) && SpillDisk.List().Keys.ToList() is [_, ..] files)
             {
                 SpillDisk.Delete(world.Scheduler.Pick(files));

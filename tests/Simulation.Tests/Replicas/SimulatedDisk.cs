@@ -1,6 +1,7 @@
 using Baton.Core.Wal;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Runtime;
+using Baton.Storage.Disks;
 using Baton.Storage.Replicas;
 using Microsoft.Extensions.Logging.Abstractions;
 

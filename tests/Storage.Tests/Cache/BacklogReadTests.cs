@@ -56,6 +56,6 @@ public sealed class BacklogReadTests
     {
         await using var node = NewNode();
         await FillAsync(rounds, bytes, await node.OpenAllAsync(1, partitions));
-        await node.Node.Upkeep.CheckpointAsync(rolls: false);
+        await node.Node.Current.CheckpointAsync(rolls: false);
     }
 }

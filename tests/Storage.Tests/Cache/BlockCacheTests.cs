@@ -1,8 +1,10 @@
 using Baton.Core.Topics;
 using Baton.Core.Wal;
-using Baton.Storage.Cache;
 using Baton.Storage.Tests.Wal;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Cache;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Writers;
 using static Baton.Storage.Tests.Cache.CachingLeader;
 
 namespace Baton.Storage.Tests.Cache;
@@ -220,7 +222,7 @@ public sealed class BlockCacheTests
                 [
                     .. Enumerable.Range(0, 20).Select(_ => node.FetchAsync(random.NextInt64(1, log.LastDurableLsn - 8), 10)),
                     FillAsync(5, random.Next(50 * KiB), log),
-                    random.Next(4) == 0 ? log.FlushAsync(default) : node.Node.Upkeep.CheckpointAsync(rolls: random.Next(2) == 0),
+                    random.Next(4) == 0 ? log.FlushAsync(default) : node.Node.Current.CheckpointAsync(rolls: random.Next(2) == 0),
                 ]);
             }
         }
@@ -233,7 +235,7 @@ public sealed class BlockCacheTests
         var logs = await node.OpenAllAsync(1, channels);
         await FillAsync(batches, bytes, logs);
         await Task.WhenAll(logs.Select(log => log.FlushAsync(default)));
-        await node.Node.Upkeep.CheckpointAsync(rolls: true);
+        await node.Node.Current.CheckpointAsync(rolls: true);
     }
 
     private sealed class Replica(long lastLsn) : IReplicaReads

@@ -1,9 +1,13 @@
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Wal;
+using Baton.Storage.Tests.Wal;
 using Baton.Storage.Tests.Wal.Journals;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Cache;
 
@@ -66,7 +70,7 @@ internal sealed class CachingLeader : ILogInterceptor, IAsyncDisposable
         WalSeekIndex? index = null;
         var replay = new WalReplay(_ => ValueTask.CompletedTask, RestoreAsync) { SeekIndex = () => index };
         var log = await Node.Journal.OpenAsync(channel, term, replay);
-        await log.ProvideState(_ => Task.FromResult<WalSnapshot?>(
+        await log.SaveStateAsync(_ => Task.FromResult<WalSnapshot?>(
             new(log.LastDurableLsn, JsonSerializer.SerializeToUtf8Bytes(log.CaptureSeekIndex(), BatonJson.Options))));
         return log;
 

@@ -20,7 +20,7 @@ public sealed class SeekTests
             await log.RollAsync();
             await FillAsync(60, 256 * KiB, log);
             await log.FlushAsync(default);
-            await first.Node.Upkeep.CheckpointAsync(rolls: true);
+            await first.Node.Current.CheckpointAsync(rolls: true);
         }
 
         // The second leader only passes the open segment's places on. The fourth seals it, and the fifth has them from the manifest.
@@ -29,7 +29,7 @@ public sealed class SeekTests
             await using var node = new CachingLeader(_model, 0);
             var log = await node.OpenAsync(term);
             await (term == 2 ? Task.CompletedTask : term == 4 ? log.FlushAsync(default) : SeekAsync(node, log.LastDurableLsn, step: 13));
-            await node.Node.Upkeep.CheckpointAsync(rolls: false);
+            await node.Node.Current.CheckpointAsync(rolls: false);
         }
     }
 
@@ -55,7 +55,7 @@ public sealed class SeekTests
             await using var node = new CachingLeader(_model, 0);
             var logs = await node.OpenAllAsync(term, 10);
             await FillAsync(16, 64 * KiB, logs);
-            await node.Node.Upkeep.CheckpointAsync(rolls: false);
+            await node.Node.Current.CheckpointAsync(rolls: false);
             await FillAsync(4, 64 * KiB, logs);
         }
 
@@ -73,9 +73,9 @@ public sealed class SeekTests
         await using var first = new CachingLeader(_model, 0);
         var logs = await first.OpenAllAsync(1, 10);
         await FillAsync(16, 64 * KiB, logs);
-        await first.Node.Upkeep.CheckpointAsync(rolls: true);
+        await first.Node.Current.CheckpointAsync(rolls: true);
         await logs[0].FlushAsync(default);
-        await first.Node.Upkeep.TrimAsync(checkpoint: null);
+        await first.Node.Current.TrimAsync(checkpoint: null);
 
         await using var second = new CachingLeader(_model, 0);
         var log = (await second.OpenAllAsync(2, 10))[0];

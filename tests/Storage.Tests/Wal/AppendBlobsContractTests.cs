@@ -1,6 +1,7 @@
 using Azure.Core;
 using Azure.Data.Tables;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Segments;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -1,6 +1,6 @@
 using Baton.Core.Mirror;
 using Baton.Core.Wal;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Verification;
 
 namespace Baton.Storage.Tests.Wal;
 

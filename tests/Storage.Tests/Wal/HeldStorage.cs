@@ -1,7 +1,8 @@
 using Azure;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -1,6 +1,6 @@
 using Baton.KilledWriters;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Store;
 using Baton.WalApp;
 
 namespace Baton.Storage.Tests.Wal;
@@ -72,7 +72,7 @@ public sealed class PausedWriterTests(AzuriteStorageFixture azurite) : IClassFix
     private async Task TakeOverAsync(WriterProcess old, LogLedger ledger, Func<Task> beforeItGoesOn)
     {
         var channel = old.Options.Channel;
-        await using var journal = new NodeJournal(NewStore(), "test", opensAtOnce: 1);
+        await using var journal = NewStore().NewJournal("test", opensAtOnce: 1);
         var log = await (old.Options.IsDirect
             ? CountedLog.OpenDirectAsync(NewStore(), channel, 2)
             : CountedLog.OpenAsync(journal, channel, 2));

@@ -1,4 +1,4 @@
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
 
 namespace Baton.Storage.Tests.Wal;
 

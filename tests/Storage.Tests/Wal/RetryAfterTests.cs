@@ -1,6 +1,7 @@
 using System.Net;
 using Azure;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
 
 namespace Baton.Storage.Tests.Wal;
 

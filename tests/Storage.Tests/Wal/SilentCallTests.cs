@@ -3,6 +3,8 @@ using Azure.Core;
 using Azure.Core.Pipeline;
 using Baton.Storage.Tests.Wal.Journals;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Segments;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Azure;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -1,7 +1,11 @@
 using Baton.Core.Wal;
 using Baton.Storage.Tests.Wal.Journals;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.Segments;
+using Baton.Storage.Wal.Verification;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -163,7 +167,7 @@ public sealed class SplitBlockTests
     public async Task No_block_is_split_while_an_older_node_may_take_over()
     {
         await using var node = new JournalNode(_model.Direct());
-        node.Store.MaySplitBlocks = () => false;
+        node.Store.Compatibility.MaySplitBlocks = () => false;
         await using var direct = await node.Store.OpenAsync("direct", 1);
         var journalled = await node.OpenAsync("journalled", 1);
 

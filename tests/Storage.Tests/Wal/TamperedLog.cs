@@ -1,6 +1,9 @@
 using System.Buffers.Binary;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Verification;
 
 namespace Baton.Storage.Tests.Wal;
 

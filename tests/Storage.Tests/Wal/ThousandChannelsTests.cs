@@ -2,6 +2,8 @@ using System.Diagnostics;
 using Azure.Core;
 using Azure.Core.Pipeline;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Writers;
 using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;

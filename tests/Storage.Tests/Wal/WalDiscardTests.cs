@@ -1,4 +1,7 @@
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 

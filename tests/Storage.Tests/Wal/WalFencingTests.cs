@@ -1,4 +1,5 @@
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -1,4 +1,6 @@
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 

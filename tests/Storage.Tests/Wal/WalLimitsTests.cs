@@ -2,7 +2,9 @@ using Azure;
 using Azure.Storage.Blobs.Models;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.Store;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -1,5 +1,6 @@
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -1,5 +1,9 @@
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Manifests;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -3,6 +3,7 @@ using Azure.Core;
 using Azure.Core.Pipeline;
 using Azure.Storage.Blobs.Specialized;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
 
 namespace Baton.Storage.Tests.Wal;
 

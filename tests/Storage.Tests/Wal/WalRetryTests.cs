@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -3,6 +3,8 @@ using Azure.Storage.Blobs.Specialized;
 using Baton.Core.Wal;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
 
 namespace Baton.Storage.Tests.Wal;
 

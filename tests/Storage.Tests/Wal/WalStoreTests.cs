@@ -1,5 +1,8 @@
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Segments;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -1,6 +1,10 @@
 using System.Text;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Segments;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -78,5 +82,12 @@ internal static class WalTestExtensions
         {
             options.AddPolicy(faults, Azure.Core.HttpPipelinePosition.BeforeTransport);
         }
+    }
+
+    /// <summary>Offers a state, and has the journal write it now.</summary>
+    public static Task SaveStateAsync(this IWalWriter writer, Func<CancellationToken, Task<WalSnapshot?>> capture)
+    {
+        writer.OfferState(capture);
+        return writer.TrySaveStateAsync();
     }
 }

@@ -1,6 +1,8 @@
 using Azure;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.Store;
 
 namespace Baton.Storage.Tests.Wal;
 

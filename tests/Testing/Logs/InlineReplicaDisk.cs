@@ -1,4 +1,4 @@
-using Baton.Storage.Replicas;
+using Baton.Storage.Disks;
 
 namespace Baton.Testing;
 

@@ -1,6 +1,7 @@
 using Azure;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
 
 namespace Baton.Testing;
 

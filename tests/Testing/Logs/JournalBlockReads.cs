@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.JournalFormats;
 
 namespace Baton.Testing;
 

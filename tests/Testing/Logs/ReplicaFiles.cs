@@ -1,3 +1,4 @@
+using Baton.Storage.Disks;
 using Baton.Storage.Replicas;
 using Microsoft.Extensions.Logging.Abstractions;
 

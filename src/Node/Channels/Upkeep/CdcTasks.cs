@@ -12,7 +12,7 @@ namespace Baton.Node.Channels.Upkeep;
 /// older configuration than the reported one. A late response loses nothing: a channel deletes none of its log until it has its tasks.
 /// </summary>
 internal sealed class CdcTasks(
-    HeardStanding heard, ChannelTable channels, TakeoverWindow window, ControlPlaneClient controlPlane, CdcSurroundings around) : IJobSource
+    HeardStanding heard, ChannelTable channels, ControlPlaneClient controlPlane, CdcSurroundings around) : IJobSource
 {
     private static readonly CdcTasksView None = new(0, []);
 
@@ -28,7 +28,7 @@ internal sealed class CdcTasks(
     private async Task RunAsync(JobRun run)
     {
         // Otherwise each opening would start a run over all channels.
-        await window.Ended.WaitAsync(run.Token);
+        await channels.YieldToOpeningsAsync(run.Token);
         if (heard.Now is not { } standing || channels.PChannels() is not { Count: > 0 } held)
         {
             return;

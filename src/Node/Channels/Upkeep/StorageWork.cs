@@ -1,6 +1,6 @@
 using Baton.Core.Status;
 using Baton.Edge.Jobs;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Takeover;
 
 namespace Baton.Node.Channels.Upkeep;
 

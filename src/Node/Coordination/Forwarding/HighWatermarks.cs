@@ -13,7 +13,7 @@ namespace Baton.Node.Coordination.Forwarding;
 /// repeats a lost report. A late report changes nothing, because the metadata keeps the highest value.
 /// </summary>
 internal sealed class HighWatermarks(
-    ChannelTable channels, MetadataCopy copy, MetadataForwarder forwarder, TakeoverWindow takeover, IOptions<MetadataSettings> settings)
+    ChannelTable channels, MetadataCopy copy, MetadataForwarder forwarder, IOptions<MetadataSettings> settings)
     : IJobSource
 {
     public IEnumerable<Job> Jobs() =>
@@ -27,7 +27,7 @@ internal sealed class HighWatermarks(
 
     private async Task RunAsync(JobRun run)
     {
-        await takeover.Ended.WaitAsync(run.Token);
+        await channels.YieldToOpeningsAsync(run.Token);
         foreach (var some in Moved().Chunk(MetadataLimits.MaxCommandsPerRequest))
         {
             await TellAsync(some, run, run.Token);

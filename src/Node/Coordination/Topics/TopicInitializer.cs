@@ -6,6 +6,7 @@ using Baton.Core.Metadata;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination.Store;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 
 namespace Baton.Node.Coordination.Topics;
 

@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Node.Cluster;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 
 namespace Baton.Node.Coordination.Topics;
 

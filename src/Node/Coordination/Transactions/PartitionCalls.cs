@@ -4,7 +4,7 @@ using Baton.Edge.Links;
 using Baton.Edge.Peers;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Takeover;
 
 namespace Baton.Node.Coordination.Transactions;
 

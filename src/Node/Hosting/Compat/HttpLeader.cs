@@ -5,7 +5,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Time;
 using Baton.Edge.Peers;
 using Baton.Node.Log.Feed;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace Baton.Node.Hosting.Compat;

@@ -6,7 +6,7 @@ using Baton.Edge.Peers;
 using Baton.Node.Log.Feed;
 using Baton.Node.Replicas;
 using Baton.Node.Runtime.Settings;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Hosting.Compat;

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Baton.Core.Wal;
+using Baton.Storage.Disks;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
 

@@ -4,7 +4,7 @@ using Baton.Edge.Metrics;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
 using Baton.Node.Replicas;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Takeover;
 
 namespace Baton.Node.Hosting.Status;
 

@@ -10,8 +10,8 @@ using Baton.Node.Mirror;
 using Baton.Node.Replicas;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage;
-using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Takeover;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Hosting.Status;

@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Storage;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 
 namespace Baton.Node.Log.Feed;
 

@@ -1,5 +1,10 @@
-using System.Collections.Concurrent;
 using Baton.Core.Fairness;
+using Baton.Core.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.JournalWrites;
+using Baton.Storage.Wal.Unflushed;
+using Baton.Storage.Wal.Writers;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Storage.Wal.Journals;
@@ -9,15 +14,16 @@ namespace Baton.Storage.Wal.Journals;
 /// channel, in the <see cref="BlockOrder"/>. Writes are paced and not delayed: after a quiet interval a block goes at once, as does a
 /// full one.
 /// </summary>
-internal sealed class Journal : IAsyncDisposable
+internal sealed partial class Journal : IAsyncDisposable
 {
     /// <summary>Below this, requests that have arrived run before the next block is composed, so that more of them share it.</summary>
     private const int WorthACallBytes = 512 * 1024;
 
-    private readonly WalStore _store;
+    private readonly WalDependencies _wal;
+    private readonly DirectoryClient _directory;
+    private readonly WriteBudget _writes;
     private readonly JournalPace _pace;
     private readonly BlockSize _size = new();
-    private readonly ConcurrentDictionary<string, JournalledWriter> _writers = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _gate = new();
     private readonly List<JournalledWriter> _ready = [];
@@ -30,8 +36,8 @@ internal sealed class Journal : IAsyncDisposable
     private JournalledWriter? _overdue;
     private Task _writing = Task.CompletedTask;
     private TaskCompletionSource? _full;
-    private JournalDirectory? _checked;
     private volatile WalFaultedException? _fault;
+    private volatile bool _isBehind;
     private bool _isWriting;
     private long _queuedBytes;
     private long _queuedStateBytes;
@@ -39,14 +45,22 @@ internal sealed class Journal : IAsyncDisposable
     private int _holds;
     private volatile int _shortBlockBytes = int.MaxValue;
 
-    public Journal(long id, WalStore store)
+    public Journal(long id, JournalDependencies shared)
     {
-        (Id, _store, Stop) = (id, store, _stop.Token);
-        _pace = new JournalPace(store);
-        Appender = new JournalAppender(id, store);
-        Checkpoints = new IncrementalCheckpoints(this, store);
-        Rescue = new JournalRescue(this, store);
-        Upkeep = new JournalUpkeep(this, store);
+        Id = id;
+        Stop = _stop.Token;
+        _wal = shared.Wal;
+        _directory = shared.Directory;
+        _writes = shared.Budget;
+        _pace = new JournalPace(_writes, _wal.Options, _wal.Time);
+        Budget = _wal.Options.JournalBudget;
+        Appender = new JournalAppender(id, _wal, _directory, _writes, shared.Compatibility);
+        Checkpoints = new IncrementalCheckpoints(id, Appender, () => Writers.Where(w => w.Outline is not null), _directory, _wal, Stop);
+        Growth = new JournalGrowth(_wal.Time);
+        Trims = new JournalTrims(id, _directory, Stop);
+        Spill = new JournalSpill(shared.Spill, () => Writers, Budget);
+        Backlog = new JournalBacklog(id, () => Writers, shared.Journals, shared.Segments, _directory, NeedsPlan.Set, Stop);
+        WindowReads = new JournalWindowReads(id, () => Writers, _wal);
     }
 
     public long Id { get; }
@@ -55,47 +69,33 @@ internal sealed class Journal : IAsyncDisposable
 
     public IncrementalCheckpoints Checkpoints { get; }
 
-    public JournalRescue Rescue { get; }
+    public JournalBudget Budget { get; }
 
-    public JournalUpkeep Upkeep { get; }
+    public JournalGrowth Growth { get; }
+
+    public JournalTrims Trims { get; }
+
+    public JournalSpill Spill { get; }
+
+    public JournalBacklog Backlog { get; }
+
+    public JournalWindowReads WindowReads { get; }
+
+    /// <summary>Is set when background work may have become required.</summary>
+    public Wakeup NeedsPlan { get; } = new();
 
     /// <summary>Is cancelled when the journal has ended.</summary>
     public CancellationToken Stop { get; }
 
-    /// <summary>The channels that it holds, closed ones included until they are flushed or handed over.</summary>
-    public ICollection<JournalledWriter> Writers => _writers.Values;
+    /// <summary>The last block had no room for all batches that were waiting.</summary>
+    public bool IsBehind => _isBehind;
 
     public long UnflushedBytes => Volatile.Read(ref _unflushedBytes);
 
     /// <summary>Where blocks and batches are closed while the <see cref="BlockSize"/> is short; else <see cref="int.MaxValue"/>.</summary>
     public int ShortBlockBytes => _shortBlockBytes;
 
-    private bool HasFullBlock => _queuedBytes >= _store.Options.MaxBatchBytes && ShortBlockBytes == int.MaxValue;
-
-    /// <exception cref="WalFaultedException">The journal has ended.</exception>
-    /// <exception cref="WalFencedException">The channel was opened here at a higher term meanwhile.</exception>
-    public void Attach(JournalledWriter writer)
-    {
-        JournalledWriter? before;
-        lock (_gate)
-        {
-            before = _writers.GetValueOrDefault(writer.Channel);
-            if (_fault is not null || before?.Term > writer.Term)
-            {
-                throw _fault is null ? writer.HandedOver() : new WalFaultedException(_fault.Message, _fault);
-            }
-
-            _writers[writer.Channel] = writer;
-        }
-
-        before?.End(before.HandedOver());
-    }
-
-    public void Detach(JournalledWriter writer)
-    {
-        _writers.TryRemove(KeyValuePair.Create(writer.Channel, writer));
-        Upkeep.Abandon(writer.Channel, writer.Term);
-    }
+    private bool HasFullBlock => _queuedBytes >= _wal.Options.MaxBatchBytes && ShortBlockBytes == int.MaxValue;
 
     /// <summary>A writer has queued bytes, or dropped them. <paramref name="ready"/> names one that is to be asked for a batch.</summary>
     public void Queued(long bytes, JournalledWriter? ready)
@@ -145,7 +145,7 @@ internal sealed class Journal : IAsyncDisposable
         return settled.Task;
     }
 
-    /// <summary>See <see cref="NodeJournal.Together"/>.</summary>
+    /// <summary>Keeps an idle journal from writing until <paramref name="append"/> returns.</summary>
     public T Together<T>(Func<T> append)
     {
         lock (_gate)
@@ -181,25 +181,11 @@ internal sealed class Journal : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends the writers whose channels the directory no longer assigns to this journal.</summary>
-    public void DropHandedOver()
-    {
-        var directory = _store.Directory.Known;
-        if (!ReferenceEquals(Interlocked.Exchange(ref _checked, directory), directory))
-        {
-            // Asked anew for each: a writer that was attached just now is newer than that revision.
-            foreach (var writer in Writers.Where(w => !_store.Directory.Known.Holds(Id, w.Channel, w.Term)))
-            {
-                writer.End(writer.HandedOver());
-            }
-        }
-    }
-
     /// <summary>Stops without a flush: the next leaders take its channels over from the journal.</summary>
     public async ValueTask DisposeAsync()
     {
         End(new WalFaultedException($"Journal {Id} was closed."));
-        await Task.WhenAll(_writing, Upkeep.Stopped).ConfigureAwait(false);
+        await _writing.ConfigureAwait(false);
         await Appender.FirstSegmentCreated.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Checkpoints.Published.ConfigureAwait(false);
         _stop.Dispose();
@@ -227,7 +213,7 @@ internal sealed class Journal : IAsyncDisposable
             {
                 if (pause > TimeSpan.Zero)
                 {
-                    await full.WaitAsync(pause, _store.Time, Stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await full.WaitAsync(pause, _wal.Time, Stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                     if (full.IsCompleted)
                     {
                         continue;
@@ -247,7 +233,7 @@ internal sealed class Journal : IAsyncDisposable
         {
             if (_fault is null)
             {
-                _store.Logger.LogWarning(failure, "Journal {Journal} has failed, and with it {Channels} channels", Id, _writers.Count);
+                _wal.Logger.LogWarning(failure, "Journal {Journal} has failed, and with it {Channels} channels", Id, _writers.Count);
             }
 
             End(failure as WalFaultedException ?? new WalFaultedException($"Journal {Id} failed: {failure.Message}", failure));
@@ -272,10 +258,10 @@ internal sealed class Journal : IAsyncDisposable
     {
         var states = TakeStates(block);
         block.ReservedBytes = states.Sum(JournalFormat.SizeOf);
-        var isBatchLeft = TakeBatches(block);
+        _isBehind = TakeBatches(block);
 
         // A checkpoint is written alone only if it leaves no room for the next batch.
-        if (block.Entries.Count + block.States.Count > 0 || isBatchLeft)
+        if (block.Entries.Count + block.States.Count > 0 || _isBehind)
         {
             states.ForEach(block.Add);
         }
@@ -291,8 +277,8 @@ internal sealed class Journal : IAsyncDisposable
             _ready.Clear();
         }
 
-        var fullBytes = Math.Min(_store.Options.MaxBatchBytes, Appender.MaxBodyBytes);
-        _shortBlockBytes = _size.Next(waiting.Select(w => (w.Topic, w.QueuedBytes)), _store.JournalPace.Interval, fullBytes);
+        var fullBytes = Math.Min(_wal.Options.MaxBatchBytes, Appender.MaxBodyBytes);
+        _shortBlockBytes = _size.Next(waiting.Select(w => (w.Topic, w.QueuedBytes)), _writes.JournalPace.Interval, fullBytes);
         var (maxBytes, oldest) = (Math.Min(fullBytes, ShortBlockBytes), waiting.FirstOrDefault());
         var isLeft = new bool[waiting.Count];
         foreach (var index in BlockOrder.Of(waiting.ConvertAll(w => (w.Topic, w.NextBatchBytes)), maxBytes, oldest == _overdue))
@@ -342,9 +328,7 @@ internal sealed class Journal : IAsyncDisposable
     {
         lock (_gate)
         {
-            // A channel whose own log hangs may take a quarter of the memory, so that the others go on.
-            var most = _store.Options.MaxUnflushedBytes;
-            if (UnflushedBytes < most && writer.Unflushed.Bytes < (most + 3) / 4)
+            if (Budget.Admits(UnflushedBytes, writer.Unflushed.Bytes))
             {
                 return true;
             }
@@ -352,7 +336,7 @@ internal sealed class Journal : IAsyncDisposable
             if (!writer.TryGoIdle())
             {
                 _parked.Add(writer);
-                Upkeep.Wake();
+                NeedsPlan.Set();
             }
 
             return false;
@@ -366,6 +350,7 @@ internal sealed class Journal : IAsyncDisposable
             _pace.Begin();
         }
 
+        var beganAt = _wal.Time.GetTimestamp();
         var appending = Appender.AppendAsync(block.Entries, Stop);
 
         // Made while the call is in flight.
@@ -374,10 +359,11 @@ internal sealed class Journal : IAsyncDisposable
         var (written, segment) = await appending.ConfigureAwait(false);
         if (written.Count > 0)
         {
+            _size.Appended(block.Bytes, _wal.Time.GetElapsedTime(beganAt));
             Checkpoints.Written(written, outlines);
         }
 
-        var mark = Upkeep.Written(segment, written);
+        var mark = Growth.Written(segment, Appender.Window, written);
         var durable = written.ToHashSet(ReferenceEqualityComparer.Instance);
         for (var i = 0; i < block.Writers.Count; i++)
         {
@@ -396,7 +382,11 @@ internal sealed class Journal : IAsyncDisposable
         block.Writers.ForEach(writer => writer.CompleteBlock());
         block.Settle();
         DropHandedOver();
-        Upkeep.WakeIfDue(block.Writers);
+        if (UnflushedBytes >= Budget.SpillFromBytes || Growth.Debt.IsDue
+            || block.Writers.Exists(w => w.Unflushed.Bytes >= Budget.FullBlockBytes))
+        {
+            NeedsPlan.Set();
+        }
     }
 
     private void End(WalFaultedException fault)

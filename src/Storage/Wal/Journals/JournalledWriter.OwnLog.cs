@@ -1,5 +1,7 @@
-using Baton.Core.Topics;
-using Baton.Storage.Cache;
+using Baton.Core.Journals;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.Manifests;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Wal.Journals;
 
@@ -8,13 +10,10 @@ namespace Baton.Storage.Wal.Journals;
 /// </content>
 public sealed partial class JournalledWriter
 {
-    /// <summary>A channel that changes hands this often without a flush is flushed within seconds, which bounds the directory.</summary>
-    private const int ManyTenures = 4;
-
     private readonly RecoveredLog _log;
     private readonly SemaphoreSlim _flushing = new(1, 1);
     private volatile WalManifest _manifest;
-    private volatile WalWriter? _own;
+    private volatile SegmentLog? _own;
 
     /// <inheritdoc/>
     public WalManifest Manifest => _manifest;
@@ -40,26 +39,10 @@ public sealed partial class JournalledWriter
     }
 
     /// <inheritdoc/>
-    public long SizeBytes => (_own?.SizeBytes ?? _manifest.AllSegments.Sum(s => s.LengthBytes ?? 0)) + Unflushed.Bytes;
+    public long SizeBytes => (_own?.SizeBytes ?? _manifest.SealedBytes) + Unflushed.Bytes;
 
     /// <inheritdoc/>
     public bool IsListed => true;
-
-    /// <inheritdoc/>
-    public long FirstWantedLsn => _manifest.FirstWantedLsn;
-
-    /// <inheritdoc/>
-    public long WantedFromLsn => Math.Max(1, _manifest.WantedFromLsn);
-
-    internal UnflushedBatches Unflushed { get; }
-
-    internal CachedLog Cached { get; }
-
-    internal IReadOnlyList<Tenure> EarlierTenures => _log.EarlierTenures;
-
-    internal bool HasManyTenures => _log.EarlierTenures.Count >= ManyTenures;
-
-    internal long? FlushFailedAt { get; set; }
 
     internal FlushProgress Progress
     {
@@ -69,8 +52,11 @@ public sealed partial class JournalledWriter
             {
                 // Read in this order, since an end clears the batches without a flush.
                 var (oldest, flushedLsn) = (Unflushed.Oldest?.Segment ?? _inFlight?.LeastSegment ?? long.MaxValue, Unflushed.FlushedLsn);
-                var isReleased = ClosedAt is not null && _own is { IsListed: true } && flushedLsn == LastDurableLsn;
-                return new FlushProgress(Channel, Term, _failure is null ? oldest : 0, flushedLsn < _log.LastLsn, isReleased);
+
+                // Until it has written a state, a successor takes the last leader's.
+                var needsEarlier = flushedLsn < _log.LastLsn || (_offersState && _state == WriterState.Open && _own is null);
+                var isReleased = _state == WriterState.Released;
+                return new FlushProgress(Channel, Term, _state < WriterState.Kept ? oldest : 0, needsEarlier, isReleased);
             }
         }
     }
@@ -79,95 +65,179 @@ public sealed partial class JournalledWriter
     public int SegmentsBehind(long lsn) => 0;
 
     /// <inheritdoc/>
-    public WalSeekIndex? CaptureSeekIndex() => _store.Reader.Index.Capture(
+    public WalSeekIndex? CaptureSeekIndex() => _shared.Logs.Index.Capture(
         _manifest, Unflushed.FlushedLsn is var flushedLsn && flushedLsn < LastDurableLsn ? _log.Windows.Encode(flushedLsn) : null);
 
     /// <inheritdoc/>
     public (long Lsn, long Offset) PlaceBefore(long lsn) =>
-        lsn > Unflushed.FlushedLsn ? default : _store.Reader.PlaceBefore(_manifest, lsn);
+        lsn > Unflushed.FlushedLsn ? default : _shared.Logs.PlaceBefore(_manifest, lsn);
 
     /// <inheritdoc/>
-    public void NotePlace(long lsn, long offset) => _store.Reader.NotePlace(_manifest, lsn, offset);
+    public void NotePlace(long lsn, long offset) => _shared.Logs.NotePlace(_manifest, lsn, offset);
 
     /// <inheritdoc/>
     public long ObsoleteThroughLsn(long neededFromLsn, long heldFromLsn) =>
-        WalRetention.ObsoleteThroughLsn(_manifest, neededFromLsn, heldFromLsn, _store.Time.GetUtcNow());
+        WalRetention.ObsoleteThroughLsn(_manifest, neededFromLsn, heldFromLsn, Time.GetUtcNow());
 
     /// <inheritdoc/>
-    public async Task RollAsync() =>
-        await (await OwnLogAsync(CancellationToken.None).ConfigureAwait(false)).RollAsync().ConfigureAwait(false);
-
-    /// <inheritdoc/>
-    public async Task<WalCompaction> BeginCompactionAsync(CancellationToken cancellationToken) =>
-        await (await OpenedAsync(cancellationToken).ConfigureAwait(false)).BeginCompactionAsync(cancellationToken).ConfigureAwait(false);
-
-    /// <inheritdoc/>
-    public Task NoteRemovedTombstoneAsync(long lsn, CancellationToken cancellationToken) =>
-        ChangeAsync(own => own.NoteRemovedTombstoneAsync(lsn, cancellationToken), cancellationToken);
-
-    /// <inheritdoc/>
-    public Task GiveUpBelowAsync(LogStart start, CancellationToken cancellationToken) =>
-        ChangeAsync(own => own.WantFromAsync(start, mayGoBack: false, LastDurableLsn, cancellationToken), cancellationToken);
-
-    /// <inheritdoc/>
-    public Task BeginAtAsync(LogStart start, CancellationToken cancellationToken) =>
-        ChangeAsync(own => own.WantFromAsync(start, mayGoBack: true, LastDurableLsn, cancellationToken), cancellationToken);
-
-    /// <inheritdoc/>
-    public async Task WriteSnapshotAsync(long lsn, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
+    public async Task RollAsync()
     {
-        var own = await OwnLogAsync(cancellationToken).ConfigureAwait(false);
-        await own.WriteSnapshotAsync(lsn, content, cancellationToken).ConfigureAwait(false);
+        var own = await SegmentsAsync(isWhole: true, CancellationToken.None).ConfigureAwait(false);
+        await WriteOrEndAsync(own.RollAsync).ConfigureAwait(false);
     }
 
-    /// <inheritdoc/>
-    public async Task<WalTrim> TrimAsync(long neededFromLsn, CancellationToken cancellationToken) =>
-        await (await OwnLogAsync(cancellationToken).ConfigureAwait(false))
-            .TrimAsync(neededFromLsn, cancellationToken).ConfigureAwait(false);
-
-    /// <inheritdoc/>
-    public async Task<WalTrim> EraseAsync(long neededFromLsn, long heldFromLsn, CancellationToken cancellationToken) =>
-        await (await OpenedAsync(cancellationToken).ConfigureAwait(false))
-            .EraseAsync(neededFromLsn, heldFromLsn, cancellationToken).ConfigureAwait(false);
-
-    /// <summary>A manifest of the channel was read or written in this process.</summary>
-    internal void Note(WalManifest manifest)
-    {
-        lock (_gate)
-        {
-            _manifest = manifest.Revision > _manifest.Revision ? manifest : _manifest;
-        }
-    }
-
-    private Task<WalWriter> OwnLogAsync(CancellationToken ct)
-    {
-        _queue.ThrowIfClosed();
-        return FlushAsync(ct);
-    }
-
-    // For changes that need no unflushed record. A flush is a billed write, and Kafka Streams moves each start twice a minute.
-    private Task<WalWriter> OpenedAsync(CancellationToken ct)
-    {
-        _queue.ThrowIfClosed();
-        return _own is { IsListed: true } own ? Task.FromResult(own) : FlushAsync(ct);
-    }
+    Task<SegmentLog> IWalWriter.SegmentsAsync(bool isWhole, CancellationToken ct) => SegmentsAsync(isWhole, ct);
 
     // A successor reads the manifest after its hand-over, and claims it later. So a change counts if the channel is held after it.
-    private async Task ChangeAsync(Func<WalWriter, Task> change, CancellationToken ct)
+    async Task IWalWriter.ChangeAsync(Func<WalManifest, WalManifest> change, CancellationToken ct)
     {
-        await change(await OpenedAsync(ct).ConfigureAwait(false)).ConfigureAwait(false);
-        if (!(await _store.Directory.ReadAsync(ct).ConfigureAwait(false)).Holds(_journal.Id, Channel, Term))
+        await (await SegmentsAsync(isWhole: false, ct).ConfigureAwait(false)).ChangeAsync(change, ct).ConfigureAwait(false);
+        if (!(await _shared.Directory.ReadAsync(ct).ConfigureAwait(false)).Holds(_journal.Id, Channel, Term))
         {
             End(HandedOver());
             throw HandedOver();
         }
     }
 
-    private void ThrowIfFailed()
+    /// <summary>Appends everything that is durable now to the channel's own log. The flush goes on if the caller gives up.</summary>
+    /// <exception cref="WalFencedException">A later term has the channel.</exception>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    /// <exception cref="WalDamagedException">The backlog cannot be read.</exception>
+    internal Task<SegmentLog> FlushAsync(CancellationToken ct) => FlushThroughAsync(LastDurableLsn).WaitAsync(ct);
+
+    /// <summary>Flushes up to any backlog, or until less than <paramref name="keepBytes"/> is left.</summary>
+    internal Task FlushLoadedAsync(long keepBytes) => FlushLoadedAsync(LastDurableLsn, keepBytes);
+
+    /// <summary>As <see cref="FlushAsync"/>, also if the channel is handed over before or during it.</summary>
+    internal async Task RescueAsync()
     {
-        if (!MayFlush)
+        TryMoveTo(WriterState.Rescuing);
+        try
         {
-            _queue.ThrowIfClosed();
+            await FlushAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (Exception) when (_state == WriterState.Kept)
+        {
+            await RescueAsync().ConfigureAwait(false);
         }
     }
+
+    // A flush is a billed write, and Kafka Streams moves each start twice a minute. So only changes that need it get one.
+    private Task<SegmentLog> SegmentsAsync(bool isWhole, CancellationToken ct)
+    {
+        _queue.ThrowIfClosed();
+        return !isWhole && _own is { } own ? Task.FromResult(own) : FlushAsync(ct);
+    }
+
+    // A round is repeated only if the disk or the memory has dropped batches during it.
+    private async Task<SegmentLog> FlushThroughAsync(long throughLsn)
+    {
+        while (true)
+        {
+            // Outside the flush's lock, since other flushes make room for the load.
+            await (Unflushed.Backlog?.AfterLsn < throughLsn ? LoadForFlushAsync() : Task.CompletedTask).ConfigureAwait(false);
+            await FlushLoadedAsync(throughLsn, keepBytes: 0).ConfigureAwait(false);
+            if (_own is { } own && own.LastLsn >= throughLsn)
+            {
+                return own;
+            }
+        }
+    }
+
+    private async Task LoadForFlushAsync()
+    {
+        try
+        {
+            await _journal.Backlog.LoadAsync(this).ConfigureAwait(false);
+        }
+        catch (WalDamagedException damage)
+        {
+            // It can never flush, so its appends would fill the memory that all channels of the node share.
+            End(new WalFaultedException($"Channel '{Channel}' could not be flushed: {damage.Message}", damage));
+            throw;
+        }
+    }
+
+    private Task FlushLoadedAsync(long throughLsn, long keepBytes) => WriteOrEndAsync(() => WriteOwnLogAsync(throughLsn, keepBytes));
+
+    private async Task WriteOrEndAsync(Func<Task> write)
+    {
+        await _flushing.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+        try
+        {
+            ThrowIfEnded();
+            await write().ConfigureAwait(false);
+            ReleaseIfFlushed();
+        }
+        catch (TermUnknownException)
+        {
+            // The own log ends in the backlog. Nothing was listed, so the next flush opens it again, under the same claim.
+        }
+        catch (Exception failure)
+        {
+            // The end of the own log is now unknown, and only a new term may open it again.
+            var cause = failure switch
+            {
+                WalFencedException or WalFaultedException => failure,
+                WalTermRefusedException => HandedOver(),
+                _ => new WalFaultedException($"Channel '{Channel}' could not be flushed: {failure.Message}", failure),
+            };
+            End(cause);
+            throw cause;
+        }
+        finally
+        {
+            _flushing.Release();
+            _journal.Unpark();
+        }
+    }
+
+    private async Task WriteOwnLogAsync(long throughLsn, long keepBytes)
+    {
+        var own = _own ??= await _shared.Segments.OpenForFlushesAsync(Channel, Term, _log.Owner, _log.OpenId, TermAt, _journal.Stop)
+            .ConfigureAwait(false);
+        Unflushed.Flushed(own.LastLsn);
+        while (own.LastLsn < throughLsn && Unflushed.Bytes >= keepBytes)
+        {
+            var nextLsn = own.LastLsn + 1;
+            var batches = await _journal.Spill.ReadAsync(Unflushed, nextLsn, _journal.Budget.BlockBytes).ConfigureAwait(false);
+            ThrowIfEnded();
+            if (batches.Count == 0 && Unflushed.Find(nextLsn) is not null)
+            {
+                return;
+            }
+
+            await own.AppendFlushedAsync(batches).ConfigureAwait(false);
+            Unflushed.Flushed(own.LastLsn);
+        }
+    }
+
+    /// <summary>The term of the records in a new segment, behind the end of the own log.</summary>
+    private long TermAt(long nextLsn)
+    {
+        Unflushed.Flushed(nextLsn - 1);
+        var part = Unflushed.Find(nextLsn);
+        ThrowIfEnded();
+        return part is { Mark: null } inherited ? inherited.Term ?? throw new TermUnknownException() : Term;
+    }
+
+    // A new channel that stayed empty needs no segment: its takeover has claimed the manifest.
+    private void ReleaseIfFlushed()
+    {
+        if (_state == WriterState.Closed && Unflushed.FlushedLsn == LastDurableLsn
+            && (_own is not null || (LastDurableLsn == 0 && _manifest.OpenId == _log.OpenId)))
+        {
+            TryMoveTo(WriterState.Released);
+        }
+    }
+
+    private void ThrowIfEnded()
+    {
+        if (_state is WriterState.Kept or WriterState.Ended)
+        {
+            throw _refusal!();
+        }
+    }
+
+    private sealed class TermUnknownException : Exception;
 }

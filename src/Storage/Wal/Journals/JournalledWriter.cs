@@ -1,38 +1,59 @@
+using Baton.Core.Journals;
 using Baton.Core.Metadata;
 using Baton.Core.Wal;
-using Baton.Storage.Cache;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.JournalWrites;
+using Baton.Storage.Wal.Unflushed;
+using Baton.Storage.Wal.Writers;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Storage.Wal.Journals;
 
 /// <summary>The one writer of a channel at its term, whose appends are durable when they are in the node's journal.</summary>
-public sealed partial class JournalledWriter : IWalWriter
+/// <remarks>
+/// <code>
+/// from                      to          when
+/// Open                      Closed      its owner has closed it, and every append is settled
+/// Closed                    Released    its own log has everything, at this term
+/// Open, Closed, Released    Kept        it is fenced while the node stops
+/// Kept                      Rescuing    the journal is found damaged
+/// any                       Ended       it is fenced otherwise, or storage fails
+/// </code>
+/// </remarks>
+public sealed partial class JournalledWriter : IWalWriter, ICheckpointedLog
 {
     /// <summary>A larger state is left out of checkpoints. A successor then reads the channel's own snapshot.</summary>
     private const int MaxStateBytes = 8 * 1024 * 1024;
 
     private readonly TaskCompletionSource<WalEnd> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
-    private readonly WalStore _store;
+    private readonly JournalDependencies _shared;
     private readonly Journal _journal;
     private readonly WalAppendQueue _queue;
     private InFlight? _inFlight;
     private long _lastDurableLsn;
-    private long _closedAt;
-    private volatile Exception? _failure;
-    private volatile bool _isKeptForRescue;
+    private long _inStateSince;
+    private Func<Exception>? _refusal;
+    private volatile WriterState _state;
+    private volatile bool _offersState;
     private volatile IWalBatchObserver? _observer;
     private volatile Func<CancellationToken, Task<WalSnapshot?>>? _captureState;
 
-    internal JournalledWriter(WalStore store, Journal journal, RecoveredLog log)
+    internal JournalledWriter(JournalDependencies shared, Journal journal, RecoveredLog log)
     {
-        (_store, _journal, _log, _manifest, _lastDurableLsn) = (store, journal, log, log.Manifest, log.LastLsn);
-        (Channel, Term, OpenedAt) = (log.Manifest.Channel, log.Term, store.Time.GetTimestamp());
-        _queue = new WalAppendQueue(Channel, store.Options, store.Time, log.LastLsn + 1) { EnoughBytes = () => journal.ShortBlockBytes };
+        _shared = shared;
+        _journal = journal;
+        _log = log;
+        _manifest = log.Manifest;
+        _lastDurableLsn = log.LastLsn;
+        _inStateSince = Time.GetTimestamp();
+        Channel = log.Manifest.Channel;
+        Term = log.Term;
+        _queue = new WalAppendQueue(Channel, shared.Wal.Options, Time, log.LastLsn + 1) { EnoughBytes = () => journal.ShortBlockBytes };
 
         // Sealed segments may be compacted or deleted since the state was written, and memory must not bring their records back.
         var flushedLsn = Math.Max(log.FlushedLsn, log.Manifest.FirstLsnAfterSealed - 1);
-        Cached = new CachedLog(store, Channel, this);
+        Cached = shared.Logs.NewCachedLog(this, this);
         Unflushed = new UnflushedBatches(flushedLsn, log.LastLsn, journal.UnflushedChanged, Cached.Batches);
     }
 
@@ -51,16 +72,13 @@ public sealed partial class JournalledWriter : IWalWriter
     /// <inheritdoc/>
     public Task<WalEnd> Ended => _ended.Task;
 
-    /// <summary>Its journal has written a block. An opening appends nothing, so it does not show that this node can write.</summary>
-    public bool HasJournalWritten => _journal.Appender.HasWritten;
+    /// <inheritdoc/>
+    public bool HasWritten => _journal.Appender.HasWritten;
 
     /// <summary>The <see cref="WalReplay.Target"/> that has the log's state: the opener's own, or that of the standby.</summary>
     public object? Restored { get; internal init; }
 
-    internal long OpenedAt { get; }
-
-    /// <summary>When its owner closed it, with every append settled.</summary>
-    internal long? ClosedAt => _ended.Task is { IsCompleted: true, Result.Reason: WalEndReason.Closed } ? _closedAt : null;
+    internal WriterState State => _state;
 
     /// <inheritdoc cref="WalReplay.Outline"/>
     internal Func<ReadOnlyMemory<byte>, byte[]>? Outline { get; init; }
@@ -70,21 +88,28 @@ public sealed partial class JournalledWriter : IWalWriter
 
     internal long NextBatchBytes => _queue.NextBatchBytes;
 
+    long ICheckpointedLog.FlushedLsn => Unflushed.FlushedLsn;
+
+    private TimeProvider Time => _shared.Wal.Time;
+
     /// <inheritdoc/>
     public void Observe(IWalBatchObserver? observer) => _observer = observer;
 
-    /// <summary>Has the channel's state written to the journal, now and whenever a checkpoint needs it.</summary>
-    /// <param name="capture">The state as of a durable LSN that covers every append before the call; null if there is none.</param>
-    /// <param name="after">Delays the first state. Until it is written, a successor reads the previous leader's journal too.</param>
-    /// <returns>Completes when the first state is settled. Never fails.</returns>
-    public async Task ProvideState(Func<CancellationToken, Task<WalSnapshot?>> capture, Task? after = null)
+    /// <inheritdoc/>
+    public void OfferState(Func<CancellationToken, Task<WalSnapshot?>> capture)
     {
         _captureState = capture;
-        await (after ?? Task.CompletedTask).ConfigureAwait(false);
-        await WriteStateAsync().ConfigureAwait(false);
+        _offersState = true;
     }
 
-    /// <summary>Halves the wait of the journal's next block, for a producer that can send no more until that is written.</summary>
+    /// <inheritdoc/>
+    public async Task<bool> TrySaveStateAsync()
+    {
+        await WriteStateAsync().ConfigureAwait(false);
+        return true;
+    }
+
+    /// <inheritdoc/>
     public void Hurry() => _journal.Hurry();
 
     /// <inheritdoc/>
@@ -114,7 +139,7 @@ public sealed partial class JournalledWriter : IWalWriter
 
         try
         {
-            await _ended.Task.WaitAsync(TimeSpan.FromMilliseconds(_store.Options.CloseTimeoutMs), _store.Time).ConfigureAwait(false);
+            await _ended.Task.WaitAsync(TimeSpan.FromMilliseconds(_shared.Wal.Options.CloseTimeoutMs), Time).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -125,6 +150,7 @@ public sealed partial class JournalledWriter : IWalWriter
     /// <summary>Returns the state's size, or 0 if none was written. Never fails.</summary>
     internal async Task<long> WriteStateAsync()
     {
+        _offersState = false;
         if (await CaptureStateAsync().ConfigureAwait(false) is not { } state)
         {
             return 0;
@@ -134,8 +160,9 @@ public sealed partial class JournalledWriter : IWalWriter
         return state.Body.Length;
     }
 
-    /// <summary>Null if the channel has no state to give. Never fails.</summary>
-    internal async Task<JournalEntry?> CaptureStateAsync()
+    Task<JournalEntry?> ICheckpointedLog.CaptureStateAsync() => CaptureStateAsync();
+
+    private async Task<JournalEntry?> CaptureStateAsync()
     {
         try
         {
@@ -147,7 +174,7 @@ public sealed partial class JournalledWriter : IWalWriter
         catch (Exception failure)
         {
             var level = _ended.Task.IsCompleted || _journal.Stop.IsCancellationRequested ? LogLevel.Debug : LogLevel.Warning;
-            _store.Logger.Log(level, failure, "The checkpoint lacks channel {Channel}, whose next failover may take longer", Channel);
+            _shared.Wal.Logger.Log(level, failure, "The checkpoint lacks channel {Channel}, whose next failover may take longer", Channel);
             return null;
         }
     }
@@ -239,24 +266,24 @@ public sealed partial class JournalledWriter : IWalWriter
     /// <summary>Fails what is queued, and leaves the unflushed batches to the next leader. A batch in flight is not failed.</summary>
     internal void End(Exception cause)
     {
-        if (Interlocked.CompareExchange(ref _failure, cause, null) is not null)
+        var end = WalEnd.By(cause);
+        Interlocked.CompareExchange(ref _refusal, end.Refusal(Channel, Term), null);
+        _queue.Close(_refusal, out _);
+        if (!TryMoveTo(end.Reason == WalEndReason.Fenced && _journal.IsLeaving ? WriterState.Kept : WriterState.Ended))
         {
             return;
         }
 
-        var reason = cause is WalFencedException ? WalEndReason.Fenced : WalEndReason.Faulted;
-        _queue.Close(WalWriter.Refusal(Channel, Term, reason, cause), out _);
-        _ended.TrySetResult(new WalEnd(reason, cause));
+        _ended.TrySetResult(end);
         foreach (var batch in _queue.Drain())
         {
             _journal.Queued(WalBatchCodec.HeaderSizeBytes - batch.LengthBytes, ready: null);
             batch.Durable.SetException(cause);
         }
 
-        _isKeptForRescue = reason == WalEndReason.Fenced && _journal.Rescue.TryKeep(this);
         _journal.Detach(this);
-        _store.Reader.Forget(Cached);
-        if (!_isKeptForRescue)
+        _shared.Logs.Forget(Cached);
+        if (_state == WriterState.Ended)
         {
             Unflushed.Clear();
         }
@@ -268,10 +295,31 @@ public sealed partial class JournalledWriter : IWalWriter
 
     private void EndClosed()
     {
-        _closedAt = _store.Time.GetTimestamp();
+        TryMoveTo(WriterState.Closed);
+        ReleaseIfFlushed();
         Cached.Close();
         _ended.TrySetResult(new WalEnd(WalEndReason.Closed, null));
-        _store.Reader.Forget(Cached);
+        _shared.Logs.Forget(Cached);
+    }
+
+    private bool TryMoveTo(WriterState next)
+    {
+        lock (_gate)
+        {
+            var isAllowed = next switch
+            {
+                WriterState.Released => _state == WriterState.Closed,
+                WriterState.Rescuing => _state == WriterState.Kept,
+                _ => _state < next,
+            };
+            if (isAllowed)
+            {
+                _state = next;
+                Volatile.Write(ref _inStateSince, Time.GetTimestamp());
+            }
+
+            return isAllowed;
+        }
     }
 
     private sealed record InFlight(WalBatchBuffer Buffer, WalRawBatch Batch, long LeastSegment);

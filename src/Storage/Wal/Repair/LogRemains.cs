@@ -1,6 +1,10 @@
 using System.Runtime.CompilerServices;
 using Baton.Core.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.JournalReads;
+using Baton.Storage.Wal.Reads;
+using Baton.Storage.Wal.Segments;
 
 namespace Baton.Storage.Wal.Repair;
 
@@ -9,15 +13,15 @@ public sealed class LogRemains
 {
     private const int DamagesListed = 10;
 
-    private readonly WalStore _store;
+    private readonly WalDependencies _wal;
     private readonly JournalSurvey _survey;
     private readonly JournalTail _journalled;
     private readonly SemaphoreSlim? _slots;
     private readonly List<string> _damage = [];
 
-    internal LogRemains(WalStore store, WalManifest manifest, JournalSurvey survey, SemaphoreSlim? slots)
+    internal LogRemains(WalDependencies wal, WalManifest manifest, JournalSurvey survey, SemaphoreSlim? slots)
     {
-        (_store, Manifest, _survey, _journalled, _slots) = (store, manifest, survey, survey.TailOf(manifest.Channel), slots);
+        (_wal, Manifest, _survey, _journalled, _slots) = (wal, manifest, survey, survey.TailOf(manifest.Channel), slots);
         var term = Math.Max(manifest.JournalTerm, manifest.Segments is [.., var last] ? last.RecordTerm : 1);
         Parts =
         [
@@ -36,34 +40,11 @@ public sealed class LogRemains
     /// <summary>The first damaged places that were met.</summary>
     public IReadOnlyList<string> Damage => _damage;
 
-    /// <summary>Reads the journals once for all channels, and returns what opens the log of each; null if it has none.</summary>
-    /// <param name="store">The logs.</param>
-    /// <param name="channels">The channels.</param>
-    /// <param name="slots">
-    /// Limits the logs that are read at once; each reader holds one. It is free while the reader waits for a second pass over a long
-    /// journal, so that all channels share that pass.
-    /// </param>
-    /// <param name="ct">Gives up, also in later reads.</param>
-    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
-    public static async Task<Func<string, Task<LogRemains?>>> OfAsync(
-        WalStore store, IReadOnlyList<string> channels, SemaphoreSlim? slots, CancellationToken ct)
-    {
-        ArgumentNullException.ThrowIfNull(store);
-        var manifests = await store.Retry.RunAsync("read manifests", token => store.Storage.ReadManifestsAsync(channels, token), ct)
-            .ConfigureAwait(false);
-        var survey = await store.Reader.SurveyAsync(manifests.Where(m => m.IsJournalled), afterLsn: 0, ct).ConfigureAwait(false);
-
-        // The manifest is read after the journals, so that it lists what was flushed meanwhile.
-        return async channel => await store.ReadManifestAsync(channel, ct).ConfigureAwait(false) is { } manifest
-            ? new LogRemains(store, manifest, survey, slots)
-            : null;
-    }
-
     /// <summary>Checks every snapshot, and returns the newest state from which the log can be replayed; null if there is none.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
     public async Task<WalSnapshot?> ReadStateAsync(CancellationToken ct)
     {
-        var snapshots = new WalSnapshots(_store.Storage, _store.Retry);
+        var snapshots = new WalSnapshots(_wal.Storage, _wal.Retry);
         var newest = _journalled.State is { } state && state.LastLsn >= Manifest.FirstLsn - 1
             ? new WalSnapshot(state.LastLsn, state.Body)
             : null;
@@ -77,7 +58,7 @@ public sealed class LogRemains
             catch (Exception e) when (e is WalFormatException or WalBlobMissingException)
             {
                 snapshot = await snapshots.TryReadCopyAsync(Manifest.Channel, entry, ct).ConfigureAwait(false);
-                if ((await _store.ReadManifestAsync(Manifest.Channel, ct).ConfigureAwait(false))!.Snapshots.Contains(entry))
+                if ((await _wal.ReadManifestAsync(Manifest.Channel, ct).ConfigureAwait(false))!.Snapshots.Contains(entry))
                 {
                     Note(entry.BlobName(Manifest.Channel), (e as WalFormatException)?.Problem ?? "the blob is missing");
                 }
@@ -95,7 +76,7 @@ public sealed class LogRemains
     public async IAsyncEnumerable<(long Term, WalBatch Batch)> ReadAsync(LogPart part, [EnumeratorCancellation] CancellationToken ct)
     {
         var (segment, lastLsn, isCut) = (part.Segment, part.Segment.FirstLsn - 1, false);
-        var scan = new WalSegmentScan(_store.Storage, _store.Retry, Manifest.Channel, segment);
+        var scan = new WalSegmentScan(_wal.Storage, _wal.Retry, Manifest.Channel, segment);
         var stored = segment.Sealed || Manifest.Tail is not null ? scan.RunAsync(ct) : AsyncEnumerable.Empty<WalScanned>();
         await foreach (var (_, _, _, _, batch, damage) in stored.ConfigureAwait(false))
         {
@@ -158,7 +139,7 @@ public sealed class LogRemains
     }
 
     private async Task<bool> IsListedAsync(WalSegment segment, CancellationToken ct) =>
-        (await _store.ReadManifestAsync(Manifest.Channel, ct).ConfigureAwait(false))!.AllSegments
+        (await _wal.ReadManifestAsync(Manifest.Channel, ct).ConfigureAwait(false))!.AllSegments
             .Any(s => (s.Term, s.Pass, s.FirstLsn) == (segment.Term, segment.Pass, segment.FirstLsn));
 
     private void Note(LogPart part, string blob, long offset, string problem)

@@ -1,7 +1,11 @@
 using System.Buffers;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.Manifests;
+using Baton.Storage.Wal.Reads;
+using Baton.Storage.Wal.Segments;
 
 namespace Baton.Storage.Wal.Repair;
 
@@ -23,46 +27,39 @@ public sealed class LogRewrite
     private const int BlockBytes = 2 * 1024 * 1024;
     private const int GapsListed = 16;
 
-    private readonly WalStore _store;
     private readonly VersionedManifest _held;
+    private readonly WalDependencies _wal;
+    private readonly WalFence _fence;
+    private readonly WalLogReader _reader;
+    private readonly DirectoryClient _directory;
+    private readonly WalSweep _sweep;
     private readonly List<(LogPart Part, WalSegment Segment, SegmentPlaces Places)> _written = [];
     private readonly List<LsnRange> _gaps = [];
     private ArrayBufferWriter<byte> _block = new();
     private WalSegmentAppender? _appender;
 
-    private LogRewrite(WalStore store, VersionedManifest held, LogRemains remains) => (_store, _held, Remains) = (store, held, remains);
+    internal LogRewrite(
+        VersionedManifest held,
+        LogRemains remains,
+        WalDependencies wal,
+        WalFence fence,
+        WalLogReader reader,
+        DirectoryClient directory,
+        WalSweep sweep)
+    {
+        _held = held;
+        Remains = remains;
+        _wal = wal;
+        _fence = fence;
+        _reader = reader;
+        _directory = directory;
+        _sweep = sweep;
+    }
 
     /// <summary>The log, which no longer changes.</summary>
     public LogRemains Remains { get; }
 
     private WalManifest Manifest => _held.Manifest;
-
-    /// <summary>Step 1.</summary>
-    /// <exception cref="WalTermRefusedException">The log has seen this term.</exception>
-    /// <exception cref="WalFencedException">A later term came in between.</exception>
-    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
-    public static async Task<LogRewrite> BeginAsync(WalStore store, string channel, long term, string owner, CancellationToken ct)
-    {
-        ArgumentNullException.ThrowIfNull(store);
-        var isJournalled = await store.ReadManifestAsync(channel, ct).ConfigureAwait(false) is { IsJournalled: true };
-        var held = await store.Fence.ClaimAsync(channel, term, owner, store.NewOpenId(), isJournalled, ct).ConfigureAwait(false);
-        await store.Directory.ReadAsync(ct).ConfigureAwait(false);
-        var directory = await store.Directory.ChangeAsync(
-            d => NotOvertaken(d, held.Manifest).TenuresOf(channel) is [.., var last] ? d.Abandon(last.Journal, [(channel, last.Term)]) : d,
-            ct).ConfigureAwait(false);
-        await store.Journals.SealAsync(directory.TenuresOf(channel), ct).ConfigureAwait(false);
-        try
-        {
-            await (held.Manifest.Tail is { } tail ? store.Fence.SealAsync(channel, tail, ct) : Task.CompletedTask).ConfigureAwait(false);
-        }
-        catch (WalDamagedException)
-        {
-            // Nothing can be appended to a missing blob either, and reading it reports it.
-        }
-
-        var survey = await store.Reader.SurveyAsync([held.Manifest], afterLsn: 0, ct).ConfigureAwait(false);
-        return new LogRewrite(store, held, new LogRemains(store, held.Manifest, survey, slots: null));
-    }
 
     /// <summary>Step 2: the next batch of a part's replacement. The log's end must be replaced, damaged or not.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
@@ -101,10 +98,10 @@ public sealed class LogRewrite
         WalSegment[] segments = [.. Segments(isCompacted: false).Where(s => s.FirstLsn >= firstLsn)];
 
         // A successor does not claim the manifest before its first flush.
-        NotOvertaken(await _store.Directory.ReadAsync(ct).ConfigureAwait(false), Manifest);
-        var change = await _store.Fence.ChangeAsync(_held, List, ct).ConfigureAwait(false);
-        _store.Reader.Note(change.Now.Manifest);
-        await _store.SweepAsync(Manifest.Channel, ct).ConfigureAwait(false);
+        NotOvertaken(await _directory.ReadAsync(ct).ConfigureAwait(false), Manifest);
+        var change = await _fence.ChangeAsync(_held, List, ct).ConfigureAwait(false);
+        _reader.Note(change.Now.Manifest);
+        await _sweep.SweepAsync(Manifest.Channel, ct).ConfigureAwait(false);
 
         WalManifest List(WalManifest there) => there with
         {
@@ -117,7 +114,7 @@ public sealed class LogRewrite
         };
     }
 
-    private static JournalDirectory NotOvertaken(JournalDirectory directory, WalManifest held) => directory.TermOf(held.Channel) < held.Term
+    internal static JournalDirectory NotOvertaken(JournalDirectory directory, WalManifest held) => directory.TermOf(held.Channel) < held.Term
         ? directory
         : throw new WalFencedException(held.Channel, held.Term, "it was handed over to a later term");
 
@@ -129,7 +126,7 @@ public sealed class LogRewrite
 
     private async Task<WalSnapshotEntry> WriteAsync(WalSnapshot state, bool needsCopy, CancellationToken ct)
     {
-        var snapshots = new WalSnapshots(_store.Storage, _store.Retry);
+        var snapshots = new WalSnapshots(_wal.Storage, _wal.Retry);
         var lengthBytes = await snapshots.WriteAsync(Manifest.Channel, Manifest.Term, state.Lsn, state.Content, ct).ConfigureAwait(false);
         var entry = new WalSnapshotEntry(state.Lsn, Manifest.Term, lengthBytes, NextBatchLsn: 0, NextBatchOffset: 0);
         await (needsCopy ? snapshots.CopyAsync(Manifest.Channel, entry, ct) : Task.CompletedTask).ConfigureAwait(false);
@@ -145,13 +142,13 @@ public sealed class LogRewrite
             FirstLsn = firstLsn,
             Pass = part.IsCompacted ? 1 : 2,
             FormatVersion = WalSegmentHeader.MirrorVersion,
-            SealedAt = part.Segment.SealedAt ?? _store.Time.GetUtcNow(),
+            SealedAt = part.Segment.SealedAt ?? _wal.Time.GetUtcNow(),
         };
         var blob = segment.BlobName(Manifest.Channel);
-        await _store.Retry.RunAsync("create a segment", token => _store.Storage.Segments.CreateAsync(blob, token), ct)
+        await _wal.Retry.RunAsync("create a segment", token => _wal.Storage.Segments.CreateAsync(blob, token), ct)
             .ConfigureAwait(false);
-        _appender = new WalSegmentAppender(_store.Storage, _store.Retry, Manifest.Channel, segment);
-        await _store.Fence.WriteHeaderAsync(Manifest, _appender, ct).ConfigureAwait(false);
+        _appender = new WalSegmentAppender(_wal.Storage, _wal.Retry, Manifest.Channel, segment);
+        await _fence.WriteHeaderAsync(Manifest, _appender, ct).ConfigureAwait(false);
         _written.Add((part, segment, new SegmentPlaces(firstLsn)));
     }
 

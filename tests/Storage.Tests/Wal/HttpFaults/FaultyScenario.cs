@@ -1,7 +1,9 @@
 using Azure.Core.Pipeline;
 using Baton.Storage.Tests.Wal.Journals;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.Store;
 
 namespace Baton.Storage.Tests.Wal.HttpFaults;
 
@@ -34,7 +36,7 @@ internal sealed class FaultyScenario(StorageFixture fixture, WalStore clean)
         await lost.Append("a").Durable;
         await lost.Writer.FlushAsync(default);
         await first.Journal.Together(() => Task.WhenAll(lost.Append("b").Durable, lost.Append("c").Durable, kept.Append("x").Durable));
-        await first.Upkeep.CheckpointAsync(rolls: true);
+        await first.Current.CheckpointAsync(rolls: true);
         await lost.Append("d").Durable;
 
         await using var second = new JournalNode(storage, Options);
@@ -47,10 +49,10 @@ internal sealed class FaultyScenario(StorageFixture fixture, WalStore clean)
         await taken.Append("e").Durable;
         await taken.Writer.FlushAsync(default);
         await taken.Append("f").Durable;
-        await second.Upkeep.TrimAsync(checkpoint: null);
+        await second.Current.TrimAsync(checkpoint: null);
         await network.ArriveAsync();
 
-        await using var third = new JournalNode(clean.Storage);
+        await using var third = new JournalNode(clean.Wal.Storage);
         foreach (var (name, expected) in new[] { (channel, "abcdef"), (neighbour, "xy") })
         {
             Assert.Equal(expected, string.Concat(await clean.ReadTextsAsync(name)));
@@ -66,7 +68,7 @@ internal sealed class FaultyScenario(StorageFixture fixture, WalStore clean)
         await second.Store.Directory.ReadAsync(default);
         await second.Store.Directory.SweepAsync(default);
         await network.ArriveAsync();
-        Assert.Empty(await clean.Storage.Segments.ListAsync(JournalFormat.Folder, default));
+        Assert.Empty(await clean.Wal.Storage.Segments.ListAsync(JournalFormat.Folder, default));
         Assert.Equal("abcdef", string.Concat(await clean.ReadTextsAsync(channel)));
     }
 

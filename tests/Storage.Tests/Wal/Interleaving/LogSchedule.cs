@@ -1,4 +1,6 @@
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Segments;
 
 namespace Baton.Storage.Tests.Wal.Interleaving;
 

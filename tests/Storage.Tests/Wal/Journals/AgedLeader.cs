@@ -1,5 +1,6 @@
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Journals;
 
 namespace Baton.Storage.Tests.Wal.Journals;
@@ -29,7 +30,7 @@ internal sealed class AgedLeader(IWalStorage storage, int paceMs = 0) : IAsyncDi
     public async Task OpenAsync(int channels, long term, string topic = "p") =>
         Writers.AddRange(await Task.WhenAll(Enumerable.Range(0, channels).Select(n => OpenAsync($"{topic}{n}", term))));
 
-    public Task ProvideStatesAsync() => Task.WhenAll(Writers.Select(writer => writer.ProvideState(_ =>
+    public Task ProvideStatesAsync() => Task.WhenAll(Writers.Select(writer => writer.SaveStateAsync(_ =>
     {
         Interlocked.Increment(ref _captures);
         return Task.FromResult<WalSnapshot?>(new(writer.LastDurableLsn, new byte[StateBytes]));

@@ -3,6 +3,8 @@ using System.Text;
 using Baton.DevHost.Chaos;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 

@@ -1,6 +1,7 @@
 using Baton.Core.Wal;
 using Baton.Storage.Tests.Cache;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
 using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Wal.Journals;
@@ -69,7 +70,7 @@ public sealed class FlushCostTests(ITestOutputHelper output)
                 var appends = Enumerable.Range(sent, batches).Select(i => logs[i % logs.Length].Append(batch).Durable);
                 await PaceAsync(node.Journal.Together(() => Task.WhenAll(appends)));
                 Assert.InRange(node.Journal.UnflushedBytes, 0, options.MaxUnflushedBytes * 3 / 4);
-                Assert.InRange(node.Store.Spill!.UsedBytes, 0, options.MaxSpilledBytes);
+                Assert.InRange(node.Spill.UsedBytes, 0, options.MaxSpilledBytes);
 
                 // The disk and the flushes keep up.
                 await node.WaitAsync(() => node.Journal.UnflushedBytes < options.MaxUnflushedBytes / 2

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.JournalReads;
 using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Wal.Journals;
@@ -30,7 +32,7 @@ public sealed class IncrementalCheckpointTests
         var (states, most) = (leader.ProvideStatesAsync(), 0);
         for (var round = 0; round < rounds || !states.IsCompleted; round++)
         {
-            states = round == rounds / 8 ? Task.WhenAll(states, leader.Node.Upkeep.CheckpointAsync(rolls: true)) : states;
+            states = round == rounds / 8 ? Task.WhenAll(states, leader.Node.Current.CheckpointAsync(rolls: true)) : states;
             await leader.WriteAsync(batches);
 
             // The blocks are counted first: states may still be written, and their row follows them.
@@ -97,7 +99,7 @@ public sealed class IncrementalCheckpointTests
         await second.OpenAsync(1, 1, "own");
         await second.ProvideStatesAsync();
         await WriteAsync(second, 100);
-        await second.Node.Upkeep.CheckpointAsync(rolls: true);
+        await second.Node.Current.CheckpointAsync(rolls: true);
         await second.Journal.Checkpoints.Published;
         second.Writers.Clear();
         await second.OpenAsync(10, 2);
@@ -117,7 +119,7 @@ public sealed class IncrementalCheckpointTests
             await log.Writer.DisposeAsync();
         }
 
-        await first.Upkeep.CheckpointAsync(rolls: true);
+        await first.Current.CheckpointAsync(rolls: true);
         await first.OpenAsync("other", 1);
         await first.Journal.Current!.Checkpoints.Published;
         await using var second = new JournalNode(_storage);
@@ -197,7 +199,8 @@ public sealed class IncrementalCheckpointTests
 
         Assert.Equal(30, (await ReadAsync()).Tail.Batches.Count);
 
-        async Task<TenureEnd> ReadAsync() => (await new CheckpointReader(second.Store, handedOver, new(long.MaxValue), default)
+        async Task<TenureEnd> ReadAsync() =>
+            (await new CheckpointReader(second.Store.Wal, second.Store.Journals, handedOver, new(long.MaxValue), default)
             .ReadAsync([("p1", handedOver.Channels["p1"][0])], isIncremental: true))["p1"];
     }
 

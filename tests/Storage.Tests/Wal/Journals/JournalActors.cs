@@ -1,6 +1,9 @@
 using System.Collections.Concurrent;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
@@ -27,7 +30,7 @@ internal sealed class JournalActors(Func<WalOptions> options, bool switchesKinds
         var (disk, moves) = (node.AddDisk(), new Random(~seed));
         for (var (step, steps) = (0, random.Next(4, 16)); step < steps; step++)
         {
-            node.Store.Options.LowLatency = switchesKinds && random.Next(3) > 0;
+            node.Store.Wal.Options.LowLatency = switchesKinds && random.Next(3) > 0;
             string[] some = [.. Channels.Where(_ => random.Next(3) > 0)];
             LedLog[] open = [.. some.Where(led.ContainsKey).Select(c => led[c]).Where(l => !l.Writer.Ended.IsCompleted)];
             var (action, choice) = (led.Values.All(l => l.Writer.Ended.IsCompleted) ? 0 : random.Next(20), random.Next(4));
@@ -46,14 +49,14 @@ internal sealed class JournalActors(Func<WalOptions> options, bool switchesKinds
                 })),
                 < 11 => open.Select(l => AppendAsync(l.Writer.Channel, l.Writer.Term, $"{name}.{step}.{l.Writer.Channel}", l.Append)),
                 < 13 => open.Take(2).Select(l => MayEndAsync(() => l.Writer.FlushAsync(CancellationToken.None))),
-                < 16 => [MayEndAsync(() => choice == 0 ? node.Upkeep.TrimAsync(null) : node.Upkeep.CheckpointAsync(rolls: choice > 1))],
+                < 16 => [MayEndAsync(() => choice == 0 ? node.Current.TrimAsync(null) : node.Current.CheckpointAsync(rolls: choice > 1))],
                 < 18 => open.Take(1).Select(l => ReadAsync(node.Store, l.Writer.Channel, l.Writer.Manifest.FirstLsn)),
                 < 19 => open.Take(1).Select(l => MayEndAsync(() => SnapshotAndTrimAsync(l))),
                 _ => open.Take(1).Select(l => MayEndAsync(async () =>
                 {
                     await l.Writer.DisposeAsync();
                     await l.Writer.FlushAsync(CancellationToken.None);
-                    await node.Upkeep.TrimAsync(null);
+                    await node.Current.TrimAsync(null);
                 })),
             });
         }
@@ -117,8 +120,8 @@ internal sealed class JournalActors(Func<WalOptions> options, bool switchesKinds
         switch (choice)
         {
             case < 3:
-                await node.Upkeep.Flushes.Spill.SpillAsync();
-                await node.Store.Spill!.SweepAsync();
+                await node.Current.Spill.WriteAsync();
+                await node.Spill.SweepAsync();
                 break;
             case 3:
                 disk.Files.Clear();

@@ -1,4 +1,5 @@
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
@@ -43,7 +44,7 @@ public sealed class JournalFairnessTests
         await light.Append("x").Durable;
         await backlog;
 
-        Assert.Equal(8 + (24 / 4), _storage.Blocks);
+        Assert.Equal(8 + (16 / 4), _storage.Blocks);
     }
 
     [Theory]
@@ -58,7 +59,7 @@ public sealed class JournalFairnessTests
         Assert.Equal(8, _storage.Blocks);
     }
 
-    private JournalNode NewNode() => new(_storage, new WalOptions { WritesPerSecond = 30 }) { Store = { Leaders = 1 } };
+    private JournalNode NewNode() => new(_storage, new WalOptions { WritesPerSecond = 30 }) { Store = { Budget = { Leaders = 1 } } };
 
     private static async Task<Task> QueueBacklogAsync(JournalNode node, int partitions, int batchBytes)
     {

@@ -1,6 +1,11 @@
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Takeover;
+using Baton.Storage.Wal.Unflushed;
+using Baton.Storage.Wal.Writers;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal.Journals;
@@ -10,17 +15,22 @@ internal sealed class JournalNode : IAsyncDisposable
 {
     private const int MaxSweeps = 1_000;
 
+    private readonly SparseDisk _disk = new();
+
     public JournalNode(IWalStorage storage, WalOptions? options = null)
     {
         Store = TestWalStore.On(storage, options ?? WalTestExtensions.Quick);
-        Journal = new NodeJournal(Store, "node", opensAtOnce: 32);
+        Spill = new SpillFiles(_disk, TestMachine.Time, NullLogger.Instance) { BudgetBytes = 0 };
+        Journal = Store.NewJournal("node", opensAtOnce: 32, Spill);
     }
 
     public WalStore Store { get; }
 
     public NodeJournal Journal { get; }
 
-    public JournalUpkeep Upkeep => Journal.Current!.Upkeep;
+    public SpillFiles Spill { get; }
+
+    public Journal Current => Journal.Current!;
 
     public string[] FailingJobs => [.. Journal.Health().Where(job => job.Problem is not null).Select(job => job.Name)];
 
@@ -28,16 +38,15 @@ internal sealed class JournalNode : IAsyncDisposable
     {
         var writer = await Journal.OpenAsync(channel, term, new LogState().Replay);
         var led = new LedLog(writer, (LogState)writer.Restored!);
-        await (writesState ? led.Writer.ProvideState(led.CaptureAsync) : Task.CompletedTask);
+        await (writesState ? led.Writer.SaveStateAsync(led.CaptureAsync) : Task.CompletedTask);
         return led;
     }
 
     /// <summary>Lets it spill.</summary>
     public SparseDisk AddDisk()
     {
-        var disk = new SparseDisk();
-        Store.Spill = new SpillFiles(disk, TestMachine.Time, NullLogger.Instance) { BudgetBytes = long.MaxValue };
-        return disk;
+        Spill.BudgetBytes = long.MaxValue;
+        return _disk;
     }
 
     /// <summary>Runs the upkeep of the journal and of the disk until a condition holds, and moves the clock by a step each time.</summary>
@@ -45,7 +54,7 @@ internal sealed class JournalNode : IAsyncDisposable
     {
         for (var sweeps = 0; ; sweeps++)
         {
-            _ = Store.Spill?.SweepAsync();
+            _ = Spill.SweepAsync();
             await TestMachine.UntilIdleAsync();
             if (holds())
             {
@@ -54,7 +63,7 @@ internal sealed class JournalNode : IAsyncDisposable
 
             Assert.True(sweeps < MaxSweeps, "the upkeep does not get there");
             await TestMachine.AdvanceAsync(step);
-            Upkeep.Wake();
+            Current.NeedsPlan.Set();
         }
     }
 

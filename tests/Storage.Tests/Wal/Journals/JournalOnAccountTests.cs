@@ -2,6 +2,8 @@ using Azure.Core;
 using Azure.Data.Tables;
 using Baton.Storage.Tables;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Verification;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 

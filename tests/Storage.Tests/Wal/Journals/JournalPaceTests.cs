@@ -1,5 +1,6 @@
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.JournalWrites;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Storage.Tests.Wal.Journals;
@@ -31,10 +32,10 @@ public sealed class JournalPaceTests
     public void Up_to_three_leaders_share_the_budget_and_no_hurry_exceeds_it(int leaders, string blocks, double meanIntervalMs)
     {
         var store = Store(new WalOptions { WritesPerSecond = 30 });
-        store.Leaders = leaders;
+        store.Budget.Leaders = leaders;
 
         Assert.Equal(meanIntervalMs, MeanIntervalMs(store, blocks), tolerance: 0.1);
-        Assert.Equal(TimeSpan.FromMilliseconds(100), store.Pace);
+        Assert.Equal(TimeSpan.FromMilliseconds(100), store.Budget.MetadataPace);
     }
 
     [Theory]
@@ -45,7 +46,7 @@ public sealed class JournalPaceTests
     public void A_node_takes_what_the_other_leaders_leave_and_never_less_than_its_share(double others, double meanIntervalMs)
     {
         var store = Store(new WalOptions { WritesPerSecond = 30 });
-        (store.Leaders, store.OtherWritesPerSecond) = (3, others);
+        (store.Budget.Leaders, store.Budget.OtherWritesPerSecond) = (3, others);
 
         Assert.Equal(meanIntervalMs, MeanIntervalMs(store, "-"), tolerance: 0.1);
     }
@@ -57,10 +58,10 @@ public sealed class JournalPaceTests
     public void A_pace_that_is_set_wins_over_the_budget(int? paceMs, int budget, int intervalMs)
     {
         var store = Store(new WalOptions { PaceMs = paceMs, WritesPerSecond = budget });
-        store.Leaders = 1;
+        store.Budget.Leaders = 1;
 
         Assert.Equal(intervalMs, MeanIntervalMs(store, "-"));
-        Assert.Equal(TimeSpan.FromMilliseconds(intervalMs), store.Pace);
+        Assert.Equal(TimeSpan.FromMilliseconds(intervalMs), store.Budget.MetadataPace);
     }
 
     [Theory]
@@ -78,7 +79,7 @@ public sealed class JournalPaceTests
 
     private double MeanIntervalMs(WalStore store, string blocks, bool isInTable = false)
     {
-        var (pace, began) = (new JournalPace(store), _time.GetTimestamp());
+        var (pace, began) = (new JournalPace(store.Budget, store.Wal.Options, _time), _time.GetTimestamp());
         pace.Begin();
         for (var n = 0; n < 240; n++)
         {

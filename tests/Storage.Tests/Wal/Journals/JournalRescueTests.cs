@@ -1,6 +1,8 @@
 using System.Text;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.Upkeep;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 

@@ -1,5 +1,6 @@
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
@@ -97,7 +98,7 @@ internal sealed class JournalSchedule(int seed, JournalFault fault = JournalFaul
         }
 
         // Flushed and closed, the own logs have everything, and no journal is left.
-        await last.Upkeep.TrimAsync(null);
+        await last.Current.TrimAsync(null);
         Assert.Empty(last.Store.Directory.Known.Channels);
         Assert.Empty(await _model.Direct().Segments.ListAsync(JournalFormat.Folder, CancellationToken.None));
         UsedTable = last.Store.Directory.Known.UsesTable;

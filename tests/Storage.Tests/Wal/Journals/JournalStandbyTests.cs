@@ -1,6 +1,7 @@
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalReads;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
@@ -100,7 +101,7 @@ public sealed class JournalStandbyTests
                 await (random.Next(10) switch
                 {
                     0 => log.Writer.FlushAsync(default),
-                    1 => leader.Upkeep.CheckpointAsync(rolls: random.Next(2) == 0),
+                    1 => leader.Current.CheckpointAsync(rolls: random.Next(2) == 0),
                     _ => RefreshAsync(nodes[random.Next(nodes.Length)], term),
                 });
             }

@@ -1,6 +1,9 @@
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.Repair;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Verification;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
@@ -28,7 +31,7 @@ public sealed class JournalSurveyTests : IAsyncLifetime
     {
         await (lostSegment is { } lost ? DeleteSegmentAsync(lost) : Task.CompletedTask);
         using var slots = new SemaphoreSlim(2);
-        var open = await LogRemains.OfAsync(_reader, LongJournal.Channels, slots, default);
+        var open = await _reader.Damaged.ReadRemainsAsync(LongJournal.Channels, slots, default);
         _storage.Reset();
         var (allStarted, toStart) = (HoldJournal(), LongJournal.Channels.Length);
 
@@ -70,7 +73,7 @@ public sealed class JournalSurveyTests : IAsyncLifetime
     [Fact]
     public async Task A_rewrite_reads_a_long_tail_again_and_keeps_all_of_it()
     {
-        var rewrite = await LogRewrite.BeginAsync(_reader, "p0", 2, "node", default);
+        var rewrite = await _reader.Damaged.BeginRewriteAsync("p0", 2, "node", default);
         _storage.Reset();
 
         await foreach (var (term, batch) in rewrite.Remains.ReadAsync(rewrite.Remains.Parts[^1], default))
@@ -88,13 +91,13 @@ public sealed class JournalSurveyTests : IAsyncLifetime
     [InlineData(true)]
     public async Task What_the_leader_flushes_or_deletes_between_the_passes_is_no_damage(bool isDeleted)
     {
-        var remains = (await (await LogRemains.OfAsync(_reader, LongJournal.Channels, null, default))("p0"))!;
-        await _leader.Upkeep.Flushes.FlushAllAsync(_leader.Journal.Current!.Writers, default);
-        await _leader.Upkeep.CheckpointAsync(rolls: true);
+        var remains = (await (await _reader.Damaged.ReadRemainsAsync(LongJournal.Channels, null, default))("p0"))!;
+        await Task.WhenAll(_leader.Current.Writers.Select(writer => writer.FlushAsync(default)));
+        await _leader.Current.CheckpointAsync(rolls: true);
         if (isDeleted)
         {
             var log = _leader.Journal.Current!.Writers.Single(w => w.Channel == "p0");
-            _leader.Store.Options.RetainBytes = 0;
+            _leader.Store.Wal.Options.RetainBytes = 0;
             await log.RollAsync();
             await log.WriteSnapshotAsync(LongJournal.Batches, new byte[1], default);
             await log.TrimAsync(LongJournal.Batches + 1, default);

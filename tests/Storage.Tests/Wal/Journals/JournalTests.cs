@@ -1,7 +1,11 @@
 using System.Collections.Concurrent;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Verification;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
@@ -58,9 +62,9 @@ public sealed class JournalTests
             await log.Append(new string('x', 10_000)).Durable;
         }
 
-        Assert.InRange(node.Store.JournalBytesPerSecond, 9_500, 11_000);
+        Assert.InRange(node.Store.Budget.JournalBytesPerSecond, 9_500, 11_000);
         await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(1));
-        Assert.InRange(node.Store.JournalBytesPerSecond, 0, 1_000);
+        Assert.InRange(node.Store.Budget.JournalBytesPerSecond, 0, 1_000);
     }
 
     [Fact]
@@ -83,12 +87,12 @@ public sealed class JournalTests
         await log.Append("secret").Durable;
         var first = Assert.Single(await JournalBlobsAsync());
 
-        await TestMachine.AdvanceAsync(3 * TimeSpan.FromMilliseconds(node.Store.Options.FlushAfterMs));
+        await TestMachine.AdvanceAsync(3 * TimeSpan.FromMilliseconds(node.Store.Wal.Options.FlushAfterMs));
 
         Assert.DoesNotContain(first, await JournalBlobsAsync());
 
         Assert.Equal(0, node.Journal.UnflushedBytes);
-        Assert.Equal(1, (await node.Store.ReadOwnHistoryAsync("ch", default)).History!.CommittedLsn);
+        Assert.Equal(1, log.Writer.Unflushed.FlushedLsn);
     }
 
     [Fact]
@@ -143,7 +147,7 @@ public sealed class JournalTests
         await using var first = new JournalNode(_model.Direct());
         var before = await first.OpenAsync("ch", 1);
         await before.Append("old").Durable;
-        await first.Upkeep.CheckpointAsync(rolls: true);
+        await first.Current.CheckpointAsync(rolls: true);
         await before.Append("recent").Durable;
 
         await using var second = new JournalNode(_model.Direct());
@@ -261,7 +265,7 @@ public sealed class JournalTests
         await _model.Direct().Segments.DeleteAsync(Assert.Single(await JournalBlobsAsync()), default);
         await log.Append("b").Durable;
 
-        first.Upkeep.Wake();
+        first.Current.NeedsPlan.Set();
         await TestMachine.UntilIdleAsync();
         Assert.True(first.Store.Directory.Known.Channels["ch"][0].FirstSegment > 1);
 

@@ -2,6 +2,8 @@ using System.Runtime.InteropServices;
 using Baton.Core.Wal;
 using Baton.Storage.Tests.Cache;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.Journals;
 
 namespace Baton.Storage.Tests.Wal.Journals;
@@ -59,7 +61,7 @@ internal sealed class LongJournal : InterceptedStorage, ICheckpointRows
         var logs = await Task.WhenAll(Channels.Select(c => leader.Journal.OpenAsync(c, 1, storage.Replay(_ => { }))));
         foreach (var log in writesStates ? logs : [])
         {
-            await log.ProvideState(_ => Task.FromResult<WalSnapshot?>(new(log.LastDurableLsn, new byte[1024])));
+            await log.SaveStateAsync(_ => Task.FromResult<WalSnapshot?>(new(log.LastDurableLsn, new byte[1024])));
         }
 
         for (var n = 0; n < Batches; n++)

@@ -1,7 +1,11 @@
 using Azure.Data.Tables;
 using Baton.Storage.Tables;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.JournalWrites;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Verification;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Storage.Tests.Wal.Journals;
@@ -18,10 +22,10 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
     public async Task The_table_gets_no_call_without_the_setting_or_while_a_node_may_be_old(bool isSet, bool isAllowed)
     {
         await using var node = NewNode(_storage);
-        (node.Store.Options.LowLatency, node.Store.MayHaveOlderNodes) = (isSet, !isAllowed);
+        (node.Store.Wal.Options.LowLatency, node.Store.Compatibility.MayHaveOlderNodes) = (isSet, !isAllowed);
 
         await (await node.OpenAsync("ch", 1)).Append("a").Durable;
-        await node.Upkeep.CheckpointAsync(rolls: true);
+        await node.Current.CheckpointAsync(rolls: true);
         await node.OpenAsync("ch", 2);
 
         Assert.Equal(0, _storage.Calls);
@@ -37,7 +41,7 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
         string[] texts = ["table", "blob", "table"];
         foreach (var text in texts)
         {
-            first.Store.Options.LowLatency = text == "table";
+            first.Store.Wal.Options.LowLatency = text == "table";
             await log.Append(text).Durable;
             Assert.Equal(text == "table", IsInTable(first));
         }
@@ -57,8 +61,8 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
         Assert.Equal(texts, taken.State.Texts);
         await Assert.ThrowsAsync<WalFencedException>(() => log.Append("late").Durable);
         await taken.Writer.FlushAsync(default);
-        await second.Upkeep.TrimAsync(null);
-        Assert.Empty(await second.Store.Storage.TableSegments.ListAsync(JournalFormat.Folder, default));
+        await second.Current.TrimAsync(null);
+        Assert.Empty(await second.Store.Wal.Storage.TableSegments.ListAsync(JournalFormat.Folder, default));
 
         TableEntity row = await account.Tables.GetTableClient("WalManifests").GetEntityAsync<TableEntity>("__journals", "directory");
         var refusal = Assert.Throws<InvalidDataException>(() => LargeValue.Read<JournalDirectory>(row));
@@ -86,7 +90,7 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
     [Fact]
     public void A_high_load_leaves_the_table_and_only_a_clearly_lower_one_returns()
     {
-        var choice = new SegmentChoice(1, NewIdleStore(new WalOptions { LowLatency = true }));
+        var choice = ChoiceOf(NewIdleStore(new WalOptions { LowLatency = true }));
 
         Assert.DoesNotContain(false, Write(kibPerSecond: 1_400, seconds: 300));
         Assert.False(Write(kibPerSecond: 4_000, seconds: 4)[^1]);
@@ -149,8 +153,8 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
     public void A_table_is_slow_if_a_paced_write_to_a_blob_is_faster(int leaders, int appendMs, bool stays)
     {
         var store = NewIdleStore(new WalOptions { LowLatency = true, WritesPerSecond = 30 });
-        store.Leaders = leaders;
-        var choice = new SegmentChoice(1, store);
+        store.Budget.Leaders = leaders;
+        var choice = ChoiceOf(store);
 
         Append(choice, appendMs, count: 100);
 
@@ -163,7 +167,7 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
     [InlineData(150, 13, 0)]
     public void One_slow_append_or_a_short_hiccup_does_not_leave_the_table(int slowMs, int slowAppends, int idleMs)
     {
-        var choice = new SegmentChoice(1, NewIdleStore(new WalOptions { LowLatency = true }));
+        var choice = ChoiceOf(NewIdleStore(new WalOptions { LowLatency = true }));
 
         for (var round = 0; round < 20; round++)
         {
@@ -176,7 +180,7 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
     [Fact]
     public void A_table_that_stays_slow_is_tried_ever_more_rarely_until_it_has_been_fast_for_long()
     {
-        var choice = new SegmentChoice(1, NewIdleStore(new WalOptions { LowLatency = true }));
+        var choice = ChoiceOf(NewIdleStore(new WalOptions { LowLatency = true }));
 
         Assert.Equal([1, 2, 4, 8, 16, 32, 32], Enumerable.Range(0, 7).Select(_ => MinutesAway()).ToList());
         Append(choice, 10, count: 40, idleMs: 60_000);
@@ -227,6 +231,8 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
         new(storage, new WalOptions { LowLatency = true, RetryDelayMs = 0, RetryMaxDelayMs = 0 });
 
     // No journal runs on it, so only the test reads its clock.
+    private static SegmentChoice ChoiceOf(WalStore store) => new(1, store.Wal, store.Budget, store.Compatibility);
+
     private WalStore NewIdleStore(WalOptions options) => TestWalStore.On(_storage, options, _idleTime);
 
     // Ends early if the journal leaves the table.

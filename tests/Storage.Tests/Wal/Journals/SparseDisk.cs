@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Baton.Storage.Replicas;
+using Baton.Storage.Disks;
 using Baton.Storage.Wal;
 
 namespace Baton.Storage.Tests.Wal.Journals;

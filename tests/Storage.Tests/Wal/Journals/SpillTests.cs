@@ -33,7 +33,7 @@ public sealed class SpillTests
         node.Node.AddDisk();
         var logs = await SpillAsync(node);
 
-        node.Store.MayHaveOlderNodes = true;
+        node.Store.Compatibility.MayHaveOlderNodes = true;
 
         await node.Node.WaitAsync(() => logs.All(log => log.Unflushed.FlushedLsn == log.LastDurableLsn));
     }
@@ -72,8 +72,7 @@ public sealed class SpillTests
         {
             await ReadAllAsync(node, logs);
             await Task.WhenAll(logs.Select(log => log.FlushAsync(default)));
-            await node.Node.Upkeep.Flushes.Spill.InFlight;
-            await node.Node.Upkeep.CheckpointAsync(rolls: true);
+            await node.Node.Current.CheckpointAsync(rolls: true);
         }
     }
 
@@ -87,7 +86,7 @@ public sealed class SpillTests
         await node.Node.WaitAsync(() => node.Node.FailingJobs is ["spill"] && node.Node.Journal.UnflushedBytes < MiB / 2);
 
         await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(1));
-        await node.Node.Store.Spill!.SweepAsync();
+        await node.Node.Spill.SweepAsync();
         Assert.Equal(["spill"], node.Node.FailingJobs);
 
         disk.IsFull = false;
@@ -107,7 +106,7 @@ public sealed class SpillTests
 
         var (_, readBytes) = await node.CountAsync(async () =>
         {
-            await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(30));
+            await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(1));
             await node.Node.WaitAsync(() => logs.All(log => log.Unflushed.FlushedLsn == log.LastDurableLsn));
         });
 
@@ -125,7 +124,7 @@ public sealed class SpillTests
         node.BeforeRead = _ => released.Task;
 
         await FillAsync(30, 2 * KiB, logs).AtOnceAsync();
-        await node.Node.Upkeep.CheckpointAsync(rolls: true);
+        await node.Node.Current.CheckpointAsync(rolls: true);
         released.SetResult();
 
         await Task.WhenAll([ReadAllAsync(node, logs), .. logs.Select(log => log.FlushAsync(default))]).AtOnceAsync();
@@ -161,7 +160,7 @@ public sealed class SpillTests
         {
             await FillAsync(1, 2 * KiB, logs);
             await node.Node.WaitAsync(() => node.Node.Journal.UnflushedBytes < MiB / 2);
-            await (round % 3 == 0 ? node.Node.Upkeep.CheckpointAsync(rolls: true) : Task.CompletedTask);
+            await (round % 3 == 0 ? node.Node.Current.CheckpointAsync(rolls: true) : Task.CompletedTask);
         }
 
         Assert.All(logs, log => Assert.Equal(0, log.Unflushed.FlushedLsn));

@@ -1,4 +1,5 @@
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
@@ -20,7 +21,7 @@ public sealed class TakeoverMemoryTests
         Assert.InRange(storage.MostHeldBytes - LongJournal.Bytes, 1, 4 * LongJournal.SegmentBytes);
         Assert.InRange(storage.ReadBytes, 2 * LongJournal.Bytes, 2.1 * LongJournal.Bytes);
         Assert.Equal(0, node.Journal.UnflushedBytes);
-        Assert.True(node.Journal.TakeoverBudget.TryTake(node.Store.Options.MaxScannedBytes));
+        Assert.True(node.Journal.TakeoverBudget.TryTake(node.Store.Wal.Options.MaxScannedBytes));
         await AssertWholeAsync(node, logs);
     }
 

@@ -3,6 +3,7 @@ using Azure.Storage.Blobs.Models;
 using Baton.Storage;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Store;
 using Baton.WalApp;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -63,7 +64,7 @@ internal sealed class KilledWriterRun(string connectionString, int seed, KillTal
         await CountSegmentsAsync(channel, cancellationToken);
 
         // A last takeover settles what the last writer left, and then a reader of its own looks.
-        await using var journal = new NodeJournal(NewStore(), "proof", opensAtOnce: 1);
+        await using var journal = NewStore().NewJournal("proof", opensAtOnce: 1);
         var last = await (isDirect
             ? CountedLog.OpenDirectAsync(NewStore(), channel, kills + 1)
             : CountedLog.OpenAsync(journal, channel, kills + 1));
@@ -73,7 +74,7 @@ internal sealed class KilledWriterRun(string connectionString, int seed, KillTal
         {
             // The channel's own segments must have the same records when the journals are deleted.
             await journalled.FlushAsync(cancellationToken);
-            await journal.Current!.Upkeep.TrimAsync(checkpoint: null);
+            await journal.Current!.TrimAsync(checkpoint: null);
             verdict = await ledger.CheckAsync(NewStore(), channel);
         }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Baton.WalApp;
 
 namespace Baton.KilledWriters;

@@ -1,0 +1,109 @@
+using System.Diagnostics.CodeAnalysis;
+using Baton.Storage.Wal.JournalFormats;
+
+namespace Baton.Storage.Wal.Calls;
+
+/// <summary>Reads and changes the <see cref="JournalDirectory"/>, and keeps the newest revision that this process has seen.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never asked for holds nothing to dispose.")]
+internal sealed class DirectoryClient(IWalStorage storage, WalRetry retry)
+{
+    /// <summary>Each conflict is another writer's success, so they are retried without a backoff.</summary>
+    private const int MaxConflicts = 20;
+
+    private readonly SemaphoreSlim _changing = new(1, 1);
+    private readonly Lock _gate = new();
+    private volatile VersionedDirectory _known = new(JournalDirectory.Empty, null);
+
+    public JournalDirectory Known => _known.Directory;
+
+    /// <summary>The directory as it is stored now, or later.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public Task<JournalDirectory> ReadAsync(CancellationToken ct) => retry.RunAsync("read the journal directory", ReadOnceAsync, ct);
+
+    /// <summary>Applies a change by a conditional write, and returns a revision that has it.</summary>
+    /// <param name="change">Pure and idempotent. Returns its argument where that needs no change.</param>
+    /// <param name="ct">Gives up, as a crash would.</param>
+    /// <exception cref="WalFaultedException">The storage did not respond: the change is in or not.</exception>
+    public async Task<JournalDirectory> ChangeAsync(Func<JournalDirectory, JournalDirectory> change, CancellationToken ct)
+    {
+        await _changing.WaitAsync(ct).ConfigureAwait(false);
+        try
+        {
+            // After a lost response the same write is sent again. If the first landed, it conflicts, and the change is found to be in.
+            return await retry.RunAsync("write the journal directory", token => ChangeOnceAsync(change, token), ct).ConfigureAwait(false);
+        }
+        finally
+        {
+            _changing.Release();
+        }
+    }
+
+    /// <summary>Deletes the segments that no tenure needs. Any process may do so at any time.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task SweepAsync(CancellationToken ct)
+    {
+        await SweepAsync(storage.Segments, ct).ConfigureAwait(false);
+        await (Known.UsesTable ? SweepAsync(storage.TableSegments, ct) : Task.CompletedTask).ConfigureAwait(false);
+    }
+
+    private async Task SweepAsync(IAppendBlobs segments, CancellationToken ct)
+    {
+        var blobs = await retry.RunAsync("list blobs", token => segments.ListAsync(JournalFormat.Folder, token), ct).ConfigureAwait(false);
+        foreach (var journal in blobs.Select(b => JournalFormat.ParseBlobName(b)?.Journal).OfType<long>().Distinct())
+        {
+            // Before the segments, by which the next sweep would find it again.
+            if (Known.IsObsolete(journal, long.MaxValue))
+            {
+                await retry.RunAsync("delete a checkpoint", token => storage.Checkpoints.WriteAsync(journal, null, token), ct)
+                    .ConfigureAwait(false);
+            }
+        }
+
+        foreach (var blob in blobs.Where(b => JournalFormat.ParseBlobName(b) is var (id, segment) && Known.IsObsolete(id, segment)))
+        {
+            await retry.RunAsync("delete a blob", token => segments.DeleteAsync(blob, token), ct).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<JournalDirectory> ChangeOnceAsync(Func<JournalDirectory, JournalDirectory> change, CancellationToken ct)
+    {
+        for (var conflicts = 0; conflicts < MaxConflicts; conflicts++)
+        {
+            var (from, etag) = _known;
+            var next = change(from);
+            if (ReferenceEquals(next, from))
+            {
+                return from;
+            }
+
+            next = next with { Revision = from.Revision + 1 };
+            if (await storage.WriteDirectoryAsync(next, etag, ct).ConfigureAwait(false) is { } written)
+            {
+                Note(new VersionedDirectory(next, written));
+                return next;
+            }
+
+            await ReadOnceAsync(ct).ConfigureAwait(false);
+        }
+
+        throw new WalStorageUncertainException("write the journal directory");
+    }
+
+    private async Task<JournalDirectory> ReadOnceAsync(CancellationToken ct)
+    {
+        if (await storage.ReadDirectoryAsync(ct).ConfigureAwait(false) is { } read)
+        {
+            Note(read);
+        }
+
+        return Known;
+    }
+
+    private void Note(VersionedDirectory seen)
+    {
+        lock (_gate)
+        {
+            _known = seen.Directory.Revision > Known.Revision ? seen : _known;
+        }
+    }
+}

@@ -1,0 +1,194 @@
+using System.Buffers;
+using Baton.Core.Status;
+using Baton.Core.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.Segments;
+using Microsoft.Extensions.Logging;
+
+namespace Baton.Storage.Wal.JournalWrites;
+
+/// <summary>Appends blocks to one journal, one at a time. A seal does not end it: it rolls, and resends what it still holds.</summary>
+internal sealed class JournalAppender(
+    long id, WalDependencies wal, DirectoryClient directory, WriteBudget budget, WalCompatibility compatibility)
+{
+    private const long MaxSegmentBytes = 64 * 1024 * 1024;
+    private const int MaxSegmentBlocks = 45_000;
+
+    /// <summary>A minute of writes. A table segment is deleted row by row.</summary>
+    private const int MaxTableBlocks = 4_000;
+
+    /// <summary>About so many windows cover the unflushed part of a busy journal. Each channel's state may list them all.</summary>
+    private const int WindowsPerSpan = 256;
+    private const long MaxWindowBytes = 16 * 1024 * 1024;
+
+    /// <summary>Each seal is one hand-over, which takes longer than a roll.</summary>
+    private const int MaxSealsPerBlock = 32;
+
+    private readonly SegmentChoice _choice = new(id, wal, budget, compatibility);
+    private WalSegmentAppender? _segment;
+    private Task<WalSegmentAppender>? _first;
+    private bool _isInTable;
+    private volatile JournalPlace _end = new(0, 1, 0);
+    private long _leastSegment = 1;
+
+    /// <summary>Every block that is begun from now on lies at this place or after it.</summary>
+    public JournalPlace End => _end.Segment >= Volatile.Read(ref _leastSegment) ? _end : new(Volatile.Read(ref _leastSegment), 1, 0);
+
+    /// <summary>The window of the last durable block.</summary>
+    public JournalWindow? Window { get; private set; }
+
+    /// <summary>The length of the unflushed part of the journal. Windows grow with it.</summary>
+    public long SpanBytes { get; set; }
+
+    /// <summary>Where the last durable block begins and ends.</summary>
+    public (JournalPlace Start, JournalPlace End) LastBlock { get; private set; }
+
+    /// <summary>At least one block is durable.</summary>
+    public bool HasWritten => Window is not null;
+
+    /// <summary>The last segment that an append found deleted; 0 for none.</summary>
+    public long MissedSegment { get; private set; }
+
+    /// <inheritdoc cref="SegmentChoice.PrefersTable"/>
+    public bool PrefersTable => _choice.PrefersTable;
+
+    public JobHealth LowLatencyHealth => _choice.Health;
+
+    /// <summary>What the next block may hold beside its headers.</summary>
+    public int MaxBodyBytes => PrefersTable ? SegmentChoice.MaxTableBodyBytes : WalSegmentAppender.MaxBodyBytes(wal.Options);
+
+    /// <summary>Completes when no call of <see cref="CreateFirstSegment"/> is in flight. Its failure is that of the first block.</summary>
+    public Task FirstSegmentCreated => _first ?? Task.CompletedTask;
+
+    /// <summary>Begins to create the first segment, so that the first block has only to list it.</summary>
+    public void CreateFirstSegment(CancellationToken ct)
+    {
+        // In low-latency mode the first block decides between a table and a blob.
+        if (!wal.Options.LowLatency)
+        {
+            _first = CreateAsync(wal.Storage, 1, wal.Retry, ct);
+        }
+    }
+
+    /// <summary>Has the next block begin a new segment.</summary>
+    public void RollBeforeNextBlock() => Volatile.Write(ref _leastSegment, _end.Segment + 1);
+
+    /// <summary>Writes the entries whose channels this journal holds. The others are in no journal and never will be.</summary>
+    /// <returns>The entries that are durable, in order, and their segment.</returns>
+    /// <exception cref="WalFaultedException">Whether they are durable is unknown. Nothing may be appended after this.</exception>
+    public async Task<(List<JournalEntry> Written, long Segment)> AppendAsync(IReadOnlyList<JournalEntry> entries, CancellationToken ct)
+    {
+        var toTable = _choice.ChoosesTable(entries);
+        for (var seals = 0; seals <= MaxSealsPerBlock;)
+        {
+            // After a roll this is at least the revision that listed the segment, so it has every hand-over that will not seal it.
+            var known = directory.Known;
+            var held = entries.Where(e => e.IsCheckpoint ? known.Find(id) is not null : known.Holds(id, e.Channel, e.Term))
+                .ToList();
+            if (held.Count == 0)
+            {
+                return (held, 0);
+            }
+
+            try
+            {
+                if (_segment is { Length: < MaxSegmentBytes }
+                    && _isInTable == toTable
+                    && _segment.Blocks < (toTable ? MaxTableBlocks : MaxSegmentBlocks)
+                    && _end.Segment >= Volatile.Read(ref _leastSegment))
+                {
+                    await WriteAsync(_segment, held, ct).ConfigureAwait(false);
+                    return (held, _end.Segment);
+                }
+
+                await RollAsync(toTable, ct).ConfigureAwait(false);
+                toTable = _isInTable;
+            }
+            catch (WalFencedException refused) when (_segment is not null)
+            {
+                MissedSegment = refused.IsBlobMissing ? _end.Segment : MissedSegment;
+                (_segment, seals) = (null, seals + 1);
+            }
+            catch (WalFencedException)
+            {
+                // The new segment was swept, so the directory has dropped this journal.
+                await directory.ReadAsync(ct).ConfigureAwait(false);
+                seals++;
+            }
+        }
+
+        throw new WalFaultedException($"Journal {id} was sealed {MaxSealsPerBlock} times while one block was written.");
+    }
+
+    private async Task WriteAsync(WalSegmentAppender segment, List<JournalEntry> entries, CancellationToken ct)
+    {
+        var size = JournalFormat.SizeOf(entries);
+        var block = ArrayPool<byte>.Shared.Rent(size);
+        JournalFormat.Encode(block.AsSpan(0, size), segment.Blocks, entries);
+        var beganAt = wal.Time.GetTimestamp();
+        if (await segment.AppendAsync(block.AsMemory(0, size), ct).ConfigureAwait(false))
+        {
+            ArrayPool<byte>.Shared.Return(block);
+        }
+        else if (_isInTable)
+        {
+            _choice.Retried();
+        }
+
+        if (_isInTable)
+        {
+            _choice.Appended(beganAt);
+        }
+
+        budget.CountBlock(entries.Sum(e => e.Kind == JournalEntryKind.Batch ? e.Body.Length : 0));
+        var windowBytes = Math.Clamp(SpanBytes / WindowsPerSpan, JournalWindow.Bytes, MaxWindowBytes);
+        Window = JournalWindow.Of(id, _end, segment.Length, Window, windowBytes);
+        LastBlock = (_end, new JournalPlace(_end.Segment, segment.Blocks, segment.Length));
+        _end = LastBlock.End;
+    }
+
+    // Created before it is listed: a paused writer must not bring back a segment that was sealed and deleted meanwhile.
+    private async Task RollAsync(bool toTable, CancellationToken ct)
+    {
+        _segment = null;
+        var (number, first) = (_end.Segment + 1, Interlocked.Exchange(ref _first, null));
+        var inTable = toTable && first is null ? await TryCreateInTableAsync(number, ct).ConfigureAwait(false) : null;
+        var next = inTable ?? await (first ?? CreateAsync(wal.Storage, number, wal.Retry, ct)).ConfigureAwait(false);
+        await directory.ChangeAsync(d => d.WithSegment(id, number, inTable is not null), ct).ConfigureAwait(false);
+        if (inTable is not null && !_isInTable)
+        {
+            wal.Logger.LogInformation("Journal {Journal} is in low-latency mode from segment {Segment}", id, number);
+        }
+
+        (_segment, _isInTable, _end) = (next, inTable is not null, new JournalPlace(number, 1, 0));
+    }
+
+    // What a failure leaves in the table has no entry and is not listed. It is swept with the blob of the same number.
+    private async Task<WalSegmentAppender?> TryCreateInTableAsync(long number, CancellationToken ct)
+    {
+        try
+        {
+            var once = new WalRetry(new WalOptions { MaxAttempts = 1 }, wal.Time);
+            return await CreateAsync(SegmentRouter.ToTable(wal.Storage), number, once, ct).ConfigureAwait(false);
+        }
+        catch (WalFaultedException failure)
+        {
+            _choice.Leave("no segment could be created in the table", failure);
+            return null;
+        }
+    }
+
+    private async Task<WalSegmentAppender> CreateAsync(IWalStorage storage, long number, WalRetry createRetry, CancellationToken ct)
+    {
+        var name = JournalFormat.NameOf(id);
+        var next = new WalSegmentAppender(storage, wal.Retry, name, JournalFormat.Segment(number))
+        {
+            MaySplitBlocks = compatibility.MaySplitBlocks,
+        };
+        await createRetry.RunAsync("create a segment", token => storage.Segments.CreateAsync(next.Segment.BlobName(name), token), ct)
+            .ConfigureAwait(false);
+        await next.AppendAsync(new WalSegmentHeader(name, number, 1, wal.Time.GetUtcNow()).Encode(), ct).ConfigureAwait(false);
+        return next;
+    }
+}

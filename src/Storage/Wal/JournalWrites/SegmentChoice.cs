@@ -1,0 +1,140 @@
+using Baton.Core.Status;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
+using Microsoft.Extensions.Logging;
+
+namespace Baton.Storage.Wal.JournalWrites;
+
+/// <summary>
+/// Chooses between the table and a blob for a journal in <see cref="WalOptions.LowLatency"/> mode. It leaves the table at once, and returns
+/// after a minute without a reason to leave, or later if the table keeps being slow. Only the append loop calls it.
+/// </summary>
+internal sealed class SegmentChoice(long journal, WalDependencies wal, WriteBudget budget, WalCompatibility compatibility)
+{
+    /// <summary>What a block in the table may hold beside its headers.</summary>
+    public const int MaxTableBodyBytes = AzureTableSegments.MaxBlockBytes - JournalFormat.HeaderRoomBytes;
+
+    // Azure's target for a partition is 2,000 rows of 1 KiB a second.
+    private const double LeaveBytesPerSecond = 1.5 * 1024 * 1024;
+    private const double ReturnBytesPerSecond = 1.25 * 1024 * 1024;
+    private const double BurstBytes = 8 * 1024 * 1024;
+
+    // One lost response is no sign of throttling.
+    private const double ToleratedRetries = 2;
+    private const double RetriesPerSecond = 0.1;
+
+    private static readonly TimeSpan MinAbsence = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxAbsence = TimeSpan.FromMinutes(32);
+
+    /// <summary>What an append to a blob may take beyond its pace.</summary>
+    private static readonly TimeSpan BlobAppend = TimeSpan.FromMilliseconds(50);
+
+    private readonly long _createdAt = wal.Time.GetTimestamp();
+    private readonly TableLatency _latency = new(wal.Time);
+
+    // Two leaky buckets.
+    private double _bytes;
+    private double _retries;
+    private long _drainedAt = wal.Time.GetTimestamp();
+
+    // Since the creation.
+    private TimeSpan _returnsAt;
+
+    // The last absence because of a slow table.
+    private (TimeSpan Length, TimeSpan EndsAt) _slowAbsence;
+
+    /// <summary>Fails when the table is left for a fault of its own. To leave it for a large block or a high load is no failure.</summary>
+    public JobHealth Health { get; } = new(
+        "low-latency", "Check the table WalJournals and its permissions. Writes go to blobs, and try the table again later.", wal.Time)
+    {
+        ForgetAfter = 2 * MaxAbsence,
+    };
+
+    /// <summary>The next block goes to the table, unless it gives a reason to leave.</summary>
+    public bool PrefersTable => IsEnabled && Now >= _returnsAt;
+
+    private bool IsEnabled => wal.Options.LowLatency && !compatibility.MayHaveOlderNodes;
+
+    private TimeSpan Now => wal.Time.GetElapsedTime(_createdAt);
+
+    /// <summary>Counts the next block, and returns whether it goes to the table.</summary>
+    public bool ChoosesTable(IReadOnlyList<JournalEntry> entries)
+    {
+        if (!IsEnabled)
+        {
+            return false;
+        }
+
+        var (prefersTable, size, now) = (PrefersTable, JournalFormat.SizeOf(entries), wal.Time.GetTimestamp());
+        var seconds = wal.Time.GetElapsedTime(_drainedAt, now).TotalSeconds;
+        var drained = seconds * (prefersTable ? LeaveBytesPerSecond : ReturnBytesPerSecond);
+        _bytes = Math.Max(0, Math.Min(_bytes, BurstBytes) - drained) + size;
+        (_retries, _drainedAt) = (Math.Max(0, _retries - (seconds * RetriesPerSecond)), now);
+
+        // A blob's block of many small entries is no reason to stay away: the table would have got them in several blocks.
+        var isTooLarge = prefersTable ? size > AzureTableSegments.MaxBlockBytes : entries.Any(e => e.Body.Length > MaxTableBodyBytes);
+        if (isTooLarge || _bytes > BurstBytes)
+        {
+            var reason = isTooLarge ? "a block is too large for a row" : "its load is too high for a table partition";
+            StayAway(reason, MinAbsence, failure: null);
+            return false;
+        }
+
+        return prefersTable;
+    }
+
+    /// <summary>An append to the table had to be sent again.</summary>
+    public void Retried()
+    {
+        if (++_retries > ToleratedRetries)
+        {
+            Leave("the table is throttled or does not respond");
+        }
+    }
+
+    /// <summary>An append to the table that began at <paramref name="beganAt"/> is durable.</summary>
+    public void Appended(long beganAt)
+    {
+        // The append that was retried until the table was left proves nothing.
+        if (PrefersTable)
+        {
+            Health.Succeeded();
+        }
+
+        if (_latency.Add(beganAt) is not { } mean || mean <= budget.JournalPace.Interval + BlobAppend)
+        {
+            return;
+        }
+
+        // Only a return shows whether the table has recovered, and writes pay for it. So each relapse doubles the absence.
+        var isRelapse = _slowAbsence.Length > TimeSpan.Zero && Now - _slowAbsence.EndsAt < MaxAbsence;
+        var absence = isRelapse ? TimeSpan.FromTicks(Math.Min(2 * _slowAbsence.Length.Ticks, MaxAbsence.Ticks)) : MinAbsence;
+        _slowAbsence = (absence, Now + absence);
+        Leave(FormattableString.Invariant($"appends to the table take {mean.TotalMilliseconds:0} ms"), absence, failure: null);
+    }
+
+    public void Leave(string reason, Exception? failure = null) => Leave(reason, MinAbsence, failure);
+
+    private void Leave(string reason, TimeSpan absence, Exception? failure)
+    {
+        Health.Failed(failure is null ? reason : $"{reason}: {JobHealth.ReasonOf(failure)}");
+        StayAway(reason, absence, failure);
+    }
+
+    private void StayAway(string reason, TimeSpan absence, Exception? failure)
+    {
+        if (PrefersTable)
+        {
+            wal.Logger.Log(
+                failure is null ? LogLevel.Information : LogLevel.Warning,
+                failure,
+                "Journal {Journal} leaves low-latency mode for at least {Minutes} min: {Reason}",
+                journal,
+                (int)absence.TotalMinutes,
+                reason);
+        }
+
+        _returnsAt = Now + absence > _returnsAt ? Now + absence : _returnsAt;
+        _latency.Reset();
+    }
+}

@@ -1,0 +1,76 @@
+namespace Baton.Storage.Wal.Manifests;
+
+/// <summary>Which segments may go. A pure function of the manifest, so that it is worked out anew when the manifest has changed under the trim.</summary>
+internal static class WalRetention
+{
+    /// <summary><paramref name="manifest"/> without the segments that may go and the pins whose time is over; itself when there is neither.</summary>
+    /// <param name="manifest">The manifest.</param>
+    /// <param name="neededFromLsn">The lowest LSN that a consumer still needs.</param>
+    /// <param name="options">Age and size to which history is kept; null where only what was given up may go.</param>
+    /// <param name="now">The time by which age and pins are judged.</param>
+    /// <param name="heldFromLsn">Records from here on stay although they were given up. Their compacted form is enough.</param>
+    public static WalManifest Trim(
+        WalManifest manifest, long neededFromLsn, WalOptions? options, DateTimeOffset now, long heldFromLsn = long.MaxValue)
+    {
+        var pins = manifest.Pins.Where(p => p.ExpiresAt > now).ToList();
+        var keptFromLsn = Math.Min(neededFromLsn, Math.Max(heldFromLsn, manifest.CompactedLsn + 1));
+        var removed = CountOfRemovable(manifest, pins, keptFromLsn, manifest.Compacted is null ? options : null, now);
+        var compacted = Trim(manifest.Compacted, Math.Min(neededFromLsn, Math.Min(heldFromLsn, manifest.WantedFromLsn)));
+        if (removed == 0 && pins.Count == manifest.Pins.Count && ReferenceEquals(compacted, manifest.Compacted))
+        {
+            return manifest;
+        }
+
+        return manifest with
+        {
+            Pins = pins,
+            Compacted = compacted,
+            Segments = [.. manifest.Segments.Skip(removed)],
+            FirstLsn = removed == 0 ? manifest.FirstLsn : manifest.Segments[removed - 1].LastLsn!.Value + 1,
+        };
+    }
+
+    /// <summary>The last LSN of the segments that are given up or compacted, and that only snapshots keep; 0 for none.</summary>
+    public static long ObsoleteThroughLsn(WalManifest manifest, long neededFromLsn, long heldFromLsn, DateTimeOffset now)
+    {
+        var keptFrom = manifest.Pins.Where(p => p.ExpiresAt > now).Select(p => p.FromLsn)
+            .Append(neededFromLsn).Append(Math.Max(heldFromLsn, manifest.CompactedLsn + 1)).Append(ObsoleteBelowLsn(manifest)).Min();
+        return manifest.Segments.TakeWhile(s => s.LastLsn < keptFrom).LastOrDefault()?.LastLsn ?? 0;
+    }
+
+    private static long ObsoleteBelowLsn(WalManifest manifest) => Math.Max(manifest.WantedFromLsn, manifest.CompactedLsn + 1);
+
+    private static WalCompacted? Trim(WalCompacted? compacted, long keptFromLsn) =>
+        compacted is null || compacted.Segments[0].LastLsn >= keptFromLsn ? compacted
+        : compacted.Segments[^1].LastLsn < keptFromLsn ? null
+        : compacted with { Segments = [.. compacted.Segments.SkipWhile(s => s.LastLsn < keptFromLsn)] };
+
+    private static int CountOfRemovable(
+        WalManifest manifest, List<WalPin> pins, long neededFromLsn, WalOptions? options, DateTimeOffset now)
+    {
+        // Below the oldest snapshot, not the newest: if the newest turns out damaged, the older one and what follows it are all there is.
+        if (manifest.Snapshots is not [var oldest, ..])
+        {
+            return 0;
+        }
+
+        var keptFrom = pins.Select(p => p.FromLsn).Append(neededFromLsn).Append(oldest.Lsn + 1).Min();
+        var bytes = manifest.Segments.Sum(s => s.LengthBytes ?? 0);
+        var removed = 0;
+        foreach (var segment in manifest.Segments)
+        {
+            var isOverLimit = options is not null
+                && (now - segment.SealedAt >= TimeSpan.FromMilliseconds(options.RetainMs) || bytes > options.RetainBytes);
+            var isRetained = !isOverLimit && segment.LastLsn >= ObsoleteBelowLsn(manifest);
+            if (segment.LastLsn is not { } last || last >= keptFrom || isRetained)
+            {
+                break;
+            }
+
+            bytes -= segment.LengthBytes ?? 0;
+            removed++;
+        }
+
+        return removed;
+    }
+}

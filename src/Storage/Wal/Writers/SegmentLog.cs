@@ -1,0 +1,212 @@
+using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Manifests;
+using Baton.Storage.Wal.Reads;
+using Baton.Storage.Wal.Segments;
+using Microsoft.Extensions.Logging;
+
+namespace Baton.Storage.Wal.Writers;
+
+/// <summary>
+/// A channel's own segments and manifest, held at one term. A <see cref="WalWriter"/> appends its batches here, and a journalled channel
+/// its flushes. After a failed append or roll the log's end is unknown, so it takes no other: only a new term may open it again.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never asked for holds nothing to dispose.")]
+internal sealed partial class SegmentLog
+{
+    private readonly WalDependencies _wal;
+    private readonly WalFence _fence;
+    private readonly WalLogReader _reader;
+    private readonly WalHistoryKeeper _history;
+    private readonly CancellationToken _stop;
+    private readonly SemaphoreSlim _appending = new(1, 1);
+    private volatile WalSegmentAppender _appender;
+    private Exception? _failure;
+    private long _lastLsn;
+
+    /// <summary>Begins the last step of an opening. <paramref name="stop"/> cancels that, and all appends and rolls.</summary>
+    public SegmentLog(
+        FencedLog fenced, WalDependencies wal, WalFence fence, WalLogReader reader, WalHistoryKeeper history, CancellationToken stop)
+    {
+        _wal = wal;
+        _fence = fence;
+        _reader = reader;
+        _history = history;
+        _stop = stop;
+        _held = fenced.Held;
+        _appender = fenced.Appender;
+        _lastLsn = fenced.Appender.Segment.FirstLsn - 1;
+        Listed = ListAsync(fenced);
+    }
+
+    public string Channel => Manifest.Channel;
+
+    public long Term => Manifest.Term;
+
+    /// <summary>The first segment comes into the manifest beside its first append. Nothing in it counts before.</summary>
+    public Task Listed { get; }
+
+    /// <summary>The last LSN that the segments have; 0 if the log is empty.</summary>
+    public long LastLsn => Volatile.Read(ref _lastLsn);
+
+    /// <summary>The segment that takes appends, with the end that it has now.</summary>
+    public WalSegment OpenSegment
+    {
+        get
+        {
+            var appender = _appender;
+            return appender.Segment with { LastLsn = LastLsn, LengthBytes = appender.Length };
+        }
+    }
+
+    /// <summary>The bytes of all segments, compacted or not.</summary>
+    public long SizeBytes => Manifest.SealedBytes + _appender.Length;
+
+    /// <inheritdoc cref="IWalWriter.SegmentsBehind"/>
+    public int SegmentsBehind(long lsn) => Manifest.Segments.Count(s => s != _appender.Segment && (!s.Sealed || s.LastLsn > lsn));
+
+    /// <summary>Appends the next batch of this term.</summary>
+    /// <returns>Whether nothing can still be reading from its bytes.</returns>
+    /// <exception cref="WalFencedException">Another opener has the channel.</exception>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public Task<bool> AppendAsync(WalRawBatch batch, ushort formatVersion, RecentPlaces? recentPlaces) => InOrderAsync(async () =>
+    {
+        var sentOnce = await WriteAsync([batch], batch.Bytes, formatVersion).ConfigureAwait(false);
+        recentPlaces?.Appended(_appender, new WalSegmentPlace(batch.FirstLsn, _appender.Length - batch.Bytes.Length));
+        return sentOnce;
+    });
+
+    /// <summary>Appends the next batches, all of one term, as one block. Their bytes and their term stay as replicas know them.</summary>
+    /// <exception cref="WalFencedException">Another opener has the channel.</exception>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task AppendFlushedAsync(IReadOnlyList<WalRawBatch> batches)
+    {
+        var block = ArrayPool<byte>.Shared.Rent(batches.Sum(b => b.Bytes.Length));
+        var filled = 0;
+        foreach (var batch in batches)
+        {
+            batch.Bytes.CopyTo(block.AsMemory(filled));
+            filled += batch.Bytes.Length;
+        }
+
+        if (await InOrderAsync(() => WriteAsync(batches, block.AsMemory(0, filled), formatVersion: 0)).ConfigureAwait(false))
+        {
+            ArrayPool<byte>.Shared.Return(block);
+        }
+    }
+
+    /// <inheritdoc cref="IWalWriter.RollAsync"/>
+    public Task RollAsync() => InOrderAsync(async () =>
+    {
+        var hasRecords = _appender.Blocks > 1;
+        await (hasRecords ? RollAsync(LastLsn + 1, formatVersion: 0, Term) : Task.CompletedTask).ConfigureAwait(false);
+        return hasRecords;
+    });
+
+    private async Task ListAsync(FencedLog fenced) => Hold(
+        await _fence.ListSegmentAsync(fenced.Held, fenced.SealedTail, fenced.Appender.Segment, fenced.DamagedSnapshots, _stop)
+            .ConfigureAwait(false));
+
+    private async Task<bool> InOrderAsync(Func<Task<bool>> change)
+    {
+        await _appending.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+        try
+        {
+            return _failure is null ? await change().ConfigureAwait(false) : throw WalEnd.By(_failure).Refusal(Channel, Term)();
+        }
+        catch (Exception failure)
+        {
+            _failure ??= failure;
+            throw;
+        }
+        finally
+        {
+            _appending.Release();
+        }
+    }
+
+    private async Task<bool> WriteAsync(IReadOnlyList<WalRawBatch> batches, ReadOnlyMemory<byte> block, ushort formatVersion)
+    {
+        if (batches is not [var first, ..] || first.FirstLsn != LastLsn + 1)
+        {
+            throw new WalFaultedException($"The batches of channel '{Channel}' do not follow LSN {LastLsn}.");
+        }
+
+        await RollIfDueAsync(first.FirstLsn, block.Length, formatVersion, first.Term).ConfigureAwait(false);
+        var sentOnce = await AppendBlockAsync(first.FirstLsn, block).ConfigureAwait(false);
+        await Listed.ConfigureAwait(false);
+        var offset = _appender.Length - block.Length;
+        var places = _reader.Index.Of(Channel, _appender.Segment);
+        foreach (var batch in batches)
+        {
+            places.Note(new WalSegmentPlace(batch.FirstLsn, offset));
+            offset += batch.Bytes.Length;
+        }
+
+        Volatile.Write(ref _lastLsn, batches[^1].LastLsn);
+        return sentOnce;
+    }
+
+    // Only this writer knows where a deleted segment ended. It lists that end and goes on, so the loss stays exact.
+    private async Task<bool> AppendBlockAsync(long firstLsn, ReadOnlyMemory<byte> block)
+    {
+        try
+        {
+            return await _appender.AppendAsync(block, _stop).ConfigureAwait(false);
+        }
+        catch (WalFencedException refused) when (refused.IsBlobMissing)
+        {
+            await Listed.ConfigureAwait(false);
+            await RollAsync(firstLsn, _appender.Segment.FormatVersion, _appender.Segment.RecordTerm).ConfigureAwait(false);
+
+            // An empty segment comes back under its name, without the change of the manifest that would meet a successor.
+            await _fence.ReadHeldAsync(_held.Manifest, _stop).ConfigureAwait(false);
+            return await _appender.AppendAsync(block, _stop).ConfigureAwait(false);
+        }
+    }
+
+    // A segment without records cannot be followed by another: the first batch of a Kafka client may so be in one of the first version.
+    private Task RollIfDueAsync(long nextLsn, long blockBytes, ushort formatVersion, long recordTerm) =>
+        _appender.Blocks > 1
+        && (formatVersion > _appender.Segment.FormatVersion || recordTerm != _appender.Segment.RecordTerm || _appender.IsFull
+            || _appender.Blocks >= _wal.Options.MaxSegmentBlocks || _appender.Length + blockBytes > _wal.Options.MaxSegmentBytes)
+            ? RollAsync(nextLsn, formatVersion, recordTerm)
+            : Task.CompletedTask;
+
+    // Nothing of the new segment is appended before the manifest has it.
+    private async Task RollAsync(long nextLsn, ushort formatVersion, long recordTerm)
+    {
+        var ended = _reader.Index.WithPlaces(Channel, _appender.Segment with { LastLsn = nextLsn - 1, LengthBytes = _appender.Length });
+        try
+        {
+            await _fence.SealAsync(Channel, ended, _stop).ConfigureAwait(false);
+        }
+        catch (WalDamagedException damage)
+        {
+            // What a later holder has deleted is missed here, and is no damage: then this one is fenced.
+            await _fence.ReadHeldAsync(_held.Manifest, _stop).ConfigureAwait(false);
+            _wal.Logger.LogError(damage, "The open segment of channel {Channel} is missing; writing goes on in a new one", Channel);
+            if (nextLsn > ended.FirstLsn)
+            {
+                _reader.Failures.Add(Channel, nextLsn - 1, damage);
+            }
+        }
+
+        var next = await _fence.CreateSegmentAsync(_held.Manifest, nextLsn, formatVersion, recordTerm, _stop).ConfigureAwait(false);
+        await _fence.WriteHeaderAsync(_held.Manifest, next, _stop).ConfigureAwait(false);
+        Hold(await _fence.ListSegmentAsync(_held, ended, next.Segment, [], _stop).ConfigureAwait(false));
+        _appender = next;
+        _wal.Logger.LogInformation(
+            "Channel {Channel}, term {Term}: new segment at LSN {FirstLsn} after {LengthBytes} bytes",
+            Channel, Term, nextLsn, ended.LengthBytes);
+    }
+}
+
+/// <summary>A log after step 5 of <see cref="WalFence"/>.</summary>
+/// <param name="Held">Its claimed manifest.</param>
+/// <param name="SealedTail">The previous holder's last segment with its end; null if there was none.</param>
+/// <param name="Appender">The new segment, which the manifest does not list yet.</param>
+/// <param name="DamagedSnapshots">Snapshots that did not verify.</param>
+internal sealed record FencedLog(
+    VersionedManifest Held, WalSegment? SealedTail, WalSegmentAppender Appender, IReadOnlyList<WalSnapshotEntry> DamagedSnapshots);
