@@ -35,6 +35,7 @@ using Baton.Functions.Witness;
 using Baton.Storage;
 using Baton.Storage.Status;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 
 namespace Baton.Functions;
 

@@ -51,7 +51,7 @@ internal sealed class FastPath(
         string eventId,
         string reason,
         DateTimeOffset? observedAt,
-        Func<ReconcileRequest, TimeSpan, CancellationToken, Task> sendAsync,
+        Func<ReconcileRequest, CancellationToken, Task> sendAsync,
         CancellationToken cancellationToken)
     {
         evidence = evidence with { Reason = reason };
@@ -80,20 +80,19 @@ internal sealed class FastPath(
             done.Plan.Outcome == FailoverOutcome.Planned
                 ? new FailoverReport(Summary(evidence, reason, done.Plan), Timings(queued, done, hintMs, missed), Orders.Present)
                 : null,
-            AwaitsLeaders: MayHaveMoved(done.Plan) >= LargeFailover.Channels);
-        var delay = routine.AwaitsLeaders ? LargeFailover.WindowOf(MayHaveMoved(done.Plan)) : RoutineDelay;
-        await sendAsync(routine, delay, cancellationToken);
+            AwaitsLeaders: missed == 0);
+        await sendAsync(routine, cancellationToken);
         return done.Plan;
     }
 
-    private Task SendAsync(ReconcileRequest routine, TimeSpan delay, CancellationToken cancellationToken) =>
-        queues.SendAsync(QueueNames.Routine, JsonSerializer.Serialize(routine, BatonJson.Options), delay, cancellationToken);
+    private Task SendAsync(ReconcileRequest routine, CancellationToken cancellationToken) =>
+        queues.SendAsync(QueueNames.Routine, JsonSerializer.Serialize(routine, BatonJson.Options), RoutineDelay, cancellationToken);
 
-    private async Task SendOrThrowAsync(ReconcileRequest routine, TimeSpan delay, CancellationToken cancellationToken)
+    private async Task SendOrThrowAsync(ReconcileRequest routine, CancellationToken cancellationToken)
     {
         try
         {
-            await SendAsync(routine, delay, cancellationToken);
+            await SendAsync(routine, cancellationToken);
         }
         catch (ApiException) when (routine.Failover is { } report)
         {
@@ -104,9 +103,9 @@ internal sealed class FastPath(
     }
 
     // The message writes the same entry again. Without it, the metadata leader or the timer requests the reconciliation later.
-    private async Task RecordAndTrySendAsync(ReconcileRequest routine, TimeSpan delay, CancellationToken cancellationToken)
+    private async Task RecordAndTrySendAsync(ReconcileRequest routine, CancellationToken cancellationToken)
     {
-        var sending = SendAsync(routine, delay, CancellationToken.None).WaitAsync(RoutineWait, time, cancellationToken);
+        var sending = SendAsync(routine, CancellationToken.None).WaitAsync(RoutineWait, time, cancellationToken);
         var recording = routine.Failover is { } report ? timeline.AddAsync(report.ToEntry(routine), cancellationToken) : Task.CompletedTask;
         try
         {
@@ -120,10 +119,6 @@ internal sealed class FastPath(
                 e.Message);
         }
     }
-
-    // Gateways and nodes all report the same failure. The later reports move nothing, and do not know how much the first one has moved.
-    private static int MayHaveMoved(FailoverPlan plan) =>
-        plan.Outcome == FailoverOutcome.Planned ? plan.Moves.Count : plan.State.Channels.Count;
 
     private static string Summary(FailureEvidence evidence, string reason, FailoverPlan plan)
     {

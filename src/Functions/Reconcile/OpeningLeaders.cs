@@ -9,7 +9,7 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Reconcile;
 
 /// <summary>
-/// Defers the reconciliation after a large failover, and the recoveries that it starts, until the new leaders have reported their channels
+/// Defers the reconciliation after a failover, and the recoveries that it starts, until the new leaders have reported their channels
 /// open. Clients wait for those leaders, which use the same storage account.
 /// </summary>
 internal sealed class OpeningLeaders(

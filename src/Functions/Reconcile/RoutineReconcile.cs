@@ -14,8 +14,8 @@ namespace Baton.Functions.Reconcile;
 
 /// <summary>
 /// Body of queue <c>routine-reconcile</c>: a <see cref="RoutineReconcileMessage"/>, with the failover that asked for it, where one did.
-/// One with a look asks for that, and for no reconciliation; so does one for webhooks. One of a large failover waits for the new leaders
-/// (<see cref="OpeningLeaders"/>).
+/// One with a look asks for that, and for no reconciliation; so does one for webhooks. One of a failover waits for the new leaders, if
+/// they were told (<see cref="OpeningLeaders"/>).
 /// </summary>
 internal sealed record ReconcileRequest(
     string EventId,

@@ -20,6 +20,9 @@ internal sealed class RecoveryStore(
     // Up to this many rows are read one by one: the key range between them may be the whole table.
     private const int MaxPointReads = 4;
 
+    // Between the transactions of one change, so that clients keep their share of the account.
+    private const int TransactionPauseMs = 250;
+
     private const string Channels = "channel";
     private const string Counter = "counter";
     private const string LastSessionId = "LastSessionId";
@@ -164,8 +167,9 @@ internal sealed class RecoveryStore(
         }
 
         await log.WriteAsync(unwritten, ct);
-        foreach (var chunk in writes.Chunk(ControlPlaneTables.MaxTransactionActions))
+        foreach (var (index, chunk) in writes.Chunk(ControlPlaneTables.MaxTransactionActions).Index())
         {
+            await Task.Delay(TimeSpan.FromMilliseconds(index == 0 ? 0 : TransactionPauseMs), time, ct);
             await WriteAsync([.. chunk.Select(w => w.Action)], ct);
             foreach (var (action, before, after) in chunk)
             {

@@ -24,13 +24,24 @@ internal sealed class RecoverySweep(
     RecoveryOptions options,
     TimeProvider time)
 {
+    /// <summary>A pair that needs less for its sessions is watched by every sweep.</summary>
+    private static readonly TimeSpan LongQueue = TimeSpan.FromSeconds(3);
+
     /// <summary>How long a replica whose session has failed is left alone.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(10);
+
+    private long _busyUntilTicks;
 
     /// <summary>One sweep.</summary>
     /// <returns>How long the next may wait; null while every replica is in sync, or its node is gone.</returns>
     public async Task<TimeSpan?> RunAsync(DurableTaskClient client, CancellationToken cancellationToken)
     {
+        if (TimeSpan.FromTicks(Interlocked.Read(ref _busyUntilTicks) - time.GetUtcNow().UtcTicks) is { Ticks: > 0 } left
+            && left <= LookChain.Pace)
+        {
+            return left;
+        }
+
         var state = (await states.ReadAsync(cancellationToken)).State;
         var (beats, now) = (await heartbeats.ReadBeatsAsync(cancellationToken), time.GetUtcNow());
         var plan = new RecoveryPlan(beats, failover.HeartbeatTimeout, options.ReadyLag, now);
@@ -56,6 +67,16 @@ internal sealed class RecoverySweep(
             .Select(c => new AssignmentIntent(c.Channel, c.Epoch, [], new Dictionary<string, SessionKind>(StringComparer.Ordinal)));
         await assignments.ApplyAsync(client, state, [.. rested, .. emptied], cancellationToken);
         await recoveries.ForgetAsync(gone.Where(c => c.Senders.Count == 0).Select(c => c.Channel), cancellationToken);
+
+        // A sweep and a pass each read every row, and ask for each other. So neither watches a long queue of sessions drain.
+        var queued = intents.SelectMany(i => i.RecoveryTargets.Keys.Select(id => RecoveryPair.Of(state, i.Channel, id))).Concat(active);
+        var longest = queued.CountBy(pair => pair).Select(pair => pair.Value).DefaultIfEmpty().Max() - resting.Count;
+        if (TimeSpan.FromSeconds(Math.Min(longest / RecoveryPlan.SessionsPerSecond, LookChain.Pace.TotalSeconds)) is var wait
+            && wait >= LongQueue)
+        {
+            Interlocked.Exchange(ref _busyUntilTicks, (time.GetUtcNow() + wait).UtcTicks);
+            return wait;
+        }
 
         // A pass skips a node whose heartbeat is late, and nothing else requests another when that node catches up.
         var free = ReplicaSets.NodesForMissingReplicas(state);

@@ -4,6 +4,7 @@ using Baton.Core.Recovery;
 using Baton.Functions.Nodes;
 using Baton.Functions.Topology;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 
 namespace Baton.Functions.Recovery;
 

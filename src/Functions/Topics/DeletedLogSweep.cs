@@ -4,7 +4,7 @@ using Baton.Functions.Cdc;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Settings;
 using Baton.Functions.Topology;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 
 namespace Baton.Functions.Topics;
 

@@ -1,5 +1,6 @@
 using Azure;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Functions.Tests.Deployment;

@@ -35,6 +35,9 @@ internal sealed class NodeNetwork : ITransport
     /// <summary>Which requests time out, without the wait. The connections of all others are refused.</summary>
     public Func<NodeRequest, bool> TimesOut { get; set; } = _ => false;
 
+    /// <summary>The requests that get an empty 202.</summary>
+    public Func<NodeRequest, bool> Accepts { get; set; } = _ => false;
+
     public static Uri EndpointOf(string nodeId) => new($"http://{nodeId}{Domain}/");
 
     /// <summary>A <see cref="Delay"/> that only the sender's timeout ends.</summary>
@@ -81,6 +84,11 @@ internal sealed class NodeNetwork : ITransport
             if (network.TimesOut(sent))
             {
                 throw new TaskCanceledException();
+            }
+
+            if (network.Accepts(sent))
+            {
+                return new HttpResponseMessage(HttpStatusCode.Accepted) { Content = new StringContent("{}") };
             }
 
             var refusal = new SocketException((int)SocketError.ConnectionRefused);

@@ -11,6 +11,7 @@ using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Topology;
 using Baton.Storage;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

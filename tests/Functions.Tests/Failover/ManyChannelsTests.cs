@@ -83,6 +83,7 @@ public sealed class ManyChannelsTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task The_reconciliation_after_a_large_failover_waits_until_the_channels_are_open_or_for_ten_seconds(bool opens)
     {
         await using var plane = await StartAsync(333, ("Failover:HeartbeatTimeoutMs", "600000"));
+        plane.Network.Accepts = request => request.Path.EndsWith("/open", StringComparison.Ordinal);
         var message = (await plane.HandleAsync(UrgentQueue.Report("n1"))).Reconcile!;
         plane.ClearCalls();
 

@@ -2,7 +2,7 @@ using Azure;
 using Baton.Core.Operations;
 using Baton.Functions.Operations;
 using Baton.Functions.Recovery;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 
 namespace Baton.Functions.Tests.Recovery;
 

@@ -4,7 +4,7 @@ using Baton.Core.Replication;
 using Baton.Functions.Cdc;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Topics;
-using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 
 namespace Baton.Functions.Tests.Topics;
 
