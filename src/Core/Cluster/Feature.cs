@@ -10,7 +10,7 @@ namespace Baton.Core.Cluster;
 public sealed record Feature(string Name, FeatureLevel Level)
 {
     /// <summary>The level with which a node of this version joins.</summary>
-    public const FeatureLevel LatestLevel = FeatureLevel.Version06;
+    public const FeatureLevel LatestLevel = FeatureLevel.Version07;
 
     /// <summary>Metadata commands for users and ACLs.</summary>
     public static Feature Users { get; } = new("users and ACLs", FeatureLevel.Version03);

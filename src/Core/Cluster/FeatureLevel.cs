@@ -20,4 +20,7 @@ public enum FeatureLevel
 
     /// <summary>0.6.0.</summary>
     Version06 = 6,
+
+    /// <summary>0.7.0.</summary>
+    Version07 = 7,
 }
