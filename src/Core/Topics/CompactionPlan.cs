@@ -24,21 +24,25 @@ public sealed record CompactionState(
     long NeededFromLsn);
 
 /// <summary>
-/// What is due. A pass reads only sealed blobs, and may end inside one. It rewrites the compacted part, so it waits until the cleanable
+/// What is due. A pass reads only sealed blobs, and may end inside one. It reads the compacted part, so it waits until the cleanable
 /// part is in proportion to that: the work is linear in what is written.
 /// <code>
 /// a pass is due when                                              and goes through
 /// the closed logical segments exceed min.cleanable.dirty.ratio    the last of them
 /// a tombstone has expired                                         the last of them, if there is one
-/// a blob's first record has reached max.compaction.lag.ms         that blob too, which can then be erased
+/// a blob's first record has reached max.compaction.lag.ms         that blob too, which can then be erased, or its ready ranges
 /// a partly compacted blob's last record has reached segment.ms    that blob, which could else keep deleted values for ever
 /// </code>
-/// No pass reaches a record that is needed, or younger than <c>min.compaction.lag.ms</c>.
+/// No pass reaches a record that is needed, or younger than <c>min.compaction.lag.ms</c>. A blob is erased only when its last record has
+/// that age. So with both lags, blobs are sealed in steps of half their difference.
 /// </summary>
 /// <param name="Rolls">The open blob is to be sealed first, and the plan made again.</param>
 /// <param name="ThroughLsn">The LSN to compact through; 0 where no pass is due.</param>
 public sealed record CompactionPlan(bool Rolls, long ThroughLsn)
 {
+    /// <summary>However close the two lags are, they seal only so many blobs within the maximum.</summary>
+    private const int MaxRollsPerLag = 16;
+
     /// <summary>Nothing is due.</summary>
     public static CompactionPlan None { get; } = new(Rolls: false, 0);
 
@@ -68,10 +72,14 @@ public sealed record CompactionPlan(bool Rolls, long ThroughLsn)
 
         var sealedLsn = state.Stored.LastOrDefault(s => s.IsSealed)?.LastLsn ?? 0;
         var ready = state.Stored.TakeWhile(s => s.IsSealed && IsReady(s.LastLsn, s.LastAppendMs)).ToList();
-        var overdueLsn = ready.FindLast(HasMaxLag)?.LastLsn ?? 0;
+        var stepMs = Math.Max(0, policy.MaxCompactionLagMs - policy.MinCompactionLagMs) / 2;
+        var minRollMs = policy.MaxCompactionLagMs / MaxRollsPerLag;
+        var overdueLsn = Math.Max(ready.FindLast(HasMaxLag)?.LastLsn ?? 0, OverduePartLsn(state.Stored.ElementAtOrDefault(ready.Count)));
 
-        // While a sealed blob waits for its lag or for a secondary, further rolls would only lengthen the manifest.
-        var isOpenOverdue = state.Stored.ElementAtOrDefault(ready.Count) is { IsSealed: false } open && HasMaxLag(open);
+        // While a sealed blob waits for a transaction or a secondary, further rolls would only lengthen the manifest.
+        var rollMs = policy.MinCompactionLagMs == 0 ? policy.MaxCompactionLagMs : Math.Max(stepMs, minRollMs);
+        var isOpenOverdue = sealedLsn < state.NeededFromLsn
+            && state.Stored is [.., { IsSealed: false } open] && nowMs - open.FirstAppendMs >= rollMs;
 
         var throughLsn = Math.Max(overdueLsn, hasExpiredTombstone ? state.CompactedLsn : 0);
         if (isDirtyEnough || throughLsn > 0)
@@ -94,5 +102,21 @@ public sealed record CompactionPlan(bool Rolls, long ThroughLsn)
             lastLsn < state.NeededFromLsn && Math.Max(0, nowMs - lastAppendMs) >= policy.MinCompactionLagMs;
 
         bool HasMaxLag(StoredSegment blob) => nowMs - blob.FirstAppendMs >= policy.MaxCompactionLagMs;
+
+        // The ready ranges of an overdue blob that is not ready to its end: a step at a time, not a pass at every check.
+        long OverduePartLsn(StoredSegment? blob)
+        {
+            // Right after a roll the end of a busy blob is still needed. Not to wait for it would double the passes.
+            if (blob is not { IsSealed: true } || !HasMaxLag(blob)
+                || (blob.LastLsn >= state.NeededFromLsn && nowMs - blob.LastAppendMs < minRollMs))
+            {
+                return 0;
+            }
+
+            var ranges = state.Dirty.TakeWhile(r => IsReady(r.LastLsn, r.LastAppendMs)).ToList();
+            return ranges.Count > 0 && nowMs - ranges[0].FirstAppendMs >= policy.MinCompactionLagMs + stepMs
+                ? Math.Min(ranges[^1].LastLsn, blob.LastLsn)
+                : 0;
+        }
     }
 }

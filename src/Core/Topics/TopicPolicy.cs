@@ -27,6 +27,9 @@ public sealed record TopicPolicy
     /// <summary><c>max.compaction.lag.ms</c>.</summary>
     public long MaxCompactionLagMs { get; init; }
 
+    /// <summary>It is compacted, and sets <c>max.compaction.lag.ms</c>.</summary>
+    public bool HasCompactionDeadline => Compacts && MaxCompactionLagMs < long.MaxValue;
+
     /// <summary><c>min.cleanable.dirty.ratio</c>.</summary>
     public double MinCleanableDirtyRatio { get; init; }
 

@@ -12,6 +12,9 @@ internal sealed class CleanupLimits(IOptions<NodeSettings> node, IOptions<Mirror
     /// <summary>For passes of compaction, each with its keys in memory. With two, a long one does not hold up all others.</summary>
     public SemaphoreSlim Compactions { get; } = new(2);
 
+    /// <summary>Taken before <see cref="Compactions"/>, so that a topic with a maximum lag waits for at most two such passes.</summary>
+    public SemaphoreSlim CompactionsWithoutDeadline { get; } = new(2);
+
     /// <summary>For reading lost tails.</summary>
     public SemaphoreSlim SalvageScans { get; } = new(8);
 
@@ -25,6 +28,7 @@ internal sealed class CleanupLimits(IOptions<NodeSettings> node, IOptions<Mirror
     {
         Deletions.Dispose();
         Compactions.Dispose();
+        CompactionsWithoutDeadline.Dispose();
         SalvageScans.Dispose();
     }
 }

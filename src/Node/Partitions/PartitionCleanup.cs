@@ -116,6 +116,11 @@ internal sealed partial class PartitionCleanup(
             return;
         }
 
+        if (IsErasureOverdue(policy, bounds))
+        {
+            await InSlotAsync(shared.Limits.Deletions, currentPolicy, IsErasureOverdue, (_, b) => EraseAsync(b.NeededFromLsn, ct), ct);
+        }
+
         Waiting = Request(policy, bounds, pass);
         if (IsExpiryDue(policy, bounds))
         {
@@ -130,9 +135,23 @@ internal sealed partial class PartitionCleanup(
     {
         Waiting = null;
         await InSlotAsync(shared.Limits.Deletions, currentPolicy, IsDeletionDue, (p, b) => DeleteAsync(p, b, erases: true, ct), ct);
-        await InSlotAsync(shared.Limits.Compactions, currentPolicy, IsCompactionDue, CompactAsync, ct);
+        await CompactAsync(currentPolicy, ct);
+    }
 
-        async Task CompactAsync(TopicPolicy policy, CleanupBounds bounds)
+    /// <summary>Runs the passes that one plan needs. Each queues for a slot anew, so that other partitions get in between.</summary>
+    private async Task CompactAsync(Func<TopicPolicy?> currentPolicy, CancellationToken ct)
+    {
+        long throughLsn = 0;
+        TopicPolicy? planned = null;
+        var continues = false;
+        await InCompactionSlotAsync(currentPolicy, IsCompactionDue, BeginAsync, ct);
+        while (continues)
+        {
+            continues = false;
+            await InCompactionSlotAsync(currentPolicy, (p, b) => p == planned && b.Compacts && throughLsn < b.NeededFromLsn, PassAsync, ct);
+        }
+
+        async Task BeginAsync(TopicPolicy policy, CleanupBounds bounds)
         {
             _dueAt = null;
             if (Compaction.Plan(policy, bounds.NeededFromLsn).Rolls)
@@ -140,18 +159,37 @@ internal sealed partial class PartitionCleanup(
                 await log.Storage.RollAsync();
             }
 
-            if (await BoundsAsync() is { Compacts: true } now
-                && Compaction.Plan(policy, now.NeededFromLsn).ThroughLsn is > 0 and var throughLsn)
+            if (await BoundsAsync() is { } now && PlanCompaction(policy, now) is { ThroughLsn: > 0 } plan)
             {
-                var (began, before) = (shared.Time.GetTimestamp(), SizeBytes);
-                _isSwept = false;
-                await Compaction.CompactAsync(throughLsn, salvage, currentPolicy, ct);
-                _isSwept = true;
-                await EraseAsync(now.NeededFromLsn, ct);
-                var elapsedMs = (long)shared.Time.GetElapsedTime(began).TotalMilliseconds;
-                LogCompacted(shared.Logger, log.Name, log.Storage.Manifest.CompactedLsn, before, SizeBytes, elapsedMs);
+                throughLsn = plan.ThroughLsn;
+                planned = policy;
+                await PassAsync(policy, now);
             }
         }
+
+        async Task PassAsync(TopicPolicy policy, CleanupBounds bounds)
+        {
+            var (began, before) = (shared.Time.GetTimestamp(), SizeBytes);
+            _isSwept = false;
+            continues = await Compaction.CompactAsync(throughLsn, salvage, policy, currentPolicy, ct);
+            _isSwept = true;
+            await EraseAsync(bounds.NeededFromLsn, ct);
+            var elapsedMs = (long)shared.Time.GetElapsedTime(began).TotalMilliseconds;
+            LogCompacted(shared.Logger, log.Name, log.Storage.Manifest.CompactedLsn, before, SizeBytes, elapsedMs);
+        }
+    }
+
+    private Task InCompactionSlotAsync(
+        Func<TopicPolicy?> currentPolicy,
+        Func<TopicPolicy, CleanupBounds, bool> isDue,
+        Func<TopicPolicy, CleanupBounds, Task> workAsync,
+        CancellationToken ct)
+    {
+        return currentPolicy() is { HasCompactionDeadline: true }
+            ? QueueAsync()
+            : InSlotAsync(shared.Limits.CompactionsWithoutDeadline, currentPolicy, isDue, (_, _) => QueueAsync(), ct);
+
+        Task QueueAsync() => InSlotAsync(shared.Limits.Compactions, currentPolicy, isDue, workAsync, ct);
     }
 
     /// <summary>The policy and the bounds are read again behind the wait, which may be long.</summary>
@@ -211,6 +249,11 @@ internal sealed partial class PartitionCleanup(
         !_isSwept || IsErasureDue(bounds) || IsExpiryDue(policy, bounds);
 
     private bool IsErasureDue(CleanupBounds bounds) => OpenSegmentHasDeleted || HasObsolete(bounds.NeededFromLsn, KeptFromLsn);
+
+    /// <summary>A failover, a failure or a pin may have come between a pass and the erasure of what it removed.</summary>
+    private bool IsErasureOverdue(TopicPolicy policy, CleanupBounds bounds) =>
+        policy.HasCompactionDeadline && log.Storage.Manifest is { Compacted: not null } manifest
+        && (!_isSwept || (manifest.FirstLsn <= manifest.CompactedLsn && HasObsolete(bounds.NeededFromLsn, KeptFromLsn)));
 
     private bool IsExpiryDue(TopicPolicy policy, CleanupBounds bounds) =>
         PlanRetention(policy, bounds) is var plan && (plan.StartLsn > log.StartLsn || plan.ToRefine is not null);

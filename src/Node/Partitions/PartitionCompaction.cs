@@ -39,33 +39,34 @@ internal sealed class PartitionCompaction(
             new CompactionState(manifest.CompactedLsn, bytes, tombstones, index.From(fromLsn), stored, neededFromLsn), policy, nowMs));
     }
 
-    /// <summary>Compacts through an LSN, in as many passes as its keys need. Stops where the topic's policy changes meanwhile.</summary>
-    public async Task CompactAsync(long throughLsn, SalvageHold salvage, Func<TopicPolicy?> currentPolicy, CancellationToken ct)
+    /// <summary>One pass towards an LSN, as far as its keys fit in memory. It is dropped if the topic's policy changes meanwhile.</summary>
+    /// <returns>Whether another pass should follow.</returns>
+    public async Task<bool> CompactAsync(
+        long throughLsn, SalvageHold salvage, TopicPolicy policy, Func<TopicPolicy?> currentPolicy, CancellationToken ct)
     {
         Volatile.Write(ref _attemptedLsn, throughLsn);
-        var hasListed = true;
-        while (hasListed && currentPolicy() is { Compacts: true } policy && log.StartLsn <= throughLsn)
+        if (log.StartLsn > throughLsn)
         {
-            var output = await log.Storage.BeginCompactionAsync(ct);
-            try
-            {
-                hasListed = await PassAsync(output, Math.Max(throughLsn, output.From.CompactedLsn), salvage, policy, currentPolicy, ct);
-            }
-            finally
-            {
-                log.Index.FollowCompaction();
-                if (!log.Ended && !ct.IsCancellationRequested)
-                {
-                    await output.AbandonAsync(ct);
-                }
-            }
+            return false;
+        }
 
-            await shared.Store.SweepAsync(log.Name, ct);
-            if (log.Storage.Manifest.CompactedLsn >= throughLsn)
+        bool hasListed;
+        var output = await log.Storage.BeginCompactionAsync(ct);
+        try
+        {
+            hasListed = await PassAsync(output, Math.Max(throughLsn, output.From.CompactedLsn), salvage, policy, currentPolicy, ct);
+        }
+        finally
+        {
+            log.Index.FollowCompaction();
+            if (!log.Ended && !ct.IsCancellationRequested)
             {
-                return;
+                await output.AbandonAsync(ct);
             }
         }
+
+        await shared.Store.SweepAsync(log.Name, ct);
+        return hasListed && log.Storage.Manifest.CompactedLsn < throughLsn;
     }
 
     private List<StoredSegment> StoredSegments()
@@ -102,9 +103,11 @@ internal sealed class PartitionCompaction(
 
         TombstoneMark[] marks = [.. (output.From.Compacted?.Tombstones ?? []).SkipWhile(m => m.IsExpired(policy, nowMs))];
         var (expiredThroughLsn, hasOutput) = (marks is [var oldest, ..] ? oldest.FirstLsn - 1 : cleanLsn, false);
-        await foreach (var (lsn, _, record) in pass.RewriteAsync(startLsn, throughLsn, expiredThroughLsn, ct))
+        var reusable = new ReusableSegments(output.From.Compacted?.Segments ?? [], throughLsn);
+        var writer = new PassWriter(output, reusable, ReadAsync, pass.DirtyBytes);
+        await foreach (var entry in pass.RewriteAsync(startLsn, throughLsn, expiredThroughLsn, reusable, ct))
         {
-            await output.AddAsync(lsn, record, MessageTimes.Max(record), ct);
+            await writer.AddAsync(entry, ct);
             hasOutput = true;
         }
 
@@ -116,7 +119,7 @@ internal sealed class PartitionCompaction(
         var tombstones = pass.LastTombstoneLsn > cleanLsn ? new TombstoneMark(cleanLsn + 1, NowMs).AddTo(marks) : marks;
         var partlyCompacted = StoredSegments().Find(s => s.FirstLsn <= throughLsn && throughLsn < s.LastLsn);
         await output.ListAsync(tombstones, pass.RemovedTombstoneLsn, partlyCompacted?.FirstAppendMs, ct);
-        shared.Metrics.Compacted(log.Storage.Manifest.Compacted?.Segments.Sum(s => s.LengthBytes) ?? 0);
+        shared.Metrics.Compacted(output.WrittenBytes);
         return true;
     }
 

@@ -2,7 +2,7 @@ using Baton.Core.Topics;
 
 namespace Baton.Storage.Wal;
 
-/// <summary>The compacted beginning of a log: the output of one pass, which the next pass replaces whole.</summary>
+/// <summary>The compacted beginning of a log. The latest pass wrote its last segment; the others may be from earlier passes.</summary>
 /// <param name="Segments">At least one, in the format of all segments and without a gap. Holes take the LSNs of what was removed.</param>
 /// <param name="Tombstones">Since when the tombstones in them have been compacted.</param>
 public sealed record WalCompacted(IReadOnlyList<WalSegment> Segments, IReadOnlyList<TombstoneMark> Tombstones)

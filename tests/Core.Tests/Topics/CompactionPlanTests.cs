@@ -55,6 +55,36 @@ public sealed class CompactionPlanTests
     public void A_partly_compacted_blob_is_finished_after_segment_ms_whatever_the_ratio(long compactedLsn, long nowMs, long throughLsn) =>
         Assert.Equal((false, throughLsn), Plan(Log(sealedAt: [8, 10], compactedLsn), "min.cleanable.dirty.ratio=1", nowMs));
 
+    [Theory]
+    [InlineData(0, (20 * Minute) - 1, 0)]
+    [InlineData(0, 20 * Minute, 5)]
+    [InlineData(5, (23 * Minute) - 1, 0)]
+    [InlineData(5, 23 * Minute, 8)]
+    [InlineData(8, 25 * Minute, 10)]
+    public void An_overdue_blob_is_compacted_in_steps_as_far_as_the_minimum_lag_allows(long compactedLsn, long nowMs, long throughLsn) =>
+        Assert.Equal(
+            (false, throughLsn),
+            Plan(Log(sealedAt: [10], compactedLsn), "min.compaction.lag.ms=960000 max.compaction.lag.ms=1200000", nowMs));
+
+    [Theory]
+    [InlineData("min.compaction.lag.ms=0", 320 * Minute)]
+    [InlineData("min.compaction.lag.ms=12000000", 60 * Minute)]
+    [InlineData("min.compaction.lag.ms=19200000", 20 * Minute)]
+    public void A_blob_is_sealed_in_time_for_its_erasure_but_not_at_every_check(string minimum, long rollMs)
+    {
+        var configs = $"{minimum} max.compaction.lag.ms=19200000";
+
+        Assert.False(Plan(Log(sealedAt: []), configs, rollMs - 1).Rolls);
+        Assert.True(Plan(Log(sealedAt: []), configs, rollMs).Rolls);
+    }
+
+    [Theory]
+    [InlineData(9 * Minute, 0)]
+    [InlineData(10 * Minute, 9)]
+    public void An_overdue_blob_waits_only_briefly_for_a_transaction_at_its_end(long nowMs, long throughLsn) => Assert.Equal(
+        (false, throughLsn),
+        Plan(Log(sealedAt: [10]) with { NeededFromLsn = 10 }, "max.compaction.lag.ms=540000 min.cleanable.dirty.ratio=1", nowMs));
+
     [Fact]
     public void An_expired_tombstone_is_removed_without_touching_the_active_segment() => Assert.Equal(
         (false, 2), Plan(Log(sealedAt: [2, 10], compactedLsn: 2) with { Tombstones = [new(1, 0)] }, "delete.retention.ms=1", 9 * Minute));
@@ -69,13 +99,12 @@ public sealed class CompactionPlanTests
     }
 
     [Fact]
-    public void While_a_secondary_lacks_a_sealed_blob_nothing_is_compacted_or_rolled_and_no_tombstone_that_it_lacks_goes()
+    public void While_a_secondary_lacks_a_sealed_blob_nothing_is_rolled_and_only_what_it_has_is_compacted()
     {
         const string Configs = "max.compaction.lag.ms=600000";
         var log = Log(sealedAt: [2, 6], compactedLsn: 2) with { NeededFromLsn = 6 };
 
-        Assert.Equal((false, 0), Plan(log, Configs, Week));
-        Assert.Equal((false, 2), Plan(log with { Tombstones = [new(1, 0)] }, Configs, Week));
+        Assert.Equal((false, 5), Plan(log, Configs, Week));
         Assert.Equal((false, 0), Plan(log with { Tombstones = [new(1, 0)], NeededFromLsn = 2 }, Configs, Week));
     }
 

@@ -26,6 +26,10 @@ public sealed class CompactionProperties(NodeFixture fixture) : IClassFixture<No
         for (var step = 0; step < Steps; step++)
         {
             await history.StepAsync();
+            if (seed % 3 == 1 && step % 6 == 0)
+            {
+                await history.AddBallastAsync();
+            }
         }
 
         await history.EndTransactionsAsync();
@@ -69,6 +73,13 @@ public sealed class CompactionProperties(NodeFixture fixture) : IClassFixture<No
         {
             var written = await scene.ProduceAsync(TestBatches.Of(messages, gzip: random.Next(2) == 0));
             Committed.AddRange(messages.Select((m, i) => m with { Offset = written.FirstLsn - 1 + i }));
+        }
+
+        /// <summary>Makes a compacted segment large enough to be reused.</summary>
+        public async Task AddBallastAsync()
+        {
+            var message = new Message($"ballast{++_values}", new string('x', 66_000));
+            Committed.Add(message with { Offset = (await scene.ProduceAsync(message)).FirstLsn - 1 });
         }
 
         public async Task EndTransactionsAsync()

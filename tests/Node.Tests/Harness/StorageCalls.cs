@@ -9,6 +9,7 @@ internal sealed class StorageCalls : ILogInterceptor
     private int _count;
     private int _writes;
     private long _readBytes;
+    private long _compactedBytes;
 
     public int Count => Volatile.Read(ref _count);
 
@@ -17,6 +18,9 @@ internal sealed class StorageCalls : ILogInterceptor
 
     /// <summary>Bytes of blobs that were downloaded.</summary>
     public long ReadBytes => Volatile.Read(ref _readBytes);
+
+    /// <summary>Bytes that were ever appended to compacted segments.</summary>
+    public long CompactedBytes => Volatile.Read(ref _compactedBytes);
 
     /// <summary>Runs before each call, with its number from 1.</summary>
     public Func<int, Task> Before { get; set; } = _ => Task.CompletedTask;
@@ -38,6 +42,8 @@ internal sealed class StorageCalls : ILogInterceptor
         await Before(number);
         var response = await send();
         Interlocked.Add(ref _readBytes, call.Kind == LogCallKind.Read && response is int bytes ? bytes : 0);
+        var isCompaction = call.Kind == LogCallKind.Append && call.Target.EndsWith(".cmp", StringComparison.Ordinal);
+        Interlocked.Add(ref _compactedBytes, isCompaction ? call.Bytes : 0);
         await After(number);
         return response;
     }

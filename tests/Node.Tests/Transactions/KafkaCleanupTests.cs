@@ -112,7 +112,7 @@ public sealed class KafkaCleanupTests(NodeFixture fixture) : IClassFixture<NodeF
         ];
         var pass = new CompactionPass(ReadAsync, 11, new KeptRecords((0, 0), new HashSet<long>(), []));
 
-        var types = await ReplayAsync(pass.RewriteAsync(1, 11, 0, default));
+        var types = await ReplayAsync(pass.RewriteAsync(1, 11, 0, new([], 0), default));
 
         Assert.Equal([WalRecordType.Hole, WalRecordType.Gap, WalRecordType.TxnRollback], types);
 

@@ -9,7 +9,8 @@ namespace Baton.Node.Partitions.Compaction;
 /// The output of a pass on its way to the log. It puts one hole in place of each run of removed records, and holds back the begin of a
 /// transaction until it is known whether any of its messages stays.
 /// </summary>
-internal sealed class CompactedRecords
+/// <param name="reusable">Is told of every change.</param>
+internal sealed class CompactedRecords(ReusableSegments reusable)
 {
     /// <summary>Above this, a begin that is held back stays, with its commit.</summary>
     private const int MaxHeldBytes = 4 * 1024 * 1024;
@@ -52,6 +53,11 @@ internal sealed class CompactedRecords
             _heldBytes += SizeOf(entry);
             MakeHole(_held.AddLast(entry));
             return;
+        }
+
+        if (!stays.Payload.Span.SequenceEqual(entry.Record.Payload.Span))
+        {
+            reusable.MarkChanged(entry.Lsn);
         }
 
         Keep(entry with { Record = stays });
@@ -118,7 +124,13 @@ internal sealed class CompactedRecords
 
     private void MakeHole(LinkedListNode<WalEntry> node)
     {
-        var (first, last) = (IsHole(node.Previous) ? node.Previous! : node, IsHole(node.Next) ? node.Next! : node);
+        if (!IsHole(node))
+        {
+            reusable.MarkChanged(node.Value.Lsn);
+        }
+
+        var first = IsHole(node.Previous) && !reusable.HasBoundaryAfter(node.Value.FirstLsn - 1) ? node.Previous! : node;
+        var last = IsHole(node.Next) && !reusable.HasBoundaryAfter(node.Value.Lsn) ? node.Next! : node;
         var hole = last.Value with
         {
             Record = new WalRecord

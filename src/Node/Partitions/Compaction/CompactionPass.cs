@@ -49,7 +49,7 @@ internal sealed record KeptRecords(
 /// <param name="known">The outcomes that need no scan.</param>
 internal sealed class CompactionPass(ReadLog log, long lastLsn, KeptRecords kept, RecentOutcomes? known = null)
 {
-    private readonly KeyOffsets _keys = new();
+    private KeyOffsets _keys = new(0);
     private bool _hasUnknownKeys;
 
     /// <summary>The LSN of the last tombstone that stayed; 0 where none has.</summary>
@@ -61,14 +61,24 @@ internal sealed class CompactionPass(ReadLog log, long lastLsn, KeptRecords kept
     /// </summary>
     public long RemovedTombstoneLsn { get; private set; }
 
+    /// <summary>The payload of the records that <see cref="CollectAsync"/> has read.</summary>
+    public long DirtyBytes { get; private set; }
+
     /// <summary>Collects keys until there are <paramref name="maxKeys"/>. Returns the LSN through which the pass can compact.</summary>
     public async Task<long> CollectAsync(long fromLsn, long throughLsn, int maxKeys, CancellationToken ct)
     {
+        _keys = new KeyOffsets((int)Math.Clamp(throughLsn - fromLsn + 1, 0, maxKeys));
         var outcomes = NewOutcomes();
         var mirrored = kept.MirroredLsn >= lastLsn ? outcomes : new TransactionOutcomes(Effective, kept.MirroredLsn);
         await foreach (var entry in Effective(fromLsn, throughLsn, ct))
         {
             var record = entry.Record;
+            if ((record.Type == WalRecordType.KafkaBatch || record.Key is not null) && !_keys.Reaches(entry.Lsn))
+            {
+                return entry.FirstLsn - 1;
+            }
+
+            DirtyBytes += record.Payload.Length;
             if (record.Type == WalRecordType.KafkaBatch)
             {
                 if ((record.TxnId == 0 ? true : await mirrored.IsCommittedAsync(entry, ct)) is not { } counts)
@@ -101,11 +111,12 @@ internal sealed class CompactionPass(ReadLog log, long lastLsn, KeptRecords kept
     /// <param name="startLsn">Where the log starts for readers.</param>
     /// <param name="throughLsn">What <see cref="CollectAsync"/> returned.</param>
     /// <param name="expiredThroughLsn">Tombstones through it may go.</param>
+    /// <param name="reusable">Is told of every change.</param>
     /// <param name="ct">Gives up.</param>
     public async IAsyncEnumerable<WalEntry> RewriteAsync(
-        long startLsn, long throughLsn, long expiredThroughLsn, [EnumeratorCancellation] CancellationToken ct)
+        long startLsn, long throughLsn, long expiredThroughLsn, ReusableSegments reusable, [EnumeratorCancellation] CancellationToken ct)
     {
-        var (outcomes, output) = (NewOutcomes(), new CompactedRecords());
+        var (outcomes, output) = (NewOutcomes(), new CompactedRecords(reusable));
         await foreach (var entry in log(Math.Min(startLsn, kept.SalvagedFromLsn), throughLsn, ct))
         {
             var record = entry.Record;

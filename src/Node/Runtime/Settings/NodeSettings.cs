@@ -86,8 +86,8 @@ internal sealed class NodeSettings
     /// </summary>
     public long ProducerIdExpirationMs { get; set; } = 86_400_000;
 
-    /// <summary>Keys that a pass of compaction holds in memory, about 50 bytes each. More new keys take several passes.</summary>
-    public int MaxCompactionKeys { get; set; } = 1_000_000;
+    /// <summary>Keys that a pass of compaction holds in memory, about 22 bytes each. More new keys take several passes.</summary>
+    public int MaxCompactionKeys { get; set; } = 3_000_000;
 
     /// <summary>
     /// Channels that this node opens at the same time, whoever ordered them; the others wait for their turn. More are done sooner when a node takes thousands over, as far as the storage

@@ -13,9 +13,10 @@ namespace Baton.Storage.Wal.Manifests;
 /// stopped, or fenced …          leaves
 /// while the blobs are written   the old log, and blobs that no manifest lists: swept at the next term or pass
 /// at the listing                the old log or the new one, by one conditional update; both have the last record of every key
-/// behind the listing            the new log, the old pass's blobs for the sweep, and segments that the next trim deletes
+/// behind the listing            the new log, the replaced blobs for the sweep, and segments that the next trim deletes
 /// </code>
 /// A blob's name has the term and the pass, so it has one writer. A reader that misses an old blob reads the manifest again.
+/// A pass may reuse segments, but always writes the last one: by that, the listing, the sweep and the caches tell passes apart.
 /// </remarks>
 public sealed class WalCompaction
 {
@@ -36,6 +37,7 @@ public sealed class WalCompaction
     private readonly Action<VersionedManifest> _hold;
     private readonly TimeProvider _time;
     private readonly List<WalSegment> _segments = [];
+    private readonly List<string> _unlistedBlobs = [];
     private readonly ArrayBufferWriter<byte> _records = new();
     private ArrayBufferWriter<byte> _block = new();
     private WalBlobAppender? _blob;
@@ -43,6 +45,7 @@ public sealed class WalCompaction
     private WalTimes? _times;
     private long _batchLsn;
     private long _lastLsn;
+    private long _firstReusedLsn = long.MaxValue;
 
     internal WalCompaction(
         IWalStorage storage,
@@ -56,6 +59,12 @@ public sealed class WalCompaction
 
     /// <summary>The manifest that the pass starts from.</summary>
     public WalManifest From => _from.Manifest;
+
+    /// <summary>The size of the segments that this pass has written and ended.</summary>
+    public long WrittenBytes { get; private set; }
+
+    /// <summary>The size of the segment that the next record would join.</summary>
+    public long OpenSegmentBytes => (_blob?.Length ?? 0) + _block.WrittenCount + _records.WrittenCount;
 
     /// <summary>Adds the next record. Its payload is copied.</summary>
     /// <param name="lsn">Its LSN.</param>
@@ -93,7 +102,41 @@ public sealed class WalCompaction
         }
     }
 
-    /// <summary>Makes the added records the log's compacted beginning. <c>WalStore.SweepAsync</c> deletes the old one.</summary>
+    /// <summary>Adds a compacted segment of <see cref="From"/> as it is.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task ReuseAsync(WalSegment segment, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(segment);
+        if (_lastLsn > 0 && segment.FirstLsn != _lastLsn + 1)
+        {
+            throw new ArgumentException($"A segment from LSN {segment.FirstLsn} cannot follow LSN {_lastLsn}.", nameof(segment));
+        }
+
+        await EndSegmentAsync(cancellationToken).ConfigureAwait(false);
+
+        // Terms never fall along a log: verification reports that as damage.
+        for (var i = _segments.Count - 1; i >= 0 && _segments[i].RecordTerm > segment.RecordTerm; i--)
+        {
+            _segments[i] = _segments[i] with { InheritedTerm = segment.RecordTerm };
+        }
+
+        _segments.Add(segment);
+        _lastLsn = segment.LastLsn!.Value;
+        _firstReusedLsn = Math.Min(_firstReusedLsn, segment.FirstLsn);
+    }
+
+    /// <summary>The next record begins a new segment.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task EndSegmentAsync(CancellationToken cancellationToken)
+    {
+        if (_blob is not null)
+        {
+            EndBatch();
+            await FlushAsync(isLast: true, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Makes the added records the log's compacted beginning. <c>WalStore.SweepAsync</c> deletes the rest.</summary>
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer: it is listed or not.</exception>
     public async Task ListAsync(
@@ -105,22 +148,24 @@ public sealed class WalCompaction
                 $"A compaction pass that ends at LSN {_lastLsn} would leave a gap in channel '{From.Channel}'.");
         }
 
-        if (_blob is not null)
+        await EndSegmentAsync(cancellationToken).ConfigureAwait(false);
+        if (_segments[^1] == From.Compacted?.Segments[^1])
         {
-            EndBatch();
-            await FlushAsync(isLast: true, cancellationToken).ConfigureAwait(false);
+            throw new InvalidOperationException($"A compaction pass of channel '{From.Channel}' must write its last segment.");
         }
 
         // From here on the blobs may be the log, whatever this call is told.
         var compacted = new WalCompacted(WalSegmentIndex.WithinLimit(_segments), tombstones) { UnerasedSinceMs = unerasedSinceMs };
-        _segments.Clear();
+        _unlistedBlobs.Clear();
         var change = await _fence.ChangeAsync(_from, List, cancellationToken).ConfigureAwait(false);
         _hold(change.Now);
 
+        // A trim during the pass may have deleted a reused segment.
         WalManifest List(WalManifest there) => there.Compacted?.Segments[^1] switch
         {
             var last when last == compacted.Segments[^1] => there,
-            var last when last == From.Compacted?.Segments[^1] && there.FirstLsn <= _lastLsn + 1 =>
+            var last when last == From.Compacted?.Segments[^1] && there.FirstLsn <= _lastLsn + 1
+                && there.FirstStoredLsn <= _firstReusedLsn =>
                 there with { Compacted = compacted, RemovedTombstoneLsn = Math.Max(there.RemovedTombstoneLsn, removedTombstoneLsn) },
             _ => throw new WalFaultedException($"The log of channel '{From.Channel}' changed during a compaction pass."),
         };
@@ -130,7 +175,7 @@ public sealed class WalCompaction
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
     public async Task AbandonAsync(CancellationToken cancellationToken)
     {
-        foreach (var blob in _segments.Select(s => s.BlobName(From.Channel)))
+        foreach (var blob in _unlistedBlobs)
         {
             await _retry.RunAsync("delete a blob", token => _storage.Segments.DeleteAsync(blob, token), cancellationToken)
                 .ConfigureAwait(false);
@@ -142,6 +187,7 @@ public sealed class WalCompaction
         var segment = new WalSegment(From.Term, firstLsn) { Pass = _pass, FormatVersion = WalSegmentHeader.MirrorVersion };
         var blob = segment.BlobName(From.Channel);
         _segments.Add(segment);
+        _unlistedBlobs.Add(blob);
         await _retry.RunAsync("create a segment", token => _storage.Segments.CreateAsync(blob, token), cancellationToken)
             .ConfigureAwait(false);
         (_blob, _batchLsn, _times) = (new WalBlobAppender(_storage.Segments, _retry, blob), firstLsn, null);
@@ -181,6 +227,7 @@ public sealed class WalCompaction
         {
             var places = _places!.Encode(_blob!.Length);
             _segments[^1] = _segments[^1] with { LastLsn = _lastLsn, LengthBytes = _blob.Length, Times = _times, Places = places };
+            WrittenBytes += _blob.Length;
             _blob = null;
         }
     }

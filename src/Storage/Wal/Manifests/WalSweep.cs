@@ -16,7 +16,7 @@ namespace Baton.Storage.Wal.Manifests;
 /// snapshot, own term, LSN below the newest's     the holder lists none that is not above the newest
 /// snapshot, own term, at or above the newest's   may be listed by the next change: stays
 /// compacted, term below the manifest's           as above
-/// compacted, own term, pass below the listed     the holder lists a pass only in place of the one that it was made from
+/// compacted, own term, pass below the listed     a pass lists only its own segments, and those that are still listed
 /// compacted, own term, any other pass            may be listed by the next change: stays
 /// any of a higher term                           its opener came between the list and the manifest: stays
 /// </code>
@@ -67,7 +67,7 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry)
             .Concat(manifest.Snapshots.Select(s => s.BlobName(channel))).ToHashSet(StringComparer.Ordinal);
         var tailLsn = manifest.Tail?.FirstLsn ?? manifest.FirstLsnAfterSealed;
         var newestLsn = manifest.SnapshotLsn;
-        var listedPass = manifest.Compacted?.Segments[0] is { } first && first.Term == manifest.Term ? first.Pass : 0;
+        var listedPass = manifest.Compacted?.Segments[^1] is { } last && last.Term == manifest.Term ? last.Pass : 0;
         return (
             [.. segments.Where(name => !listed.Contains(name) && (IsPastSegment(name) || IsPastCompacted(name)))],
             [.. snapshots.Where(name => !listed.Contains(Original(name)) && IsPastSnapshot(Original(name)))]);
