@@ -65,6 +65,9 @@ internal sealed class WarmUpLoad(ScratchNode node, CancellationToken ct)
         await node.SendAsync("channels/open", JsonContent.Create(open, options: BatonJson.Options), ct);
         await Task.WhenAll(produced, compared, node.Channels.WaitForTermAsync(MetadataChannel.Name, term, ct));
 
+        // The journal would write these states only after a second, and the next term restores them.
+        await Task.WhenAll(_channels.Select(channel => node.Channels.Led(channel).Snapshots.SaveStateAsync(ct)));
+
         using var following = CancellationTokenSource.CreateLinkedTokenSource(ct);
         Task subscribed = Task.WhenAll(_channels
             .Select((channel, id) => new FeedRequest(id, channel, term, ReplicaMode.Sync, _lastLsn - 1))

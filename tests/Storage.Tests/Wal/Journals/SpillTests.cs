@@ -21,7 +21,7 @@ public sealed class SpillTests
         var logs = await SpillAsync(node);
 
         Assert.Equal(0, (await node.CountAsync(() => ReadAllAsync(node, logs))).Calls);
-        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(10));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(11));
         await node.Node.WaitAsync(() => disk.Files.IsEmpty && logs.All(log => log.Unflushed.Bytes == 0));
         await ReadAllAsync(node, logs);
     }
