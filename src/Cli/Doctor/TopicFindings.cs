@@ -16,8 +16,11 @@ internal static class TopicFindings
     private const int TopicsPerLine = 20;
     private const long DayMs = 24L * 60 * 60 * 1_000;
 
-    /// <summary>A log's manifest is one table row, which lists about 25,000 segments of up to 256 MiB. This leaves time to act.</summary>
-    private const long LargePartitionBytes = 4L << 40;
+    /// <summary>Half of what a repair can unfold of a manifest, which leaves time to act.</summary>
+    private const long LargePartitionBytes = 32L << 40;
+
+    /// <summary>The same for compaction, whose segments are smaller.</summary>
+    private const long LargeCompactedBytes = 4L << 40;
 
     /// <summary>A warning lasts for the topic's retention since the upgrade, within these bounds.</summary>
     private const long MinWarningMs = 7 * DayMs, MaxWarningMs = 30 * DayMs;
@@ -107,15 +110,19 @@ internal static class TopicFindings
         $"Set it to {TopicConfigTable.Find(config.Key)!.Valid}, or remove it",
         $"--delete-config {config.Key}");
 
-    private static Note? SizeNote(TopicView topic, PartitionLogs? logs) =>
-        topic.Partitions.Any(p => logs?.Find(p)?.SizeBytes > LargePartitionBytes)
+    private static Note? SizeNote(TopicView topic, PartitionLogs? logs)
+    {
+        var compacts = TopicPolicy.Of(topic.Config, TopicDefaults.Standard).Compacts;
+        var largeBytes = compacts ? LargeCompactedBytes : LargePartitionBytes;
+        return topic.Partitions.Any(p => logs?.Find(p)?.SizeBytes > largeBytes)
             ? new(
                 "topic size",
-                $"a partition has more than {Lines.Bytes(LargePartitionBytes)}, and cannot grow beyond about 6 TiB. "
-                    + "Add partitions, or set retention.bytes",
+                $"a partition has more than {Lines.Bytes(largeBytes)}, and cannot be {(compacts ? "compacted" : "repaired")} beyond about "
+                    + $"{Lines.Bytes(2 * largeBytes)}. Add partitions, or set retention.bytes",
                 null,
                 null)
             : null;
+    }
 
     private static Note Caveat(ConfigCaveat caveat) => new(
         "topic config",

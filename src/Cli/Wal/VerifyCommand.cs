@@ -80,7 +80,7 @@ internal static class VerifyCommand
         [
             Markup.Escape(Printable.Escape(manifest.Channel)),
             Lines.Number(manifest.Term),
-            Lines.Number(manifest.Segments.Count),
+            Lines.Number(manifest.Segments.Sum(segment => segment.Count)),
             Lines.Number(found.Batches),
             Lines.Number(found.Records),
             Lines.Number(found.Bytes),

@@ -63,6 +63,9 @@ public sealed record Feature(string Name, FeatureLevel Level)
     /// <summary>Session ids in a password's keys. An older node drops them, so its metadata would differ from its leader's.</summary>
     public static Feature SessionIds { get; } = new("sessions that outlast their password", FeatureLevel.Version06);
 
+    /// <summary>Manifests that list pages. An older node would take the segments in them for orphaned blobs.</summary>
+    public static Feature Pages { get; } = new("paged manifests", FeatureLevel.Version07);
+
     /// <summary>The ids of the members below <see cref="Level"/>, running ones first.</summary>
     public IReadOnlyList<string> FindOlderNodes(ClusterState state)
     {

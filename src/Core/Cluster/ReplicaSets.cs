@@ -15,6 +15,9 @@ public sealed record NodeBeat(DateTimeOffset At, IReadOnlyList<HeartbeatChannel>
     /// <summary>The node's load; null before 0.5.0, and where the control plane wrote the heartbeat for it.</summary>
     public NodeLoad? Load { get; init; }
 
+    /// <summary>The node's clients are being kept waiting, so background work should yield. False before 0.7.0.</summary>
+    public bool ClientsWait { get; init; }
+
     /// <summary>What it says of one channel. Callers ask for every channel, so this does not search the list.</summary>
     public IEnumerable<HeartbeatChannel> Of(string name) =>
         ByName.GetValue(Channels, all => all.ToLookup(c => c.Name, StringComparer.Ordinal))[name];

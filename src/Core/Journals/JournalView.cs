@@ -88,7 +88,7 @@ public sealed record JournalView(IReadOnlyList<WriterView> Channels)
     /// <summary>The disk can take another file.</summary>
     public bool HasDiskRoom { get; init; }
 
-    /// <summary>Channels are being opened, or writes queue for more than one block.</summary>
+    /// <summary>Channels are being opened, writes queue for more than one block, or appends are slow.</summary>
     public bool ClientsWait { get; init; }
 
     /// <summary>The balance of the <see cref="CallMeter"/>.</summary>

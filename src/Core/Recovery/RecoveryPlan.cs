@@ -31,12 +31,16 @@ public sealed class RecoveryPlan
         foreach (var (nodeId, beat) in beats.Where(b => b.Value.Counts(heartbeatTimeout, now)))
         {
             _beating.Add(nodeId);
+            ClientsWait |= beat.ClientsWait;
             foreach (var said in beat.Channels.Where(c => c is { Name: not null, Role: not null }))
             {
                 _accounts[(nodeId, said.Name, said.Role)] = said;
             }
         }
     }
+
+    /// <summary>A node reports that its clients are being kept waiting.</summary>
+    public bool ClientsWait { get; }
 
     /// <summary>What all channels' recoveries should be, in creation order, where they are not so already (<c>IntentFor</c>).</summary>
     /// <param name="state">The cluster.</param>

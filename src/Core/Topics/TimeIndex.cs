@@ -11,7 +11,7 @@ namespace Baton.Core.Topics;
 /// <param name="MaxTimestamp">No message has a higher timestamp. <see cref="TimeIndex.NoTimestamp"/> where there is no message.</param>
 public readonly record struct TimeRange(long FirstLsn, long LastLsn, long Bytes, long FirstAppendMs, long LastAppendMs, long MaxTimestamp)
 {
-    /// <summary>It stands for a whole segment that was not read. Reading it gives finer ranges.</summary>
+    /// <summary>It stands for a whole segment or page that was not read. Reading it gives finer ranges.</summary>
     public bool IsCoarse { get; init; }
 
     /// <summary>A batch at or before <see cref="FirstLsn"/> and its offset in its segment; 0 where not known.</summary>
@@ -19,6 +19,13 @@ public readonly record struct TimeRange(long FirstLsn, long LastLsn, long Bytes,
 
     /// <summary>A promotion's gap that no message follows yet. It has no age: it gets that of the next message.</summary>
     public bool IsGap => !IsCoarse && MaxTimestamp == TimeIndex.NoTimestamp && LastLsn - FirstLsn >= SmallGap.Span / 2;
+
+    internal TimeRange Cut(long firstLsn, long lastLsn)
+    {
+        var cut = this with { FirstLsn = Math.Max(FirstLsn, firstLsn), LastLsn = Math.Min(LastLsn, lastLsn) };
+        var share = (double)(cut.LastLsn - cut.FirstLsn + 1) / (LastLsn - FirstLsn + 1);
+        return cut with { Bytes = (long)Math.Round(Bytes * share) };
+    }
 
     internal TimeRange Join(TimeRange next) => this with
     {
@@ -41,15 +48,20 @@ public sealed class TimeIndex
     private const long NewRangeBytes = 4 * 1024;
     private const long NewRangeMs = 1_000;
 
-    /// <summary>Merged ranges hold at most this fraction of the log's size, and of its time span.</summary>
-    private const int Fractions = 256;
+    /// <summary>Merged ranges hold at most this fraction of the size, and of the time span, of what the state indexes.</summary>
+    private const int Fractions = 64;
 
-    /// <summary>No merge gives a larger range.</summary>
-    private const long MergedBytes = 64L * 1024 * 1024;
+    /// <summary>Fewer are not merged. A steady log keeps 64 to 128 after a merge, and an uneven one up to twice that.</summary>
+    private const int FewRanges = 160;
+
+    /// <summary>No merge gives a larger range. Pages take the ranges over before that makes them many.</summary>
+    private const long MergedBytes = 8L * 1024 * 1024;
 
     private static readonly Comparer<TimeRange> ByLastLsn = Comparer<TimeRange>.Create((a, b) => a.LastLsn.CompareTo(b.LastLsn));
 
     private List<TimeRange> _ranges = [];
+    private int _mergeAbove = FewRanges;
+    private long _listedLsn;
 
     /// <summary>In order, without a gap.</summary>
     public IReadOnlyList<TimeRange> Ranges => _ranges;
@@ -57,10 +69,10 @@ public sealed class TimeIndex
     /// <summary>The size of all ranges.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Twice the most that a merge leaves: of any two neighbours that stay apart, the sum is above one of its limits.</summary>
-    private long MaxRanges => (8 * Fractions) + (4 * Bytes / MergedBytes);
+    /// <summary>How many of the ranges come from the manifest and its pages. They are neither merged nor encoded.</summary>
+    public int ListedRanges => _listedLsn == 0 ? 0 : IndexOf(_listedLsn + 1);
 
-    /// <summary>Reads what <see cref="Encode"/> wrote; null where the bytes are something else.</summary>
+    /// <summary>Reads what <see cref="Encode()"/> wrote; null where the bytes are something else.</summary>
     public static TimeIndex? TryDecode(byte[] bytes)
     {
         using var reader = new BinaryReader(new MemoryStream(bytes));
@@ -90,13 +102,21 @@ public sealed class TimeIndex
         long Next(long from) => reader.Read7BitEncodedInt64() is var zigzag ? unchecked(from + ((zigzag >>> 1) ^ -(zigzag & 1))) : 0;
     }
 
+    /// <summary>The parts of ranges within these LSNs. A range that is cut keeps its times, and a share of its bytes.</summary>
+    public static List<TimeRange> Within(IEnumerable<TimeRange> ranges, long firstLsn, long lastLsn) =>
+        [.. ranges.SkipWhile(r => r.LastLsn < firstLsn).TakeWhile(r => r.FirstLsn <= lastLsn).Select(r => r.Cut(firstLsn, lastLsn))];
+
+    /// <summary>What a channel's state carries of it.</summary>
+    public byte[] Encode() => Encode(_ranges.Skip(ListedRanges));
+
     /// <summary>The ranges as bytes: docs/design/formats.md, "Channel snapshot".</summary>
-    public byte[] Encode()
+    public static byte[] Encode(IEnumerable<TimeRange> ranges)
     {
+        ArgumentNullException.ThrowIfNull(ranges);
         var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
         var last = default(TimeRange);
-        foreach (var range in _ranges)
+        foreach (var range in ranges)
         {
             Write(range.FirstLsn, last.LastLsn + 1);
             Write(range.FirstAppendMs, last.LastAppendMs);
@@ -148,12 +168,15 @@ public sealed class TimeIndex
             return;
         }
 
-        var rest = _ranges.SkipWhile(r => r.LastLsn <= lastLsn).Select(r => r.FirstLsn > lastLsn ? r : r with
-        {
-            FirstLsn = lastLsn + 1,
-            Bytes = (long)(r.Bytes * (double)(r.LastLsn - lastLsn) / (r.LastLsn - r.FirstLsn + 1)),
-        });
-        Set([.. ranges, .. rest]);
+        Set([.. ranges, .. Within(_ranges, lastLsn + 1, long.MaxValue)]);
+    }
+
+    /// <summary>The same for ranges that the manifest keeps, so that the state need not.</summary>
+    public void FollowManifest(IReadOnlyList<TimeRange> ranges)
+    {
+        _listedLsn = ranges is [.., var last] ? last.LastLsn : 0;
+        _mergeAbove = FewRanges;
+        ReplaceBeginning(ranges);
     }
 
     /// <summary>Puts what was read of a coarse range in its place, unless that has been replaced meanwhile.</summary>
@@ -175,11 +198,7 @@ public sealed class TimeIndex
     }
 
     /// <summary>The ranges from the one that has <paramref name="lsn"/> on.</summary>
-    public IEnumerable<TimeRange> From(long lsn)
-    {
-        var at = _ranges.BinarySearch(default(TimeRange) with { LastLsn = lsn }, ByLastLsn);
-        return _ranges.Skip(at < 0 ? ~at : at);
-    }
+    public IEnumerable<TimeRange> From(long lsn) => _ranges.Skip(IndexOf(lsn));
 
     /// <summary>Where to start reading for <paramref name="lsn"/>; LSN 0 where that is not known.</summary>
     public (long Lsn, long Offset) PlaceBefore(long lsn) => _ranges.FindLast(r => r.FirstLsn <= lsn).Place;
@@ -188,13 +207,19 @@ public sealed class TimeIndex
     public void Locate(Func<long, (long Lsn, long Offset)> placeBefore)
     {
         ArgumentNullException.ThrowIfNull(placeBefore);
-        for (var i = 0; i < _ranges.Count; i++)
+        for (var i = ListedRanges; i < _ranges.Count; i++)
         {
             if (_ranges[i] is { Place.Lsn: 0, IsCoarse: false } range)
             {
                 _ranges[i] = range with { Place = placeBefore(range.FirstLsn) };
             }
         }
+    }
+
+    private int IndexOf(long lsn)
+    {
+        var at = _ranges.BinarySearch(default(TimeRange) with { LastLsn = lsn }, ByLastLsn);
+        return at < 0 ? ~at : at;
     }
 
     private void Set(List<TimeRange> ranges)
@@ -205,15 +230,16 @@ public sealed class TimeIndex
 
     private void Shrink()
     {
-        if (_ranges.Count <= MaxRanges)
+        if (_ranges.Count - ListedRanges <= _mergeAbove)
         {
             return;
         }
 
-        var maxBytes = Math.Min(Bytes / Fractions, MergedBytes);
-        var maxMs = (_ranges.Max(r => r.LastAppendMs) - _ranges.Min(r => r.LastAppendMs)) / Fractions;
+        var own = _ranges[ListedRanges..];
+        var maxBytes = Math.Min(own.Sum(r => r.Bytes) / Fractions, MergedBytes);
+        var maxMs = (own.Max(r => r.LastAppendMs) - own.Min(r => r.LastAppendMs)) / Fractions;
         var merged = new List<TimeRange>();
-        foreach (var range in _ranges)
+        foreach (var range in own)
         {
             if (merged is [.., var last] && last.IsCoarse == range.IsCoarse && !range.IsGap
                 && last.Bytes + range.Bytes <= maxBytes && range.LastAppendMs - last.FirstAppendMs <= maxMs)
@@ -226,6 +252,7 @@ public sealed class TimeIndex
             }
         }
 
-        _ranges = merged;
+        _ranges = [.. _ranges.Take(ListedRanges), .. merged];
+        _mergeAbove = Math.Max(FewRanges, merged.Count / 4 * 5);
     }
 }

@@ -10,7 +10,7 @@ namespace Baton.Functions.Reconcile;
 
 /// <summary>
 /// Defers the reconciliation after a failover, and the recoveries that it starts, until the new leaders have reported their channels
-/// open. Clients wait for those leaders, which use the same storage account.
+/// open, and no waiting clients. They use the same storage account.
 /// </summary>
 internal sealed class OpeningLeaders(
     ClusterStateStore states, HeartbeatStore heartbeats, IMessageQueues queues, FailoverOptions failover, TimeProvider time)
@@ -30,14 +30,14 @@ internal sealed class OpeningLeaders(
 
         var state = (await states.ReadAsync(cancellationToken)).State;
         var plan = new RecoveryPlan(await heartbeats.ReadBeatsAsync(cancellationToken), failover.HeartbeatTimeout, 0, time.GetUtcNow());
-        if (!state.Channels.Any(c => plan.IsOpening(c.Key, c.Value)))
+        if (!plan.ClientsWait && !state.Channels.Any(c => plan.IsOpening(c.Key, c.Value)))
         {
             return false;
         }
 
         // The timeline has the failover by now.
         var again = JsonSerializer.Serialize(request with { Failover = null }, BatonJson.Options);
-        await queues.SendAsync(QueueNames.Routine, again, Interval, cancellationToken);
+        await queues.SendAsync(QueueNames.Routine, again, plan.ClientsWait ? 3 * Interval : Interval, cancellationToken);
         return true;
     }
 }

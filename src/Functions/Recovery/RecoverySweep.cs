@@ -30,7 +30,11 @@ internal sealed class RecoverySweep(
     /// <summary>How long a replica whose session has failed is left alone.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(10);
 
+    /// <summary>How long such a queue yields to clients before it is filled.</summary>
+    private static readonly TimeSpan MaxYield = TimeSpan.FromSeconds(15);
+
     private long _busyUntilTicks;
+    private long _yieldingSinceTicks;
 
     /// <summary>One sweep.</summary>
     /// <returns>How long the next may wait; null while every replica is in sync, or its node is gone.</returns>
@@ -45,6 +49,11 @@ internal sealed class RecoverySweep(
         var state = (await states.ReadAsync(cancellationToken)).State;
         var (beats, now) = (await heartbeats.ReadBeatsAsync(cancellationToken), time.GetUtcNow());
         var plan = new RecoveryPlan(beats, failover.HeartbeatTimeout, options.ReadyLag, now);
+        if (Yields(state, plan, now))
+        {
+            return LongQueue;
+        }
+
         var rows = await recoveries.ListRowsAsync(cancellationToken);
         var known = RecoveryStore.ReplicasOf(rows);
         RecoveryMetrics.RecordUnderWay(known.Values.Sum(c => c.Senders.Count(s => s.HasActiveSession)));
@@ -94,6 +103,19 @@ internal sealed class RecoverySweep(
             : behind.Count > 0 || free.Count > 0 || gone.Count > 0 || resting.Count > 0 || LeavingCopies.UnderWay(state).Count > 0
                 ? LookChain.Pace
             : null;
+    }
+
+    // Once for each recovery: the deadline holds until few replicas are behind.
+    private bool Yields(ClusterState state, RecoveryPlan plan, DateTimeOffset now)
+    {
+        if (Behind(state).Count() < LongQueue.TotalSeconds * RecoveryPlan.SessionsPerSecond)
+        {
+            Interlocked.Exchange(ref _yieldingSinceTicks, 0);
+            return false;
+        }
+
+        Interlocked.CompareExchange(ref _yieldingSinceTicks, now.UtcTicks, 0);
+        return plan.ClientsWait && Math.Abs(now.UtcTicks - Interlocked.Read(ref _yieldingSinceTicks)) < MaxYield.Ticks;
     }
 
     // Those of nodes that are gone come back with a join, which asks for a look itself.

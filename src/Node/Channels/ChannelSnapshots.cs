@@ -32,6 +32,9 @@ internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependenci
     /// <summary>The content of a snapshot that may be partly written. A retry at the same LSN must have the same bytes.</summary>
     private volatile UnlistedSnapshot? _unlisted;
 
+    /// <summary>A sweep lists all blobs of the log, so it runs once a term, and after a failure.</summary>
+    private bool _isSwept;
+
     public JobHealth Health => _worker.Health;
 
     /// <summary>Counts what the opening read towards the next snapshot, and offers the state to the journal.</summary>
@@ -101,6 +104,8 @@ internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependenci
 
     private async Task<long?> WriteAndTrimAsync(CancellationToken ct)
     {
+        var wasSwept = _isSwept;
+        _isSwept = false;
         if (await WriteAsync(ct) is not { } size)
         {
             return null;
@@ -112,13 +117,18 @@ internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependenci
             var trim = await _log.Storage.TrimAsync(neededFromLsn, ct);
             if (trim.Segments > 0)
             {
-                _log.Index.ForgetTrimmed();
+                _log.Index.FollowManifest();
                 LogTrimmed(shared.Logger, led.Name, led.Term, trim.Segments, trim.Bytes, trim.FirstLsn);
             }
         }
 
         // Deletes the blobs that unfinished openings and rolls orphaned.
-        await shared.Store.SweepAsync(led.Name, ct);
+        if (!wasSwept)
+        {
+            await shared.Store.SweepAsync(led.Name, ct);
+        }
+
+        _isSwept = true;
         return size;
     }
 

@@ -34,6 +34,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
     private readonly string _clusterId;
     private readonly string _nodeId;
     private readonly WriteBudget _budget;
+    private readonly ClientWaits _waits;
     private readonly EarlyBeat _early;
     private readonly Outage _outage;
     private readonly NodeMetrics _metrics;
@@ -47,6 +48,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
     public ClusterTables(
         BatonStorage storage,
         WriteBudget budget,
+        ClientWaits waits,
         IOptions<NodeSettings> node,
         IOptions<ClusterSettings> cluster,
         EarlyBeat early,
@@ -61,6 +63,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
         _configurations = storage.SingleAttemptTables.GetTableClient(TableNames.ReplicateConfig);
         _timeline = storage.SingleAttemptTables.GetTableClient(TimelineRow.Table);
         (_clusterId, _nodeId) = (cluster.Value.Id, node.Value.Id);
+        _waits = waits;
         _timeout = TimeSpan.FromMilliseconds(node.Value.ControlPlaneTimeoutMs);
         (_budget, _early, _outage, _metrics, _names, _time, _log) = (budget, early, outage, metrics, names, time, log);
     }
@@ -184,7 +187,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
         Task WriteAsync()
         {
             var load = new NodeLoad(_budget.JournalBytesPerSecond, Environment.ProcessorCount, _budget.JournalWritesPerSecond);
-            var row = new NodeBeat(_time.StorageNow, beat.Channels, ProgramVersion.Number) { Load = load };
+            var row = new NodeBeat(_time.StorageNow, beat.Channels, ProgramVersion.Number) { Load = load, ClientsWait = _waits.AreRecent };
             return NodeRow.WriteAsync(_nodes, _nodeId, row, attempts.Token);
         }
     }

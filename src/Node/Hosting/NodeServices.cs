@@ -36,6 +36,7 @@ using Baton.Node.Hosting.PartitionApi;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Hosting.Status;
 using Baton.Node.Leadership;
+using Baton.Node.Log;
 using Baton.Node.Log.Feed;
 using Baton.Node.Mirror;
 using Baton.Node.Mirror.Salvage;
@@ -119,6 +120,7 @@ internal static class NodeServices
             Compatibility = { MaySplitBlocks = () => s.GetRequiredService<ClusterFeatures>().Supports(Feature.SplitBlocks) },
         });
         services.AddSingleton(s => s.GetRequiredService<WalStore>().Budget);
+        services.AddSingleton(s => s.GetRequiredService<WalStore>().Waits);
         services.AddSingleton(s => s.GetRequiredService<WalStore>().Compatibility);
         services.AddSingleton<NodeSecrets>();
         services.AddSingleton<MetricRegistry>();
@@ -155,6 +157,8 @@ internal static class NodeServices
             store.Cache.MaxBytes = node.MaxRecentBytes;
             store.Cache.Replicas = new(() => s.GetService<IReplicaReads>());
             store.Compatibility.MayHaveOlderNodes = true;
+            store.Compatibility.MayWritePages = () => s.GetRequiredService<ClusterFeatures>().Supports(Feature.Pages);
+            store.Pages.IndexBy(ChannelTimeIndex.RangeOf);
             return store.NewJournal(node.Id, node.OpensAtOnce, s.GetRequiredService<ReplicaStore>().Spill);
         });
         services.AddSingleton<ChannelDependencies>();
@@ -265,6 +269,7 @@ internal static class NodeServices
         services.AddSingleton<BatchValidator>();
         services.AddSingleton<CleanupLimits>();
         services.AddJobs<LogCleaner>();
+        services.AddJobs<LogPaging>();
         services.AddSingleton<MetadataMetrics>();
         services.AddSingleton<MetadataLeader>();
         services.AddSingleton<ForwardStamps>();

@@ -53,7 +53,8 @@ internal sealed partial class ChannelLog : IWalBatchObserver, IAsyncDisposable
         Term = storage.Term;
         Machine = machine;
         Storage = storage;
-        Index = new ChannelTimeIndex(index, storage, (from, through, ct) => dependencies.Store.ReadCompactedAsync(Name, from, through, ct));
+        Index = new ChannelTimeIndex(
+            index, storage, dependencies.Store.Pages, (from, through, ct) => dependencies.Store.ReadCompactedAsync(Name, from, through, ct));
         _dependencies = dependencies;
         _termCheck = new TermCheck(Name, dependencies.Store, dependencies.Time);
         _publishedLsn = _lastBatchLsn = storage.LastDurableLsn;

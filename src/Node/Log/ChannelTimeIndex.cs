@@ -3,22 +3,39 @@ using Baton.Core.Time;
 using Baton.Core.Topics;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Log;
 
 /// <summary>
-/// The <see cref="TimeIndex"/> of a led channel. Snapshots carry it from leader to leader. A segment that no snapshot's index covers, and
-/// a compacted one, is a coarse range until somebody needs more: it is then read once.
+/// The <see cref="TimeIndex"/> of a led channel. States carry its recent part from leader to leader, and pages have the rest.
+/// A page, a compacted segment and a segment that was never indexed are each a coarse range until somebody needs more.
 /// </summary>
 /// <param name="index">What the opening has restored and replayed.</param>
 /// <param name="writer">The log.</param>
+/// <param name="pages">Its pages.</param>
 /// <param name="records">Its records, void or not.</param>
-internal sealed class ChannelTimeIndex(TimeIndex index, IWalWriter writer, ReadLog records) : IChannelObserver
+internal sealed class ChannelTimeIndex(TimeIndex index, IWalWriter writer, LogPages pages, ReadLog records) : IChannelObserver
 {
+    /// <summary>Above so many ranges from pages, the index goes back to the coarse ones.</summary>
+    private const int MaxListedRanges = 4_096;
+
     private readonly Lock _gate = new();
     private readonly long _openedLsn = writer.LastDurableLsn;
     private Task _refining = Task.CompletedTask;
+    private List<TimeRange> _listed = [];
+
+    /// <summary>The manifest has segments to move to a page.</summary>
+    public bool IsPagingDue => writer.Manifest is not { Segments.Count: < 2, Compacted: null } && pages.IsDue(writer, PageableLsn);
+
+    // A promotion's gap has no age until a message follows it, and a page would give it one.
+    private long PageableLsn => Read(i => i.Ranges switch
+    {
+        [.., { IsGap: true } gap] => gap.FirstLsn - 1,
+        [.., var last] => last.LastLsn,
+        _ => 0,
+    });
 
     /// <summary>One record as a range.</summary>
     public static TimeRange RangeOf(long lsn, WalRecord record) => new(
@@ -37,8 +54,7 @@ internal sealed class ChannelTimeIndex(TimeIndex index, IWalWriter writer, ReadL
             ? (first.FirstLsn, first.LastAppendMs)
             : (lastLsn + 1, lastTimeTick / TimeTicks.PerMillisecond);
         index.ReplaceBeginning([.. manifest.Segments.Where(s => s.FirstLsn < indexedLsn).Select(Unread)]);
-        FollowCompaction();
-        ForgetTrimmed();
+        FollowManifest();
 
         // Of the segment in which the index begins, the size is known only as far as a snapshot has noted an offset.
         TimeRange Unread(WalSegment s) => s.LastLsn < indexedLsn
@@ -52,26 +68,45 @@ internal sealed class ChannelTimeIndex(TimeIndex index, IWalWriter writer, ReadL
             manifest.Snapshots.LastOrDefault(n => n.NextBatchLsn > s.FirstLsn && n.NextBatchLsn <= indexedLsn)?.NextBatchOffset ?? 0;
     }
 
-    /// <summary>Takes over the compacted segments of the manifest.</summary>
-    public void FollowCompaction()
+    /// <summary>Takes over the manifest's compacted segments and pages, and forgets what is no longer stored.</summary>
+    public void FollowManifest()
     {
-        var compacted = (writer.Manifest.Compacted?.Segments ?? []).Select(s => new TimeRange(
-            s.FirstLsn, s.LastLsn!.Value, s.LengthBytes!.Value, s.Times!.FirstAppendMs, s.Times.LastAppendMs, s.Times.MaxTimestamp)
-        {
-            IsCoarse = true,
-        });
         lock (_gate)
         {
-            index.ReplaceBeginning([.. compacted]);
+            var manifest = writer.Manifest;
+            var paged = manifest.Segments.TakeWhile(s => s.Page is not null).Select(SegmentTimes.Whole);
+            List<TimeRange> listed =
+            [
+                .. (manifest.Compacted?.Segments ?? []).Select(SegmentTimes.Whole),
+                .. TimeIndex.Within(paged, manifest.CompactedLsn + 1, long.MaxValue),
+            ];
+            if (!listed.SequenceEqual(_listed) || index.ListedRanges > listed.Count + MaxListedRanges)
+            {
+                index.FollowManifest(_listed = listed);
+            }
+
+            index.ForgetBelow(manifest.FirstStoredLsn);
         }
     }
 
-    /// <summary>Forgets what is no longer stored.</summary>
-    public void ForgetTrimmed()
+    /// <summary>Moves sealed segments, with their ranges, to a page.</summary>
+    public async Task PageAsync(CancellationToken ct)
     {
-        lock (_gate)
+        await pages.PageAsync(writer, PageableLsn, s => Read(i => TimeIndex.Within(i.From(s.FirstLsn), s.FirstLsn, s.LastLsn!.Value)), ct);
+        FollowManifest();
+    }
+
+    /// <summary>Whether pages can tell more about a coarse range.</summary>
+    public bool IsPaged(TimeRange range) => writer.Manifest.AllSegments.Any(s => s.Page is not null && s.LastLsn >= range.LastLsn);
+
+    /// <summary>Refines the paged and uncompacted ranges that <paramref name="isNeeded"/> picks, until it picks none.</summary>
+    public async Task RefinePagedAsync(Func<TimeRange, bool> isNeeded, CancellationToken ct)
+    {
+        while (writer.Manifest is { Segments: [{ Page: not null } root, ..], CompactedLsn: var compactedLsn }
+            && Read(i => i.From(compactedLsn + 1).FirstOrDefault(r => r.IsCoarse && r.LastLsn <= root.LastLsn && isNeeded(r)))
+                is { IsCoarse: true } coarse)
         {
-            index.ForgetBelow(writer.Manifest.FirstStoredLsn);
+            await RefineAsync(coarse, ct);
         }
     }
 
@@ -166,15 +201,22 @@ internal sealed class ChannelTimeIndex(TimeIndex index, IWalWriter writer, ReadL
 
     private async Task ReadRangeAsync(TimeRange coarse)
     {
+        var ranges = IsPaged(coarse) ? await pages.SplitAsync(writer.Manifest, coarse, CancellationToken.None) : [];
+        ranges = ranges.Count > 0 ? ranges : await ReadRecordsAsync(coarse);
+        lock (_gate)
+        {
+            index.Refine(coarse, ranges);
+        }
+    }
+
+    private async Task<IReadOnlyList<TimeRange>> ReadRecordsAsync(TimeRange coarse)
+    {
         var fine = new TimeIndex();
         await foreach (var entry in records(Math.Max(coarse.FirstLsn, writer.Manifest.FirstStoredLsn), coarse.LastLsn, default))
         {
             fine.Add(RangeOf(entry.Lsn, entry.Record));
         }
 
-        lock (_gate)
-        {
-            index.Refine(coarse, fine.Ranges);
-        }
+        return fine.Ranges;
     }
 }

@@ -94,6 +94,20 @@ internal sealed partial class PartitionCleanup(
 
     public void OnAppended(IReadOnlyList<WalRecord> records) => Interlocked.Add(ref _appendedBytes, records.Sum(r => r.Payload.Length));
 
+    /// <summary>Loads the paged ranges of the time index at which compaction begins, and at which its minimum lag ends.</summary>
+    public Task PrepareAsync(TopicPolicy? policy, CancellationToken ct)
+    {
+        if (policy is not { Compacts: true })
+        {
+            return Task.CompletedTask;
+        }
+
+        var firstLsn = Math.Max(log.Storage.Manifest.CompactedLsn + 1, log.StartLsn);
+        var readyMs = shared.Time.GetUtcNow().ToUnixTimeMilliseconds() - policy.MinCompactionLagMs;
+        return log.Index.RefinePagedAsync(
+            r => r.LastLsn >= firstLsn && (r.FirstLsn <= firstLsn || (r.FirstAppendMs <= readyMs && readyMs < r.LastAppendMs)), ct);
+    }
+
     /// <summary>The payload that was appended since the last call.</summary>
     public long TakeAppendedBytes() => Interlocked.Exchange(ref _appendedBytes, 0);
 
@@ -236,7 +250,7 @@ internal sealed partial class PartitionCleanup(
 
         _dueAt ??= shared.Time.GetTimestamp();
         var throughLsn = log.Storage.ObsoleteThroughLsn(bounds.NeededFromLsn, KeptFromLsn);
-        var sealedBytes = log.Storage.Manifest.Segments.Where(s => s.LastLsn <= throughLsn).Sum(s => s.LengthBytes ?? 0);
+        var sealedBytes = log.Storage.Manifest.Segments.Sum(s => s.BytesBelow(throughLsn + 1));
         var erasableBytes = sealedBytes + (OpenSegmentHasDeleted ? log.Storage.OpenSegment.LengthBytes ?? 0 : 0);
         return new CleanupRequest(
             Math.Max(runs * CleanupBudget.RunWrites, CleanupBudget.SweepWrites),
@@ -276,7 +290,7 @@ internal sealed partial class PartitionCleanup(
     private bool OpenSegmentHasDeleted => log.Storage.OpenSegment.FirstLsn < KeptFromLsn;
 
     private bool HasObsolete(long neededFromLsn, long keptFromLsn) => log.Storage.ObsoleteThroughLsn(neededFromLsn, keptFromLsn) > 0
-        || log.Storage.Manifest.Compacted?.Segments[0].LastLsn < Math.Min(neededFromLsn, keptFromLsn);
+        || log.Storage.Manifest.Compacted?.Segments[0].FirstEndLsn < Math.Min(neededFromLsn, keptFromLsn);
 
     private async Task DeleteAsync(TopicPolicy policy, CleanupBounds bounds, bool erases, CancellationToken ct)
     {
@@ -286,6 +300,12 @@ internal sealed partial class PartitionCleanup(
         }
 
         var plan = PlanRetention(policy, bounds);
+        while (plan.ToRefine is { } paged && log.Index.IsPaged(paged) && plan.StartLsn == log.StartLsn)
+        {
+            await log.Index.RefineAsync(paged, ct);
+            plan = PlanRetention(policy, bounds);
+        }
+
         if (plan.StartLsn > log.StartLsn)
         {
             await kafka.MoveStartAsync(plan.StartLsn, ct);
@@ -325,7 +345,7 @@ internal sealed partial class PartitionCleanup(
         if (HasObsolete(neededFromLsn, keptFromLsn))
         {
             await log.Storage.EraseAsync(neededFromLsn, keptFromLsn, ct);
-            log.Index.ForgetTrimmed();
+            log.Index.FollowManifest();
         }
 
         if (!wasSwept)

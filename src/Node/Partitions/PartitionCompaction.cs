@@ -58,7 +58,7 @@ internal sealed class PartitionCompaction(
         }
         finally
         {
-            log.Index.FollowCompaction();
+            log.Index.FollowManifest();
             if (!log.Ended && !ct.IsCancellationRequested)
             {
                 await output.AbandonAsync(ct);

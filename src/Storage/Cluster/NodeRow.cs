@@ -25,6 +25,7 @@ public static class NodeRow
     private const string BytesPerSecondColumn = "BytesPerSecond";
     private const string CoresColumn = "Cores";
     private const string WritesPerSecondColumn = "WritesPerSecond";
+    private const string ClientsWaitColumn = "ClientsWait";
 
     private static readonly string[] Marks = ["PartitionKey", "RowKey", AtColumn, "Timestamp", WritesPerSecondColumn];
 
@@ -37,6 +38,11 @@ public static class NodeRow
         if (beat.ProgramVersion is not null)
         {
             row[VersionColumn] = beat.ProgramVersion;
+        }
+
+        if (beat.ClientsWait)
+        {
+            row[ClientsWaitColumn] = true;
         }
 
         if (beat.Load is { } load)
@@ -78,6 +84,7 @@ public static class NodeRow
         var channels = LargeValue.Read<IReadOnlyList<HeartbeatChannel>>(row) ?? [];
         return new NodeBeat(row.GetDateTimeOffset(AtColumn)!.Value, channels, row.GetString(VersionColumn))
         {
+            ClientsWait = row.GetBoolean(ClientsWaitColumn) == true,
             Load = row.GetInt64(BytesPerSecondColumn) is { } bytes && row.GetInt32(CoresColumn) is { } cores
                 ? new(bytes, cores, row.GetDouble(WritesPerSecondColumn) ?? 0)
                 : null,

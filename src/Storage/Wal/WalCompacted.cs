@@ -14,8 +14,12 @@ public sealed record WalCompacted(IReadOnlyList<WalSegment> Segments, IReadOnlyL
     public long? UnerasedSinceMs { get; init; }
 }
 
-/// <summary>The times of a compacted segment, in Unix milliseconds, so that retention and lookups need not read it.</summary>
+/// <summary>The times of a segment or page, in Unix milliseconds, so that retention and lookups need not read it.</summary>
 /// <param name="FirstAppendMs">When its first record was appended.</param>
 /// <param name="LastAppendMs">When its last was.</param>
 /// <param name="MaxTimestamp">The highest timestamp of its messages.</param>
-public sealed record WalTimes(long FirstAppendMs, long LastAppendMs, long MaxTimestamp);
+public sealed record WalTimes(long FirstAppendMs, long LastAppendMs, long MaxTimestamp)
+{
+    /// <summary>Its size as the time index and retention count it, without framing. Null where its length stands in.</summary>
+    public long? RecordBytes { get; init; }
+}

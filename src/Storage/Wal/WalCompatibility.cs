@@ -10,6 +10,9 @@ public sealed class WalCompatibility(Func<bool> hasUsedTable)
     /// </summary>
     public Func<bool>? MaySplitBlocks { get; set; }
 
+    /// <summary>Asked before a manifest gets its first page; null means yes. Versions before 0.7.0 cannot open such a log.</summary>
+    public Func<bool>? MayWritePages { get; set; }
+
     /// <summary>
     /// A successor may be of a version before 0.4.0, which cannot read table segments and loads a backlog into memory whole. It is false
     /// anyway once the cluster has had a table segment.

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.Json.Serialization;
 using Baton.Core.Replication;
 using Baton.Core.Topics;
-using Baton.Storage.Wal.Segments;
 
 namespace Baton.Storage.Wal;
 
@@ -13,7 +12,7 @@ namespace Baton.Storage.Wal;
 /// Who that was, for people to read; empty where the channel was deleted and its log is gone (<c>WalDiscard</c>).
 /// </param>
 /// <param name="OpenId">Which opening that was: tells an opener whose answer was lost that the entity is its own.</param>
-/// <param name="Segments">The segments in order of their LSNs. All but the last are sealed.</param>
+/// <param name="Segments">The segments in order of their LSNs. All but the last are sealed. The first may be a page.</param>
 public sealed record WalManifest(string Channel, long Term, string Owner, string OpenId, IReadOnlyList<WalSegment> Segments)
 {
     /// <summary>The <see cref="Version"/> that an opening writes.</summary>
@@ -69,6 +68,14 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     [JsonIgnore]
     public long SealedBytes => AllSegments.Sum(s => s.LengthBytes ?? 0);
 
+    /// <summary>How many segments it lists, itself or in pages.</summary>
+    [JsonIgnore]
+    public long SegmentCount => AllSegments.Sum(s => s.Count);
+
+    /// <summary>One of its lists begins with a page.</summary>
+    [JsonIgnore]
+    public bool HasPages => Segments is [{ Page: not null }, ..] || Compacted?.Segments[0].Page is not null;
+
     /// <summary>Rises with every change: of two copies, the one with the higher revision is the newer.</summary>
     public long Revision { get; init; }
 
@@ -122,10 +129,11 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     public long FirstLsnAfterSealed => Segments.LastOrDefault(s => s.Sealed)?.LastLsn + 1 ?? FirstLsn;
 
     /// <summary>Bytes of the sealed segments that hold <paramref name="lsn"/> or anything above it: what keeping the log from there on keeps.</summary>
-    public long SealedBytesFrom(long lsn) => Segments.Where(s => s.LastLsn >= lsn).Sum(s => s.LengthBytes ?? 0);
+    public long SealedBytesFrom(long lsn) =>
+        Segments.Where(s => s.LastLsn >= lsn).Sum(s => s.LengthBytes - s.BytesBelow(lsn) ?? 0);
 }
 
-/// <summary>One blob of a channel's log.</summary>
+/// <summary>One blob of a channel's log; or a <see cref="Page"/>, which stands for many with their sums and their newest term.</summary>
 /// <param name="Term">Term of its writer.</param>
 /// <param name="FirstLsn">LSN of its first record.</param>
 /// <param name="LastLsn">LSN of its last record, once sealed.</param>
@@ -154,25 +162,62 @@ public sealed record WalSegment(long Term, long FirstLsn, long? LastLsn = null, 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Pass { get; init; }
 
-    /// <summary>In a compacted segment: the times of its records.</summary>
+    /// <summary>The times of its records, if it is compacted or paged.</summary>
     public WalTimes? Times { get; init; }
 
     /// <summary>Its seek index: the LSN and offset of a batch in every 4 MiB. Versions before 0.4.0 write none, and drop it.</summary>
     public string? Places { get; init; }
+
+    /// <summary>In a page: its time index, as base64. Null if its records were never indexed.</summary>
+    public string? Ranges { get; init; }
+
+    /// <summary>Set if this entry stands for the segments that a page lists.</summary>
+    public WalPage? Page { get; init; }
+
+    /// <summary>How many segments it stands for.</summary>
+    [JsonIgnore]
+    public long Count => Page?.Segments ?? 1;
+
+    /// <summary>The last LSN of the first of them.</summary>
+    [JsonIgnore]
+    public long? FirstEndLsn => Page?.FirstEndLsn ?? LastLsn;
 
     /// <summary>It can grow no more, and its end is written here.</summary>
     [JsonIgnore]
     public bool Sealed => LastLsn is not null;
 
     /// <summary>Name of its blob: the term first, so that a list shows who wrote last.</summary>
-    public string BlobName(string channel) => Pass == 0
-        ? string.Create(CultureInfo.InvariantCulture, $"{channel}/{Term:D10}-{FirstLsn:D20}.seg")
-        : string.Create(CultureInfo.InvariantCulture, $"{channel}/{Term:D10}-{Pass:D10}-{FirstLsn:D20}.cmp");
+    public string BlobName(string channel) => this switch
+    {
+        { Page: { } page } => $"{channel}/{page.Name}",
+        { Pass: 0 } => string.Create(CultureInfo.InvariantCulture, $"{channel}/{Term:D10}-{FirstLsn:D20}.seg"),
+        _ => string.Create(CultureInfo.InvariantCulture, $"{channel}/{Term:D10}-{Pass:D10}-{FirstLsn:D20}.cmp"),
+    };
+
+    /// <summary>How many of its segments end below <paramref name="lsn"/>. Inside a page that is an estimate.</summary>
+    public long SegmentsBelow(long lsn)
+    {
+        if (!(FirstEndLsn < lsn) || LastLsn < lsn)
+        {
+            return LastLsn < lsn ? Count : 0;
+        }
+
+        return Math.Max(1, (long)(Count * (double)(lsn - FirstLsn) / (LastLsn!.Value + 1 - FirstLsn)));
+    }
+
+    /// <summary>Their bytes.</summary>
+    public long BytesBelow(long lsn) => (long)((double)SegmentsBelow(lsn) / Count * (LengthBytes ?? 0));
 
     /// <summary>Bytes before its first batch.</summary>
     internal int HeaderSizeBytes(string channel) =>
         new Core.Wal.WalSegmentHeader(channel, Term, FirstLsn, DateTimeOffset.UnixEpoch).Encode().Length;
 }
+
+/// <summary>An immutable blob that lists sealed segments, or further pages. Those below its entry's first LSN are deleted.</summary>
+/// <param name="Name">Its blob, in the channel's folder.</param>
+/// <param name="Segments">How many segments are below it.</param>
+/// <param name="FirstEndLsn">The last LSN of the first of them, so that retention need not read it to see that nothing is due.</param>
+public sealed record WalPage(string Name, long Segments, long FirstEndLsn);
 
 /// <summary>A snapshot that the manifest lists.</summary>
 /// <param name="Lsn">The last LSN that it covers.</param>

@@ -1,5 +1,3 @@
-using Baton.Storage.Wal.JournalWrites;
-
 namespace Baton.Storage.Wal;
 
 /// <summary>This node's share of the cluster's billed writes, and what it uses of it.</summary>

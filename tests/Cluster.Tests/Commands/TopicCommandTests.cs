@@ -61,16 +61,16 @@ public sealed class TopicCommandTests
         });
 
     [Fact]
-    public Task Doctor_names_a_topic_that_is_kept_for_ever_before_its_manifest_is_full() => RunAsync(async (cluster, _) =>
+    public Task Doctor_names_a_topic_that_is_kept_for_ever_before_it_is_too_large_to_repair() => RunAsync(async (cluster, _) =>
     {
         await cluster.ExpectAsync("topics create kept --config retention.ms=-1");
         Assert.DoesNotContain("topic size", (await cluster.Operator.RunAsync("doctor")).Output, StringComparison.Ordinal);
 
         Tap.Rewrite<OffsetsAnswer>(
-            cluster.A.Gateways[0], Sizes, (_, found) => new([.. found.Channels.Select(log => log with { SizeBytes = 5L << 40 })]));
+            cluster.A.Gateways[0], Sizes, (_, found) => new([.. found.Channels.Select(log => log with { SizeBytes = 40L << 40 })]));
 
         var doctor = await cluster.Operator.RunAsync("doctor");
-        Assert.Contains("kept: a partition has more than 4 TiB", doctor.Output, StringComparison.Ordinal);
+        Assert.Contains("kept: a partition has more than 32 TiB", doctor.Output, StringComparison.Ordinal);
     });
 
     [Fact]

@@ -15,6 +15,7 @@ public sealed class StorageLayerTests
         "Wal.JournalFormats",
         "Wal.Calls",
         "Wal.Segments",
+        "Wal.Pages",
         "Wal.Manifests",
         "Wal.JournalReads",
         "Wal.Cache",

@@ -49,8 +49,9 @@ internal sealed partial class LogCleaner(
         },
     ];
 
-    private Task ScheduleAsync(JobRun run)
+    private async Task ScheduleAsync(JobRun run)
     {
+        await channels.YieldToOpeningsAsync(run.Token);
         _running = _running.Where(r => !r.Value.IsCompleted).ToDictionary();
         var sinceTxnId = TransactionRecovery.SinceTxnId(metadata.State);
         var idle = channels.Partitions().Where(led => !_running.ContainsKey(led) && CurrentPolicy(led.Name) is not null).ToList();
@@ -62,8 +63,6 @@ internal sealed partial class LogCleaner(
         {
             _running[led] = CleanAsync(led, sinceTxnId, isGranted: granted?.Contains(led) ?? true, run.Token);
         }
-
-        return Task.CompletedTask;
     }
 
     private TopicPolicy? CurrentPolicy(string channel) =>
@@ -86,6 +85,7 @@ internal sealed partial class LogCleaner(
         {
             health.Began();
             await led.Transactions.ExpireProducersAsync(time.GetUtcNow().AddMilliseconds(-node.Value.ProducerIdExpirationMs), sinceTxnId);
+            await led.Cleanup.PrepareAsync(Policy(), ct);
             if (isGranted)
             {
                 await led.Cleanup.RunAsync(Policy, ct);

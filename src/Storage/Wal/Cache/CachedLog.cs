@@ -1,3 +1,4 @@
+using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Segments;
 
 namespace Baton.Storage.Wal.Cache;
@@ -28,6 +29,9 @@ internal sealed class CachedLog(ILedLog writer, IJournalledReads? journalled, Bl
     private WalManifest _manifest = writer.Manifest;
     private CachedBatches _compacted = new(cache);
     private bool _isClosed;
+
+    // The last segment that was found in a page, so that reading through it needs the page once.
+    private PagedSegment? _paged;
 
     public string Channel => writer.Channel;
 
@@ -74,6 +78,7 @@ internal sealed class CachedLog(ILedLog writer, IJournalledReads? journalled, Bl
         {
             Pending? pending;
             Task room;
+            var paged = await FindPagedAsync(lsn, compacted, ct).ConfigureAwait(false);
             lock (_gate)
             {
                 var batches = BatchesAt(lsn, compacted);
@@ -87,8 +92,14 @@ internal sealed class CachedLog(ILedLog writer, IJournalledReads? journalled, Bl
                     return [];
                 }
 
-                // A load of unknown end is waited for once only, or a reader could wait behind another through a whole segment.
+                _paged = paged ?? _paged;
                 var segment = SegmentAt(lsn, batches);
+                if (segment?.Page is not null)
+                {
+                    return [];
+                }
+
+                // A load of unknown end is waited for once only, or a reader could wait behind another through a whole segment.
                 pending = _loads.Find(p => p.Target == batches && p.Load.FirstLsn <= lsn
                     && (p.Load.FirstLsn == lsn || (p.Load.NextLsn is { } next ? lsn < next : !hasWaited && p.Load.Segment == segment)));
                 pending ??= BeginOnDemand(batches, lsn, throughLsn, readBytes);
@@ -150,10 +161,41 @@ internal sealed class CachedLog(ILedLog writer, IJournalledReads? journalled, Bl
         return compacted && lsn <= _manifest.CompactedLsn ? _compacted : Batches;
     }
 
-    private WalSegment? SegmentAt(long lsn, CachedBatches batches) => lsn <= StoredLsn || Journalled?.HasLeftJournal(lsn) == true
-        ? (batches == Batches ? _manifest.Segments : _manifest.Compacted!.Segments)
-            .LastOrDefault(s => s.FirstLsn <= lsn && !(s.LastLsn < lsn))
-        : null;
+    /// <summary>A page if the segment is not known yet; null if the LSN is not flushed.</summary>
+    private WalSegment? SegmentAt(long lsn, CachedBatches batches)
+    {
+        if (lsn > StoredLsn && Journalled?.HasLeftJournal(lsn) != true)
+        {
+            return null;
+        }
+
+        return _paged is { Segment: var paged } && _paged.Target == batches && Holds(paged)
+            ? paged
+            : ListOf(batches).Of(_manifest).LastOrDefault(Holds);
+
+        bool Holds(WalSegment segment) => segment.FirstLsn <= lsn && !(segment.LastLsn < lsn);
+    }
+
+    private SegmentList ListOf(CachedBatches batches) => batches == Batches ? SegmentList.Written : SegmentList.Compacted;
+
+    private async ValueTask<PagedSegment?> FindPagedAsync(long lsn, bool compacted, CancellationToken ct)
+    {
+        CachedBatches batches;
+        WalManifest manifest;
+        lock (_gate)
+        {
+            batches = BatchesAt(lsn, compacted);
+            manifest = _manifest;
+            if (SegmentAt(lsn, batches)?.Page is null)
+            {
+                return _paged;
+            }
+        }
+
+        return await ranges.Pages.FindAsync(manifest, ListOf(batches), lsn, ct).ConfigureAwait(false) is { } segment
+            ? new PagedSegment(segment, batches)
+            : null;
+    }
 
     // It loads what this read will take, and more only while there is room to keep that until the next read.
     private Pending? BeginOnDemand(CachedBatches batches, long lsn, long throughLsn, long readBytes)
@@ -187,11 +229,11 @@ internal sealed class CachedLog(ILedLog writer, IJournalledReads? journalled, Bl
         }
     }
 
-    /// <summary>Null if the LSN is cached, or too many loads are in flight.</summary>
+    /// <summary>Null if the LSN is cached or needs a page, or too many loads are in flight.</summary>
     private Pending? Begin(CachedBatches batches, long lsn, long throughLsn, long bytes, long runBytes, bool isContinued)
     {
         (throughLsn, bytes) = (Math.Min(throughLsn, batches.MissingThrough(lsn)), Math.Min(bytes, ranges.MaxBytes));
-        if (throughLsn < lsn || _loads.Count >= MaxLoads)
+        if (throughLsn < lsn || _loads.Count >= MaxLoads || SegmentAt(lsn, batches)?.Page is not null)
         {
             return null;
         }
@@ -233,6 +275,8 @@ internal sealed class CachedLog(ILedLog writer, IJournalledReads? journalled, Bl
             }
         }
     }
+
+    private sealed record PagedSegment(WalSegment Segment, CachedBatches Target);
 
     private sealed record Pending(RangeLoad Load, CachedBatches Target, Task<IReadOnlyList<WalRawBatch>> Result);
 }

@@ -1,4 +1,5 @@
 using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Segments;
 
 namespace Baton.Storage.Wal.Cache;
@@ -111,4 +112,5 @@ internal sealed class RangeLoad
 }
 
 /// <summary>Where ranges of segments are read from, and who learns what a read has found.</summary>
-internal sealed record RangeSource(IWalStorage Storage, WalRetry Retry, WalSegmentIndex Index, WalReadFailures Failures, int MaxBytes);
+internal sealed record RangeSource(
+    IWalStorage Storage, WalRetry Retry, WalSegmentIndex Index, PageReader Pages, WalReadFailures Failures, int MaxBytes);

@@ -24,6 +24,10 @@ internal sealed class AzureWalStorage : IWalStorage
     private const string JournalledPrefix = "Journalled";
     private const string JournalledEncoding = "journalled log (upgrade this program)";
 
+    // The same for a manifest with pages: an earlier version would sweep the segments that they list.
+    private const string PagedPrefix = "Paged";
+    private const string PagedEncoding = "paged log (upgrade this program)";
+
     // The same for a directory with table segments: an earlier version would take them for lost blobs, and drop their list.
     private const string TablePrefix = "Table";
     private const string TableEncoding = "journals in a table (upgrade this program)";
@@ -122,7 +126,8 @@ internal sealed class AzureWalStorage : IWalStorage
     {
         // Term and owner also stand for themselves, for whoever looks at the table.
         var entity = new TableEntity(manifest.Channel, ManifestRow) { ["Term"] = manifest.Term, ["Owner"] = manifest.Owner };
-        var (prefix, encoding) = manifest.IsJournalled ? (JournalledPrefix, JournalledEncoding)
+        var (prefix, encoding) = manifest.HasPages ? (PagedPrefix, PagedEncoding)
+            : manifest.IsJournalled ? (JournalledPrefix, JournalledEncoding)
             : manifest.Compacted is not null ? (CompactedPrefix, CompactedEncoding)
             : ("", null);
         LargeValue.Write(entity, manifest, prefix);
@@ -241,7 +246,7 @@ internal sealed class AzureWalStorage : IWalStorage
     private static WalManifest Decode(TableEntity row) => Decode(
         $"The manifest of channel '{row.PartitionKey}'",
         () => LargeValue.Read<WalManifest>(row, JournalledPrefix) ?? LargeValue.Read<WalManifest>(row, CompactedPrefix)
-            ?? LargeValue.Read<WalManifest>(row));
+            ?? LargeValue.Read<WalManifest>(row, PagedPrefix) ?? LargeValue.Read<WalManifest>(row));
 
     private static JournalDirectory DecodeDirectory(TableEntity row) => Decode(
         "The journal directory", () => LargeValue.Read<JournalDirectory>(row, TablePrefix) ?? LargeValue.Read<JournalDirectory>(row));

@@ -22,6 +22,7 @@ internal sealed partial class Journal : IAsyncDisposable
     private readonly WalDependencies _wal;
     private readonly DirectoryClient _directory;
     private readonly WriteBudget _writes;
+    private readonly ClientWaits _waits;
     private readonly JournalPace _pace;
     private readonly BlockSize _size = new();
     private readonly CancellationTokenSource _stop = new();
@@ -37,7 +38,6 @@ internal sealed partial class Journal : IAsyncDisposable
     private Task _writing = Task.CompletedTask;
     private TaskCompletionSource? _full;
     private volatile WalFaultedException? _fault;
-    private volatile bool _isBehind;
     private bool _isWriting;
     private long _queuedBytes;
     private long _queuedStateBytes;
@@ -52,6 +52,7 @@ internal sealed partial class Journal : IAsyncDisposable
         _wal = shared.Wal;
         _directory = shared.Directory;
         _writes = shared.Budget;
+        _waits = shared.Waits;
         _pace = new JournalPace(_writes, _wal.Options, _wal.Time);
         Budget = _wal.Options.JournalBudget;
         Appender = new JournalAppender(id, _wal, _directory, _writes, shared.Compatibility);
@@ -86,9 +87,6 @@ internal sealed partial class Journal : IAsyncDisposable
 
     /// <summary>Is cancelled when the journal has ended.</summary>
     public CancellationToken Stop { get; }
-
-    /// <summary>The last block had no room for all batches that were waiting.</summary>
-    public bool IsBehind => _isBehind;
 
     public long UnflushedBytes => Volatile.Read(ref _unflushedBytes);
 
@@ -258,10 +256,14 @@ internal sealed partial class Journal : IAsyncDisposable
     {
         var states = TakeStates(block);
         block.ReservedBytes = states.Sum(JournalFormat.SizeOf);
-        _isBehind = TakeBatches(block);
+        var isBatchLeft = TakeBatches(block);
+        if (isBatchLeft)
+        {
+            _waits.Note();
+        }
 
         // A checkpoint is written alone only if it leaves no room for the next batch.
-        if (block.Entries.Count + block.States.Count > 0 || _isBehind)
+        if (block.Entries.Count + block.States.Count > 0 || isBatchLeft)
         {
             states.ForEach(block.Add);
         }
@@ -357,9 +359,15 @@ internal sealed partial class Journal : IAsyncDisposable
         var outlines = block.Writers.Zip(block.Entries)
             .ToDictionary(b => (b.First.Channel, b.First.Term), b => b.First.Outline?.Invoke(b.Second.Body));
         var (written, segment) = await appending.ConfigureAwait(false);
+        var elapsed = _wal.Time.GetElapsedTime(beganAt);
+        if (elapsed >= ClientWaits.SlowAppend && block.Writers.Count > 0)
+        {
+            _waits.Note();
+        }
+
         if (written.Count > 0)
         {
-            _size.Appended(block.Bytes, _wal.Time.GetElapsedTime(beganAt));
+            _size.Appended(block.Bytes, elapsed);
             Checkpoints.Written(written, outlines);
         }
 

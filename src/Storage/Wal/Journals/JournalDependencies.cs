@@ -14,5 +14,6 @@ internal sealed record JournalDependencies(
     WalLogReader Logs,
     SegmentLogs Segments,
     WriteBudget Budget,
+    ClientWaits Waits,
     WalCompatibility Compatibility,
     SpillFiles? Spill);

@@ -44,6 +44,8 @@ public sealed partial class JournalledWriter
     /// <inheritdoc/>
     public bool IsListed => true;
 
+    SegmentLog? IWalWriter.Segments => _own;
+
     internal FlushProgress Progress
     {
         get

@@ -3,6 +3,7 @@ using Baton.Core.Time;
 using Baton.Core.Topics;
 using Baton.Core.Wal;
 using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Segments;
 
 namespace Baton.Storage.Wal.Manifests;
@@ -57,8 +58,10 @@ public sealed class WalCompaction
         TimeProvider time) =>
         (_storage, _retry, _fence, _from, _pass, _hold, _time) = (storage, retry, fence, from, pass, hold, time);
 
-    /// <summary>The manifest that the pass starts from.</summary>
-    public WalManifest From => _from.Manifest;
+    /// <summary>The manifest that the pass starts from, with its compacted segments unfolded.</summary>
+    public WalManifest From { get; internal init; } = null!;
+
+    internal PageWriter Pages { private get; init; } = null!;
 
     /// <summary>The size of the segments that this pass has written and ended.</summary>
     public long WrittenBytes { get; private set; }
@@ -155,9 +158,11 @@ public sealed class WalCompaction
         }
 
         // From here on the blobs may be the log, whatever this call is told.
-        var compacted = new WalCompacted(WalSegmentIndex.WithinLimit(_segments), tombstones) { UnerasedSinceMs = unerasedSinceMs };
+        var compacted = new WalCompacted([.. _segments], tombstones) { UnerasedSinceMs = unerasedSinceMs };
         _unlistedBlobs.Clear();
-        var change = await _fence.ChangeAsync(_from, List, cancellationToken).ConfigureAwait(false);
+        var change = await _fence
+            .ChangeAsync(_from, List, cancellationToken, next => Pages.FoldAsync(next, SegmentList.Compacted, cancellationToken))
+            .ConfigureAwait(false);
         _hold(change.Now);
 
         // A trim during the pass may have deleted a reused segment.

@@ -193,13 +193,15 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, WalCompatibi
     /// <param name="held">The manifest as its holder last knew it; may be old.</param>
     /// <param name="change">Pure; returns the manifest that it was given when that needs no change, or has it already.</param>
     /// <param name="cancellationToken">Gives up, as a crash would: the change comes in or not.</param>
+    /// <param name="foldAsync">Writes the pages of the changed manifest, before each attempt.</param>
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
-    public Task<WalChange> ChangeAsync(VersionedManifest held, Func<WalManifest, WalManifest> change, CancellationToken cancellationToken) => ChangeAsync(
-        held,
-        there => ThrowIfFenced(held.Manifest, there),
-        change,
-        cancellationToken);
+    public Task<WalChange> ChangeAsync(
+        VersionedManifest held,
+        Func<WalManifest, WalManifest> change,
+        CancellationToken cancellationToken,
+        Func<WalManifest, Task<WalManifest>>? foldAsync = null) =>
+        ChangeAsync(held, there => ThrowIfFenced(held.Manifest, there), change, cancellationToken, foldAsync);
 
     /// <summary>A change that anybody may make, whoever holds the channel. Null when the channel was never opened.</summary>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
@@ -218,7 +220,8 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, WalCompatibi
         VersionedManifest from,
         Func<VersionedManifest?, VersionedManifest> check,
         Func<WalManifest, WalManifest> change,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken,
+        Func<WalManifest, Task<WalManifest>>? foldAsync = null)
     {
         var isUncertain = false;
         return retry.RunAsync("write the manifest", _ => ChangeOnceAsync(), cancellationToken);
@@ -232,6 +235,7 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, WalCompatibi
             }
 
             next = next with { Revision = from.Manifest.Revision + 1 };
+            next = foldAsync is null ? next : await foldAsync(next).ConfigureAwait(false);
             var lost = new WalStorageUncertainException("write the manifest");
             try
             {

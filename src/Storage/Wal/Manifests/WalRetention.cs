@@ -35,15 +35,24 @@ internal static class WalRetention
     {
         var keptFrom = manifest.Pins.Where(p => p.ExpiresAt > now).Select(p => p.FromLsn)
             .Append(neededFromLsn).Append(Math.Max(heldFromLsn, manifest.CompactedLsn + 1)).Append(ObsoleteBelowLsn(manifest)).Min();
-        return manifest.Segments.TakeWhile(s => s.LastLsn < keptFrom).LastOrDefault()?.LastLsn ?? 0;
+
+        // Inside a page the segment's end is not known, and a later LSN only asks more of the snapshot.
+        var obsolete = manifest.Segments.TakeWhile(s => s.FirstEndLsn < keptFrom).LastOrDefault();
+        return obsolete is null ? 0 : Math.Min(obsolete.LastLsn!.Value, keptFrom - 1);
     }
 
     private static long ObsoleteBelowLsn(WalManifest manifest) => Math.Max(manifest.WantedFromLsn, manifest.CompactedLsn + 1);
 
-    private static WalCompacted? Trim(WalCompacted? compacted, long keptFromLsn) =>
-        compacted is null || compacted.Segments[0].LastLsn >= keptFromLsn ? compacted
-        : compacted.Segments[^1].LastLsn < keptFromLsn ? null
-        : compacted with { Segments = [.. compacted.Segments.SkipWhile(s => s.LastLsn < keptFromLsn)] };
+    private static WalCompacted? Trim(WalCompacted? compacted, long keptFromLsn)
+    {
+        var removed = compacted?.Segments.TakeWhile(s => s.Page is null && s.LastLsn < keptFromLsn).Count() ?? 0;
+        if (removed == 0)
+        {
+            return compacted;
+        }
+
+        return removed == compacted!.Segments.Count ? null : compacted with { Segments = [.. compacted.Segments.Skip(removed)] };
+    }
 
     private static int CountOfRemovable(
         WalManifest manifest, List<WalPin> pins, long neededFromLsn, WalOptions? options, DateTimeOffset now)
@@ -62,7 +71,7 @@ internal static class WalRetention
             var isOverLimit = options is not null
                 && (now - segment.SealedAt >= TimeSpan.FromMilliseconds(options.RetainMs) || bytes > options.RetainBytes);
             var isRetained = !isOverLimit && segment.LastLsn >= ObsoleteBelowLsn(manifest);
-            if (segment.LastLsn is not { } last || last >= keptFrom || isRetained)
+            if (segment.LastLsn is not { } last || last >= keptFrom || isRetained || segment.Page is not null)
             {
                 break;
             }

@@ -1,6 +1,7 @@
-using System.Globalization;
 using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Segments;
+using static Baton.Storage.Wal.BlobNames;
 
 namespace Baton.Storage.Wal.Manifests;
 
@@ -18,16 +19,13 @@ namespace Baton.Storage.Wal.Manifests;
 /// compacted, term below the manifest's           as above
 /// compacted, own term, pass below the listed     a pass lists only its own segments, and those that are still listed
 /// compacted, own term, any other pass            may be listed by the next change: stays
+/// page, revision below the manifest's            only the change from that revision could list it
 /// any of a higher term                           its opener came between the list and the manifest: stays
 /// </code>
 /// <para>No name is ever used again, so a deletion that comes late deletes nothing else.</para>
 /// </remarks>
-internal sealed class WalSweep(IWalStorage storage, WalRetry retry)
+internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader pages)
 {
-    private const string SegmentSuffix = ".seg";
-    private const string SnapshotSuffix = ".snap";
-    private const string CompactedSuffix = ".cmp";
-
     /// <summary>Sweeps one channel. Returns how many blobs were deleted.</summary>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
     public async Task<int> SweepAsync(string channel, CancellationToken cancellationToken)
@@ -40,7 +38,11 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry)
             return 0;
         }
 
-        var (oldSegments, oldSnapshots) = Litter(read.Manifest, segments, snapshots);
+        List<WalSegment> opened = [];
+        var manifest = await pages.UnfoldAsync(read.Manifest, new() { NeedsIndexes = false, Opened = opened }, cancellationToken)
+            .ConfigureAwait(false);
+        var (oldSegments, oldSnapshots) =
+            Litter(manifest, segments.Except(opened.Select(page => page.BlobName(channel)), StringComparer.Ordinal), snapshots);
         await DeleteAsync(storage.Segments, oldSegments, cancellationToken).ConfigureAwait(false);
         await DeleteAsync(storage.Snapshots, oldSnapshots, cancellationToken).ConfigureAwait(false);
         return oldSegments.Count + oldSnapshots.Count;
@@ -48,18 +50,21 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry)
 
     /// <summary>Deletes what one change of the manifest dropped from it.</summary>
     /// <exception cref="WalFaultedException">The storage did not answer; what is left is litter.</exception>
-    public async Task DeleteDroppedAsync(WalChange change, CancellationToken cancellationToken)
+    public async Task DeleteDroppedAsync(WalChange change, CancellationToken cancellationToken, OldestPages? paged = null)
     {
         var channel = change.From.Channel;
-        var segments = change.From.AllSegments.Select(s => s.BlobName(channel))
-            .Except(change.Now.Manifest.AllSegments.Select(s => s.BlobName(channel)), StringComparer.Ordinal);
+        var now = change.Now.Manifest;
+        var segments = SegmentLists.Both
+            .SelectMany(list => list.Of(change.From).Where(s => s.Page is null && list.HasDropped(now, s))
+                .Concat(paged?.DroppedBy(now, list) ?? []))
+            .Select(s => s.BlobName(channel));
         var snapshots = change.From.Snapshots.Select(s => s.BlobName(channel)).Except(change.Now.Manifest.Snapshots.Select(s => s.BlobName(channel)), StringComparer.Ordinal);
         await DeleteAsync(storage.Segments, segments, cancellationToken).ConfigureAwait(false);
         var copies = change.From.FirstLsn > 1 ? snapshots.Select(name => name + WalSnapshots.CopySuffix) : [];
         await DeleteAsync(storage.Snapshots, snapshots.Concat(copies), cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Which of the blobs that were listed before <paramref name="manifest"/> was read may go.</summary>
+    /// <summary>Which of the blobs that were listed before the unfolded <paramref name="manifest"/> was read may go.</summary>
     internal static (IReadOnlyList<string> Segments, IReadOnlyList<string> Snapshots) Litter(WalManifest manifest, IEnumerable<string> segments, IEnumerable<string> snapshots)
     {
         var channel = manifest.Channel;
@@ -69,7 +74,7 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry)
         var newestLsn = manifest.SnapshotLsn;
         var listedPass = manifest.Compacted?.Segments[^1] is { } last && last.Term == manifest.Term ? last.Pass : 0;
         return (
-            [.. segments.Where(name => !listed.Contains(name) && (IsPastSegment(name) || IsPastCompacted(name)))],
+            [.. segments.Where(name => !listed.Contains(name) && (IsPastSegment(name) || IsPastCompacted(name) || IsPastPage(name)))],
             [.. snapshots.Where(name => !listed.Contains(Original(name)) && IsPastSnapshot(Original(name)))]);
 
         static string Original(string name) =>
@@ -78,21 +83,8 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry)
         bool IsPastSnapshot(string name) => Numbers(channel, name, SnapshotSuffix) is [var lsn, var term] && IsPast(term, lsn, newestLsn);
         bool IsPastCompacted(string name) =>
             Numbers(channel, name, CompactedSuffix) is [var term, var pass, _] && IsPast(term, pass, listedPass);
+        bool IsPastPage(string name) => PageName.TryParse(channel, name)?.Revision < manifest.Revision;
         bool IsPast(long term, long lsn, long endLsn) => term < manifest.Term || (term == manifest.Term && lsn < endLsn);
-    }
-
-    // A name that is not of this form is nobody's here: it stays.
-    private static long[]? Numbers(string channel, string name, string suffix)
-    {
-        if (!name.StartsWith(channel + "/", StringComparison.Ordinal) || !name.EndsWith(suffix, StringComparison.Ordinal))
-        {
-            return null;
-        }
-
-        var numbers = Array.ConvertAll(
-            name[(channel.Length + 1)..^suffix.Length].Split('-'),
-            part => long.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1);
-        return numbers.Contains(-1) ? null : numbers;
     }
 
     private Task<IReadOnlyList<string>> ListAsync(IAppendBlobs blobs, string channel, CancellationToken cancellationToken) =>

@@ -30,7 +30,10 @@ internal sealed partial class WalLogReader
 
     public BlockCache Cache { get; } = new(time);
 
-    private RangeSource Ranges => field ??= new RangeSource(storage, retry, Index, Failures, options.ReadRangeBytes);
+    private RangeSource Ranges => field ??= new RangeSource(storage, retry, Index, pages, Failures, options.ReadRangeBytes);
+
+    /// <summary>The log, if this process leads it.</summary>
+    public ILedLog? Led(string channel) => _held.GetValueOrDefault(channel)?.Writer;
 
     /// <summary>An empty cache of a led log, for <see cref="Hold"/>.</summary>
     public CachedLog NewCachedLog(ILedLog writer, IJournalledReads? journalled) => new(writer, journalled, Cache, Ranges);

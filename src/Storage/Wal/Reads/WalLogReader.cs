@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Baton.Core.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalReads;
+using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Segments;
 using BitFaster.Caching.Lru;
 
@@ -9,7 +10,7 @@ namespace Baton.Storage.Wal.Reads;
 
 /// <summary>Reads a channel's log across its segments.</summary>
 internal sealed partial class WalLogReader(
-    IWalStorage storage, WalRetry retry, JournalReader journals, WalOptions options, TimeProvider time)
+    IWalStorage storage, WalRetry retry, JournalReader journals, PageReader pages, WalOptions options, TimeProvider time)
 {
     private const int MaxManifests = 4_096;
 
@@ -18,6 +19,8 @@ internal sealed partial class WalLogReader(
 
     /// <summary>Where batches begin, as far as reads and appends have shown.</summary>
     public WalSegmentIndex Index { get; } = new();
+
+    public PageReader Pages => pages;
 
     /// <summary>Notes a manifest that was just read or written.</summary>
     public void Note(WalManifest manifest)
@@ -50,7 +53,7 @@ internal sealed partial class WalLogReader(
     public void NotePlace(WalManifest manifest, long lsn, long offset)
     {
         // A place with a segment's first LSN may be the end of the segment before it.
-        if (manifest.Segments.LastOrDefault(s => s.FirstLsn <= lsn) is { } segment && segment.FirstLsn < lsn)
+        if (manifest.Segments.LastOrDefault(s => s.FirstLsn <= lsn) is { Page: null } segment && segment.FirstLsn < lsn)
         {
             Index.Of(manifest.Channel, segment).Note(new WalSegmentPlace(lsn, offset), always: true);
         }
@@ -122,10 +125,7 @@ internal sealed partial class WalLogReader(
 
         while (next <= throughLsn)
         {
-            var segment = kind == WalReadKind.Compacted && next <= manifest?.CompactedLsn
-                ? manifest.Compacted!.Segments.LastOrDefault(s => s.FirstLsn <= next)
-                    ?? throw new WalTrimmedException(channel, next, manifest.FirstStoredLsn)
-                : SegmentOf(manifest, channel, next);
+            var segment = manifest is null ? null : await SegmentOfAsync(kind, manifest, next, cancellationToken).ConfigureAwait(false);
             if (segment is null && fresh)
             {
                 yield break;
@@ -157,7 +157,11 @@ internal sealed partial class WalLogReader(
             (manifest, fresh) = (await RefreshAsync(channel, cancellationToken).ConfigureAwait(false), true);
             if (missing is not null)
             {
-                ThrowIfListed(manifest, segment!, missing);
+                // A segment leaves the manifest before its blob is deleted.
+                if (manifest is null || await pages.ListsAsync(manifest, segment!, cancellationToken).ConfigureAwait(false))
+                {
+                    throw missing;
+                }
             }
             else if (segment is not null && segment == manifest?.Tail)
             {
@@ -207,13 +211,24 @@ internal sealed partial class WalLogReader(
 
     private static bool IsNewer(WalManifest given, WalManifest known) => given.Revision > known.Revision || (given.Revision == known.Revision && given.Term >= known.Term);
 
-    private static WalSegment? SegmentOf(WalManifest? manifest, string channel, long lsn)
+    private async Task<WalSegment?> SegmentOfAsync(WalReadKind kind, WalManifest manifest, long lsn, CancellationToken ct)
     {
-        if (manifest is null)
+        var list = kind == WalReadKind.Compacted && lsn <= manifest.CompactedLsn ? SegmentList.Compacted : SegmentList.Written;
+        var unfolded = await pages.UnfoldAsync(manifest, new(lsn, lsn, list), ct).ConfigureAwait(false);
+        if (unfolded.Revision != manifest.Revision && await RefreshAsync(manifest.Channel, ct).ConfigureAwait(false) is { } newer)
         {
-            return null;
+            // The LSN may have been compacted since.
+            return await SegmentOfAsync(kind, newer, lsn, ct).ConfigureAwait(false);
         }
 
+        return list == SegmentList.Written
+            ? SegmentOf(unfolded, manifest.Channel, lsn)
+            : list.Of(unfolded).LastOrDefault(s => s.FirstLsn <= lsn)
+                ?? throw new WalTrimmedException(manifest.Channel, lsn, manifest.FirstStoredLsn);
+    }
+
+    private static WalSegment? SegmentOf(WalManifest manifest, string channel, long lsn)
+    {
         if (lsn < manifest.FirstLsn)
         {
             throw new WalTrimmedException(channel, lsn, manifest.FirstLsn);
@@ -230,15 +245,6 @@ internal sealed partial class WalLogReader(
         return found is null && at + 1 < manifest.Segments.Count
             ? throw new WalDamagedException(channel, manifest.Segments[at + 1].BlobName(channel), 0, lsn, manifest.Segments[at + 1].FirstLsn - 1, "the manifest has a gap before this segment")
             : found;
-    }
-
-    // Whoever trims the log takes the segment out of the manifest before the blob is deleted.
-    private static void ThrowIfListed(WalManifest? manifest, WalSegment segment, WalDamagedException missing)
-    {
-        if (manifest?.AllSegments.Any(s => (s.Term, s.Pass, s.FirstLsn) == (segment.Term, segment.Pass, segment.FirstLsn)) != false)
-        {
-            throw missing;
-        }
     }
 
     private async Task<WalManifest?> RefreshAsync(string channel, CancellationToken cancellationToken)

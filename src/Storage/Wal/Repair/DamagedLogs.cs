@@ -2,6 +2,7 @@ using Baton.Core.Ids;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalReads;
 using Baton.Storage.Wal.Manifests;
+using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Reads;
 
 namespace Baton.Storage.Wal.Repair;
@@ -15,6 +16,7 @@ public sealed class DamagedLogs
     private readonly JournalReader _journals;
     private readonly DirectoryClient _directory;
     private readonly WalSweep _sweep;
+    private readonly PageWriter _pages;
     private readonly IdSource _ids;
 
     internal DamagedLogs(
@@ -24,6 +26,7 @@ public sealed class DamagedLogs
         JournalReader journals,
         DirectoryClient directory,
         WalSweep sweep,
+        PageWriter pages,
         IdSource ids)
     {
         _wal = wal;
@@ -32,6 +35,7 @@ public sealed class DamagedLogs
         _journals = journals;
         _directory = directory;
         _sweep = sweep;
+        _pages = pages;
         _ids = ids;
     }
 
@@ -52,7 +56,7 @@ public sealed class DamagedLogs
 
         // The manifest is read after the journals, so that it lists what was flushed meanwhile.
         return async channel => await _wal.ReadManifestAsync(channel, ct).ConfigureAwait(false) is { } manifest
-            ? new LogRemains(_wal, manifest, survey, slots)
+            ? await RemainsAsync(manifest, survey, slots, ct).ConfigureAwait(false)
             : null;
     }
 
@@ -82,6 +86,10 @@ public sealed class DamagedLogs
         }
 
         var survey = await _reader.SurveyAsync([held.Manifest], afterLsn: 0, ct).ConfigureAwait(false);
-        return new LogRewrite(held, new LogRemains(_wal, held.Manifest, survey, slots: null), _wal, _fence, _reader, _directory, _sweep);
+        var remains = await RemainsAsync(held.Manifest, survey, slots: null, ct).ConfigureAwait(false);
+        return new LogRewrite(held, remains, _wal, _fence, _reader, _directory, _sweep, _pages);
     }
+
+    private async Task<LogRemains> RemainsAsync(WalManifest manifest, JournalSurvey survey, SemaphoreSlim? slots, CancellationToken ct) =>
+        new(_wal, _reader.Pages, await _reader.Pages.UnfoldAsync(manifest, new(), ct).ConfigureAwait(false), survey, slots);
 }

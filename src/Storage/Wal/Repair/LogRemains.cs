@@ -3,6 +3,7 @@ using Baton.Core.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.JournalReads;
+using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Reads;
 using Baton.Storage.Wal.Segments;
 
@@ -14,14 +15,16 @@ public sealed class LogRemains
     private const int DamagesListed = 10;
 
     private readonly WalDependencies _wal;
+    private readonly PageReader _pages;
     private readonly JournalSurvey _survey;
     private readonly JournalTail _journalled;
     private readonly SemaphoreSlim? _slots;
     private readonly List<string> _damage = [];
 
-    internal LogRemains(WalDependencies wal, WalManifest manifest, JournalSurvey survey, SemaphoreSlim? slots)
+    internal LogRemains(WalDependencies wal, PageReader pages, WalManifest manifest, JournalSurvey survey, SemaphoreSlim? slots)
     {
         (_wal, Manifest, _survey, _journalled, _slots) = (wal, manifest, survey, survey.TailOf(manifest.Channel), slots);
+        _pages = pages;
         var term = Math.Max(manifest.JournalTerm, manifest.Segments is [.., var last] ? last.RecordTerm : 1);
         Parts =
         [
@@ -31,7 +34,7 @@ public sealed class LogRemains
         ];
     }
 
-    /// <summary>The manifest by which it is read.</summary>
+    /// <summary>The manifest by which it is read, unfolded.</summary>
     public WalManifest Manifest { get; }
 
     /// <summary>The compacted parts, the sealed ones, and the log's end.</summary>
@@ -139,8 +142,8 @@ public sealed class LogRemains
     }
 
     private async Task<bool> IsListedAsync(WalSegment segment, CancellationToken ct) =>
-        (await _wal.ReadManifestAsync(Manifest.Channel, ct).ConfigureAwait(false))!.AllSegments
-            .Any(s => (s.Term, s.Pass, s.FirstLsn) == (segment.Term, segment.Pass, segment.FirstLsn));
+        await _pages.ListsAsync((await _wal.ReadManifestAsync(Manifest.Channel, ct).ConfigureAwait(false))!, segment, ct)
+            .ConfigureAwait(false);
 
     private void Note(LogPart part, string blob, long offset, string problem)
     {

@@ -4,6 +4,7 @@ using Baton.Core.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.Manifests;
+using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Reads;
 using Baton.Storage.Wal.Segments;
 
@@ -33,6 +34,7 @@ public sealed class LogRewrite
     private readonly WalLogReader _reader;
     private readonly DirectoryClient _directory;
     private readonly WalSweep _sweep;
+    private readonly PageWriter _pages;
     private readonly List<(LogPart Part, WalSegment Segment, SegmentPlaces Places)> _written = [];
     private readonly List<LsnRange> _gaps = [];
     private ArrayBufferWriter<byte> _block = new();
@@ -45,7 +47,8 @@ public sealed class LogRewrite
         WalFence fence,
         WalLogReader reader,
         DirectoryClient directory,
-        WalSweep sweep)
+        WalSweep sweep,
+        PageWriter pages)
     {
         _held = held;
         Remains = remains;
@@ -54,6 +57,7 @@ public sealed class LogRewrite
         _reader = reader;
         _directory = directory;
         _sweep = sweep;
+        _pages = pages;
     }
 
     /// <summary>The log, which no longer changes.</summary>
@@ -99,9 +103,15 @@ public sealed class LogRewrite
 
         // A successor does not claim the manifest before its first flush.
         NotOvertaken(await _directory.ReadAsync(ct).ConfigureAwait(false), Manifest);
-        var change = await _fence.ChangeAsync(_held, List, ct).ConfigureAwait(false);
+        var change = await _fence.ChangeAsync(_held, List, ct, FoldAsync).ConfigureAwait(false);
         _reader.Note(change.Now.Manifest);
         await _sweep.SweepAsync(Manifest.Channel, ct).ConfigureAwait(false);
+
+        async Task<WalManifest> FoldAsync(WalManifest next)
+        {
+            next = await _pages.FoldAsync(next, SegmentList.Written, ct).ConfigureAwait(false);
+            return await _pages.FoldAsync(next, SegmentList.Compacted, ct).ConfigureAwait(false);
+        }
 
         WalManifest List(WalManifest there) => there with
         {
@@ -140,6 +150,8 @@ public sealed class LogRewrite
             Term = Manifest.Term,
             InheritedTerm = recordTerm,
             FirstLsn = firstLsn,
+            Ranges = null,
+            Times = part.Segment.Times is { } times ? times with { RecordBytes = null } : null,
             Pass = part.IsCompacted ? 1 : 2,
             FormatVersion = WalSegmentHeader.MirrorVersion,
             SealedAt = part.Segment.SealedAt ?? _wal.Time.GetUtcNow(),

@@ -6,6 +6,7 @@ using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.JournalReads;
 using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Manifests;
+using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Reads;
 using Baton.Storage.Wal.Repair;
 using Baton.Storage.Wal.Segments;
@@ -46,14 +47,19 @@ public sealed class WalStore
         Directory = new DirectoryClient(storage, retry);
         Wal = new WalDependencies(SegmentRouter.ByDirectory(storage, Directory), retry, options, time, loggers.CreateLogger<WalStore>());
         Budget = new WriteBudget(options, time);
+        Waits = new ClientWaits(time);
         Compatibility = new WalCompatibility(() => Directory.Known.UsesTable);
         Journals = new JournalReader(Wal.Storage, retry, Directory);
         _fence = new WalFence(storage, retry, Compatibility, time);
-        _reader = new WalLogReader(storage, retry, Journals, options, time);
+        var rebuild = new PageRebuild(Wal, writes: true);
+        var pages = new PageReader(Wal, rebuild);
+        PageWriter = new PageWriter(Wal, pages, Compatibility);
+        _reader = new WalLogReader(storage, retry, Journals, pages, options, time);
+        Pages = new LogPages(_reader, PageWriter, rebuild);
         var snapshots = new WalSnapshots(storage, retry);
-        _recovery = new WalRecovery(storage, retry, _reader.Index, snapshots, options.ReadRangeBytes, Wal.Logger);
-        _sweep = new WalSweep(storage, retry);
-        var history = new WalHistoryKeeper(storage, retry, _fence, _reader, snapshots, _sweep, options, time);
+        _recovery = new WalRecovery(storage, retry, _reader.Index, snapshots, pages, options.ReadRangeBytes, Wal.Logger);
+        _sweep = new WalSweep(storage, retry, pages);
+        var history = new WalHistoryKeeper(storage, retry, _fence, _reader, snapshots, _sweep, PageWriter, options, time);
         _segments = new SegmentLogs(Wal, _fence, _reader, _recovery, history);
         _discard = new WalDiscard(storage, _sweep, Directory, retry, time);
     }
@@ -67,6 +73,9 @@ public sealed class WalStore
     /// <summary>This node's share of the billed writes.</summary>
     public WriteBudget Budget { get; }
 
+    /// <summary>Whether background work should yield.</summary>
+    public ClientWaits Waits { get; }
+
     /// <summary>What this process has failed to read.</summary>
     public WalReadFailures ReadFailures => _reader.Failures;
 
@@ -74,7 +83,12 @@ public sealed class WalStore
     public BlockCache Cache => _reader.Cache;
 
     /// <summary>Reads and rewrites damaged logs.</summary>
-    public DamagedLogs Damaged => new(Wal, _fence, _reader, Journals, Directory, _sweep, Ids);
+    public DamagedLogs Damaged => new(Wal, _fence, _reader, Journals, Directory, _sweep, PageWriter, Ids);
+
+    /// <summary>The pages of led logs.</summary>
+    public LogPages Pages { get; }
+
+    internal PageWriter PageWriter { get; }
 
     internal WalDependencies Wal { get; }
 
@@ -88,7 +102,7 @@ public sealed class WalStore
     /// <param name="spill">The local disk for unflushed batches that exceed the memory; null for none.</param>
     public NodeJournal NewJournal(string owner, int opensAtOnce, SpillFiles? spill = null)
     {
-        var shared = new JournalDependencies(Wal, Directory, Journals, _reader, _segments, Budget, Compatibility, spill);
+        var shared = new JournalDependencies(Wal, Directory, Journals, _reader, _segments, Budget, Waits, Compatibility, spill);
         return new NodeJournal(shared, _fence, _recovery, Ids, owner, opensAtOnce);
     }
 
@@ -288,7 +302,11 @@ public sealed class WalStore
     public Task<int> SweepAsync(string channel, CancellationToken cancellationToken)
     {
         ChannelName.Check(channel);
-        return _sweep.SweepAsync(channel, cancellationToken);
+
+        // The names of a huge log do not fit in memory. It keeps the few blobs that crashes orphan.
+        return _reader.Led(channel)?.Manifest.SegmentCount > PageReader.MaxUnfolded
+            ? Task.FromResult(0)
+            : _sweep.SweepAsync(channel, cancellationToken);
     }
 
     /// <summary>

@@ -1,7 +1,7 @@
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.JournalReads;
 using Baton.Storage.Wal.Journals;
-using Baton.Storage.Wal.Segments;
+using Baton.Storage.Wal.Manifests;
 
 namespace Baton.Storage.Wal.Takeover;
 

@@ -4,7 +4,6 @@ using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.JournalReads;
 using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Manifests;
-using Baton.Storage.Wal.Segments;
 using Baton.Storage.Wal.Upkeep;
 
 namespace Baton.Storage.Wal.Takeover;

@@ -21,6 +21,7 @@ internal sealed class JournalUpkeep
 
     private readonly Journal _journal;
     private readonly WalCompatibility _compatibility;
+    private readonly ClientWaits _waits;
     private readonly Func<bool> _isOpening;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -38,6 +39,7 @@ internal sealed class JournalUpkeep
     {
         _journal = journal;
         _compatibility = shared.Compatibility;
+        _waits = shared.Waits;
         _isOpening = isOpening;
         _time = shared.Wal.Time;
         _logger = shared.Wal.Logger;
@@ -80,6 +82,10 @@ internal sealed class JournalUpkeep
             {
                 tick = Task.Delay(Tick, _time, _journal.Stop);
                 _meter = _meter.After(Tick);
+                if (_isOpening())
+                {
+                    _waits.Note();
+                }
             }
 
             if (_journal.NeedsPlan.Reset() || isTick)
@@ -107,7 +113,7 @@ internal sealed class JournalUpkeep
             MemoryBytes = _journal.UnflushedBytes,
             DiskBytes = _compatibility.MayHaveOlderNodes ? 0 : _journal.Spill.BudgetBytes,
             HasDiskRoom = _journal.Spill.HasRoom,
-            ClientsWait = _journal.IsBehind || _isOpening(),
+            ClientsWait = _waits.AreRecent,
             Calls = _meter.Balance,
             Spill = _spill.State,
             Load = _load.State,

@@ -4,7 +4,7 @@ namespace Baton.Storage.Wal.Verification;
 internal sealed class WalTally(WalManifest manifest)
 {
     private readonly List<WalDamage> _damages = [];
-    private readonly int _allSegments = manifest.AllSegments.Count();
+    private readonly int _allSegments = (int)manifest.SegmentCount;
     private long _notListed;
     private long _batches;
     private long _records;

@@ -3,8 +3,10 @@ using System.Runtime.CompilerServices;
 using Baton.Core.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalReads;
+using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Reads;
 using Baton.Storage.Wal.Segments;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Wal.Verification;
 
@@ -36,7 +38,8 @@ public sealed class WalVerifier
         _snapshots = new WalSnapshots(storage, _retry);
         _directory = new DirectoryClient(storage, _retry);
         var journals = new JournalReader(SegmentRouter.ByDirectory(storage, _directory), _retry, _directory);
-        _logs = new WalLogReader(storage, _retry, journals, options, time);
+        var wal = new WalDependencies(storage, _retry, options, time, NullLogger.Instance);
+        _logs = new WalLogReader(storage, _retry, journals, new PageReader(wal, new PageRebuild(wal, writes: false)), options, time);
     }
 
     /// <summary>The channels that have a log, in order.</summary>
@@ -138,7 +141,17 @@ public sealed class WalVerifier
         return ScanAsync(manifest, fromLsn, throughLsn, slots: null, cancellationToken);
     }
 
-    private IAsyncEnumerable<WalScanned> ScanAsync(
+    private async IAsyncEnumerable<WalScanned> ScanAsync(
+        WalManifest manifest, long fromLsn, long throughLsn, SemaphoreSlim? slots, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var unfolded = await _logs.Pages.UnfoldAsync(manifest, new(fromLsn, throughLsn) { NeedsIndexes = false }, ct).ConfigureAwait(false);
+        await foreach (var scanned in ScanUnfoldedAsync(unfolded, fromLsn, throughLsn, slots, ct).ConfigureAwait(false))
+        {
+            yield return scanned;
+        }
+    }
+
+    private IAsyncEnumerable<WalScanned> ScanUnfoldedAsync(
         WalManifest manifest, long fromLsn, long throughLsn, SemaphoreSlim? slots, CancellationToken cancellationToken)
     {
         var uncompacted = ScanSegmentsAsync(manifest, fromLsn, throughLsn, cancellationToken);
@@ -249,14 +262,13 @@ public sealed class WalVerifier
     private async Task<bool> IsDroppedAsync(string channel, WalSegment segment, CancellationToken cancellationToken)
     {
         var now = await ReadManifestAsync(channel, cancellationToken).ConfigureAwait(false);
-        if (segment.Pass > 0)
+        if (now is null || await _logs.Pages.ListsAsync(now, segment, cancellationToken).ConfigureAwait(false))
         {
-            return now?.AllSegments.Contains(segment) == false;
+            return false;
         }
 
-        return now is not null
-            && !now.Segments.Any(s => s.FirstLsn == segment.FirstLsn && s.Term == segment.Term)
-            && (now.FirstLsn > segment.FirstLsn || (!segment.Sealed && now.Segments.Any(s => s.FirstLsn == segment.FirstLsn && s.Term > segment.Term)));
+        return segment.Pass > 0 || now.FirstLsn > segment.FirstLsn
+            || (!segment.Sealed && now.Segments.Any(s => s.FirstLsn == segment.FirstLsn && s.Term > segment.Term));
     }
 
     private async IAsyncEnumerable<WalDamage> VerifySnapshotsAsync(WalManifest manifest, [EnumeratorCancellation] CancellationToken cancellationToken)

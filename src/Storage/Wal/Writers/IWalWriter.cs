@@ -80,6 +80,9 @@ public interface IWalWriter : ILedLog, IAsyncDisposable
     /// <exception cref="ObjectDisposedException">The writer was closed.</exception>
     public Task RollAsync();
 
+    /// <summary>The channel's own segments, if they are open at this term.</summary>
+    internal SegmentLog? Segments { get; }
+
     /// <summary>The channel's own segments, once they are listed.</summary>
     /// <param name="isWhole">They must have everything that is durable now. That may cost a flush.</param>
     /// <param name="ct">Ends the wait.</param>

@@ -70,6 +70,15 @@ internal sealed partial class SegmentLog
         }
     }
 
+    /// <summary>Takes a revision that paging has written, which saves the next change a conflict.</summary>
+    public void Follow(VersionedManifest now)
+    {
+        if (now.Manifest.OpenId == Manifest.OpenId)
+        {
+            Hold(now);
+        }
+    }
+
     // A roll may have written a newer one meanwhile. Holding an older one would only cost a conflict,
     // since every change starts anew from what is there.
     private void Hold(VersionedManifest now)

@@ -1,6 +1,7 @@
 using Baton.Core.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Manifests;
+using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Reads;
 using Baton.Storage.Wal.Segments;
 
@@ -14,6 +15,7 @@ internal sealed class WalHistoryKeeper(
     WalLogReader reader,
     WalSnapshots snapshots,
     WalSweep sweep,
+    PageWriter pages,
     WalOptions options,
     TimeProvider time)
 {
@@ -24,7 +26,10 @@ internal sealed class WalHistoryKeeper(
         // An earlier pass may have been listed although its writer was never told so.
         var now = await fence.ReadHeldAsync(held, cancellationToken).ConfigureAwait(false);
         hold(now);
-        return new WalCompaction(storage, retry, fence, now, pass, hold, time);
+        var unfolded = await reader.Pages.UnfoldAsync(now.Manifest, new(List: SegmentList.Compacted), cancellationToken)
+            .ConfigureAwait(false);
+        var from = now.Manifest with { Compacted = unfolded.Compacted };
+        return new WalCompaction(storage, retry, fence, now, pass, hold, time) { From = from, Pages = pages };
     }
 
     /// <summary>Writes a snapshot, lists it, and deletes those that it puts out.</summary>
@@ -46,7 +51,7 @@ internal sealed class WalHistoryKeeper(
         return change.Now;
     }
 
-    /// <summary>Drops the segments that may go from the manifest, and then deletes them.</summary>
+    /// <summary>Drops the segments that may go from the manifest, up to the end of a page, and then deletes them.</summary>
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer; what the manifest has dropped and is not deleted is litter.</exception>
     public async Task<(WalTrim Trim, VersionedManifest Now)> TrimAsync(
@@ -56,21 +61,23 @@ internal sealed class WalHistoryKeeper(
 
         // Others release pins, which the holder's own copy does not show: by that alone it would see no reason to write.
         var there = await fence.ReadHeldAsync(held.Manifest, cancellationToken).ConfigureAwait(false);
-        var trimmed = WalRetention.Trim(there.Manifest, neededFromLsn, limits, now, heldFromLsn);
+        var paged = await OldestPages.ReadAsync(reader.Pages, there.Manifest, cancellationToken).ConfigureAwait(false);
+        var trimmed = Trim(there.Manifest);
         if (trimmed.FirstLsn > there.Manifest.FirstLsn)
         {
             await CopyOnlySnapshotAsync(trimmed, cancellationToken).ConfigureAwait(false);
         }
 
         var lastGone = await LastGoneAsync(there.Manifest, trimmed, cancellationToken).ConfigureAwait(false);
-        var change = await fence.ChangeAsync(
-            there,
-            manifest => WithLastGone(WalRetention.Trim(manifest, neededFromLsn, limits, now, heldFromLsn), lastGone),
-            cancellationToken).ConfigureAwait(false);
-        await sweep.DeleteDroppedAsync(change, cancellationToken).ConfigureAwait(false);
+        var change = await fence.ChangeAsync(there, manifest => WithLastGone(Trim(manifest), lastGone), cancellationToken)
+            .ConfigureAwait(false);
+        await sweep.DeleteDroppedAsync(change, cancellationToken, paged).ConfigureAwait(false);
         var firstLsn = change.Now.Manifest.FirstLsn;
-        var gone = change.From.Segments.Where(s => s.FirstLsn < firstLsn).ToList();
+        var gone = change.From.Segments.Concat(paged.DroppedBy(change.Now.Manifest, SegmentList.Written))
+            .Where(s => s.Page is null && s.FirstLsn < firstLsn).ToList();
         return (new WalTrim(gone.Count, gone.Sum(s => s.LengthBytes ?? 0), firstLsn), change.Now);
+
+        WalManifest Trim(WalManifest manifest) => paged.Trim(manifest, m => WalRetention.Trim(m, neededFromLsn, limits, now, heldFromLsn));
     }
 
     /// <summary>Drops the snapshots below <paramref name="lsn"/>, once the newest, which is not below it, has been read back.</summary>

@@ -101,6 +101,8 @@ public sealed class WalWriter : IWalWriter
     /// <inheritdoc cref="SegmentLog.Listed"/>
     internal Task Listed => _log.Listed;
 
+    SegmentLog IWalWriter.Segments => _log;
+
     /// <summary>Does nothing: outside a journal, partitions are not paced.</summary>
     public void Hurry()
     {

@@ -2,13 +2,15 @@ using System.Diagnostics.Metrics;
 using Baton.Core.Cluster;
 using Baton.Core.Wal;
 using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Pages;
+using Baton.Storage.Wal.Segments;
 using Microsoft.Extensions.Logging;
 
-namespace Baton.Storage.Wal.Segments;
+namespace Baton.Storage.Wal.Manifests;
 
 /// <summary>Step 4 of <c>WalFence</c>: rebuilds the state that a log stands for, from its newest usable snapshot and the records behind that, and finds the log's end.</summary>
 internal sealed class WalRecovery(
-    IWalStorage storage, WalRetry retry, WalSegmentIndex index, WalSnapshots snapshots, int rangeBytes, ILogger logger)
+    IWalStorage storage, WalRetry retry, WalSegmentIndex index, WalSnapshots snapshots, PageReader pages, int rangeBytes, ILogger logger)
 {
     private static readonly Meter Meter = new("Baton.Storage");
     private static readonly Counter<long> Refused = Meter.CreateCounter<long>(
@@ -47,13 +49,15 @@ internal sealed class WalRecovery(
             var likely = !restores ? next
                 : replay.OnSnapshot is not null && manifest.Snapshots is [.., var newest] ? newest.Lsn + 1
                 : manifest.FirstLsn;
+            var segments = await SegmentsFromAsync(manifest, likely, cancellationToken).ConfigureAwait(false);
             var ahead = new WalSegmentsAhead(
                 manifest.RecentPlaces is null ? SegmentsAhead : RangesAhead,
-                manifest.Segments.Where(s => s == manifest.Tail || s.LastLsn >= likely).SelectMany(s => ReadersOf(manifest, s, likely)));
+                segments.SelectMany(s => ReadersOf(manifest, s, likely)));
             await using var closing = ahead.ConfigureAwait(false);
             restored = restores ? await RestoreAsync(manifest, replay, damaged, cancellationToken).ConfigureAwait(false) : null;
             next = restores ? restored?.Lsn + 1 ?? manifest.FirstLsn : next;
-            foreach (var segment in manifest.Segments.Where(s => s == manifest.Tail || s.LastLsn >= next))
+            segments = next == likely ? segments : await SegmentsFromAsync(manifest, next, cancellationToken).ConfigureAwait(false);
+            foreach (var segment in segments)
             {
                 var readers = ReadersOf(manifest, segment, next).Select(unstarted => next == likely ? ahead.Next() : unstarted);
                 var read = await ReadAsync(manifest, segment, readers, next, replay.OnRecord, cancellationToken).ConfigureAwait(false);
@@ -76,6 +80,20 @@ internal sealed class WalRecovery(
             ? "the log ends before the last LSN already read from it"
             : $"snapshot '{restored.BlobName(manifest.Channel)}' is ahead of the log";
         throw Damaged(manifest, tail, end, next - 1, problem);
+    }
+
+    /// <summary>The tail, and the sealed segments that have this LSN or a later one.</summary>
+    private async Task<List<WalSegment>> SegmentsFromAsync(WalManifest manifest, long lsn, CancellationToken ct)
+    {
+        if (SegmentList.Written.RootOf(manifest) is { } root && root.LastLsn >= lsn)
+        {
+            // A later revision has the same segments in other pages, unless it has trimmed them.
+            var unfolded = await pages.UnfoldAsync(manifest, new(lsn, List: SegmentList.Written), ct).ConfigureAwait(false);
+            manifest = SegmentList.Written.Replace(manifest, 1, unfolded.Segments.TakeWhile(s => s.LastLsn <= root.LastLsn));
+            ThrowIfGap(manifest);
+        }
+
+        return [.. manifest.Segments.Where(s => s == manifest.Tail || s.LastLsn >= lsn)];
     }
 
     private async Task<WalSnapshotEntry?> RestoreAsync(WalManifest manifest, WalReplay replay, List<WalSnapshotEntry> damaged, CancellationToken cancellationToken)
