@@ -65,7 +65,8 @@ public sealed record JournalBudget(long MemoryBytes, long MaxSpilledBytes, long 
     public bool Admits(long usedBytes, long channelBytes) => usedBytes < MemoryBytes && channelBytes < ChannelBytes;
 
     /// <summary>The disk space to use. None where so little would not make flushes larger than the memory alone does.</summary>
-    public long DiskBytes(long offeredBytes) => Math.Min(MaxSpilledBytes, offeredBytes) is var bytes && bytes / 4 >= MemoryBytes ? bytes : 0;
+    public long DiskBytes(long offeredBytes) =>
+        Math.Min(MaxSpilledBytes, offeredBytes) is var bytes && bytes / 4 >= MemoryBytes ? bytes : 0;
 
     /// <summary>
     /// A quiet channel keeps all that the others have written since, in the journal and on the disk, so it is due after this much. The

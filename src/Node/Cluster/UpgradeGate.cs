@@ -7,8 +7,8 @@ using Microsoft.Extensions.Options;
 namespace Baton.Node.Cluster;
 
 /// <summary>
-/// Clears <see cref="WalCompatibility.MayHaveOlderNodes"/> once the cluster's feature level allows it, and logs which node it waits for. It acts
-/// only in low-latency mode or after a spill: until then the flag also keeps the journal short, which a successor must read.
+/// Clears <see cref="WalCompatibility.MayHaveOlderNodes"/> once the cluster's feature level allows it, and logs which node it waits for. It
+/// acts only in low-latency mode or after a spill: until then the flag also keeps the journal short, which a successor must read.
 /// </summary>
 internal sealed partial class UpgradeGate(
     WalCompatibility compatibility,

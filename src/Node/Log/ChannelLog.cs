@@ -53,8 +53,8 @@ internal sealed partial class ChannelLog : IWalBatchObserver, IAsyncDisposable
         Term = storage.Term;
         Machine = machine;
         Storage = storage;
-        Index = new ChannelTimeIndex(
-            index, storage, dependencies.Store.Pages, (from, through, ct) => dependencies.Store.ReadCompactedAsync(Name, from, through, ct));
+        var store = dependencies.Store;
+        Index = new ChannelTimeIndex(index, storage, store.Pages, (from, through, ct) => store.ReadCompactedAsync(Name, from, through, ct));
         _dependencies = dependencies;
         _termCheck = new TermCheck(Name, dependencies.Store, dependencies.Time);
         _publishedLsn = _lastBatchLsn = storage.LastDurableLsn;

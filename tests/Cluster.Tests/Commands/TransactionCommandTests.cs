@@ -172,7 +172,7 @@ public sealed class TransactionCommandTests
 
         await cluster.ExpectAsync("switchover b --yes -c a");
 
-        await cluster.ExpectAsync("status -c b", 1, "Up to 6 messages");
+        await cluster.ExpectEventuallyAsync("status -c b", 1, "Up to 6 messages");
         await cluster.ExpectAsync($"transactions abort {Job} --yes -c b", 0, "fenced its producer");
         await cluster.ExpectEventuallyAsync("transactions -c a", 0, "No open transaction.");
     });

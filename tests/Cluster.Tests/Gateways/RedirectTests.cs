@@ -111,6 +111,9 @@ public sealed class RedirectTests
             await superseding;
 
             Assert.Equal(KafkaError.NotLeaderOrFollower, await held);
+
+            // The leader may have heard of the promotion a heartbeat before the gateway.
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
             var grow = new CreatePartitionsRequest([new("new", 2, null)], 10_000, false);
             Assert.Equal([KafkaError.NotController], await client.ErrorsAsync(grow));
             await Assert.ThrowsAsync<IOException>(() => client.MetadataAsync("new"));

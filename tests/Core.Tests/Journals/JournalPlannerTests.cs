@@ -4,7 +4,8 @@ namespace Baton.Core.Tests.Journals;
 
 public sealed class JournalPlannerTests
 {
-    private static readonly JournalBudget Budget = new(MemoryBytes: 1_600, MaxSpilledBytes: 64_000, BlockBytes: 100, TimeSpan.FromMinutes(10));
+    private static readonly JournalBudget Budget =
+        new(MemoryBytes: 1_600, MaxSpilledBytes: 64_000, BlockBytes: 100, TimeSpan.FromMinutes(10));
     private static readonly WriterView Young = new() { Bytes = 10, MemoryBytes = 10, Age = TimeSpan.FromMinutes(1) };
 
     private static readonly Dictionary<string, WriterView> Channels = new(StringComparer.Ordinal)

@@ -20,7 +20,8 @@ internal sealed class WalRetry(WalOptions options, TimeProvider time, Random? ra
 
     private static readonly ResiliencePropertyKey<long> Began = new(nameof(Began));
     private static readonly Meter Meter = new("Baton.Storage");
-    private static readonly Counter<long> Retries = Meter.CreateCounter<long>("baton_wal_storage_retries_total", description: "Storage calls of the log that were sent again");
+    private static readonly Counter<long> Retries =
+        Meter.CreateCounter<long>("baton_wal_storage_retries_total", description: "Storage calls of the log that were sent again");
 
     private readonly ResiliencePipeline _pipeline = RetryPipeline.Create(
         new ExponentialBackoff(options.RetryDelayMs, options.RetryMaxDelayMs, Jitter),

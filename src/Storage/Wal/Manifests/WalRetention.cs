@@ -1,9 +1,13 @@
 namespace Baton.Storage.Wal.Manifests;
 
-/// <summary>Which segments may go. A pure function of the manifest, so that it is worked out anew when the manifest has changed under the trim.</summary>
+/// <summary>
+/// Which segments may go. A pure function of the manifest, so that it is worked out anew when the manifest has changed under the trim.
+/// </summary>
 internal static class WalRetention
 {
-    /// <summary><paramref name="manifest"/> without the segments that may go and the pins whose time is over; itself when there is neither.</summary>
+    /// <summary>
+    /// <paramref name="manifest"/> without the segments that may go and the pins whose time is over; itself when there is neither.
+    /// </summary>
     /// <param name="manifest">The manifest.</param>
     /// <param name="neededFromLsn">The lowest LSN that a consumer still needs.</param>
     /// <param name="options">Age and size to which history is kept; null where only what was given up may go.</param>

@@ -124,9 +124,10 @@ public sealed class LogRewrite
         };
     }
 
-    internal static JournalDirectory NotOvertaken(JournalDirectory directory, WalManifest held) => directory.TermOf(held.Channel) < held.Term
-        ? directory
-        : throw new WalFencedException(held.Channel, held.Term, "it was handed over to a later term");
+    internal static JournalDirectory NotOvertaken(JournalDirectory directory, WalManifest held) =>
+        directory.TermOf(held.Channel) < held.Term
+            ? directory
+            : throw new WalFencedException(held.Channel, held.Term, "it was handed over to a later term");
 
     private IEnumerable<WalSegment> Segments(bool isCompacted) => Remains.Parts.Where(part => part.IsCompacted == isCompacted)
         .SelectMany(part => _written.Where(w => w.Part == part)

@@ -4,8 +4,9 @@ namespace Baton.Storage.Wal.Segments;
 
 /// <summary>The end of one append blob, to which one writer appends blocks, each exactly once.</summary>
 /// <remarks>
-/// Every call says where the blob must end. Is an answer lost, the same call is sent again: whichever copy comes first is taken and moves the end, so that all
-/// others are refused, even one that was delayed on its way. A refusal is therefore no verdict yet: the bytes at the expected place decide. They are compared whole.
+/// Every call says where the blob must end. Is an answer lost, the same call is sent again: whichever copy comes first is taken and moves
+/// the end, so that all others are refused, even one that was delayed on its way. A refusal is therefore no verdict yet: the bytes at the
+/// expected place decide. They are compared whole.
 /// </remarks>
 internal sealed class WalBlobAppender(IAppendBlobs blobs, WalRetry retry, string blob)
 {
@@ -65,7 +66,8 @@ internal sealed class WalBlobAppender(IAppendBlobs blobs, WalRetry retry, string
         if (outcome == AppendOutcome.Missing && calls > 1)
         {
             // A later opener has deleted it, with or without the block in its history.
-            throw new WalFaultedException($"Blob '{blob}' was deleted while a block was appended to it.", new WalBlobMissingException(blob));
+            throw new WalFaultedException(
+                $"Blob '{blob}' was deleted while a block was appended to it.", new WalBlobMissingException(blob));
         }
 
         var wasStored = outcome is AppendOutcome.PositionMoved or AppendOutcome.Sealed

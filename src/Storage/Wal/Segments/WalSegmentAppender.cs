@@ -3,7 +3,10 @@ using Baton.Storage.Wal.JournalFormats;
 
 namespace Baton.Storage.Wal.Segments;
 
-/// <summary>The end of one segment, to which its writer appends batches, each exactly once: a block names its LSNs and carries a CRC, and no two writers share a segment.</summary>
+/// <summary>
+/// The end of one segment, to which its writer appends batches, each exactly once: a block names its LSNs and carries a CRC, and no two
+/// writers share a segment.
+/// </summary>
 internal sealed class WalSegmentAppender(IWalStorage storage, WalRetry retry, string channel, WalSegment segment)
 {
     /// <summary>The service allows 50,000, and no block takes 20.</summary>

@@ -117,7 +117,10 @@ public sealed class WalStore
         }
     }
 
-    /// <summary>Takes a channel over: whoever wrote to it before can append no more, and the newest usable snapshot and every record behind it are handed on in order.</summary>
+    /// <summary>
+    /// Takes a channel over: whoever wrote to it before can append no more, and the newest usable snapshot and every record behind it are
+    /// handed on in order.
+    /// </summary>
     /// <param name="channel">The channel.</param>
     /// <param name="term">The term; must be above the channel's present one.</param>
     /// <param name="owner">Who opens, for people to read.</param>
@@ -129,13 +132,17 @@ public sealed class WalStore
     /// </returns>
     /// <exception cref="WalTermRefusedException">The channel's term is not below <paramref name="term"/>.</exception>
     /// <exception cref="WalFencedException">Another opener came in between.</exception>
-    /// <exception cref="WalDamagedException">The log cannot be read to its end, or its beginning is deleted and no snapshot can be used.</exception>
+    /// <exception cref="WalDamagedException">
+    /// The log cannot be read to its end, or its beginning is deleted and no snapshot can be used.
+    /// </exception>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
     /// <exception cref="WalJournalledException">Only a journal can open it. Nothing was changed or replayed.</exception>
     public Task<WalWriter> OpenAsync(string channel, long term, string owner, WalReplay? replay, CancellationToken cancellationToken) =>
         _segments.OpenAsync(channel, term, owner, Ids.NewGuid().ToString("N"), replay, cancellationToken);
 
-    /// <summary>Records in order, checked, from <paramref name="fromLsn"/> to <paramref name="throughLsn"/> or to the present end of the log.</summary>
+    /// <summary>
+    /// Records in order, checked, from <paramref name="fromLsn"/> to <paramref name="throughLsn"/> or to the present end of the log.
+    /// </summary>
     /// <exception cref="WalTrimmedException"><paramref name="fromLsn"/> is below the retained history.</exception>
     /// <exception cref="WalDamagedException">A record in the range cannot be read; those before it have been given.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
@@ -165,12 +172,16 @@ public sealed class WalStore
         return _reader.PositionAsync(channel, lsn, cancellationToken);
     }
 
-    /// <summary>Batches in order, checked, from the one that holds <paramref name="fromLsn"/> to the one that holds <paramref name="throughLsn"/>, or to the present end of the log.</summary>
+    /// <summary>
+    /// Batches in order, checked, from the one that holds <paramref name="fromLsn"/> to the one that holds <paramref name="throughLsn"/>,
+    /// or to the present end of the log.
+    /// </summary>
     /// <remarks>For who keeps the bytes as they are: lengths and CRCs are checked, records are not looked at.</remarks>
     /// <exception cref="WalTrimmedException"><paramref name="fromLsn"/> is below the retained history.</exception>
     /// <exception cref="WalDamagedException">A batch in the range cannot be read; those before it have been given.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
-    public IAsyncEnumerable<WalRawBatch> ReadBatchesAsync(string channel, long fromLsn, long throughLsn, CancellationToken cancellationToken)
+    public IAsyncEnumerable<WalRawBatch> ReadBatchesAsync(
+        string channel, long fromLsn, long throughLsn, CancellationToken cancellationToken)
     {
         ChannelName.Check(channel);
         ArgumentOutOfRangeException.ThrowIfLessThan(fromLsn, 1);
@@ -232,9 +243,14 @@ public sealed class WalStore
     public async Task<Func<string, long>> ReadJournalledTermsAsync(CancellationToken cancellationToken) =>
         (await Directory.ReadAsync(cancellationToken).ConfigureAwait(false)).TermOf;
 
-    /// <summary>Hands on the newest usable snapshot and every record behind it, as an opening does, and takes nothing over: for those who keep the state beside the channel's leader.</summary>
+    /// <summary>
+    /// Hands on the newest usable snapshot and every record behind it, as an opening does, and takes nothing over: for those who keep the
+    /// state beside the channel's leader.
+    /// </summary>
     /// <returns>The last LSN handed on; null when the channel was never opened.</returns>
-    /// <exception cref="WalDamagedException">The log cannot be read to its end; or it was shortened meanwhile, and can be when it is read anew, into a new state.</exception>
+    /// <exception cref="WalDamagedException">
+    /// The log cannot be read to its end; or it was shortened meanwhile, and can be when it is read anew, into a new state.
+    /// </exception>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
     public async Task<long?> ReplayAsync(string channel, WalReplay replay, CancellationToken cancellationToken)
     {
@@ -252,9 +268,14 @@ public sealed class WalStore
     /// <summary>The last LSN that the newest snapshot covers of those that verify, or null when none does.</summary>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
     public async Task<long?> FindSnapshotAsync(string channel, CancellationToken cancellationToken) =>
-        await ReadManifestAsync(channel, cancellationToken).ConfigureAwait(false) is { } manifest ? await _recovery.FindSnapshotAsync(manifest, cancellationToken).ConfigureAwait(false) : null;
+        await ReadManifestAsync(channel, cancellationToken).ConfigureAwait(false) is { } manifest
+            ? await _recovery.FindSnapshotAsync(manifest, cancellationToken).ConfigureAwait(false)
+            : null;
 
-    /// <summary>Keeps the log from <paramref name="fromLsn"/> on from being deleted, for a reader that is not a consumer. The same id again replaces the pin.</summary>
+    /// <summary>
+    /// Keeps the log from <paramref name="fromLsn"/> on from being deleted, for a reader that is not a consumer. The same id again replaces
+    /// the pin.
+    /// </summary>
     /// <param name="channel">The channel.</param>
     /// <param name="pinId">Whose it is, at most 128 characters.</param>
     /// <param name="fromLsn">The first LSN to keep.</param>
@@ -280,7 +301,8 @@ public sealed class WalStore
 
         var now = Wal.Time.GetUtcNow();
         var pin = new WalPin(pinId, fromLsn, now + duration);
-        var change = await _fence.ChangeOfAnybodyAsync(channel, manifest => WalPins.Add(manifest, pin, now), cancellationToken).ConfigureAwait(false)
+        var change = await _fence.ChangeOfAnybodyAsync(channel, manifest => WalPins.Add(manifest, pin, now), cancellationToken)
+            .ConfigureAwait(false)
             ?? throw new InvalidOperationException($"Channel '{channel}' was never opened: there is nothing to pin.");
         _reader.Note(change.Now.Manifest);
     }
@@ -291,13 +313,16 @@ public sealed class WalStore
     {
         ChannelName.Check(channel);
         CheckPinId(pinId);
-        if (await _fence.ChangeOfAnybodyAsync(channel, manifest => WalPins.Remove(manifest, pinId), cancellationToken).ConfigureAwait(false) is { } change)
+        if (await _fence.ChangeOfAnybodyAsync(
+            channel, manifest => WalPins.Remove(manifest, pinId), cancellationToken).ConfigureAwait(false) is { } change)
         {
             _reader.Note(change.Now.Manifest);
         }
     }
 
-    /// <summary>Deletes what openers, writers and trims that were cut short have left behind. Safe beside all of them. Returns how many blobs went.</summary>
+    /// <summary>
+    /// Deletes what openers, writers and trims that were cut short have left behind. Safe beside all of them. Returns how many blobs went.
+    /// </summary>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
     public Task<int> SweepAsync(string channel, CancellationToken cancellationToken)
     {

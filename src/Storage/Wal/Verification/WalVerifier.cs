@@ -44,12 +44,14 @@ public sealed class WalVerifier
 
     /// <summary>The channels that have a log, in order.</summary>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
-    public Task<IReadOnlyList<string>> ListChannelsAsync(CancellationToken cancellationToken) => _retry.RunAsync("list the channels", _storage.ListChannelsAsync, cancellationToken);
+    public Task<IReadOnlyList<string>> ListChannelsAsync(CancellationToken cancellationToken) =>
+        _retry.RunAsync("list the channels", _storage.ListChannelsAsync, cancellationToken);
 
     /// <summary>The channel's manifest, or null when it has no log.</summary>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
     public async Task<WalManifest?> ReadManifestAsync(string channel, CancellationToken cancellationToken) =>
-        (await _retry.RunAsync("read the manifest", token => _storage.ReadManifestAsync(channel, token), cancellationToken).ConfigureAwait(false))?.Manifest;
+        (await _retry.RunAsync(
+            "read the manifest", token => _storage.ReadManifestAsync(channel, token), cancellationToken).ConfigureAwait(false))?.Manifest;
 
     /// <summary>
     /// Reads the journalled ends of these logs in one pass, for the scans that follow. Those must use the manifests that this returns,
@@ -107,7 +109,8 @@ public sealed class WalVerifier
     /// <param name="progress">Is told after each batch; null to tell nobody.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
-    public async Task<WalVerification> VerifyAsync(WalManifest manifest, Action<WalVerifyProgress>? progress, CancellationToken cancellationToken)
+    public async Task<WalVerification> VerifyAsync(
+        WalManifest manifest, Action<WalVerifyProgress>? progress, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(manifest);
         var tally = new WalTally(manifest);
@@ -133,7 +136,10 @@ public sealed class WalVerifier
         return tally.Result;
     }
 
-    /// <summary>Batches and damages that have to do with LSNs from <paramref name="fromLsn"/> to <paramref name="throughLsn"/>, in the order of the log. Batches are whole: the first and the last may reach outside.</summary>
+    /// <summary>
+    /// Batches and damages that have to do with LSNs from <paramref name="fromLsn"/> to <paramref name="throughLsn"/>, in the order of the
+    /// log. Batches are whole: the first and the last may reach outside.
+    /// </summary>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
     public IAsyncEnumerable<WalScanned> ScanAsync(WalManifest manifest, long fromLsn, long throughLsn, CancellationToken cancellationToken)
     {
@@ -254,11 +260,14 @@ public sealed class WalVerifier
 
     private static bool Concerns(WalScanned scanned, long fromLsn, long throughLsn)
     {
-        var last = scanned.Batch?.LastLsn ?? (scanned.Damage is { FirstMissingLsn: not null } missing ? missing.LastMissingLsn ?? long.MaxValue : scanned.Lsn);
+        var last = scanned.Batch?.LastLsn ?? (scanned.Damage is { FirstMissingLsn: not null } missing
+            ? missing.LastMissingLsn ?? long.MaxValue
+            : scanned.Lsn);
         return scanned.Lsn <= throughLsn && last >= fromLsn;
     }
 
-    // Retention may delete a segment while this reads, and a takeover drops an open one without records: then the manifest no longer has it, and nothing is wrong.
+    // Retention may delete a segment while this reads, and a takeover drops an open one without records: then the manifest no longer has
+    // it, and nothing is wrong.
     private async Task<bool> IsDroppedAsync(string channel, WalSegment segment, CancellationToken cancellationToken)
     {
         var now = await ReadManifestAsync(channel, cancellationToken).ConfigureAwait(false);
@@ -271,7 +280,8 @@ public sealed class WalVerifier
             || (!segment.Sealed && now.Segments.Any(s => s.FirstLsn == segment.FirstLsn && s.Term > segment.Term));
     }
 
-    private async IAsyncEnumerable<WalDamage> VerifySnapshotsAsync(WalManifest manifest, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<WalDamage> VerifySnapshotsAsync(
+        WalManifest manifest, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         foreach (var snapshot in manifest.Snapshots)
         {
@@ -284,12 +294,14 @@ public sealed class WalVerifier
             var now = await ReadManifestAsync(manifest.Channel, cancellationToken).ConfigureAwait(false);
             if (now is not null && now.Snapshots.Contains(snapshot))
             {
-                yield return new WalDamage(WalDamageKind.Snapshot, manifest.Channel, snapshot.BlobName(manifest.Channel), problem.Offset, null, null, problem.Text);
+                var blob = snapshot.BlobName(manifest.Channel);
+                yield return new WalDamage(WalDamageKind.Snapshot, manifest.Channel, blob, problem.Offset, null, null, problem.Text);
             }
         }
     }
 
-    private async Task<(long Offset, string Text)?> ProblemAsync(string channel, WalSnapshotEntry snapshot, CancellationToken cancellationToken)
+    private async Task<(long Offset, string Text)?> ProblemAsync(
+        string channel, WalSnapshotEntry snapshot, CancellationToken cancellationToken)
     {
         try
         {

@@ -7,7 +7,9 @@ using Baton.Storage.Wal.Segments;
 
 namespace Baton.Storage.Wal.Writers;
 
-/// <summary>A holder's changes to its channel's retained history: snapshots that come in, and what goes when it is not needed any more.</summary>
+/// <summary>
+/// A holder's changes to its channel's retained history: snapshots that come in, and what goes when it is not needed any more.
+/// </summary>
 internal sealed class WalHistoryKeeper(
     IWalStorage storage,
     WalRetry retry,
@@ -40,7 +42,8 @@ internal sealed class WalHistoryKeeper(
     /// <param name="cancellationToken">Gives up, as a crash would: what was written is litter unless it is listed already.</param>
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
-    public async Task<VersionedManifest> SnapshotAsync(VersionedManifest held, long lsn, WalSegmentPlace next, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
+    public async Task<VersionedManifest> SnapshotAsync(
+        VersionedManifest held, long lsn, WalSegmentPlace next, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
     {
         var (channel, term) = (held.Manifest.Channel, held.Manifest.Term);
         var lengthBytes = await snapshots.WriteAsync(channel, term, lsn, content, cancellationToken).ConfigureAwait(false);
@@ -53,7 +56,9 @@ internal sealed class WalHistoryKeeper(
 
     /// <summary>Drops the segments that may go from the manifest, up to the end of a page, and then deletes them.</summary>
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
-    /// <exception cref="WalFaultedException">The storage did not answer; what the manifest has dropped and is not deleted is litter.</exception>
+    /// <exception cref="WalFaultedException">
+    /// The storage did not answer; what the manifest has dropped and is not deleted is litter.
+    /// </exception>
     public async Task<(WalTrim Trim, VersionedManifest Now)> TrimAsync(
         VersionedManifest held, long neededFromLsn, long heldFromLsn, bool byAgeAndSize, CancellationToken cancellationToken)
     {
@@ -132,5 +137,7 @@ internal sealed class WalHistoryKeeper(
         lastGone?.Lsn == manifest.FirstLsn - 1 && manifest.LastGone != lastGone ? manifest with { LastGone = lastGone } : manifest;
 
     private WalManifest List(WalManifest manifest, WalSnapshotEntry entry) =>
-        manifest.SnapshotLsn >= entry.Lsn ? manifest : manifest with { Snapshots = [.. manifest.Snapshots.Append(entry).TakeLast(options.SnapshotsKept)] };
+        manifest.SnapshotLsn >= entry.Lsn
+            ? manifest
+            : manifest with { Snapshots = [.. manifest.Snapshots.Append(entry).TakeLast(options.SnapshotsKept)] };
 }

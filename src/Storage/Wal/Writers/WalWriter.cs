@@ -11,7 +11,8 @@ namespace Baton.Storage.Wal.Writers;
 
 /// <summary>A writer whose appends are durable in the channel's own segments. The metadata log has one.</summary>
 /// <remarks>
-/// Group commit: one call is in flight, what comes meanwhile goes with the next one. A lone append pays one round trip, a thousand at once share one.
+/// Group commit: one call is in flight, what comes meanwhile goes with the next one. A lone append pays one round trip, a thousand at once
+/// share one.
 /// </remarks>
 public sealed class WalWriter : IWalWriter
 {
@@ -169,7 +170,10 @@ public sealed class WalWriter : IWalWriter
     /// <inheritdoc/>
     public ValueTask WaitForRoomAsync(CancellationToken cancellationToken) => _queue.WaitForRoomAsync(cancellationToken);
 
-    /// <summary>Takes no more appends, writes what is queued within <see cref="WalOptions.CloseTimeoutMs"/>, and ends. The channel stays claimed until another opens it.</summary>
+    /// <summary>
+    /// Takes no more appends, writes what is queued within <see cref="WalOptions.CloseTimeoutMs"/>, and ends. The channel stays claimed
+    /// until another opens it.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         Close(() => new ObjectDisposedException(nameof(WalWriter)));
@@ -219,7 +223,8 @@ public sealed class WalWriter : IWalWriter
     }
 
     // Owned by the writer: it never fails, and what it meets ends the writer.
-    private void StartWriting() => ThreadPool.UnsafeQueueUserWorkItem(static writer => _ = writer.WriteQueuedAsync(), this, preferLocal: false);
+    private void StartWriting() =>
+        ThreadPool.UnsafeQueueUserWorkItem(static writer => _ = writer.WriteQueuedAsync(), this, preferLocal: false);
 
     private async Task WriteQueuedAsync()
     {

@@ -40,6 +40,8 @@ public sealed class GatewayStatusTests
     [Fact]
     public Task The_service_check_adds_the_gateways_jobs_with_causes_and_its_health_has_them_without() => RunAsync(nodes: 1, async s =>
     {
+        // A heartbeat must have reported the new channel open.
+        await s.Cluster.Operator.InsistAsync("status");
         await FailJobAsync(s.Leader, "upgrade-gate");
         await FailJobAsync(s.Gateway, "node-pings");
 
