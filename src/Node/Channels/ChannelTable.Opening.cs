@@ -119,11 +119,12 @@ internal sealed partial class ChannelTable
         }
     }
 
-    /// <summary>Lets the openings in flight go first, for work that grows with the channels and that no client waits for.</summary>
-    public async Task YieldToOpeningsAsync(CancellationToken ct)
+    /// <summary>Lets openings and waiting clients go first, for work that grows with the channels and that no client waits for.</summary>
+    public async Task YieldToClientsAsync(CancellationToken ct)
     {
         await orders.Idle.WaitAsync(MaxYield, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         ct.ThrowIfCancellationRequested();
+        await clientWaits.YieldAsync(ct);
     }
 
     /// <summary>Opens nothing more that was ordered and has not been begun.</summary>

@@ -22,6 +22,7 @@ internal sealed partial class ChannelTable(
     ChannelOpener opener,
     OpenOrders orders,
     TermWaits waits,
+    ClientWaits clientWaits,
     CannotLead cannotLead,
     ICluster cluster,
     NodeMetrics metrics,
@@ -108,6 +109,9 @@ internal sealed partial class ChannelTable(
 
     /// <summary>It has led something since the process began.</summary>
     public bool HasLed => _hasLed;
+
+    /// <summary>Channels are being opened, or writes are being kept waiting.</summary>
+    public bool ClientsWait => orders.UnderWay > 0 || clientWaits.AreRecent;
 
     /// <summary>Openings under way.</summary>
     public int OpeningsUnderWay => orders.UnderWay;

@@ -89,7 +89,7 @@ internal sealed class Coordinators(ChannelTable channels, IServiceProvider servi
     private async Task SyncPlacementAsync(Coordinator coordinator, JobRun run)
     {
         // Gateways follow the route, so no client waits for the new leaders to be in the metadata.
-        await channels.YieldToOpeningsAsync(run.Token);
+        await channels.YieldToClientsAsync(run.Token);
         await coordinator.Placement.RunAsync(run);
     }
 

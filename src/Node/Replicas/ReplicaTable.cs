@@ -40,7 +40,7 @@ internal sealed class ReplicaTable(FollowerLoops loops, ChannelTable channels) :
     public void Follow(IReadOnlyList<Assignment> assignments)
     {
         var assigned = new HashSet<string>(StringComparer.Ordinal);
-        var left = channels.OpeningsUnderWay > 0 ? MaxChangesPerHeartbeat / 5 : MaxChangesPerHeartbeat;
+        var left = channels.ClientsWait ? MaxChangesPerHeartbeat / 5 : MaxChangesPerHeartbeat;
         foreach (var assignment in assignments.Where(a => string.Equals(a.Role, Assignments.Replica, StringComparison.Ordinal)))
         {
             assigned.Add(assignment.Channel);

@@ -27,7 +27,7 @@ internal sealed class StandbyRefresh(
 
     private async Task RunAsync(JobRun run)
     {
-        await channels.YieldToOpeningsAsync(run.Token);
+        await channels.YieldToClientsAsync(run.Token);
         var messages = replicas.Messages;
         if (cluster.Known is not { UsesJournal: true } state || (state.Version, messages) == _refreshed)
         {

@@ -28,7 +28,7 @@ internal sealed class CdcTasks(
     private async Task RunAsync(JobRun run)
     {
         // Otherwise each opening would start a run over all channels.
-        await channels.YieldToOpeningsAsync(run.Token);
+        await channels.YieldToClientsAsync(run.Token);
         if (heard.Now is not { } standing || channels.PChannels() is not { Count: > 0 } held)
         {
             return;

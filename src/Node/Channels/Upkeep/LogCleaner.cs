@@ -51,7 +51,7 @@ internal sealed partial class LogCleaner(
 
     private async Task ScheduleAsync(JobRun run)
     {
-        await channels.YieldToOpeningsAsync(run.Token);
+        await channels.YieldToClientsAsync(run.Token);
         _running = _running.Where(r => !r.Value.IsCompleted).ToDictionary();
         var sinceTxnId = TransactionRecovery.SinceTxnId(metadata.State);
         var idle = channels.Partitions().Where(led => !_running.ContainsKey(led) && CurrentPolicy(led.Name) is not null).ToList();

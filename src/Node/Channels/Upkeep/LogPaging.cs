@@ -21,7 +21,7 @@ internal sealed class LogPaging(ChannelTable channels, ClusterFeatures features)
 
     private async Task RunAsync(JobRun run)
     {
-        await channels.YieldToOpeningsAsync(run.Token);
+        await channels.YieldToClientsAsync(run.Token);
         if (_due.Count == 0)
         {
             // In rounds, so that failing channels hold up no other. The longest go first, since a full row fails its next flush.

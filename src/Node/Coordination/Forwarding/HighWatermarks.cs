@@ -27,7 +27,7 @@ internal sealed class HighWatermarks(
 
     private async Task RunAsync(JobRun run)
     {
-        await channels.YieldToOpeningsAsync(run.Token);
+        await channels.YieldToClientsAsync(run.Token);
         foreach (var some in Moved().Chunk(MetadataLimits.MaxCommandsPerRequest))
         {
             await TellAsync(some, run, run.Token);

@@ -360,9 +360,9 @@ internal sealed partial class Journal : IAsyncDisposable
             .ToDictionary(b => (b.First.Channel, b.First.Term), b => b.First.Outline?.Invoke(b.Second.Body));
         var (written, segment) = await appending.ConfigureAwait(false);
         var elapsed = _wal.Time.GetElapsedTime(beganAt);
-        if (elapsed >= ClientWaits.SlowAppend && block.Writers.Count > 0)
+        if (block.Writers.Count > 0)
         {
-            _waits.Note();
+            _waits.Note(elapsed);
         }
 
         if (written.Count > 0)

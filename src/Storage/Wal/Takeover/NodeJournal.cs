@@ -187,6 +187,7 @@ public sealed class NodeJournal : IAsyncDisposable
 
     private async Task<JournalledWriter> OpenAsync(OpenRequest request)
     {
+        var beganAt = _shared.Wal.Time.GetTimestamp();
         Interlocked.Increment(ref _openings);
         try
         {
@@ -195,6 +196,7 @@ public sealed class NodeJournal : IAsyncDisposable
         }
         finally
         {
+            _shared.Waits.Note(_shared.Wal.Time.GetElapsedTime(beganAt));
             Interlocked.Decrement(ref _openings);
         }
     }
