@@ -3335,6 +3335,7 @@ components:
         compactedLsn: {type: integer, format: int64, description: 'The last compacted LSN; absent if nothing is compacted. Each cluster
             compacts independently, so checksums match only after this LSN.'}
         keys: {type: array, items: {$ref: '#/components/schemas/KeyChecksum'}, description: 'With `keys=true`: the committed messages.'}
+        isPartial: {type: boolean, description: The cluster was attached without the records below its start.}
     ChannelHistoryRequest:
       type: object
       additionalProperties: false
@@ -3385,6 +3386,7 @@ components:
         problem: {type: string}
         hasCut: {type: boolean}
         timeoutAgeMs: {type: integer, format: int64}
+        isPartial: {type: boolean, description: The secondary was attached without older records.}
     ChannelMirrorStatus:
       type: object
       required: [channel, term, mirroredLsn, openTransactions, links]
@@ -4361,6 +4363,7 @@ components:
         leadsMetadata: {type: boolean}
         lag: {$ref: '#/components/schemas/SecondaryLag'}
         mayBeReplaced: {type: boolean, description: This primary still waits for a silent secondary that may promote itself.}
+        partialChannels: {type: array, items: {type: string}, description: Partitions whose older records the secondary lacks.}
     SecondaryLag:
       type: object
       required: [channels]
@@ -4379,6 +4382,7 @@ components:
         partitionsBehind: {type: integer, format: int32}
         cutAgeMs: {type: integer, format: int64}
         timeoutAgeMs: {type: integer, format: int64, description: The time since the secondary was last too slow for a write.}
+        partialPartitions: {type: integer, format: int32, description: Partitions whose older records the secondary was attached without.}
     MirrorMetadataRequest:
       type: object
       required: [clusterId, topics, sinceLsn]
@@ -4401,6 +4405,7 @@ components:
         uri: {type: string}
         token: {type: string}
         kafka: {type: string}
+        since: {type: string, format: date-time}
     MirrorRoleView:
       type: object
       required: [clusterId, kafkaClusterId, brokerId, primary, brokers]
@@ -4651,6 +4656,7 @@ components:
       properties:
         channels: {type: array, items: {$ref: '#/components/schemas/ChannelTime'}}
         isolation: {type: string, enum: [committed, all]}
+        byAppendTime: {type: boolean, description: 'Finds about where the appends since each time begin, and their `sizeBytes`.'}
     OpenChannelRequest:
       type: object
       required: [term]
@@ -4742,6 +4748,7 @@ components:
         compactedLsn: {type: integer, format: int64}
         removedTombstoneLsn: {type: integer, format: int64}
         cut: {$ref: '#/components/schemas/CutBounds'}
+        isPartial: {type: boolean, description: The cluster was attached without the records below its start.}
     PartitionTransactions:
       type: object
       required: [lastLsn, markerLsn, mirroredLsn, ackedLsn]
@@ -5361,6 +5368,8 @@ components:
       properties:
         source: {type: string}
         target: {type: string}
+        since: {type: string, format: date-time, description: 'An empty partition of the target does without records that were appended
+            earlier, unless it is compacted. It needs `topics`, and 0.7.0 on all clusters.'}
     ReplicateRequest:
       type: object
       required: [clusterId, channel, records]
@@ -6133,6 +6142,7 @@ components:
         cut: {$ref: '#/components/schemas/CutStatus'}
         epoch: {type: integer, format: int64, description: The epoch that the promotion has begun.}
         importing: {type: array, items: {type: string}, description: 'In a dry run: the topics whose import it would end.'}
+        partialPartitions: {type: integer, format: int32, description: Partitions whose older records the secondary was attached without.}
     TopicMessage:
       type: object
       required: [offset, timestamp, headers]

@@ -9,6 +9,7 @@ using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.PairCommands;
 using Baton.Core.Replication;
+using Baton.Core.Time;
 
 namespace Baton.Cli.Promotion;
 
@@ -16,6 +17,7 @@ namespace Baton.Cli.Promotion;
 internal static class AttachCommand
 {
     private static readonly TimeSpan DetachedWithin = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan PreviewTimeout = TimeSpan.FromSeconds(30);
 
     private static readonly Argument<string> Other = new("cluster") { Description = "The other cluster, by its name in `baton clusters`." };
 
@@ -28,6 +30,14 @@ internal static class AttachCommand
     private static readonly Option<string[]> Exclude = new("--exclude")
     {
         Description = "Do not mirror topics that match this pattern. May be repeated.",
+    };
+
+    private static readonly Option<Func<DateTimeOffset, DateTimeOffset>?> Since = SinceOption.Create(
+        "Leave out older records, except those of compacted topics and of partitions that the other cluster has begun to copy.");
+
+    private static readonly Option<bool> DryRun = new("--dry-run")
+    {
+        Description = "Only show how much there is to copy, and how long that takes.",
     };
 
     private static readonly Option<bool> PChannels = new("--pchannels")
@@ -59,6 +69,8 @@ internal static class AttachCommand
         Other,
         Include,
         Exclude,
+        Since,
+        DryRun,
         PChannels,
         Refill,
         RotateTokens,
@@ -85,6 +97,19 @@ internal static class AttachCommand
         }
 
         var topics = TopicsOf(asked, mine, theirs);
+        var since = asked.Parsed.GetValue(Since)?.Invoke(asked.Cluster.Now) ?? mine.View.Configuration?.SinceOf(theirs.Id);
+        if (asked.Parsed.GetValue(DryRun))
+        {
+            var preview = await PreviewAsync(asked, mine, theirs, topics!, since, cancellationToken);
+            asked.Print(preview, () => asked.Output.Line("Dry run: nothing was changed."));
+            return ExitCode.Clean;
+        }
+
+        if (topics is not null && !rotates && !asked.Json)
+        {
+            await TryPreviewAsync(asked, mine, theirs, topics, since, cancellationToken);
+        }
+
         var what = topics is null
             ? await PartitionNamesReader.InTextAsync(asked.Cluster, ChannelsInWords(mine, theirs), cancellationToken)
             : TopicsInWords(mine, theirs, topics);
@@ -93,6 +118,41 @@ internal static class AttachCommand
             return ExitCode.Wrong;
         }
 
+        return await AttachAsync(asked, mine, theirs, topics, since, cancellationToken);
+    }
+
+    private static async Task<AttachPreview> PreviewAsync(
+        Asked asked, AttachedCluster mine, AttachedCluster theirs, TopicFilter topics, DateTimeOffset? since, CancellationToken ct)
+    {
+        var preview = await AttachPreview.ReadAsync(mine, theirs, topics, since, ct);
+        foreach (var line in preview.Describe(theirs.Id))
+        {
+            asked.Say(line);
+        }
+
+        return preview;
+    }
+
+    // An attach needs only the control planes, and the preview also needs gateways or nodes.
+    private static async Task TryPreviewAsync(
+        Asked asked, AttachedCluster mine, AttachedCluster theirs, TopicFilter topics, DateTimeOffset? since, CancellationToken ct)
+    {
+        using var limit = new Deadline(PreviewTimeout, Machine.Time, ct);
+        try
+        {
+            await PreviewAsync(asked, mine, theirs, topics, since, limit.Token);
+        }
+        catch (Exception e) when (e is CannotLookException or RefusedException or OperationCanceledException && !ct.IsCancellationRequested)
+        {
+            asked.Say($"To copy: unknown. {(e is OperationCanceledException ? "The nodes did not respond in time." : e.Message)}");
+        }
+    }
+
+    private static async Task<int> AttachAsync(
+        Asked asked, AttachedCluster mine, AttachedCluster theirs, TopicFilter? topics, DateTimeOffset? since,
+        CancellationToken cancellationToken)
+    {
+        var rotates = asked.Parsed.GetValue(RotateTokens);
         if (topics is not null)
         {
             (mine, theirs) = await PrepareAsync(asked, mine, theirs, cancellationToken);
@@ -100,7 +160,7 @@ internal static class AttachCommand
 
         // To the other one first: a former primary must have become a secondary before this one sends to it.
         // One that follows already gets the configuration from here, and would wait for that.
-        var order = new UpdateReplicateConfigurationRequest(Configuration(mine, theirs, topics))
+        var order = new UpdateReplicateConfigurationRequest(Configuration(mine, theirs, topics, since))
         {
             RotateTokens = rotates,
             IgnoreWitness = asked.Parsed.GetValue(WitnessCommand.Ignore),
@@ -110,7 +170,7 @@ internal static class AttachCommand
         if (rotates && theirs.View.Role == ClusterRole.Secondary)
         {
             // A secondary responds when the configuration has arrived. Until then it sends the old token.
-            await ConfigurationChange.ApplyAsync(asked with { Cluster = other }, order, cancellationToken);
+            await ConfigurationChange.ApplyAsync(asked with { Cluster = theirs.Api }, order, cancellationToken);
         }
 
         var status = topics is null ? null : await MirrorWait.UntilConnectedAsync(asked, theirs.Id, cancellationToken);
@@ -130,6 +190,12 @@ internal static class AttachCommand
         Asked asked, AttachedCluster mine, AttachedCluster theirs, UpdateReplicateConfigurationRequest request, CancellationToken ct)
     {
         var (there, follows) = (asked with { Cluster = theirs.Api }, theirs.View.Role == ClusterRole.Secondary);
+        if (follows && asked.Parsed.GetValue(Since) is not null)
+        {
+            // It gets the configuration by replication, where it cannot reject one that it is too old for.
+            await theirs.Api.ConfigureAsync(request with { DryRun = true }, ct);
+        }
+
         if (asked.Parsed.GetValue(Discard))
         {
             var consent = (follows ? new UpdateReplicateConfigurationRequest(theirs.View.Configuration) : request) with { Discard = true };
@@ -166,9 +232,9 @@ internal static class AttachCommand
         var isListed = mine.ListsPartitions && (mine.View.Role == ClusterRole.Primary || theirs.ListsPartitions);
         if (asked.Parsed.GetValue(PChannels) || (isListed && !refill))
         {
-            return hasPatterns || refill
+            return hasPatterns || refill || asked.Parsed.GetValue(DryRun) || asked.Parsed.GetValue(Since) is not null
                 ? throw new RefusedException(
-                    "--include, --exclude and --refill do not apply to partitions that are listed in pchannels. "
+                    "--include, --exclude, --since, --dry-run and --refill do not apply to partitions that are listed in pchannels. "
                     + "Use --refill without --pchannels.")
                 : null;
         }
@@ -246,7 +312,8 @@ internal static class AttachCommand
         return paired.Problem is { } problem ? throw new RefusedException(Printable.Plain(problem)) : paired;
     }
 
-    private static ReplicateConfiguration Configuration(AttachedCluster mine, AttachedCluster theirs, TopicFilter? topics)
+    private static ReplicateConfiguration Configuration(
+        AttachedCluster mine, AttachedCluster theirs, TopicFilter? topics, DateTimeOffset? since)
     {
         var paired = Pair(mine, theirs, withPartitions: topics is null);
         var others = (mine.View.Configuration?.Clusters ?? []).OfType<ReplicateCluster>()
@@ -257,8 +324,11 @@ internal static class AttachCommand
             .. mine.Known is null ? [] : others,
             theirs.Entry(paired.Target, topics is not null),
         ];
-        var topology = new ReplicateTopology([.. clusters.Skip(1).Select(c => new ReplicateEdge(mine.Id, c.ClusterId))]);
-        return new ReplicateConfiguration(clusters, topology)
+        var edges = clusters.Skip(1).Select(c => new ReplicateEdge(mine.Id, c.ClusterId)
+        {
+            Since = c.ClusterId == theirs.Id ? since : mine.View.Configuration?.SinceOf(c.ClusterId),
+        });
+        return new ReplicateConfiguration(clusters, new ReplicateTopology([.. edges]))
         {
             Topics = topics,
             MaxLagMs = topics is null ? null : mine.View.Configuration?.MaxLagMs,

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Baton.Cli.Clusters;
+using Baton.Cli.Mirror;
 using Baton.Cli.Operations;
 using Baton.Cli.Text;
 using Baton.Cli.Witness;
@@ -118,6 +119,11 @@ internal static class PromoteCommand
             else if (plan.Expected is { } expected)
             {
                 PossibleLoss.Print(asked.Output, expected, source, asked.Cluster.Now, asked.Parsed.GetValue(KeepAll));
+            }
+
+            if (plan.Expected?.Topics is { PartialPartitions: > 0 and var partitions })
+            {
+                asked.Say(PartialHistoryWarning.Of(id, partitions));
             }
 
             InterruptedImports.Print(asked.Output, plan.Expected);

@@ -1,11 +1,13 @@
 using System.CommandLine;
 using System.Globalization;
 using Baton.Cli.Clusters;
+using Baton.Cli.Mirror;
 using Baton.Cli.Operations;
 using Baton.Cli.Status;
 using Baton.Cli.Text;
 using Baton.Cli.Witness;
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Settings;
 using Spectre.Console;
@@ -98,6 +100,7 @@ internal static class SwitchoverCommand
         {
             asked.Output.Console.MarkupLine($"[bold]Switchover to {Printable.Cell(to)}[/]");
             await Preconditions.PrintAsync(asked, preconditions, cancellationToken);
+            await WarnOfPartialHistoryAsync(asked, to, cancellationToken);
         }
 
         var passed = preconditions.All(p => p.Passed);
@@ -119,6 +122,18 @@ internal static class SwitchoverCommand
         return at is { } set
             ? await ScheduleAsync(asked, new ScheduleSwitchoverRequest(to, set), cancellationToken)
             : await CarryOutAsync(asked, to, cancellationToken);
+    }
+
+    private static async Task WarnOfPartialHistoryAsync(Asked asked, string to, CancellationToken ct)
+    {
+        var view = await asked.Cluster.GetAsync<ReplicateConfigurationView>("api/replicate-configuration", ct);
+        var links = view is { Role: ClusterRole.Primary, Configuration.Topics: not null }
+            ? (await asked.Cluster.GetAsync<MirrorStatus>("api/mirror", ct)).Links
+            : [];
+        if (links.FirstOrDefault(link => link.ClusterId == to) is { PartialPartitions: > 0 and var partitions })
+        {
+            asked.Say(PartialHistoryWarning.Of(to, partitions));
+        }
     }
 
     private static async Task<int> ScheduleAsync(Asked asked, ScheduleSwitchoverRequest order, CancellationToken cancellationToken)

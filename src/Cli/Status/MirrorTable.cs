@@ -1,3 +1,4 @@
+using Baton.Cli.Mirror;
 using Baton.Cli.Text;
 using Baton.Cli.Witness;
 using Baton.Core.Mirror;
@@ -32,6 +33,11 @@ internal static class MirrorTable
         foreach (var link in mirror.Links.Where(_ => mirror.SupersededBy is null))
         {
             console.MarkupLine(Printable.Cell(Cut(sight, mirror, link)));
+            if (link.PartialPartitions > 0)
+            {
+                var secondary = sight.Configuration.Role == ClusterRole.Secondary ? sight.Configuration.ClusterId : link.ClusterId;
+                console.MarkupLine(Printable.Cell(PartialHistoryWarning.Of(secondary, link.PartialPartitions)));
+            }
         }
 
         if (mirror.Witness is { } witness)

@@ -20,8 +20,17 @@ internal sealed class PartitionLogs
         ReadAsync(cluster, topics.SelectMany(t => t.Partitions), ChannelTime.Earliest, ct);
 
     /// <summary>Makes one call for each leader and 1,000 partitions. A call that fails leaves its partitions unknown.</summary>
-    public static async Task<PartitionLogs> ReadAsync(
-        ClusterApi cluster, IEnumerable<PartitionView> partitions, long timestamp, CancellationToken ct)
+    public static Task<PartitionLogs> ReadAsync(
+        ClusterApi cluster, IEnumerable<PartitionView> partitions, long timestamp, CancellationToken ct) =>
+        ReadAsync(cluster, partitions, timestamp, byAppendTime: false, ct);
+
+    /// <summary>Where the appends since a time begin, and their size. A leader up to 0.6.0 reports no size.</summary>
+    public static Task<PartitionLogs> ReadSinceAsync(
+        ClusterApi cluster, IEnumerable<TopicView> topics, DateTimeOffset since, CancellationToken ct) =>
+        ReadAsync(cluster, topics.SelectMany(t => t.Partitions), Math.Max(0, since.ToUnixTimeMilliseconds()), byAppendTime: true, ct);
+
+    private static async Task<PartitionLogs> ReadAsync(
+        ClusterApi cluster, IEnumerable<PartitionView> partitions, long timestamp, bool byAppendTime, CancellationToken ct)
     {
         var logs = new PartitionLogs();
         var calls = partitions.Where(p => p.Leader is not null).GroupBy(p => p.Leader, StringComparer.Ordinal)
@@ -31,7 +40,7 @@ internal sealed class PartitionLogs
             new ParallelOptions { MaxDegreeOfParallelism = MaxRunning, CancellationToken = ct },
             async (led, end) =>
             {
-                foreach (var found in (await AskAsync(cluster, led, timestamp, end)).Where(f => f.Error is null))
+                foreach (var found in (await AskAsync(cluster, led, timestamp, byAppendTime, end)).Where(f => f.Error is null))
                 {
                     logs._byChannel[found.Channel] = found;
                 }
@@ -52,12 +61,15 @@ internal sealed class PartitionLogs
     public long? SizeOf(TopicView topic) => topic.Partitions.Aggregate((long?)0, (sum, partition) => sum + Find(partition)?.SizeBytes);
 
     private static async Task<IReadOnlyList<FoundOffset>> AskAsync(
-        ClusterApi cluster, PartitionView[] partitions, long timestamp, CancellationToken ct)
+        ClusterApi cluster, PartitionView[] partitions, long timestamp, bool byAppendTime, CancellationToken ct)
     {
         using var limit = new Deadline(Timeout, Machine.Time, ct);
         try
         {
-            var request = new OffsetsRequest([.. partitions.Select(p => new ChannelTime(p.Channel, timestamp))], Isolation.All);
+            var request = new OffsetsRequest([.. partitions.Select(p => new ChannelTime(p.Channel, timestamp))], Isolation.All)
+            {
+                ByAppendTime = byAppendTime,
+            };
             return (await PostAsync(cluster, partitions[0].Leader!, request, limit.Token))?.Channels ?? [];
         }
         catch (Exception e) when (e is CannotLookException or RefusedException or OperationCanceledException && !ct.IsCancellationRequested)

@@ -1,6 +1,7 @@
 using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
+using Baton.Core.Settings;
 
 namespace Baton.Cli.Verify;
 
@@ -15,13 +16,14 @@ internal static class ClusterComparison
         var filter = FilterOf(run.A, run.B) ?? FilterOf(run.B, run.A) ?? TopicFilter.All;
         var topics = new TopicComparison(run, filter);
         await topics.RunAsync(ct);
+        if (topics.UnmatchedPattern is { } pattern)
+        {
+            throw new CannotLookException(
+                SettingText.Line("--topic", pattern, "no mirrored topic matches."), "`baton topics` lists the topics.");
+        }
+
         var pairs = topics.Pairs;
-        List<PartitionComparison> partitions =
-        [
-            .. from pair in pairs
-               from partition in Enumerable.Range(0, Math.Min(pair.A.Partitions.Count, pair.B.Partitions.Count))
-               select new PartitionComparison(run, pair, partition),
-        ];
+        var partitions = await ListPartitionsAsync(run, pairs, ct);
         await run.SettleAsync("the log start and end offsets of partitions", partitions, (p, token) => p.ReadBoundsAsync(token), ct);
         var groups = await CompareGroupsAsync(run, pairs, ct);
         var users = new UserComparison(run);
@@ -39,6 +41,11 @@ internal static class ClusterComparison
         [
             Note("Channels without a topic, whose LSNs differ by design", [.. ofA.Union(ofB, StringComparer.Ordinal)]),
             Note($"Topics that the patterns ({filter}) leave out", topics.Excluded),
+            run.Topics is { } named ? $"Topics other than {string.Join(", ", named.Include)}." : null,
+            run.Since is { } since ? $"Records from before {InWords.Time(since)}." : null,
+            Note(
+                "Older records that `attach --since` has left out",
+                [.. partitions.Where(p => p.IsPartial).Select(p => $"{p.Key.Topic}-{p.Key.Partition}")]),
             Note("Topics that were deleted during the comparison", deleted),
             Note(
                 "Compacted records, for which a node gave no checksums (that needs version 0.4.0)",
@@ -56,6 +63,20 @@ internal static class ClusterComparison
             partitions.Sum(p => p.Records),
             [.. differences.OrderBy(d => d.Topic, StringComparer.Ordinal).ThenBy(d => d.Partition)],
             [.. notCompared.OfType<string>()]);
+    }
+
+    private static async Task<List<PartitionComparison>> ListPartitionsAsync(
+        VerifyRun run, IReadOnlyList<TopicPair> pairs, CancellationToken ct)
+    {
+        // A partition whose leader does not say where the time lies is compared whole.
+        var recent = run.Since is { } since ? await run.A.AppendsSinceAsync(pairs.Select(p => p.A), since, ct) : null;
+        return
+        [
+            .. from pair in pairs
+               from partition in Enumerable.Range(0, Math.Min(pair.A.Partitions.Count, pair.B.Partitions.Count))
+               let fromLsn = recent?.Find(pair.A.Partitions[partition]) is { SizeBytes: not null } found ? found.Lsn : 1
+               select new PartitionComparison(run, pair, partition, fromLsn),
+        ];
     }
 
     private static TopicFilter? FilterOf(VerifiedCluster cluster, VerifiedCluster other) =>

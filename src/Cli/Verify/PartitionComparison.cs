@@ -7,7 +7,8 @@ namespace Baton.Cli.Verify;
 /// <param name="run">The clusters.</param>
 /// <param name="topic">The topic. Its channels may have other names on each cluster.</param>
 /// <param name="partition">The partition.</param>
-internal sealed class PartitionComparison(VerifyRun run, TopicPair topic, int partition)
+/// <param name="fromLsn">Records below it are not compared.</param>
+internal sealed class PartitionComparison(VerifyRun run, TopicPair topic, int partition, long fromLsn)
 {
     private readonly MovingOffset _start = new();
     private readonly MovingOffset _end = new();
@@ -31,6 +32,9 @@ internal sealed class PartitionComparison(VerifyRun run, TopicPair topic, int pa
     /// <summary>Whether its compacted records could not be compared.</summary>
     public bool SkipsCompacted => _keys is { IsSkipped: true };
 
+    /// <summary>Whether one cluster starts later because it was attached without the older records.</summary>
+    public bool IsPartial { get; private set; }
+
     /// <summary>Records that were found equal.</summary>
     public long Records { get; private set; }
 
@@ -48,7 +52,7 @@ internal sealed class PartitionComparison(VerifyRun run, TopicPair topic, int pa
                 yield break;
             }
 
-            if (!_start.Agrees)
+            if (!_start.Agrees && !IsPartial)
             {
                 yield return OnlyOne(DifferenceKind.StartOffset, "log start offset", _start.A, _start.B);
             }
@@ -86,7 +90,8 @@ internal sealed class PartitionComparison(VerifyRun run, TopicPair topic, int pa
 
         _start.See(a.StartLsn, b.StartLsn);
         _end.See(a.LastLsn, b.LastLsn);
-        return _start.Agrees && _end.Agrees;
+        IsPartial = a.StartLsn != b.StartLsn && (a.StartLsn > b.StartLsn ? a : b).IsPartial;
+        return (_start.Agrees || IsPartial) && _end.Agrees;
     }
 
     /// <summary>Compares the records that both have, up to the end that the one ahead had at the first read.</summary>
@@ -94,7 +99,7 @@ internal sealed class PartitionComparison(VerifyRun run, TopicPair topic, int pa
     /// <param name="ct">Gives up.</param>
     public async Task CompareRecordsAsync(Action<int> compared, CancellationToken ct)
     {
-        var (from, through) = (Math.Max(_start.A, _start.B), EndOffset);
+        var (from, through) = (Math.Max(fromLsn, Math.Max(_start.A, _start.B)), EndOffset);
         while (_lacking is null && from <= through && await ChunkAsync(from, through, ct) is { } chunk)
         {
             _differing = chunk.IsEqual ? _differing : (_differing?.First ?? chunk, chunk);

@@ -31,8 +31,14 @@ internal sealed class TopicComparison(VerifyRun run, TopicFilter filter)
     /// <summary>The differences that stayed.</summary>
     public IEnumerable<Difference> Differences => Names.Where(_differing!.Contains).SelectMany(Of);
 
-    private IEnumerable<string> Names => _a.Values.Concat(_b.Values)
-        .Where(t => filter.Matches(KafkaNames.Of(t))).Select(t => t.Name).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
+    /// <summary>One of the operator's patterns that selects no topic; null if there is none.</summary>
+    public string? UnmatchedPattern =>
+        run.Topics?.Include.FirstOrDefault(pattern => !Selected.Any(t => new TopicFilter([pattern], []).Matches(KafkaNames.Of(t))));
+
+    private IEnumerable<TopicView> Selected =>
+        _a.Values.Concat(_b.Values).Where(t => filter.Matches(KafkaNames.Of(t)) && run.Topics?.Matches(KafkaNames.Of(t)) != false);
+
+    private IEnumerable<string> Names => Selected.Select(t => t.Name).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
 
     /// <summary>Reads both lists until they agree, or the time is over.</summary>
     public Task RunAsync(CancellationToken ct) => run.SettleAsync("the topic lists", [this], (_, token) => ReadAsync(token), ct);

@@ -1,5 +1,6 @@
 using Baton.Cli.Catalogue;
 using Baton.Cli.Clusters;
+using Baton.Cli.Topics;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
@@ -36,6 +37,10 @@ internal sealed class VerifiedCluster(ClusterApi api, ReplicateConfigurationView
     /// <summary>Its topics by name.</summary>
     public async Task<Dictionary<string, TopicView>> TopicsAsync(CancellationToken ct) =>
         (await MetadataClient.AllAsync(api, "topics", a => a.Topics, ct)).ToDictionary(t => t.Name, StringComparer.Ordinal);
+
+    /// <inheritdoc cref="PartitionLogs.ReadSinceAsync"/>
+    public Task<PartitionLogs> AppendsSinceAsync(IEnumerable<TopicView> topics, DateTimeOffset since, CancellationToken ct) =>
+        PartitionLogs.ReadSinceAsync(api, topics, since, ct);
 
     /// <summary>The ids of its groups.</summary>
     public async Task<IEnumerable<string>> GroupIdsAsync(CancellationToken ct) =>

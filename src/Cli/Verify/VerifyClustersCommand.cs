@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Baton.Cli.Clusters;
+using Baton.Cli.Mirror;
 using Baton.Cli.Text;
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Settings;
 using Baton.DevHost.Commands;
@@ -24,6 +26,14 @@ internal static class VerifyClustersCommand
     private static readonly Option<int> Wait = DurationOption.Seconds(
         "--wait", "How long a secondary gets to catch up, in each step of the comparison.", DefaultWaitSeconds, 3_600);
 
+    private static readonly Option<Func<DateTimeOffset, DateTimeOffset>?> Since =
+        SinceOption.Create("Compare only the records that were appended since then.");
+
+    private static readonly Option<string[]> Topic = new("--topic")
+    {
+        Description = "Compare only this topic, or those that match a pattern such as 'orders.*'. May be repeated.",
+    };
+
     public static Command Create() => ClusterCommand.Create(
         "verify",
         "Compare the topics, configs, offsets, users and record checksums of two clusters. "
@@ -31,6 +41,8 @@ internal static class VerifyClustersCommand
         First,
         RunAsync,
         Names,
+        Since,
+        Topic,
         Wait);
 
     private static NamedCluster First(ParseResult parsed) => (parsed.GetValue(Names), parsed.GetValue(NamedCluster.Option)) switch
@@ -99,7 +111,12 @@ internal static class VerifyClustersCommand
         // Nothing catches up between clusters that are not attached to each other.
         var isAttached = PrimaryOf(mine) == PrimaryOf(theirs);
         var wait = TimeSpan.FromSeconds(isAttached ? asked.Parsed.GetValue(Wait) : 0);
-        return await ClusterComparison.RunAsync(new VerifyRun(mine, theirs, wait, asked.Say), cancellationToken);
+        var run = new VerifyRun(mine, theirs, wait, asked.Say)
+        {
+            Since = asked.Parsed.GetValue(Since)?.Invoke(asked.Cluster.Now),
+            Topics = asked.Parsed.GetValue(Topic) is { Length: > 0 } patterns ? new TopicFilter(patterns, []) : null,
+        };
+        return await ClusterComparison.RunAsync(run, cancellationToken);
 
         static string PrimaryOf(VerifiedCluster cluster) => cluster.Source ?? cluster.Id;
     }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Baton.Core.Mirror;
 
 namespace Baton.Cli.Verify;
 
@@ -21,6 +22,12 @@ internal sealed class VerifyRun(VerifiedCluster a, VerifiedCluster b, TimeSpan w
     public VerifiedCluster A => a;
 
     public VerifiedCluster B => b;
+
+    /// <summary>Records that were appended earlier need not be compared; null compares all.</summary>
+    public DateTimeOffset? Since { get; init; }
+
+    /// <summary>The topics that the operator has named; null compares all.</summary>
+    public TopicFilter? Topics { get; init; }
 
     /// <summary>Awaits the same read of both clusters.</summary>
     public static async Task<(T A, T B)> BothAsync<T>(Task<T> ofA, Task<T> ofB)

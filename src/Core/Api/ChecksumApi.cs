@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Baton.Core.Api;
 
 /// <summary>
@@ -14,6 +16,10 @@ public sealed record ChannelChecksum(long StartLsn, long LastLsn, long ThroughLs
 {
     /// <summary>The last LSN that is compacted. Each cluster compacts by itself, so checksums are equal only behind it.</summary>
     public long? CompactedLsn { get; init; }
+
+    /// <summary>See <see cref="Topics.LogStart.IsPartial"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPartial { get; init; }
 
     /// <summary>With <c>keys=true</c>: the chunk's committed messages, in order.</summary>
     public IReadOnlyList<KeyChecksum>? Keys { get; init; }

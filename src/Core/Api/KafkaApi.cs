@@ -57,7 +57,12 @@ public sealed record FetchedChannel(
 /// <param name="Channels">The channels, as many as of a <see cref="FetchRequest"/>.</param>
 /// <param name="Isolation">What is visible.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-public sealed record OffsetsRequest(IReadOnlyList<ChannelTime>? Channels, Isolation Isolation = Isolation.Committed) : IRequestBody;
+public sealed record OffsetsRequest(IReadOnlyList<ChannelTime>? Channels, Isolation Isolation = Isolation.Committed) : IRequestBody
+{
+    /// <summary>Finds about where the appends since each time begin, and their size, instead of a message.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ByAppendTime { get; init; }
+}
 
 /// <summary>A time in a channel.</summary>
 /// <param name="Channel">The channel.</param>

@@ -12,6 +12,9 @@ public sealed record Feature(string Name, FeatureLevel Level)
     /// <summary>The level with which a node of this version joins.</summary>
     public const FeatureLevel LatestLevel = FeatureLevel.Version07;
 
+    /// <summary>An edge's <c>since</c>. An older node cannot read a configuration that has it.</summary>
+    public static Feature PartialHistory { get; } = new("attach --since", FeatureLevel.Version07);
+
     /// <summary>Metadata commands for users and ACLs.</summary>
     public static Feature Users { get; } = new("users and ACLs", FeatureLevel.Version03);
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Baton.Core.Api;
 using Baton.Core.Wal;
 
@@ -31,6 +32,10 @@ public sealed record LogGap(long KeptLsn, IReadOnlyList<EpochStart> Epochs)
     /// them. The gap ends every other transaction.
     /// </summary>
     public IReadOnlyList<Transactions.OpenTransaction>? Open { get; init; }
+
+    /// <summary>It stands for history that the secondary does without, so its partition starts behind the gap.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool OmitsHistory { get; init; }
 
     /// <summary>The record that takes the LSNs behind <paramref name="afterLsn"/> through <paramref name="lsn"/>.</summary>
     public WalRecord ToRecord(long afterLsn, long lsn, long timeTick) => new()

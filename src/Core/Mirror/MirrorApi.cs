@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 
@@ -46,8 +47,19 @@ public sealed record TopicPositions(string Name, TopicOrigin Origin, IReadOnlyLi
 public sealed record PartitionPosition(
     int Partition, LogEnd End, long DurableLsn, long StartLsn, long CompactedLsn = 0, long RemovedTombstoneLsn = 0)
 {
+    /// <summary>See <see cref="Topics.LogStart.IsPartial"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPartial { get; init; }
+
     /// <summary>Null if a promotion would void nothing.</summary>
     public CutBounds? Cut { get; init; }
+
+    /// <summary>Whether the start stays where it is, because the later of the two starts is no deletion.</summary>
+    public bool KeepsStart(Topics.LogStart ofPrimary)
+    {
+        ArgumentNullException.ThrowIfNull(ofPrimary);
+        return StartLsn > ofPrimary.Lsn ? IsPartial : ofPrimary.IsPartial;
+    }
 
     /// <summary>Whether compaction, here or at the primary, rules out that appends make this log equal to the primary's.</summary>
     /// <param name="keptLsn">The last LSN through which both logs had the same history.</param>

@@ -76,6 +76,19 @@ public static class MirrorConfiguration
             : null);
     }
 
+    /// <summary>Null if the cluster of <paramref name="state"/> can apply every <see cref="ReplicateEdge.Since"/>.</summary>
+    public static ApiError? CheckSince(ReplicateConfiguration incoming, ClusterState state, DateTimeOffset now)
+    {
+        ArgumentNullException.ThrowIfNull(incoming);
+        return incoming.Edges.Max(e => e?.Since) switch
+        {
+            null => null,
+            _ when incoming.Topics is null => ApiError.InvalidArgument("since needs topics: add \"topics\": \"all\""),
+            { } since when since > now => ApiError.InvalidArgument($"since is {InWords.Time(since)}: give a time in the past"),
+            _ => Feature.PartialHistory.Check(state),
+        };
+    }
+
     /// <summary>
     /// The secondary that takes over from <paramref name="clusterId"/> in this change; null where it is no switchover of topics.
     /// </summary>

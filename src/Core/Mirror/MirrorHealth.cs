@@ -9,6 +9,9 @@ public sealed record MirrorHealth(MirrorRoleView Role, bool LeadsAny, bool Leads
 {
     /// <summary>This primary still waits for a silent secondary that may promote itself, as when it cannot reach the witness.</summary>
     public bool MayBeReplaced { get; init; }
+
+    /// <summary>On a secondary, the partitions whose older records it was attached without; null if there is none.</summary>
+    public IReadOnlyList<string>? PartialChannels { get; init; }
 }
 
 /// <summary>What a node of a secondary has failed to keep current for some seconds.</summary>

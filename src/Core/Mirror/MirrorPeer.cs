@@ -5,4 +5,8 @@ namespace Baton.Core.Mirror;
 /// <param name="Uri">Its control plane.</param>
 /// <param name="Token">Its replication secret.</param>
 /// <param name="Kafka">Its Kafka listener.</param>
-public sealed record MirrorPeer(string ClusterId, string Uri, string? Token, string? Kafka);
+public sealed record MirrorPeer(string ClusterId, string Uri, string? Token, string? Kafka)
+{
+    /// <summary>See <see cref="Replication.ReplicateEdge.Since"/>.</summary>
+    public DateTimeOffset? Since { get; init; }
+}

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Baton.Core.Mirror;
 
 /// <summary>
@@ -61,6 +63,10 @@ public sealed record MirrorStatus(
 /// <param name="PartitionsBehind">How many partitions are not known to be equal.</param>
 public sealed record MirrorLink(string ClusterId, bool IsConnected, bool IsEqual, long? LagMs, int PartitionsBehind)
 {
+    /// <summary>The partitions whose older records the secondary was attached without.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int PartialPartitions { get; init; }
+
     /// <summary>The age of the secondary's cut; null if it has none, or that is not known.</summary>
     public long? CutAgeMs { get; init; }
 
@@ -124,6 +130,10 @@ public sealed record ChannelMirrorStatus(
 /// <param name="Problem">Why it is not being mirrored; null where it is.</param>
 public sealed record ChannelLink(string ClusterId, bool IsEqual, long LagMs, string? Problem)
 {
+    /// <summary>The secondary was attached without the partition's older records.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPartial { get; init; }
+
     /// <summary>Only for the metadata on a primary: the secondary has a cut, and the lag is its age.</summary>
     public bool? HasCut { get; init; }
 

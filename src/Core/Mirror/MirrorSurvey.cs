@@ -134,6 +134,7 @@ public sealed class MirrorSurvey(
         {
             CutAgeMs = LinkOf(MetadataChannel.Name, peer) is { HasCut: true } link ? link.LagMs : null,
             TimeoutAgeMs = _said.Keys.Min(c => LinkOf(c, peer)?.TimeoutAgeMs),
+            PartialPartitions = mirrored.Count(c => c.Link is { IsPartial: true }),
         };
     }
 

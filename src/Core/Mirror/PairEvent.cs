@@ -34,7 +34,7 @@ public abstract record PairEvent
         var others = configuration.Clusters!.Where(c => c!.ClusterId != clusterId);
         var terms = new PairTerms(
             topics,
-            [.. others.Select(c => new MirrorPeer(c!.ClusterId!, c.Uri!, c.Token, c.Kafka))],
+            [.. others.Select(c => new MirrorPeer(c!.ClusterId!, c.Uri!, c.Token, c.Kafka) { Since = configuration.SinceOf(c.ClusterId) })],
             configuration.MaxLagMs,
             WitnessStanding.Of(configuration));
         return source is null ? new MadeSource(terms, broadcastId, isFailback) : new Attached(source, terms);

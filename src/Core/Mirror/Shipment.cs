@@ -31,8 +31,12 @@ public sealed class Shipment(long targetLsn, long keptLsn, int maxBytes)
     /// <summary>Puts a gap in place of records that the primary has deleted.</summary>
     /// <param name="firstLsn">The first LSN that the primary retains.</param>
     /// <param name="epochs">The primary's epochs.</param>
-    public void SkipTo(long firstLsn, IReadOnlyList<EpochStart> epochs) =>
-        Add(firstLsn - 1, new LogGap(_keptLsn, [.. epochs.Where(e => e.Lsn < firstLsn)]).ToRecord(LastLsn, firstLsn - 1, timeTick: 0));
+    /// <param name="omitsHistory">See <see cref="LogGap.OmitsHistory"/>.</param>
+    public void SkipTo(long firstLsn, IReadOnlyList<EpochStart> epochs, bool omitsHistory = false)
+    {
+        var gap = new LogGap(_keptLsn, [.. epochs.Where(e => e.Lsn < firstLsn)]) { OmitsHistory = omitsHistory };
+        Add(firstLsn - 1, gap.ToRecord(LastLsn, firstLsn - 1, timeTick: 0));
+    }
 
     /// <summary>Adds the next record that is not void. False where the shipment is full.</summary>
     public bool TryAdd(long lsn, WalRecord record)

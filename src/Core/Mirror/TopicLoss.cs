@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Baton.Core.Api;
 
 namespace Baton.Core.Mirror;
@@ -20,6 +21,10 @@ public sealed record TopicLoss(IReadOnlyList<PartitionMirror> Partitions, long? 
 
     /// <summary>The promotion's mode and cut. Null where the cluster did not report them, as before version 0.4.0.</summary>
     public CutStatus? Cut { get; init; }
+
+    /// <summary>See <see cref="MirrorLink.PartialPartitions"/>. 0 after the promotion.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int PartialPartitions { get; init; }
 
     /// <summary>See <see cref="MirrorStatus.Importing"/>. Null after the promotion.</summary>
     public IReadOnlyList<string>? Importing { get; init; }

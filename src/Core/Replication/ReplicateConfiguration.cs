@@ -25,6 +25,9 @@ public sealed record ReplicateConfiguration(IReadOnlyList<ReplicateCluster?>? Cl
     [JsonIgnore]
     public IReadOnlyList<ReplicateEdge?> Edges => Topology?.Edges ?? [];
 
+    /// <summary>The <see cref="ReplicateEdge.Since"/> of the edge to a cluster.</summary>
+    public DateTimeOffset? SinceOf(string? target) => Edges.FirstOrDefault(e => e?.Target == target)?.Since;
+
     /// <summary>The cluster with this id, or null.</summary>
     public ReplicateCluster? Find(string? clusterId) => Clusters?.FirstOrDefault(c => c is not null && string.Equals(c.ClusterId, clusterId, StringComparison.Ordinal));
 }
@@ -53,7 +56,11 @@ public sealed record ReplicateTopology(IReadOnlyList<ReplicateEdge?>? Edges);
 
 /// <summary>One direction of replication.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-public sealed record ReplicateEdge(string? Source, string? Target);
+public sealed record ReplicateEdge(string? Source, string? Target)
+{
+    /// <summary>An empty partition of the target does without records that were appended earlier, unless it is compacted.</summary>
+    public DateTimeOffset? Since { get; init; }
+}
 
 /// <summary>What a cluster is in its replicate topology.</summary>
 public enum ClusterRole

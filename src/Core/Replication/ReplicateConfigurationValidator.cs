@@ -200,7 +200,7 @@ public static class ReplicateConfigurationValidator
                 return Invalid($"edges[{i}]: cluster {edge.Source} cannot replicate to itself");
             }
 
-            if (!seen.Add(edge))
+            if (!seen.Add(edge with { Since = null }))
             {
                 return Invalid($"edges[{i}]: edge {edge.Source}->{edge.Target} is listed twice");
             }

@@ -89,6 +89,11 @@ public static class ReplicateEquality
             json.WriteStartArray();
             json.WriteStringValue(edge?.Source);
             json.WriteStringValue(edge?.Target);
+            if (edge?.Since is { } since)
+            {
+                json.WriteNumberValue(since.ToUnixTimeMilliseconds());
+            }
+
             json.WriteEndArray();
         }
 

@@ -13,20 +13,18 @@ public sealed record ConfigCaveat(string Name, string Value, string Reason, (str
 {
     /// <summary>Those of a topic with these configs.</summary>
     public static IEnumerable<ConfigCaveat> Of(IReadOnlyDictionary<string, string> config) =>
-        TopicConfigTable.All.Select(row => row.Own(config) is { } value ? Find(row, value, config) : null).OfType<ConfigCaveat>();
+        TopicConfigTable.All.Select(row => row.Own(config) is { } value ? Find(row, value) : null).OfType<ConfigCaveat>();
 
     /// <summary>A sentence without its full stop.</summary>
     public override string ToString() => $"{Name}={Names.Shown(Value)} {Reason}";
 
-    private static ConfigCaveat? Find(TopicConfig row, string value, IReadOnlyDictionary<string, string> config)
+    private static ConfigCaveat? Find(TopicConfig row, string value)
     {
         var largest = ChannelLimits.LargestKafkaBatchBytes.ToString(CultureInfo.InvariantCulture);
         return row.Name switch
         {
             "max.message.bytes" when long.Parse(value, CultureInfo.InvariantCulture) > ChannelLimits.LargestKafkaBatchBytes =>
                 new(row.Name, value, $"is not applied in full: a batch above {largest} bytes is rejected", (row.Name, largest)),
-            "retention.ms" when IsLongWithDefaultSize(config) => new(
-                row.Name, value, "may not be reached: without retention.bytes, Wal:RetainBytes limits the size", ("retention.bytes", "-1")),
 
             // These ask for durability, and every acknowledged write is in the storage account.
             "min.insync.replicas" or "flush.messages" or "flush.ms" or "unclean.leader.election.enable" => null,
@@ -35,9 +33,4 @@ public sealed record ConfigCaveat(string Name, string Value, string Reason, (str
             _ => new(row.Name, value, "has no effect", (row.Name, null)),
         };
     }
-
-    private static bool IsLongWithDefaultSize(IReadOnlyDictionary<string, string> config) =>
-        TopicConfigTable.Find("retention.bytes")!.Own(config) is null
-        && TopicPolicy.Of(config, TopicDefaults.Standard) is { RetentionBytes: not null } policy
-        && policy.RetentionMs > TopicDefaults.Standard.RetentionMs;
 }

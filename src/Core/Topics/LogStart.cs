@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Baton.Core.Api;
 
 namespace Baton.Core.Topics;
@@ -11,6 +12,10 @@ namespace Baton.Core.Topics;
 /// <param name="LastDeletedCommittedLsn">The same, without messages that were aborted.</param>
 public sealed record LogStart(long Lsn, long LastDeletedLsn, long LastDeletedCommittedLsn)
 {
+    /// <summary>The records below it were left out when this cluster was attached. Nobody has deleted them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPartial { get; init; }
+
     /// <summary>A start below which every LSN may have been a message.</summary>
     public static LogStart At(long lsn) => new(lsn, lsn - 1, lsn - 1);
 
@@ -18,6 +23,7 @@ public sealed record LogStart(long Lsn, long LastDeletedLsn, long LastDeletedCom
     public bool HasMissed(long lsn, Isolation isolation) => lsn <= (isolation == Isolation.All ? LastDeletedLsn : LastDeletedCommittedLsn);
 
     /// <summary>This start for a secondary whose log ends at <paramref name="lastLsn"/>.</summary>
-    public LogStart Within(long lastLsn) =>
-        new(Math.Min(Lsn, lastLsn + 1), Math.Min(LastDeletedLsn, lastLsn), Math.Min(LastDeletedCommittedLsn, lastLsn));
+    public LogStart Within(long lastLsn) => Lsn <= lastLsn + 1
+        ? this
+        : new(lastLsn + 1, Math.Min(LastDeletedLsn, lastLsn), Math.Min(LastDeletedCommittedLsn, lastLsn));
 }

@@ -41,9 +41,8 @@ public static partial class TopicConfigTable
         {
             Min = long.MinValue,
 
-            // Kafka has no default limit, so its users set only the time to keep a topic for ever.
-            Implied = config => long.TryParse(Find("retention.ms")!.Own(config), CultureInfo.InvariantCulture, out var ms)
-                && ms is -1 or long.MaxValue ? "-1" : null,
+            // Kafka has no default limit, so its users set only the time.
+            Implied = config => Find("retention.ms")!.Own(config) is null ? null : "-1",
         },
         new("delete.retention.ms", Integer64, Is(Day), "a tombstone is kept this long after it was first compacted"),
         new("min.compaction.lag.ms", Integer64, Is(0), "a younger record is not compacted"),

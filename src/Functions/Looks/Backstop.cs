@@ -37,9 +37,9 @@ internal sealed class Backstop(
             () => handover.ResumeIfAbandonedAsync(cancellationToken),
             () => witness.RunAsync(client, reportedBy: null, cancellationToken),
             () => tombstones.RunAsync(cancellationToken),
-            () => isFullHour ? logs.RunAsync(cancellationToken) : Task.CompletedTask,
             () => hooks.RunAsync(cancellationToken),
             () => retention.RunAsync(client, cancellationToken),
+            () => isFullHour ? logs.RunAsync(cancellationToken) : Task.CompletedTask,
         ];
         var failures = new List<Exception>();
         foreach (var part in parts)

@@ -151,7 +151,8 @@ internal sealed class ReplicateConfigurationUpdate(
         var state = (await states.ReadAsync(cancellationToken)).State;
         var before = update.RotateTokens ? ReplicateTokens.Rotated(stored.Meta, configuration) : stored.Meta;
         var error = ReplicateConfigurationValidator.ValidateUpdate(configuration, before, stored.Superseded, cluster.Id, state)
-            ?? (configuration!.Topics is not null && stored.Role is null ? CheckFeatureLevel(state) : null);
+            ?? (configuration!.Topics is not null && stored.Role is null ? CheckFeatureLevel(state) : null)
+            ?? MirrorConfiguration.CheckSince(configuration!, state, time.GetUtcNow());
         return error is null ? false : throw error.ToException();
     }
 

@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Time;
 using Baton.Functions.Cdc;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Settings;
@@ -19,8 +20,12 @@ internal sealed class DeletedLogSweep(
     CdcTaskStore tasks,
     ClusterOptions cluster,
     DeletedLogOptions options,
+    TimeProvider time,
     ILogger<DeletedLogSweep> logger)
 {
+    /// <summary>With the timer's other parts, a run stays below the function's timeout of ten minutes.</summary>
+    public static readonly TimeSpan MaxDuration = TimeSpan.FromMinutes(3);
+
     /// <summary>One run.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -30,10 +35,18 @@ internal sealed class DeletedLogSweep(
             return;
         }
 
-        var gone = await logs.DiscardAsync(WantedAsync, options.Retention, cancellationToken);
-        if (gone.Count > 0)
+        using var deadline = new Deadline(MaxDuration, time, cancellationToken);
+        try
         {
-            logger.LogInformation("Deleted the logs of {Count} deleted channels: {Channels}", gone.Count, string.Join(", ", gone));
+            var gone = await logs.DiscardAsync(WantedAsync, options.Retention, deadline.Token);
+            if (gone.Count > 0)
+            {
+                logger.LogInformation("Deleted the logs of {Count} deleted channels: {Channels}", gone.Count, string.Join(", ", gone));
+            }
+        }
+        catch (OperationCanceledException) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        {
+            logger.LogWarning("Deleting the logs of deleted channels did not finish in {Duration}. It continues in an hour", MaxDuration);
         }
     }
 

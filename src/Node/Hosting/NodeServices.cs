@@ -176,6 +176,7 @@ internal static class NodeServices
         services.AddJobs<AuditTrail>();
         services.AddJobs<Membership>();
         services.AddJobs<StandbyRefresh>();
+        services.AddSingleton<IProblemSource>(s => s.GetRequiredService<StandbyRefresh>());
         services.AddJobs<FailureReports>();
         services.AddJobs<RescuedChannels>();
         services.AddSingleton<PeerMonitor>();

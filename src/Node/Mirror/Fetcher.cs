@@ -131,6 +131,7 @@ internal sealed class Fetcher(
             _failedAt.TryRemove(channel, out _);
         }
 
+        await Task.WhenAll(assigned.Partitions.Select(partition => StartBehindGapAsync(partition, ct)));
         var due = assigned.Partitions.Where(p => !_failedAt.ContainsKey(p.Led.Name));
         var (asked, topics) = await Positions.OfAsync(due, p => (p.Led, p.Topic.Name, p.Topic.OriginIn(role.ClusterId), p.Partition));
         if (asked.Count == 0)
@@ -161,6 +162,18 @@ internal sealed class Fetcher(
         }
 
         return (Task.WhenAll(writes), head.Parts.Any(p => p.Behind > 0));
+    }
+
+    private async Task StartBehindGapAsync(CopiedPartition partition, CancellationToken ct)
+    {
+        try
+        {
+            await partition.Led.PartialHistory.StartBehindGapAsync(ct);
+        }
+        catch (Exception e) when (e is ApiException or ObjectDisposedException)
+        {
+            Fail(partition, e.Message);
+        }
     }
 
     private async Task<Task> TakeAsync(
@@ -206,7 +219,8 @@ internal sealed class Fetcher(
                 partition.Led.Mirror.Copy.Matched(asked.Epoch);
             }
 
-            await partition.Led.Mirror.BeginAtAsync(part.Start ?? LogStart.At(part.StartLsn), version);
+            var own = partition.Led.Kafka.Start;
+            await partition.Led.Mirror.BeginAtAsync(part.Start ?? (own.IsPartial ? own : LogStart.At(part.StartLsn)), version);
             partition.Led.Mirror.Copy.Heard(primary.ClusterId, asked.At, part.Behind);
         }
         catch (Exception e) when (e is ApiException or ObjectDisposedException)

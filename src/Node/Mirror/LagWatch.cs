@@ -31,6 +31,7 @@ internal sealed class LagWatch(
         role.Mirror is PairRole.Secondary ? _lag : null)
     {
         MayBeReplaced = witness.MayBeReplaced,
+        PartialChannels = role.Mirror is PairRole.Secondary && FindPartial() is { Count: > 0 } names ? names : null,
     };
 
     public IEnumerable<Job> Jobs() =>
@@ -48,6 +49,8 @@ internal sealed class LagWatch(
         _lag = _detector.Sample(primary is null ? [] : Marks()) ? _detector.Judge(await ServesAsync(primary!, run.Token)) : null;
         run.NextAfter = primary is null ? Timeout.InfiniteTimeSpan : Every;
     }
+
+    private List<string> FindPartial() => [.. channels.Partitions().Where(p => p.Kafka.Start.IsPartial).Select(p => p.Name)];
 
     // By assignment, so that a channel that does not open counts too.
     private IEnumerable<(string Channel, long? Mark)> Marks()

@@ -24,6 +24,7 @@ internal sealed class MirrorFetchHandler(
     MetadataCopy copy,
     MirrorRole role,
     ShippedStarts starts,
+    TopicPolicies policies,
     IOptions<MirrorSettings> settings,
     TimeProvider time,
     Random random,
@@ -90,7 +91,7 @@ internal sealed class MirrorFetchHandler(
         return (new MirrorFetchHead([.. moved.Select(p => p.ToPart())]), [.. moved.SelectMany(p => p.Batches)]);
 
         bool HasNews(Part part) => part.Outcome != MirrorOutcome.Shipped || part.Led!.Log.Ended
-            || (part.Start = starts.Of(part.Led, request, part.Position.StartLsn)) is not null
+            || (part.Start = starts.Of(part.Led, request, part.Position)) is not null
             || part.Led.Log.LastDurableLsn >= part.Plan!.FromLsn;
     }
 
@@ -152,8 +153,17 @@ internal sealed class MirrorFetchHandler(
 
         (part.Plan, part.RemovedTombstoneLsn) = (plan, plan.KeptLsn < removedLsn ? removedLsn : 0);
         var problem = hasTail ? "it has not voided its old tail yet" : null;
+        var start = led.Kafka.Start;
         led.Mirror.Secondaries.Acked(
-            secondary, Math.Min(plan.KeptLsn, target.DurableLsn), standing.Version, target.StartLsn, problem, target.Cut);
+            secondary,
+            Math.Min(plan.KeptLsn, target.DurableLsn),
+            standing.Version,
+            target.KeepsStart(start) ? start.Lsn : target.StartLsn,
+            problem,
+            target.Cut,
+            target.IsPartial);
+        var mayOmit = target.End.Lsn == 0 && policies.Find(led.Name) is { Compacts: false };
+        part.SkipsToLsn = await led.PartialHistory.SkipsToAsync(plan.FromLsn, mayOmit ? standing.Role!.Peer(secondary)?.Since : null, ct);
     }
 
     /// <summary>
@@ -190,7 +200,11 @@ internal sealed class MirrorFetchHandler(
         led.Log.ThrowIfEnded();
         var (end, firstLsn) = (led.Mirror.DurableEnd, led.Log.FirstLsn);
         var shipment = new Shipment(part.Position.End.Lsn, plan.KeptLsn, maxBytes);
-        if (maxBytes > 0 && plan.FromLsn <= end.Lsn)
+        if (part.SkipsToLsn is { } startLsn)
+        {
+            shipment.SkipTo(startLsn, end.Epochs, omitsHistory: true);
+        }
+        else if (maxBytes > 0 && plan.FromLsn <= end.Lsn)
         {
             if (plan.FromLsn < firstLsn)
             {
@@ -245,6 +259,8 @@ internal sealed class MirrorFetchHandler(
         public MirrorOutcome Outcome { get; set; }
 
         public ShipmentPlan? Plan { get; set; }
+
+        public long? SkipsToLsn { get; set; }
 
         public IReadOnlyList<byte[]> Batches { get; set; } = [];
 

@@ -19,10 +19,18 @@ internal sealed class ShippedStarts(ChannelTable channels, Barriers barriers, Mi
     private readonly ConditionalWeakTable<Partition, ConcurrentDictionary<string, LogStart>> _released = [];
     private readonly Dictionary<string, Release> _releasing = new(StringComparer.Ordinal);
 
-    /// <summary>The start to ship to a secondary whose partition starts at <paramref name="startLsn"/>; null if that stays.</summary>
-    public LogStart? Of(Partition led, MirrorFetchRequest request, long startLsn)
+    /// <summary>The start to ship to a secondary whose partition is at <paramref name="position"/>; null if its start stays.</summary>
+    public LogStart? Of(Partition led, MirrorFetchRequest request, PartitionPosition position)
     {
-        if (led.Log.StartLsn == startLsn)
+        var startLsn = position.StartLsn;
+        var own = led.Kafka.Start;
+        if (own.Lsn == startLsn)
+        {
+            // What the secondary was attached without is now deleted here too.
+            return position.IsPartial && !own.IsPartial ? own : null;
+        }
+
+        if (position.KeepsStart(own))
         {
             return null;
         }

@@ -62,7 +62,11 @@ internal sealed class ChannelReads(Partition partition, TimeProvider time)
             {
                 var keys = withKeys ? new KeyChecksums(NewOutcomes(_log.RecordsAsync)) : null;
                 var checksum = await LogChecksum.OfAsync(_log.RecordsAsync, startLsn, _log.LastDurableLsn, fromLsn, throughLsn, keys, ct);
-                return checksum with { CompactedLsn = _log.Storage.Manifest.CompactedLsn is > 0 and var lsn ? lsn : null };
+                return checksum with
+                {
+                    CompactedLsn = _log.Storage.Manifest.CompactedLsn is > 0 and var lsn ? lsn : null,
+                    IsPartial = _log.Storage.Manifest.Start.IsPartial,
+                };
             }
             catch (WalTrimmedException e) when (e.FirstLsn > startLsn)
             {

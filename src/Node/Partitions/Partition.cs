@@ -41,6 +41,7 @@ internal sealed class Partition
         Import = new PartitionImport(log, writes, Kafka, dependencies.Time);
         OpenTransactions = new OpenTransactionTracker(log, dependencies.Time);
         RecentWrites = new PartitionWrites(log, dependencies.Time);
+        PartialHistory = new PartialHistory(log, mirror);
     }
 
     /// <summary>The name of its channel.</summary>
@@ -50,6 +51,9 @@ internal sealed class Partition
 
     /// <summary>Its role in mirroring.</summary>
     public ChannelMirror Mirror { get; }
+
+    /// <summary>The older records that a secondary does without.</summary>
+    public PartialHistory PartialHistory { get; }
 
     /// <summary>Every append passes this, also the batches that a secondary has fetched.</summary>
     public WritePolicy Writes { get; }
@@ -137,6 +141,7 @@ internal sealed class Partition
         index, Log.Machine.End, Log.LastDurableLsn, Log.Storage.WantedFromLsn, Cleanup.Compaction.ThroughLsn, Mirror.RemovedTombstoneLsn)
     {
         Cut = Mirror.Cut.Bounds(),
+        IsPartial = Kafka.Start.IsPartial,
     });
 
     private Prepared<WriteAnswer> Prepare(AppendRequest request, Moment now)

@@ -90,7 +90,7 @@ internal sealed partial class Follower
         var last = log.Last;
         if (last.Lsn == 0)
         {
-            var (first, end, _) = await leader.QueryAsync(FeedCall.Bounds, ct);
+            var (first, end, _) = await leader.BoundsAsync(ct);
             if (log.FirstLsn < first || log.FirstLsn > end + 1)
             {
                 log.Reset(first);
@@ -120,33 +120,6 @@ internal sealed partial class Follower
         }
 
         return same ? FollowState.CatchingUp : FollowState.Diverged;
-    }
-
-    /// <summary>Fetches durable batches through <paramref name="throughLsn"/> or to the end.</summary>
-    private async Task FetchAsync(ReplicaLog log, Leader leader, long throughLsn, PullOrder? order, CancellationToken ct)
-    {
-        for (var endLsn = throughLsn; log.LastLsn < endLsn;)
-        {
-            await leader.Loop.Reads.WaitAsync(ct);
-            try
-            {
-                var read = await leader.QueryAsync(FeedCall.Read, ct, log.LastLsn + 1, throughLsn);
-                if (read.Batches is not [.., var last])
-                {
-                    return;
-                }
-
-                Watermark.Raise(ref _durableLsn, endLsn = read.LastLsn);
-                await log.AppendAsync(read.Batches);
-                order?.Took(read.Batches.Sum(batch => batch.Bytes.Length));
-                RaiseKnownTerm(last.Term);
-                Appended(log.LastLsn);
-            }
-            finally
-            {
-                leader.Loop.Reads.Release();
-            }
-        }
     }
 
     private void OnApplied(ReplicaLog log, FeedEntry entry)
@@ -206,5 +179,8 @@ internal sealed partial class Follower
     {
         public Task<LogResult> QueryAsync(FeedCall call, CancellationToken ct, long lsn = 1, long throughLsn = 0) =>
             Loop.QueryAsync(new LogQuery(call, Assignment.Channel, Assignment.Term, lsn, throughLsn), ct);
+
+        public Task<LogResult> BoundsAsync(CancellationToken ct, long nextLsn = 1, long roomBytes = long.MaxValue) =>
+            QueryAsync(FeedCall.Bounds, ct, nextLsn, roomBytes);
     }
 }

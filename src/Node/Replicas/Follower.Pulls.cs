@@ -115,7 +115,7 @@ internal sealed partial class Follower
     {
         if (order.Source == ReplicaRebuildRequest.FullBase)
         {
-            return (await leader.QueryAsync(FeedCall.Bounds, ct)).FirstLsn;
+            return (await leader.BoundsAsync(ct)).FirstLsn;
         }
 
         if (await leader.QueryAsync(FeedCall.Snapshot, ct) is not { LastLsn: > 0 and var snapshotLsn })

@@ -1,7 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
 using Baton.Core.Api;
+using Baton.Core.Recovery;
 using Baton.Node.Channels;
 using Baton.Node.Log.Feed;
+using Baton.Storage;
+using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;
 
@@ -9,7 +12,8 @@ namespace Baton.Node.Replicas;
 
 /// <summary>This node's logs, for one <see cref="FeedHandler"/>.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore holds no handle.")]
-internal sealed partial class LeaderLogs(ChannelTable channels, WalStore store, ILogger<LeaderLogs> log) : ILeaderLogs
+internal sealed partial class LeaderLogs(ChannelTable channels, WalStore store, ReplicaStore replicas, ILogger<LeaderLogs> log)
+    : ILeaderLogs
 {
     private const int MaxLogReads = 16;
 
@@ -38,7 +42,8 @@ internal sealed partial class LeaderLogs(ChannelTable channels, WalStore store, 
         var throughLsn = Math.Min(query.ThroughLsn, bounds.CommittedLsn);
         return query.Call switch
         {
-            FeedCall.Bounds => new(bounds.FirstLsn, bounds.CommittedLsn),
+            FeedCall.Bounds when query.RoomBytes == 0 => new(await StartOfOlderFollowerAsync(led, query, bounds, ct), bounds.CommittedLsn),
+            FeedCall.Bounds => new(bounds.FirstLsn, bounds.CommittedLsn, new LogPosition(StartOf(led, query.Lsn, query.RoomBytes), 0, 0)),
             FeedCall.Read when query.Lsn > throughLsn => new(LastLsn: throughLsn),
             FeedCall.Position when query.Lsn > bounds.HeadLsn => new(),
 
@@ -48,6 +53,32 @@ internal sealed partial class LeaderLogs(ChannelTable channels, WalStore store, 
             FeedCall.Position when led.Replicas.KnownPosition(query.Lsn) is { } known => new(Position: known),
             _ => await ReadAsync(query with { ThroughLsn = throughLsn }, ct),
         };
+    }
+
+    private static long StartOf(LedChannel led, long nextLsn, long roomBytes)
+    {
+        var end = led.Mirror.DurableEnd;
+        var lsn = led.Log.Index.Read(index => ReplicaStart.Find(index.Ranges, end, nextLsn, roomBytes));
+        if (lsn == nextLsn || lsn <= led.History.Bounds.FirstLsn)
+        {
+            return nextLsn;
+        }
+
+        led.Log.Index.Seek(lsn);
+        return lsn;
+    }
+
+    // Up to 0.6.0 a follower names no room, and starts exactly at the first LSN that it is told. Its disk is taken to be like this one.
+    private async Task<long> StartOfOlderFollowerAsync(LedChannel led, LogQuery query, WalHistory bounds, CancellationToken ct)
+    {
+        var lsn = StartOf(led, bounds.FirstLsn, replicas.Share.Bytes);
+        if (lsn == bounds.FirstLsn)
+        {
+            return lsn;
+        }
+
+        var read = await ReadAsync(query with { Call = FeedCall.Read, Lsn = lsn, ThroughLsn = lsn }, ct);
+        return read.Batches is [var batch, ..] ? batch.FirstLsn : bounds.FirstLsn;
     }
 
     private async Task<LogResult> ReadAsync(LogQuery query, CancellationToken ct)

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Node.Channels;
+using Baton.Node.Cluster;
 using Baton.Storage.Replicas;
 
 namespace Baton.Node.Replicas;
@@ -10,7 +11,7 @@ namespace Baton.Node.Replicas;
 /// The channels that this node follows. A follower that has stopped stays here, closed, until its channel is deleted: its log has one
 /// owner at a time, however fast assignments change.
 /// </summary>
-internal sealed class ReplicaTable(FollowerLoops loops, ChannelTable channels) : IDisposable
+internal sealed class ReplicaTable(FollowerLoops loops, ChannelTable channels, ICluster cluster) : IDisposable
 {
     /// <summary>Each change is work for this node and for a leader that has just taken over. Later heartbeats bring the rest.</summary>
     public const int MaxChangesPerHeartbeat = 100;
@@ -39,6 +40,8 @@ internal sealed class ReplicaTable(FollowerLoops loops, ChannelTable channels) :
     /// <param name="assignments">What this node should own now.</param>
     public void Follow(IReadOnlyList<Assignment> assignments)
     {
+        // A led channel may become a replica, and a new node gets its part of the cluster's replicas in steps.
+        Store.ExpectedLogs = Math.Max(assignments.Count(a => !MetadataChannel.Is(a.Channel)), ReplicasPerNode());
         var assigned = new HashSet<string>(StringComparer.Ordinal);
         var left = channels.ClientsWait ? MaxChangesPerHeartbeat / 5 : MaxChangesPerHeartbeat;
         foreach (var assignment in assignments.Where(a => string.Equals(a.Role, Assignments.Replica, StringComparison.Ordinal)))
@@ -110,4 +113,8 @@ internal sealed class ReplicaTable(FollowerLoops loops, ChannelTable channels) :
             follower.Dispose();
         }
     }
+
+    private int ReplicasPerNode() => cluster.Known is { } state
+        ? state.Channels.Values.Sum(c => c.Replicas.Count) / Math.Max(1, state.Nodes.Values.Count(n => n.IsCandidate))
+        : 0;
 }

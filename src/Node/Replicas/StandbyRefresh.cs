@@ -1,4 +1,6 @@
+using Baton.Core.Status;
 using Baton.Edge.Jobs;
+using Baton.Edge.Status;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Runtime.Settings;
@@ -16,7 +18,7 @@ internal sealed class StandbyRefresh(
     ICluster cluster,
     ReplicaTable replicas,
     ChannelTable channels,
-    IOptions<NodeSettings> node) : IJobSource
+    IOptions<NodeSettings> node) : IJobSource, IProblemSource
 {
     private (long Version, long Messages) _refreshed;
 
@@ -24,6 +26,19 @@ internal sealed class StandbyRefresh(
     [
         new("standby", "Restart the node. A failover to it takes longer meanwhile.", RunAsync) { Interval = TimeSpan.FromSeconds(2) },
     ];
+
+    public IEnumerable<ServiceProblem> Problems()
+    {
+        if (journal.Standby.Shortage is { } shortage)
+        {
+            yield return new ServiceProblem(
+                ServiceProblem.Job,
+                node.Value.Id,
+                $"Node {node.Value.Id} has no standby for {shortage.Channels} of its replicas, so a failover to it takes longer: "
+                + $"their leaders' checkpoints have {shortage.NeededBytes} bytes, and it keeps {shortage.MaxBytes}.",
+                "Raise 'Wal:MaxUnflushedBytes', of which the standby gets a quarter.");
+        }
+    }
 
     private async Task RunAsync(JobRun run)
     {

@@ -81,7 +81,7 @@ internal sealed class ChannelMirror : IChannelObserver
     {
         var (machine, mirror) = (_log.Machine, standing.Role!);
         ChannelLink[] links = mirror is PairRole.Secondary secondary
-            ? [Copy.LinkTo(secondary.Source.ClusterId)]
+            ? [Copy.LinkTo(secondary.Source.ClusterId) with { IsPartial = _log.Storage.Manifest.Start.IsPartial }]
             : [.. mirror.Peers.Select(p => LinkTo(p.ClusterId, standing.Version))];
         var hasGap = mirror is not PairRole.Secondary && place.Epoch > 0 && machine.Epoch == place.Epoch;
         return new ChannelMirrorStatus(
@@ -112,7 +112,7 @@ internal sealed class ChannelMirror : IChannelObserver
     {
         ThrowUnlessSecondary(version);
         var start = ofPrimary.Within(_log.LastDurableLsn);
-        if (start.Lsn != _log.Storage.WantedFromLsn)
+        if (start.Lsn != _log.Storage.WantedFromLsn || start.IsPartial != _log.Storage.Manifest.Start.IsPartial)
         {
             await _log.SettledAsync(_log.Storage.BeginAtAsync(start, CancellationToken.None));
             _log.Progress.Pulse();

@@ -15,7 +15,11 @@ namespace Baton.Node.Replication;
 /// <param name="StartLsn">Where a partition begins for its readers.</param>
 /// <param name="Problem">Why its log does not continue yet.</param>
 /// <param name="Cut">See <see cref="PartitionPosition.Cut"/>.</param>
-internal sealed record SecondaryAck(long Lsn, long Version, long HeardAt, long StartLsn = 1, string? Problem = null, CutBounds? Cut = null);
+internal sealed record SecondaryAck(long Lsn, long Version, long HeardAt, long StartLsn = 1, string? Problem = null, CutBounds? Cut = null)
+{
+    /// <summary>See <see cref="PartitionPosition.IsPartial"/>.</summary>
+    public bool IsPartial { get; init; }
+}
 
 /// <summary>
 /// How far the secondaries have one led channel, and the waits that <c>maxLagMs</c> asks for. It is kept in memory only: a new leader knows
@@ -56,7 +60,8 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
     }
 
     /// <summary>A secondary has the log through <paramref name="lsn"/>.</summary>
-    public void Acked(string secondary, long lsn, long version, long startLsn = 1, string? problem = null, CutBounds? cut = null)
+    public void Acked(
+        string secondary, long lsn, long version, long startLsn = 1, string? problem = null, CutBounds? cut = null, bool isPartial = false)
     {
         lock (_gate)
         {
@@ -67,7 +72,7 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
                 _timedOut = new TimedOut(secondary, time.GetElapsedTime(0));
             }
 
-            _acks[secondary] = new SecondaryAck(lsn, version, time.GetTimestamp(), startLsn, problem, cut);
+            _acks[secondary] = new SecondaryAck(lsn, version, time.GetTimestamp(), startLsn, problem, cut) { IsPartial = isPartial };
         }
 
         _moved.Pulse();
@@ -114,6 +119,7 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
         return new ChannelLink(secondary, isEqual, (long)LagOf(secondary).TotalMilliseconds, problem)
         {
             TimeoutAgeMs = TimeoutAgeMs(secondary),
+            IsPartial = ack is { IsPartial: true },
         };
     }
 

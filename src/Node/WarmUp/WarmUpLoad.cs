@@ -59,7 +59,7 @@ internal sealed class WarmUpLoad(ScratchNode node, CancellationToken ct)
         // As in a failover, batches and a follower already wait when the channels are opened.
         var feed = await new FeedClient(node.Link, LinkApi.Replicate, new FollowSettings()).OpenAsync("follower", ct);
         var (call, lsn) = _lastLsn == 0 ? (FeedCall.Bounds, 1) : (FeedCall.Position, _lastLsn);
-        var compared = Task.WhenAll(_channels.Select(c => feed.QueryAsync(new LogQuery(call, c, term, lsn), ct)));
+        var compared = Task.WhenAll(_channels.Select(c => feed.QueryAsync(new LogQuery(call, c, term, lsn, long.MaxValue), ct)));
         var produced = ProduceAsync(term);
         var open = new OpenChannelsRequest([.. _channels.Prepend(MetadataChannel.Name).Select(c => new ChannelAtTerm(c, term))]);
         await node.SendAsync("channels/open", JsonContent.Create(open, options: BatonJson.Options), ct);

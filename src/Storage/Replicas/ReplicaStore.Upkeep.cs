@@ -30,6 +30,20 @@ public sealed partial class ReplicaStore
     /// <summary>The space that they may take, as of the last <see cref="MaintainAsync"/>.</summary>
     public long BudgetBytes { get; private set; }
 
+    /// <summary>How many replicas are going to share the store, including those that it does not have yet.</summary>
+    public int ExpectedLogs { get; set; }
+
+    /// <summary>What the store keeps of each replica, if all are of one size.</summary>
+    public (long Bytes, int Batches) Share
+    {
+        get
+        {
+            var logs = Math.Max(1, ExpectedLogs);
+            var bytes = Math.Min(BudgetBytes / logs, Math.Max(options.RetainBytes, FileBytes / logs));
+            return (Math.Max(1, bytes), Math.Max(1, MaxBatches / logs));
+        }
+    }
+
     /// <summary>Bounds the index, which has 32 bytes for each.</summary>
     internal int MaxBatches { get; init; } = 1_000_000;
 

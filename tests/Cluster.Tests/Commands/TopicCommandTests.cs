@@ -43,7 +43,6 @@ public sealed class TopicCommandTests
     [Theory]
     [InlineData("max.message.bytes=25000000", "is not applied in full", "--config max.message.bytes=6000000")]
     [InlineData("compression.type=zstd", "has no effect", "--delete-config compression.type")]
-    [InlineData("retention.ms=31536000000", "may not be reached", "--config retention.bytes=-1")]
     public Task A_config_that_does_less_than_in_Kafka_is_named_when_set_and_by_doctor(string config, string reason, string fix) =>
         RunAsync(async (cluster, a) =>
         {

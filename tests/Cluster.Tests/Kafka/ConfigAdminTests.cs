@@ -36,10 +36,10 @@ public sealed class ConfigAdminTests
 
     [Theory]
     [InlineData("retention.ms=-1", "-1")]
-    [InlineData("retention.ms=9223372036854775807", "-1")]
+    [InlineData("retention.ms=94608000000", "-1")]
     [InlineData("retention.bytes=5 retention.ms=-1", "5")]
     [InlineData("max.message.bytes=25000000 message.timestamp.difference.max.ms=5 segment.bytes=100", "68719476736")]
-    public Task Only_what_was_set_is_listed_as_set_and_a_topic_kept_for_ever_has_no_default_size(string set, string bytes) =>
+    public Task Only_what_was_set_is_listed_as_set_and_a_topic_with_its_own_time_has_no_default_size(string set, string bytes) =>
         KafkaScenario.RunAsync(async s =>
         {
             await s.Http.RunAsync(new CreateTopic(
@@ -54,9 +54,9 @@ public sealed class ConfigAdminTests
         });
 
     [Fact]
-    public Task The_default_size_trims_no_topic_that_is_kept_for_ever() => KafkaScenario.RunAsync(["Wal:RetainBytes=10000"], async s =>
+    public Task The_default_size_trims_no_topic_with_its_own_time() => KafkaScenario.RunAsync(["Wal:RetainBytes=10000"], async s =>
     {
-        await s.CreateTopicAsync("kept", 1, "retention.ms=-1");
+        await s.CreateTopicAsync("kept", 1, "retention.ms=86400000");
         await s.CreateTopicAsync("trimmed");
         foreach (var topic in Enumerable.Repeat("kept", 10).Concat(Enumerable.Repeat("trimmed", 10)))
         {

@@ -48,12 +48,12 @@ internal sealed class KafkaLoad
     }
 
     /// <summary>In every region, the input is exactly what was acknowledged, and the output has each message once, in order.</summary>
-    public async Task AssertExactAsync()
+    public async Task AssertExactAsync(Region? only = null)
     {
         _isFinishing = true;
         await _producing;
         await UntilCopiedAsync();
-        foreach (var region in _cluster.Regions)
+        foreach (var region in only is null ? _cluster.Regions : [only])
         {
             var client = new KafkaClient(_cluster, $"auditor-{region}", new ClientOptions { PinnedTo = region });
             for (var index = 0; index < Partitions; index++)

@@ -19,6 +19,7 @@ internal sealed class ClusterHealth(IReadOnlyList<MirrorHealth?> nodes, IReadOnl
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(15);
 
     private readonly HashSet<string> _lagging = new(nodes.SelectMany(n => n?.Lag?.Channels ?? []), StringComparer.Ordinal);
+    private readonly HashSet<string> _partial = new(nodes.SelectMany(n => n?.PartialChannels ?? []), StringComparer.Ordinal);
     private readonly bool _isCutStalled = nodes.Any(n => n?.Lag?.IsCutStalled == true);
 
     /// <summary>Whether a node of this secondary cannot reach the primary.</summary>
@@ -40,6 +41,9 @@ internal sealed class ClusterHealth(IReadOnlyList<MirrorHealth?> nodes, IReadOnl
 
     /// <summary>Whether the channel lags behind a primary that serves.</summary>
     public bool Lags(string channel) => _lagging.Contains(channel);
+
+    /// <summary>Whether this secondary was attached without the channel's older records.</summary>
+    public bool IsPartial(string channel) => _partial.Contains(channel);
 
     /// <summary>
     /// Whether a reader should leave even the partitions that do not lag. A secondary cannot tell a lost primary from a broken link, so its

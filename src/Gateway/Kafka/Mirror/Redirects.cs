@@ -35,7 +35,8 @@ internal sealed class Redirects(
     public bool SendsReader(BrokerView view, string topic, int partition, KafkaClient client) =>
         view.IsCopy(topic)
         && (view.Role.IsSuperseded
-            || (settings.Value.RedirectsReaders && (view.Role.IsReadOnlyCopy || IsUnwell(topic, partition) || IsHeldBack(client))));
+            || (settings.Value.RedirectsReaders
+                && (view.Role.IsReadOnlyCopy || IsUnwell(topic, partition) || IsPartial(topic, partition) || IsHeldBack(client))));
 
     /// <summary>Whether the topic is written at another cluster, as last heard. It costs a primary no call and no lock.</summary>
     public bool IsCopy(string topic) => brokers.Known?.IsCopy(topic) == true;
@@ -52,6 +53,10 @@ internal sealed class Redirects(
 
     private bool IsHeldBack(KafkaClient client) =>
         watch.Health.HoldsBack(time.GetElapsedTime(client.ConnectedAt), time.GetElapsedTime(client.ReadAt), watch.PrimaryUnreachableFor);
+
+    // Also while the primary is unreachable: a reader below the start here would be reset, and skip records that still exist.
+    private bool IsPartial(string topic, int partition) =>
+        topics.Cached(topic)?.Find(partition) is { } known && watch.Health.IsPartial(known.Channel);
 
     private bool IsUnwell(string topic, int partition) =>
         IsUnwell(MetadataChannel.Name) || (topics.Cached(topic)?.Find(partition) is { } known && IsUnwell(known.Channel));

@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Time;
 using Baton.Node.Channels;
 using Baton.Node.Partitions;
+using Baton.Storage.Wal;
 
 namespace Baton.Node.Hosting.PartitionApi;
 
@@ -48,6 +49,11 @@ internal sealed class ListOffsetsHandler(
                 return new FoundOffset(channel, null, start) { SizeBytes = led.Cleanup.SizeBytes, UpgradedAt = led.Cleanup.UpgradedAt };
             }
 
+            if (request.ByAppendTime)
+            {
+                return await FindAppendsAsync(led, timestamp, giveUp);
+            }
+
             if (giveUp.IsCancellationRequested && !(timestamp == ChannelTime.Latest && led.Kafka.KnowsEnds))
             {
                 return Unfinished(channel, led);
@@ -62,6 +68,24 @@ internal sealed class ListOffsetsHandler(
         catch (ApiException e)
         {
             return new FoundOffset(channel, e.Error.Code);
+        }
+    }
+
+    private static async Task<FoundOffset> FindAppendsAsync(Partition led, long sinceMs, CancellationToken giveUp)
+    {
+        try
+        {
+            var lsn = await led.PartialHistory.FirstLsnSinceAsync(sinceMs, giveUp);
+            return new FoundOffset(led.Name, null, lsn) { SizeBytes = led.Log.Index.Read(index => index.From(lsn).Sum(r => r.Bytes)) };
+        }
+        catch (OperationCanceledException) when (giveUp.IsCancellationRequested)
+        {
+            return FoundOffset.Slow(led.Name);
+        }
+        catch (Exception e) when (e is WalFaultedException or WalDamagedException or WalTrimmedException)
+        {
+            led.Log.ReportReadFailure(e, led.Log.StartLsn);
+            return new FoundOffset(led.Name, ApiErrorCode.Unavailable);
         }
     }
 

@@ -41,7 +41,11 @@ internal sealed record FeedRequest(long Id, string Channel, long Term, ReplicaMo
 internal readonly record struct FeedEntry(long Id, FeedEvent Event, long Lsn = 0, WalRawBatch? Batch = null);
 
 /// <summary>Asks for the position of a record, a log's bounds, its newest valid snapshot, or the first batches of a range.</summary>
-internal sealed record LogQuery(FeedCall Call, string Channel, long Term, long Lsn = 1, long ThroughLsn = 0);
+internal sealed record LogQuery(FeedCall Call, string Channel, long Term, long Lsn = 1, long ThroughLsn = 0)
+{
+    /// <summary>Of the bounds: the follower's room for the records from <see cref="Lsn"/> on. Versions up to 0.6.0 send 0.</summary>
+    public long RoomBytes => ThroughLsn;
+}
 
 /// <summary>The response to a <see cref="LogQuery"/>.</summary>
 /// <param name="FirstLsn">Of the bounds: the first LSN retained.</param>
@@ -53,6 +57,9 @@ internal sealed record LogResult(long FirstLsn = 0, long LastLsn = 0, LogPositio
     private const int ReadBytes = 2 * 1024 * 1024;
 
     public List<WalRawBatch> Batches { get; init; } = [];
+
+    /// <summary>Of the bounds: the LSN from which the log fits the follower's room. Versions up to 0.6.0 send 0.</summary>
+    public long FitsFromLsn => Position.Lsn;
 
     /// <summary>The first batches of a range that ends at <paramref name="lastLsn"/>.</summary>
     public static async Task<LogResult> ReadAsync(IAsyncEnumerable<WalRawBatch> batches, long lastLsn)

@@ -38,6 +38,9 @@ public sealed class JournalStandby
         _journals = journals;
     }
 
+    /// <summary>What the last refresh has left out for lack of memory; null if nothing.</summary>
+    public StandbyShortage? Shortage { get; private set; }
+
     /// <summary>The channels that are restored now.</summary>
     internal ICollection<StandbyLog> Logs => _logs.Values;
 
@@ -59,7 +62,7 @@ public sealed class JournalStandby
         var directory = terms.Any(c => known.TermOf(c.Key) < c.Value) ? await _directory.ReadAsync(ct).ConfigureAwait(false) : known;
         List<(string Channel, Tenure Tenure)> tenures =
             [.. terms.Where(c => directory.TermOf(c.Key) == c.Value).Select(c => (c.Key, directory.Channels[c.Key][^1]))];
-        _ranges = await ReadRangesAsync(directory, tenures.Select(t => t.Tenure.Journal).Distinct(), ct).ConfigureAwait(false);
+        _ranges = await ReadRangesAsync(directory, tenures.CountBy(t => t.Tenure.Journal), ct).ConfigureAwait(false);
         var ranges = _ranges.ToLookup(r => r.Key.Journal, r => r.Value);
         foreach (var some in tenures.Chunk(ChannelsPerYield))
         {
@@ -85,15 +88,26 @@ public sealed class JournalStandby
 
     // A journal is left out if a range cannot be read, or the memory is used up.
     private async Task<Dictionary<(long, JournalRange), RangeEntries>> ReadRangesAsync(
-        JournalDirectory directory, IEnumerable<long> journals, CancellationToken ct)
+        JournalDirectory directory, IEnumerable<KeyValuePair<long, int>> channelsByJournal, CancellationToken ct)
     {
         var reader = new CheckpointReader(_wal, _journals, directory, new BatchBudget(0), ct) { Standby = this };
         var (ranges, roomBytes) = (new Dictionary<(long, JournalRange), RangeEntries>(), _wal.Options.MaxScannedBytes);
-        foreach (var journal in journals)
+        var leftOut = 0;
+        var neededBytes = 0L;
+        foreach (var (journal, channels) in channelsByJournal)
         {
-            if (await reader.ReadRowAsync(directory.Find(journal)!).ConfigureAwait(false) is { } row
-                && row.Ranges.Sum(r => (long)r.LengthBytes) is var bytes && bytes <= roomBytes
-                && await reader.ReadRangesAsync(journal, row).ConfigureAwait(false) is { } read)
+            if (await reader.ReadRowAsync(directory.Find(journal)!).ConfigureAwait(false) is not { } row)
+            {
+                continue;
+            }
+
+            var bytes = row.Ranges.Sum(r => (long)r.LengthBytes);
+            neededBytes += bytes;
+            if (bytes > roomBytes)
+            {
+                leftOut += channels;
+            }
+            else if (await reader.ReadRangesAsync(journal, row).ConfigureAwait(false) is { } read)
             {
                 roomBytes -= bytes;
                 foreach (var (range, entries) in row.Ranges.Zip(read))
@@ -103,6 +117,7 @@ public sealed class JournalStandby
             }
         }
 
+        Shortage = leftOut > 0 ? new StandbyShortage(leftOut, neededBytes, _wal.Options.MaxScannedBytes) : null;
         return ranges;
     }
 
@@ -132,6 +147,12 @@ public sealed class JournalStandby
         _logs[state.Channel] = log with { State = state, LastLsn = Math.Max(log.LastLsn, step.LastLsn) };
     }
 }
+
+/// <summary>The checkpoints that a standby follows exceed its memory.</summary>
+/// <param name="Channels">How many channels have no standby.</param>
+/// <param name="NeededBytes">The size of all checkpoints.</param>
+/// <param name="MaxBytes">The memory.</param>
+public sealed record StandbyShortage(int Channels, long NeededBytes, long MaxBytes);
 
 /// <summary>A channel whose <paramref name="Replay"/> has taken a state, and the outlines through <paramref name="LastLsn"/>.</summary>
 internal sealed record StandbyLog(WalReplay Replay, JournalEntry State, long LastLsn, JournalWindows Windows);

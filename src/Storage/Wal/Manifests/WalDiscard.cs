@@ -34,16 +34,9 @@ internal sealed class WalDiscard(IWalStorage storage, WalSweep sweep, DirectoryC
         var stay = await wanted(cancellationToken).ConfigureAwait(false);
         foreach (var some in channels.Where(c => !stay.Contains(c)).ToList().Chunk(ManifestsAtOnce))
         {
-            var manifests = new List<VersionedManifest>();
-            foreach (var channel in some)
-            {
-                if (await retry.RunAsync("read the manifest", token => storage.ReadManifestAsync(channel, token),
-                    cancellationToken).ConfigureAwait(false) is { } read)
-                {
-                    manifests.Add(read);
-                }
-            }
-
+            var reads = some.Select(
+                channel => retry.RunAsync("read the manifest", token => storage.ReadManifestAsync(channel, token), cancellationToken));
+            var manifests = (await Task.WhenAll(reads).ConfigureAwait(false)).OfType<VersionedManifest>();
             stay = await wanted(cancellationToken).ConfigureAwait(false);
             foreach (var read in manifests.Where(m => !stay.Contains(m.Manifest.Channel)))
             {

@@ -92,9 +92,12 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader p
 
     private async Task DeleteAsync(IAppendBlobs blobs, IEnumerable<string> names, CancellationToken cancellationToken)
     {
-        foreach (var name in names)
+        // At 10 ms a call, that is a sixth of the requests that an account allows.
+        const int DeletesInFlight = 32;
+        foreach (var some in names.Chunk(DeletesInFlight))
         {
-            await retry.RunAsync("delete a blob", token => blobs.DeleteAsync(name, token), cancellationToken).ConfigureAwait(false);
+            var deletes = some.Select(name => retry.RunAsync("delete a blob", token => blobs.DeleteAsync(name, token), cancellationToken));
+            await Task.WhenAll(deletes).ConfigureAwait(false);
         }
     }
 }

@@ -59,8 +59,11 @@ public static class WalWriterHistory
     {
         var lsn = start.Lsn;
         ArgumentOutOfRangeException.ThrowIfGreaterThan(lsn, writer.LastDurableLsn + 1, nameof(start));
-        return writer.ChangeAsync(
-            m => m.WantedFromLsn == lsn || (m.WantedFromLsn > lsn && !mayGoBack) ? m : m with { WantedFromLsn = lsn, WantedStart = start },
-            ct);
+        return writer.ChangeAsync(m => Stays(m) ? m : m with { WantedFromLsn = lsn, WantedStart = start }, ct);
+
+        // The log has never had the records below a partial start.
+        bool Stays(WalManifest m) => m.WantedFromLsn == lsn
+            ? start.IsPartial || !m.Start.IsPartial
+            : m.WantedFromLsn > lsn && (!mayGoBack || m.Start.IsPartial);
     }
 }

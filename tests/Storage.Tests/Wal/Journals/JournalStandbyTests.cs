@@ -82,6 +82,9 @@ public sealed class JournalStandbyTests
         await RefreshAsync(next, term: 2);
 
         Assert.Empty(small.Journal.Standby.Logs.Concat(next.Journal.Standby.Logs));
+        Assert.True(small.Journal.Standby.Shortage is { Channels: 1, NeededBytes: > 100, MaxBytes: 100 });
+        await RefreshAsync(small, term: 2);
+        Assert.Null(small.Journal.Standby.Shortage);
     }
 
     [Theory]

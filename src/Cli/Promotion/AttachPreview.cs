@@ -1,0 +1,119 @@
+using System.Collections.Concurrent;
+using Baton.Cli.Text;
+using Baton.Cli.Topics;
+using Baton.Cli.Verify;
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Core.Topics;
+
+namespace Baton.Cli.Promotion;
+
+/// <summary>An estimate of what an attach has to copy.</summary>
+/// <param name="Leaders">The secondary's nodes that lead channels now, and at least 1.</param>
+/// <param name="Since">The time before which records are left out; null if none are.</param>
+internal sealed record AttachPreview(int Leaders, DateTimeOffset? Since)
+{
+    /// <summary>What one leader's journal carries under a backlog, computed from Azure's assumed latencies.</summary>
+    private const long LeaderBytesPerSecond = 28_000_000;
+
+    private const long LongCopyMs = 60 * 60 * 1_000;
+
+    /// <summary>What the secondary lacks and will get.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>What it will do without.</summary>
+    public long OmittedBytes { get; private set; }
+
+    /// <summary>The partitions whose leaders did not report.</summary>
+    public int UnknownPartitions { get; private set; }
+
+    /// <summary>The groups that have yet to read omitted records.</summary>
+    public IReadOnlyList<string> GroupsBehind { get; private set; } = [];
+
+    /// <summary>Without the writes that arrive meanwhile.</summary>
+    public long DurationMs => Bytes / (Leaders * LeaderBytesPerSecond / 1_000);
+
+    public static async Task<AttachPreview> ReadAsync(
+        AttachedCluster mine, AttachedCluster theirs, TopicFilter filter, DateTimeOffset? since, CancellationToken ct)
+    {
+        var topics = (await TopicListing.ReadAsync(mine.Api, ct)).Topics.Where(t => filter.Matches(KafkaNames.Of(t))).ToList();
+        var whole = await PartitionLogs.ReadAsync(mine.Api, topics, ct);
+        var uncompacted = topics.Where(t => !TopicPolicy.Of(t.Config, TopicDefaults.Standard).Compacts);
+        var recent = since is { } time ? await PartitionLogs.ReadSinceAsync(mine.Api, uncompacted, time, ct) : null;
+        var copied = await ReadCopiedAsync(theirs, ct);
+        var leaders = theirs.Channels.Select(c => c.Leader).OfType<string>().Distinct(StringComparer.Ordinal).Count();
+        var preview = new AttachPreview(Math.Max(1, leaders), since);
+        var starts = new Dictionary<(string Topic, int Partition), long>();
+        foreach (var (topic, partition) in topics.SelectMany(t => t.Partitions.Select(p => (t, p))))
+        {
+            if (whole.Find(partition) is not { SizeBytes: { } bytes } all)
+            {
+                preview.UnknownPartitions++;
+                continue;
+            }
+
+            var copy = copied.GetValueOrDefault((OriginOf(topic, mine), partition.Partition));
+            var mayOmit = copy is null or { SizeBytes: 0 } || copy.Lsn > all.Lsn;
+            if (mayOmit && recent?.Find(partition) is { SizeBytes: { } recentBytes } found && found.Lsn > all.Lsn)
+            {
+                starts[(topic.Name, partition.Partition)] = found.Lsn;
+                preview.OmittedBytes += Math.Max(0, bytes - recentBytes);
+                bytes = recentBytes;
+            }
+
+            preview.Bytes += Math.Max(0, bytes - (copy?.SizeBytes ?? 0));
+        }
+
+        preview.GroupsBehind = starts.Count > 0 ? await FindGroupsBehindAsync(new(mine.Api, mine.View), starts, ct) : [];
+        return preview;
+    }
+
+    public IEnumerable<string> Describe(string secondary)
+    {
+        yield return $"To copy: about {Lines.Bytes(Bytes)}, which takes about {Lines.Span(Math.Max(1_000, DurationMs))} "
+            + $"with {Lines.Count(Leaders, "leader")} on {secondary} at {LeaderBytesPerSecond / 1_000_000} MB/s each."
+            + (UnknownPartitions > 0 ? $" The size of {Lines.Count(UnknownPartitions, "partition")} is unknown." : "")
+            + (Since is null && DurationMs > LongCopyMs ? " New writes add to that. --since leaves out older records." : "");
+        if (Since is { } since)
+        {
+            yield return $"Left out: about {Lines.Bytes(OmittedBytes)} from before {InWords.Time(since)}. "
+                + $"Compacted topics, and partitions of which {secondary} has records, are copied whole.";
+        }
+
+        if (GroupsBehind.Count > 0)
+        {
+            yield return $"Warning: these groups have yet to read records that are left out: {InWords.Few(GroupsBehind)}. "
+                + $"If {secondary} becomes the primary before they do, their offsets are out of range.";
+        }
+    }
+
+    private static TopicOrigin OriginOf(TopicView topic, AttachedCluster cluster) =>
+        topic.Origin ?? new TopicOrigin(cluster.Id, topic.TopicId, topic.CreatedAt);
+
+    private static async Task<Dictionary<(TopicOrigin Topic, int Partition), FoundOffset?>> ReadCopiedAsync(
+        AttachedCluster cluster, CancellationToken ct)
+    {
+        var topics = cluster.Channels.Any(c => c.TopicId is not null) ? (await TopicListing.ReadAsync(cluster.Api, ct)).Topics : [];
+        var logs = await PartitionLogs.ReadAsync(cluster.Api, topics, ct);
+        return topics.SelectMany(t => t.Partitions.Select(p => ((OriginOf(t, cluster), p.Partition), logs.Find(p)))).ToDictionary();
+    }
+
+    private static async Task<List<string>> FindGroupsBehindAsync(
+        VerifiedCluster cluster, Dictionary<(string Topic, int Partition), long> starts, CancellationToken ct)
+    {
+        var behind = new ConcurrentBag<string>();
+        await VerifyRun.EachAsync(
+            await cluster.GroupIdsAsync(ct),
+            async (id, token) =>
+            {
+                var offsets = (await cluster.GroupAsync(id, token))?.Offsets ?? [];
+                if (offsets.Any(o => o.Offset > 0 && o.Offset < starts.GetValueOrDefault((o.Topic, o.Partition))))
+                {
+                    behind.Add(id);
+                }
+            },
+            ct);
+        return [.. behind.Order(StringComparer.Ordinal)];
+    }
+}
