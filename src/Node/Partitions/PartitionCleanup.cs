@@ -94,18 +94,24 @@ internal sealed partial class PartitionCleanup(
 
     public void OnAppended(IReadOnlyList<WalRecord> records) => Interlocked.Add(ref _appendedBytes, records.Sum(r => r.Payload.Length));
 
-    /// <summary>Loads the paged ranges of the time index at which compaction begins, and at which its minimum lag ends.</summary>
-    public Task PrepareAsync(TopicPolicy? policy, CancellationToken ct)
+    /// <summary>
+    /// Loads the paged ranges of the time index in which a plan may end: at the first needed record, at the first uncompacted one, and at
+    /// the minimum lag.
+    /// </summary>
+    public async Task PrepareAsync(TopicPolicy? policy, CancellationToken ct)
     {
-        if (policy is not { Compacts: true })
+        if (policy is null || !log.Storage.Manifest.HasPages || await BoundsAsync() is not { NeededFromLsn: var neededLsn })
         {
-            return Task.CompletedTask;
+            return;
         }
 
         var firstLsn = Math.Max(log.Storage.Manifest.CompactedLsn + 1, log.StartLsn);
         var readyMs = shared.Time.GetUtcNow().ToUnixTimeMilliseconds() - policy.MinCompactionLagMs;
-        return log.Index.RefinePagedAsync(
-            r => r.LastLsn >= firstLsn && (r.FirstLsn <= firstLsn || (r.FirstAppendMs <= readyMs && readyMs < r.LastAppendMs)), ct);
+        await log.Index.RefinePagedAsync(r => r.LastLsn >= firstLsn && (IsPartlyNeeded(r) || (policy.Compacts && BoundsPass(r))), ct);
+
+        bool IsPartlyNeeded(TimeRange range) => range.FirstLsn < neededLsn && neededLsn <= range.LastLsn;
+
+        bool BoundsPass(TimeRange range) => range.FirstLsn <= firstLsn || (range.FirstAppendMs <= readyMs && readyMs < range.LastAppendMs);
     }
 
     /// <summary>The payload that was appended since the last call.</summary>

@@ -81,7 +81,7 @@ public sealed class WalIndexTests
     }
 
     [Fact]
-    public void A_manifest_keeps_the_places_of_its_newest_150_GiB_and_more()
+    public void A_manifest_keeps_the_places_of_its_newest_125_GiB_and_more()
     {
         var places = new SegmentPlaces(1);
         for (var n = 1L; n < 2_048; n++)
@@ -92,7 +92,7 @@ public sealed class WalIndexTests
         var full = Segment with { Places = places.Encode(256 * 1024 * 1024) };
         var listed = WalSegmentIndex.WithinLimit([.. Enumerable.Repeat(full, 4_000)]);
 
-        Assert.InRange(listed.SkipWhile(s => s.Places is null).Count(), 600, 700);
+        Assert.InRange(listed.SkipWhile(s => s.Places is null).Count(), 500, 600);
     }
 
     [Theory]

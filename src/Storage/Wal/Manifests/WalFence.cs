@@ -93,7 +93,7 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, WalCompatibi
                 throw new WalTermRefusedException(channel, term, read.Manifest.Term);
             }
 
-            var there = read?.Manifest ?? new WalManifest(channel, term, owner, openId, []);
+            var there = read is null ? new WalManifest(channel, term, owner, openId, []) : WithRoom(read.Manifest);
             var claimed = there with { Term = term, Owner = owner, OpenId = openId, Revision = there.Revision + 1, DeletedAt = null };
             if (there.IsJournalled != isJournalled)
             {
@@ -274,6 +274,13 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, WalCompatibi
             throw lost;
         }
     }
+
+    // A full row must take a claim and new segments, or no leader would last until it is paged.
+    private static WalManifest WithRoom(WalManifest manifest) => manifest with
+    {
+        Segments = WalSegmentIndex.WithinLimit(manifest.Segments),
+        Compacted = manifest.Compacted is { } old ? old with { Segments = WalSegmentIndex.WithinLimit(old.Segments) } : null,
+    };
 
     private static VersionedManifest ThrowIfFenced(WalManifest held, VersionedManifest? there) => there is not null && there.Manifest.OpenId == held.OpenId
         ? there

@@ -32,6 +32,9 @@ internal sealed class PageWriter(WalDependencies wal, PageReader reader, WalComp
     /// <summary>The seek index and the time index have an entry for every 4 MiB.</summary>
     private const long DueBytes = 128L * 1024 * 1024;
 
+    /// <summary>Converting a full row writes over 200 pages, and must fit between two changes of a busy log's manifest.</summary>
+    private const int PagesAtOnce = 16;
+
     private readonly PageBlobs _blobs = new(wal.Storage.Segments, wal.Retry);
 
     /// <summary>Whether <see cref="PageAsync"/> has work, by a manifest in memory.</summary>
@@ -84,6 +87,8 @@ internal sealed class PageWriter(WalDependencies wal, PageReader reader, WalComp
         return entries.Count == 0 ? folded : list.Replace(folded, entries.Count, WalSegmentIndex.WithinLimit(entries));
     }
 
+    private static int Capacity(List<WalSegment> entries) => entries[^1].Page is null ? PageFormat.LeafEntries : PageFormat.InnerEntries;
+
     private List<WalSegment> Due(WalManifest manifest, SegmentList list, long throughLsn)
     {
         var segments = list.Of(manifest).SkipLast(1).Where(s => s.Page is null && s.LastLsn <= throughLsn).ToList();
@@ -117,33 +122,42 @@ internal sealed class PageWriter(WalDependencies wal, PageReader reader, WalComp
         return fold.List.Replace(fold.Next, segments.Count + (root is null ? 0 : 1), pages);
     }
 
-    /// <summary>The pages that replace one, at its level.</summary>
+    /// <summary>The pages that replace one, at its level. A full one stays if nothing below it changes.</summary>
     private async Task<List<WalSegment>> ExtendAsync(Fold fold, WalSegment page, List<WalSegment> segments, CancellationToken ct)
     {
-        var entries = await OpenAsync(fold, page, ct).ConfigureAwait(false);
-        entries = entries[^1].Page is null
-            ? [.. entries, .. segments]
-            : [.. entries.SkipLast(1), .. await ExtendAsync(fold, entries[^1], segments, ct).ConfigureAwait(false)];
+        var level = PageName.Of(page).Level;
+        var old = await OpenAsync(fold, page, ct).ConfigureAwait(false);
+        List<WalSegment> entries = old[^1].Page is null
+            ? [.. old, .. segments]
+            : [.. old.SkipLast(1), .. await ExtendAsync(fold, old[^1], segments, ct).ConfigureAwait(false)];
+        if (old.Count == Capacity(old) && entries[old.Count - 1] == old[^1])
+        {
+            return [page, .. await WriteLevelAsync(fold, level, entries[old.Count..], ct).ConfigureAwait(false)];
+        }
+
         fold.Replaced.Add(page);
-        return await WriteLevelAsync(fold, PageName.Of(page).Level, entries, ct).ConfigureAwait(false);
+        return await WriteLevelAsync(fold, level, entries, ct).ConfigureAwait(false);
     }
 
     private async Task<List<WalSegment>> WriteLevelAsync(Fold fold, int level, List<WalSegment> entries, CancellationToken ct)
     {
         List<WalSegment> pages = [];
-        foreach (var some in entries.Chunk(entries[^1].Page is null ? PageFormat.LeafEntries : PageFormat.InnerEntries))
+        foreach (var together in entries.Chunk(Capacity(entries)).Chunk(PagesAtOnce))
         {
-            var bytes = PageFormat.Encode(some);
-            var name = new PageName(
-                fold.Next.Revision - 1, fold.List, level, some[0].FirstLsn, some[^1].LastLsn!.Value, PageFormat.ChecksumOf(bytes));
-            pages.Add(PageFormat.EntryFor(name.ToString(), some));
-            if (!await _blobs.TryWriteAsync(pages[^1].BlobName(fold.Next.Channel), bytes, ct).ConfigureAwait(false))
-            {
-                throw fold.Overtaken();
-            }
+            pages.AddRange(await Task.WhenAll(together.Select(some => WritePageAsync(fold, level, some, ct))).ConfigureAwait(false));
         }
 
         return pages;
+    }
+
+    private async Task<WalSegment> WritePageAsync(Fold fold, int level, WalSegment[] entries, CancellationToken ct)
+    {
+        var bytes = PageFormat.Encode(entries);
+        var name = new PageName(
+            fold.Next.Revision - 1, fold.List, level, entries[0].FirstLsn, entries[^1].LastLsn!.Value, PageFormat.ChecksumOf(bytes));
+        var page = PageFormat.EntryFor(name.ToString(), entries);
+        var isWritten = await _blobs.TryWriteAsync(page.BlobName(fold.Next.Channel), bytes, ct).ConfigureAwait(false);
+        return isWritten ? page : throw fold.Overtaken();
     }
 
     private async Task<List<WalSegment>> OpenAsync(Fold fold, WalSegment page, CancellationToken ct) =>

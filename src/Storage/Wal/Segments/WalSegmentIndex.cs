@@ -8,8 +8,8 @@ internal sealed class WalSegmentIndex(int maxSegments = 1_024)
 {
     private const int MaxLogs = 16_384;
 
-    /// <summary>Places of at least 150 GiB. A manifest has two lists of segments, and must fit a table row.</summary>
-    private const int MaxStoredChars = 384 * 1024;
+    /// <summary>Places of at least 125 GiB. Versions up to 0.6.0 kept a fifth more, so a row that they filled gets room here.</summary>
+    private const int MaxStoredChars = 320 * 1024;
 
     private readonly Lock _gate = new();
     private readonly ClassicLru<string, SegmentPlaces> _others = new(maxSegments);
