@@ -53,6 +53,11 @@ internal sealed class StorageService
     /// <summary>Runs in the caller before each call, which is sent only when this has completed.</summary>
     public Func<HttpRequestMessage, Task> Before { get; set; } = _ => Task.CompletedTask;
 
+    /// <summary>Sees every call that has taken effect.</summary>
+    public Action<HttpRequestMessage, HttpResponseMessage>? OnServed { get; set; }
+
+    public GeneratedBlobs Generated { get; } = new();
+
     public static bool IsAppend(HttpRequestMessage request) =>
         request.RequestUri!.Query.Contains("comp=appendblock", StringComparison.Ordinal);
 
@@ -93,7 +98,8 @@ internal sealed class StorageService
                 return Error(HttpStatusCode.ServiceUnavailable, "ServerBusy");
             }
 
-            var response = _account.Serve(request, body);
+            var response = Generated.TryServe(request) ?? _account.Serve(request, body);
+            OnServed?.Invoke(request, response);
             return fault switch
             {
                 StorageFault.ErrorAfterEffect => Error(HttpStatusCode.InternalServerError, "OperationTimedOut"),
