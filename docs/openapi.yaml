@@ -823,6 +823,22 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/MirrorStatus'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /api/mirror/sync-topics:
+    post:
+      operationId: changeSyncTopics
+      summary: Chooses topics for RPO 0, or ends that. From 0.7.0 on.
+      description: '`syncTopics` in `GET /api/mirror` tells when they are safe.'
+      tags: [replication]
+      security: [adminKey: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/SyncTopicsChange'}}}
+      responses:
+        '200':
+          description: The change is stored.
+          content: {application/json: {schema: {$ref: '#/components/schemas/SyncTopicsChanged'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /api/mirror/probe:
     post:
       operationId: probeMirror
@@ -2852,6 +2868,22 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/BarrierResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /mirror/sync-topics:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: mirrorSyncTopics
+      summary: Has the metadata leader change which topics have RPO 0.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/SyncTopicsChange'}}}
+      responses:
+        '200':
+          description: The change is stored.
+          content: {application/json: {schema: {$ref: '#/components/schemas/SyncTopicsChanged'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /mirror/voids:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
@@ -4105,6 +4137,7 @@ components:
         nodeId: {type: string}
         isLeader: {type: boolean, description: Whether the leader responded.}
         mirroredLsn: {type: integer, format: int64, description: 'From the leader under RPO 0: the LSN that every secondary has.'}
+        syncTopics: {$ref: '#/components/schemas/SyncTopicsProgress'}
         ageMs: {type: integer, format: int64, description: 'Time since the replica was last known to be in sync; 0 at the leader,
             absent before the first sync.'}
         topics: {type: array, items: {$ref: '#/components/schemas/TopicView'}, description: 'A page of topics, by
@@ -4392,6 +4425,7 @@ components:
         sinceLsn: {type: integer, format: int64}
         waitMs: {type: integer, format: int32}
         readsLargeGroups: {type: boolean, description: The secondary reads partial groups and compressed members.}
+        readsSyncTopics: {type: boolean, description: The secondary can store which topics have RPO 0.}
         readsConvertedGroups: {type: boolean, description: The secondary reads the fields of groups that change their protocol.}
         cutLsn: {type: integer, format: int64}
         cut: {$ref: '#/components/schemas/MirrorCut'}
@@ -4468,6 +4502,7 @@ components:
         slots: {type: array, items: {type: string}}
         topics: {$ref: '#/components/schemas/TopicFilter'}
         epoch: {type: integer, format: int64}
+        syncTopics: {$ref: '#/components/schemas/SyncTopics'}
         unmarkedTxnIds: {type: array, items: {type: integer, format: int64}}
         highestEpoch: {type: integer, format: int64}
         baseEpoch: {type: integer, format: int64}
@@ -4497,6 +4532,9 @@ components:
         partitions: {type: array, items: {$ref: '#/components/schemas/PartitionMirror'}}
         cut: {$ref: '#/components/schemas/CutStatus'}
         importing: {type: array, items: {type: string}, description: The mirrored topics whose import a promotion would end.}
+        syncTopics: {$ref: '#/components/schemas/SyncTopicsStatus'}
+        schemasRisk: {type: string, enum: [safe, asynchronous, unconfirmed, partialHistory, notMirrored, noSecondary],
+            description: 'Present if a `_schemas` topic is not mirrored, or has no RPO 0.'}
     MirrorTopic:
       type: object
       required: [type, topic]
@@ -4954,6 +4992,12 @@ components:
         steps: {type: array, items: {$ref: '#/components/schemas/OperationStep'}, description: The steps with their
           times.}
         topics: {$ref: '#/components/schemas/TopicLoss'}
+    ProtectedTopic:
+      type: object
+      required: [name, protection]
+      properties:
+        name: {type: string}
+        protection: {type: string, enum: [safe, asynchronous, unconfirmed, partialHistory, notMirrored, noSecondary]}
     PutTransaction:
       type: object
       required: [type, transaction]
@@ -6026,6 +6070,39 @@ components:
       properties:
         phase: {type: string, enum: ['off', 'on', ending, unconfirmed, unlisted]}
         fenceId: {type: integer, format: int64}
+    SyncTopics:
+      type: object
+      required: [patterns]
+      properties:
+        patterns: {type: array, items: {type: string}}
+        confirmed: {type: array, items: {type: string}}
+        confirmedUnder: {type: integer, format: int64}
+    SyncTopicsChange:
+      type: object
+      required: [patterns, isChosen]
+      additionalProperties: false
+      properties:
+        patterns: {type: array, items: {type: string}, description: Topic names or patterns.}
+        isChosen: {type: boolean, description: True adds them. False removes the stored patterns that they match.}
+    SyncTopicsChanged:
+      type: object
+      required: [patterns, unaware]
+      properties:
+        patterns: {type: array, items: {type: string}, description: All that are chosen now.}
+        unaware: {type: array, items: {type: string}, description: The secondaries that have not confirmed the change.}
+    SyncTopicsProgress:
+      type: object
+      required: [patterns, mirroredLsn]
+      properties:
+        patterns: {type: array, items: {type: string}}
+        mirroredLsn: {type: integer, format: int64}
+    SyncTopicsStatus:
+      type: object
+      required: [patterns, isConfirmed, topics]
+      properties:
+        patterns: {type: array, items: {type: string}, description: The names and patterns that are chosen for RPO 0.}
+        isConfirmed: {type: boolean, description: Every secondary has confirmed every pattern.}
+        topics: {type: array, items: {$ref: '#/components/schemas/ProtectedTopic'}}
     TakenHistory:
       description: >-
         What a channel has replicated from a current or former source channel: everything that the source sends up to a
@@ -6142,6 +6219,7 @@ components:
         cut: {$ref: '#/components/schemas/CutStatus'}
         epoch: {type: integer, format: int64, description: The epoch that the promotion has begun.}
         importing: {type: array, items: {type: string}, description: 'In a dry run: the topics whose import it would end.'}
+        syncTopics: {$ref: '#/components/schemas/SyncTopicsStatus'}
         partialPartitions: {type: integer, format: int32, description: Partitions whose older records the secondary was attached without.}
     TopicMessage:
       type: object

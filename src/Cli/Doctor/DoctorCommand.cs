@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Runtime.CompilerServices;
 using Baton.Cli.Clusters;
+using Baton.Cli.Mirror;
 using Baton.Cli.Operations;
 using Baton.Cli.Status;
 using Baton.Cli.Text;
@@ -145,6 +146,15 @@ internal static class DoctorCommand
         foreach (var link in sight.Mirror is { Problems: [] } mirror ? mirror.Links : [])
         {
             yield return new("mirroring", Verdict.Ok, MirrorTable.Summary(sight, sight.Mirror!, link));
+        }
+
+        if (sight is { Mirror: { SupersededBy: null } status, Configuration: var view })
+        {
+            var secondary = view.Role == ClusterRole.Primary && status.Links is [var first, ..] ? first.ClusterId : view.ClusterId;
+            foreach (var finding in SyncTopicsText.Findings(status, secondary))
+            {
+                yield return finding;
+            }
         }
 
         // An unprotected pair is among the problems.

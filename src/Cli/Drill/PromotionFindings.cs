@@ -1,5 +1,6 @@
 using Baton.Cli.Clusters;
 using Baton.Cli.Doctor;
+using Baton.Cli.Mirror;
 using Baton.Cli.Promotion;
 using Baton.Cli.Text;
 using Baton.Cli.Witness;
@@ -45,7 +46,7 @@ internal static class PromotionFindings
         ];
     }
 
-    /// <summary>The lag and the witness. Each cluster knows things that the other does not, so both are asked.</summary>
+    /// <summary>The lag, the RPO 0 topics and the witness. Each cluster knows things that the other does not.</summary>
     public static async Task<IEnumerable<Finding>> OfMirroringAsync(DrilledPair pair, bool isTokenRejected, CancellationToken ct)
     {
         if (pair.Secondary.View.Configuration!.Topics is null)
@@ -65,18 +66,19 @@ internal static class PromotionFindings
             _ when isTokenRejected => new(Lag, Verdict.Note, "not checked while a token is rejected."),
             _ => new(Lag, Verdict.Wrong, problem ?? "unknown.", pair.Secondary.SeeStatus),
         };
+        Finding[] found = [lag, .. SyncTopicsText.Findings(mirror, pair.Secondary.Id)];
         if (mirror.Witness is not { } witness)
         {
-            return [lag];
+            return found;
         }
 
         // Both clusters report a secondary that is not listed. The primary knows why.
         if (witness.Record is not null && ofPrimary?.Witness is { IsProtected: false, Phase: not (null or WitnessPhase.Protected) } why)
         {
-            return [lag, WitnessText.Finding(why)];
+            return [.. found, WitnessText.Finding(why)];
         }
 
-        return [lag, WitnessText.Finding(witness), OfPrimarysWitness(pair, ofPrimary, isPrimaryServing: lag.Verdict == Verdict.Ok)];
+        return [.. found, WitnessText.Finding(witness), OfPrimarysWitness(pair, ofPrimary, isPrimaryServing: lag.Verdict == Verdict.Ok)];
     }
 
     private static Finding OfPrimarysWitness(DrilledPair pair, MirrorStatus? ofPrimary, bool isPrimaryServing)

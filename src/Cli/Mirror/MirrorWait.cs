@@ -96,6 +96,34 @@ internal static class MirrorWait
         }
     }
 
+    /// <summary>Returns when every promotion would keep all records of the topics that match.</summary>
+    /// <exception cref="RefusedException">That takes too long, or waiting would not help.</exception>
+    public static async Task<SyncTopicsStatus> UntilSafeAsync(Asked asked, IReadOnlyList<string> patterns, CancellationToken ct)
+    {
+        var began = Machine.Time.GetTimestamp();
+        while (true)
+        {
+            var status = (await asked.Cluster.GetAsync<MirrorStatus>("api/mirror", ct)).SyncTopics;
+            var atRisk = status?.Topics
+                .Where(t => t.Protection != TopicProtection.Safe && TopicFilter.MatchesAny(patterns, t.Name)).ToList();
+            if (status is { IsConfirmed: true } && !patterns.Except(status.Patterns, StringComparer.Ordinal).Any()
+                && atRisk!.TrueForAll(t => t.Protection != TopicProtection.Unconfirmed))
+            {
+                var risks = string.Join(' ', SyncTopicsText.Lines(status with { Topics = atRisk }));
+                return atRisk.Count == 0 ? status : throw new RefusedException(Printable.Plain($"The choice is stored. {risks}"));
+            }
+
+            if (Machine.Time.GetElapsedTime(began) >= Longest)
+            {
+                throw new RefusedException(
+                    $"The choice is stored, but a secondary has not caught up within {Longest.TotalSeconds} s, so a promotion may still "
+                    + "lose earlier writes. `baton status` says why. Run the command again to wait longer.");
+            }
+
+            await Task.Delay(TimeSpan.FromMilliseconds(250), Machine.Time, ct);
+        }
+    }
+
     /// <summary>The phase once writes no longer wait under RPO 0, or the last one where that takes longer.</summary>
     public static async Task<SyncPhase?> UntilAsynchronousAsync(Asked asked, CancellationToken cancellationToken)
     {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Baton.Cli.Clusters;
 using Baton.Cli.Operations;
 using Baton.Cli.Promotion;
+using Baton.Cli.Status;
 using Baton.Cli.Text;
 using Baton.Cli.Witness;
 using Baton.Core.Api;
@@ -36,12 +37,19 @@ internal static class RpoCommand
         },
     };
 
+    private static readonly Option<string[]> Topic = new("--topic")
+    {
+        Description = "With 0 or off: only for the topics with this name or pattern, such as 'payments.*', also those created later. "
+            + "May be repeated. `off --topic '*'` removes all.",
+    };
+
     public static Command Create() => ClusterCommand.Create(
         "rpo",
         "On a primary: limit what a forced promotion can lose. With a limit, writes stop while a secondary is down, "
         + "unless the limit is 0 and the pair has a witness.",
         RunAsync,
         Bound,
+        Topic,
         WitnessCommand.Ignore,
         ClusterCommand.Reason,
         Confirmation.Yes);
@@ -78,10 +86,24 @@ internal static class RpoCommand
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken cancellationToken)
     {
+        var text = asked.Parsed.GetValue(Bound);
+        var topics = asked.Parsed.GetValue(Topic) ?? [];
+        if (topics.Length > 0 && (text is null || Parse(text) > 0 || asked.Parsed.GetValue(WitnessCommand.Ignore)))
+        {
+            throw new CannotLookException("--topic needs the bound 0 or off, and no --ignore-witness.", "See --help.");
+        }
+
         await OverrideRisk.WarnAsync(asked);
         var view = await asked.Cluster.GetAsync<ReplicateConfigurationView>("api/replicate-configuration", cancellationToken);
+        return topics.Length > 0
+            ? await TopicRpo.RunAsync(asked, view, new SyncTopicsChange(topics, IsChosen: text != Off), cancellationToken)
+            : await RunForAllAsync(asked, view, text, cancellationToken);
+    }
+
+    private static async Task<int> RunForAllAsync(
+        Asked asked, ReplicateConfigurationView view, string? text, CancellationToken cancellationToken)
+    {
         var bound = view.Configuration?.MaxLagMs;
-        var text = asked.Parsed.GetValue(Bound);
         if (text is not null && Parse(text) != bound)
         {
             bound = Parse(text);
@@ -104,9 +126,15 @@ internal static class RpoCommand
             warnings = [WitnessText.Suspended];
         }
 
-        asked.Print(new { maxLagMs = bound, warnings }, () =>
+        var syncTopics = (await ClusterSight.MirrorAsync(asked.Cluster, view, cancellationToken))?.SyncTopics;
+        if (syncTopics is not null)
         {
-            foreach (var line in (warnings ?? []).Append($"{view.ClusterId}: {InWords(bound)}."))
+            warnings = [.. warnings ?? [], $"RPO 0 stays for {string.Join(", ", syncTopics.Patterns)} until `baton rpo off --topic '*'`."];
+        }
+
+        asked.Print(new { maxLagMs = bound, syncTopics, warnings }, () =>
+        {
+            foreach (var line in SyncTopicsText.Lines(syncTopics).Concat(warnings ?? []).Append($"{view.ClusterId}: {InWords(bound)}."))
             {
                 asked.Output.Line(Printable.Plain(line));
             }

@@ -3,6 +3,7 @@ using Baton.Cli.Clusters;
 using Baton.Cli.Mirror;
 using Baton.Cli.Operations;
 using Baton.Cli.Partitions;
+using Baton.Cli.Status;
 using Baton.Cli.Text;
 using Baton.Cli.Witness;
 using Baton.Core.Api;
@@ -33,7 +34,8 @@ internal static class AttachCommand
     };
 
     private static readonly Option<Func<DateTimeOffset, DateTimeOffset>?> Since = SinceOption.Create(
-        "Leave out older records, except those of compacted topics and of partitions that the other cluster has begun to copy.");
+        "Leave out older records, except in topics that are compacted or chosen for RPO 0, and in partitions that the other cluster "
+        + "has begun to copy.");
 
     private static readonly Option<bool> DryRun = new("--dry-run")
     {
@@ -97,6 +99,8 @@ internal static class AttachCommand
         }
 
         var topics = TopicsOf(asked, mine, theirs);
+        var chosen = (await ClusterSight.MirrorAsync(asked.Cluster, mine.View, cancellationToken))?.SyncTopics;
+        mine = mine with { SyncPatterns = chosen?.Patterns ?? [] };
         var since = asked.Parsed.GetValue(Since)?.Invoke(asked.Cluster.Now) ?? mine.View.Configuration?.SinceOf(theirs.Id);
         if (asked.Parsed.GetValue(DryRun))
         {
@@ -108,6 +112,11 @@ internal static class AttachCommand
         if (topics is not null && !rotates && !asked.Json)
         {
             await TryPreviewAsync(asked, mine, theirs, topics, since, cancellationToken);
+        }
+
+        if (topics is not null && mine.SyncPatterns.Count > 0 && theirs.View.Role != ClusterRole.Secondary)
+        {
+            asked.Say($"Writes to {InWords.Few(mine.SyncPatterns)} have RPO 0, and will wait until {theirs.Id} has caught up.");
         }
 
         var what = topics is null
@@ -345,6 +354,11 @@ internal static class AttachCommand
         foreach (var problem in status.Problems)
         {
             yield return $"Not complete yet: {problem}";
+        }
+
+        foreach (var finding in SyncTopicsText.Findings(status, theirs.Id))
+        {
+            yield return SyncTopicsText.Line(finding);
         }
 
         if (new[] { mine, theirs }.Where(c => (c.Kafka ?? c.Known?.Kafka) is null).ToList() is [var without])

@@ -39,8 +39,9 @@ internal sealed record AttachPreview(int Leaders, DateTimeOffset? Since)
     {
         var topics = (await TopicListing.ReadAsync(mine.Api, ct)).Topics.Where(t => filter.Matches(KafkaNames.Of(t))).ToList();
         var whole = await PartitionLogs.ReadAsync(mine.Api, topics, ct);
-        var uncompacted = topics.Where(t => !TopicPolicy.Of(t.Config, TopicDefaults.Standard).Compacts);
-        var recent = since is { } time ? await PartitionLogs.ReadSinceAsync(mine.Api, uncompacted, time, ct) : null;
+        var shortened = topics.Where(t => !TopicPolicy.Of(t.Config, TopicDefaults.Standard).Compacts
+            && !TopicFilter.MatchesAny(mine.SyncPatterns, KafkaNames.Of(t)));
+        var recent = since is { } time ? await PartitionLogs.ReadSinceAsync(mine.Api, shortened, time, ct) : null;
         var copied = await ReadCopiedAsync(theirs, ct);
         var leaders = theirs.Channels.Select(c => c.Leader).OfType<string>().Distinct(StringComparer.Ordinal).Count();
         var preview = new AttachPreview(Math.Max(1, leaders), since);
@@ -78,7 +79,7 @@ internal sealed record AttachPreview(int Leaders, DateTimeOffset? Since)
         if (Since is { } since)
         {
             yield return $"Left out: about {Lines.Bytes(OmittedBytes)} from before {InWords.Time(since)}. "
-                + $"Compacted topics, and partitions of which {secondary} has records, are copied whole.";
+                + $"Compacted and RPO 0 topics, and partitions of which {secondary} has records, are copied whole.";
         }
 
         if (GroupsBehind.Count > 0)

@@ -12,6 +12,9 @@ namespace Baton.Cli.Promotion;
 /// <param name="Kafka">The address that its gateway advertises to Kafka clients; null where it has none, or cannot be asked.</param>
 internal sealed record AttachedCluster(ClusterApi Api, ReplicateConfigurationView View, IReadOnlyList<ChannelView> Channels, string? Kafka)
 {
+    /// <summary>The patterns of its topics that are chosen for RPO 0.</summary>
+    public IReadOnlyList<string> SyncPatterns { get; init; } = [];
+
     private static readonly TimeSpan GatewayTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Its id.</summary>

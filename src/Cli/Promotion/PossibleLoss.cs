@@ -1,3 +1,4 @@
+using Baton.Cli.Mirror;
 using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.ForcedPromotion;
@@ -29,6 +30,16 @@ internal static class PossibleLoss
             {
                 output.Line(Printable.Plain(
                     $"Writes to topics that {source} acknowledged after {InWords.Time(since)}, {Lines.Ago(since, now)}."));
+            }
+
+            foreach (var line in SyncTopicsText.Lines(topics.SyncTopics))
+            {
+                output.Line(Printable.Plain(line));
+            }
+
+            if (topics.SyncTopics is not null)
+            {
+                output.Line(Printable.Plain($"That is as of the last contact with {source}, which may have ended their RPO 0 since."));
             }
 
             PartitionLoss.Print(output, topics, source, now);

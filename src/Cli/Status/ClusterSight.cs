@@ -107,7 +107,7 @@ internal sealed record ClusterSight(
     public static int Ready(ChannelView channel) => channel.Replicas.Count(r => r.State == ReplicaProgress.InSync);
 
     // A promoted cluster has no topics in its configuration, and still reports on its former primary and the witness.
-    private static async Task<MirrorStatus?> MirrorAsync(ClusterApi cluster, ReplicateConfigurationView view, CancellationToken ct)
+    public static async Task<MirrorStatus?> MirrorAsync(ClusterApi cluster, ReplicateConfigurationView view, CancellationToken ct)
     {
         var topics = view.Configuration?.Topics;
         if (topics is null && view is not { Role: ClusterRole.Standalone, Configuration: not null })

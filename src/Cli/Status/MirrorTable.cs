@@ -14,6 +14,7 @@ internal static class MirrorTable
     {
         if (sight.Mirror is not { Links.Count: > 0 } mirror)
         {
+            PrintSyncTopics(console, sight.Mirror);
             return;
         }
 
@@ -40,6 +41,7 @@ internal static class MirrorTable
             }
         }
 
+        PrintSyncTopics(console, mirror);
         if (mirror.Witness is { } witness)
         {
             console.MarkupLine(Printable.Cell($"Witness: {WitnessText.Summary(witness)}."));
@@ -74,6 +76,14 @@ internal static class MirrorTable
             ", ", links.Select(l => $"{Printable.Cell(l.ClusterId)} {(l.Problem is null ? Lines.Span(l.LagMs) : "[red]interrupted[/]")}")),
         _ => "?",
     };
+
+    private static void PrintSyncTopics(IAnsiConsole console, MirrorStatus? mirror)
+    {
+        foreach (var line in SyncTopicsText.Lines(mirror?.SyncTopics))
+        {
+            console.MarkupLine(Printable.Cell(line));
+        }
+    }
 
     private static string Cut(ClusterSight sight, MirrorStatus mirror, MirrorLink link)
     {

@@ -53,6 +53,9 @@ public sealed record MetadataAnswer(
     /// <summary>From the leader under RPO 0: every secondary has the metadata through this LSN.</summary>
     public long? MirroredLsn { get; init; }
 
+    /// <summary>From the leader, while only chosen topics have RPO 0: the same for those.</summary>
+    public SyncTopicsProgress? SyncTopics { get; init; }
+
     /// <summary>The topics that can be restored, in the order of their deletion.</summary>
     public IReadOnlyList<DeletedTopicView>? DeletedTopics { get; init; }
 
@@ -150,3 +153,6 @@ public sealed record GroupOffsetView(string Topic, int Partition, long Offset, s
     /// <summary>What a Kafka client has committed, if no LSN stands for it: −2, for example.</summary>
     public long? KafkaOffset { get; init; }
 }
+
+/// <summary>The patterns of the topics with RPO 0, and the LSN through which every secondary has the metadata.</summary>
+public sealed record SyncTopicsProgress(IReadOnlyList<string> Patterns, long MirroredLsn);

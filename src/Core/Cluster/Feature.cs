@@ -69,6 +69,9 @@ public sealed record Feature(string Name, FeatureLevel Level)
     /// <summary>Manifests that list pages. An older node would take the segments in them for orphaned blobs.</summary>
     public static Feature Pages { get; } = new("paged manifests", FeatureLevel.Version07);
 
+    /// <summary>Chosen topics in the mirror state. An older leader would acknowledge their writes without the secondaries.</summary>
+    public static Feature SyncTopics { get; } = new("RPO 0 for chosen topics", FeatureLevel.Version07);
+
     /// <summary>The ids of the members below <see cref="Level"/>, running ones first.</summary>
     public IReadOnlyList<string> FindOlderNodes(ClusterState state)
     {

@@ -114,6 +114,9 @@ public sealed record MirrorMetadataRequest(string ClusterId, TopicFilter Topics,
     /// <summary>All its nodes can store groups that change their protocol: see <see cref="ConvertedGroups"/>.</summary>
     public bool ReadsConvertedGroups { get; init; }
 
+    /// <summary>All its nodes can store <see cref="MirrorState.SyncTopics"/>.</summary>
+    public bool ReadsSyncTopics { get; init; }
+
     /// <summary>As <see cref="SinceLsn"/>, for <see cref="PortableMetadata.Cut"/>. Null while it has a node before 0.4.0.</summary>
     public long? CutLsn { get; init; }
 

@@ -54,6 +54,9 @@ public sealed record MirrorState(Guid Lineage, string KafkaClusterId, IReadOnlyL
     /// <summary>The state of RPO 0. Null until every node of both clusters supports cuts, which came with 0.4.0.</summary>
     public SyncState? Sync { get; init; }
 
+    /// <summary>The topics that have RPO 0 by themselves; null for none.</summary>
+    public SyncTopics? SyncTopics { get; init; }
+
     /// <summary>How the epoch began. Null in epoch 0, and after a promotion without a cut.</summary>
     public EpochPromotion? Promotion { get; init; }
 
@@ -83,7 +86,7 @@ public sealed record MirrorState(Guid Lineage, string KafkaClusterId, IReadOnlyL
         && Slots.SequenceEqual(other.Slots, StringComparer.Ordinal)
         && (UnmarkedTxnIds ?? []).SequenceEqual(other.UnmarkedTxnIds ?? [])
         && (Lineage, Topics, Source, Version) == (other.Lineage, other.Topics, other.Source, other.Version)
-        && (Sync, Promotion, KafkaClusterId) == (other.Sync, other.Promotion, other.KafkaClusterId)
+        && (Sync, SyncTopics, Promotion, KafkaClusterId) == (other.Sync, other.SyncTopics, other.Promotion, other.KafkaClusterId)
         && (Epoch, HighestEpoch, BaseEpoch) == (other.Epoch, other.HighestEpoch, other.BaseEpoch);
 
     /// <inheritdoc/>

@@ -30,6 +30,12 @@ public sealed record MirrorStatus(
     /// <summary>What the primary has promised about RPO 0; null before all of its nodes run 0.4.0.</summary>
     public SyncPhase? Sync { get; init; }
 
+    /// <summary>The topics that have RPO 0 by themselves; null if none is chosen.</summary>
+    public SyncTopicsStatus? SyncTopics { get; init; }
+
+    /// <summary>Set if the pair has a <see cref="SyncTopicsStatus.SchemasTopic"/> that is not mirrored, or has no RPO 0.</summary>
+    public TopicProtection? SchemasRisk { get; init; }
+
     /// <summary>The pair's witness; null without one. Its problem is not among <see cref="Problems"/>, since mirroring goes on.</summary>
     public Witness.WitnessStatus? Witness { get; init; }
 

@@ -25,6 +25,9 @@ public sealed class MirrorSurvey(
         where cluster.Channels.TryGetValue(channel.Channel, out var led) && (led.Leader, led.Term) == (node.Key, channel.Term)
         select channel).ToDictionary(c => c.Channel, StringComparer.Ordinal);
 
+    /// <summary>On a primary: every secondary has the metadata's mirror state.</summary>
+    public bool IsStateMirrored { get; init; }
+
     private bool HasSecondaries => standing.Role?.Secondaries.Count > 0;
 
     /// <summary>The status.</summary>
@@ -69,6 +72,8 @@ public sealed class MirrorSurvey(
         {
             MaxLagMs = mirror.MaxLagMs,
             Sync = metadata.Mirror?.Sync?.Phase,
+            SyncTopics = SyncTopicsOf(mirror, links),
+            SchemasRisk = SyncTopicsStatus.SchemasRisk(mirror, metadata),
             SupersededBy = standing.Superseded?.By,
             Transactions = metadata.Mirror is not { IsCopy: false, Epoch: > 0 and var epoch } ? null
                 : metadata.Transactions.Recovery.Epoch == epoch ? metadata.Transactions.Recovery
@@ -78,6 +83,25 @@ public sealed class MirrorSurvey(
             Importing = MirroredImports.Running(metadata) is { Count: > 0 } importing ? importing : null,
             Partitions = withPartitions ? [.. partitions.Select(p => Of(p.Topic, p.Partition))] : null,
         };
+    }
+
+    // A secondary has no cut while it copies a topic anew, and then lacks records that were confirmed before. One that is attached
+    // again may still have the state from before its detach.
+    private SyncTopicsStatus? SyncTopicsOf(PairRole role, List<MirrorLink> links)
+    {
+        if (metadata.Mirror?.SyncTopics is not { } chosen)
+        {
+            return null;
+        }
+
+        var holding = role switch
+        {
+            PairRole.Secondary when metadata.Cut is not null && metadata.Mirror.Version == standing.Version => chosen,
+            PairRole.Primary or PairRole.HandingOver when IsStateMirrored && links.TrueForAll(l => l.CutAgeMs is not null) =>
+                chosen.Under(standing.Version),
+            _ => chosen.Unconfirmed(),
+        };
+        return SyncTopicsStatus.Of(holding, role, metadata, channel => _said.GetValueOrDefault(channel)?.Links);
     }
 
     private CutStatus CutOfSecondary(DateTimeOffset now)
@@ -122,6 +146,12 @@ public sealed class MirrorSurvey(
                 : "If that cluster is gone, run `baton rpo off`.";
             problems.Add($"Writes wait for cluster {peer}, because maxLagMs is {bound}. {next}");
         }
+        else if (acceptsWrites && broken.Count > 0 && metadata.Mirror?.SyncTopics is { } chosen)
+        {
+            problems.Add(
+                $"Writes to {InWords.Few(chosen.Patterns)} have RPO 0, and wait for cluster {peer}. "
+                + "If that cluster is gone, run `baton rpo off --topic '*'`.");
+        }
         else if (broken.Count == 0 && Slowness(peer) is { } slowness)
         {
             problems.Add(slowness);
@@ -147,6 +177,7 @@ public sealed class MirrorSurvey(
             { Witness.Phase: WitnessPhase.Alone } => "would time out if they waited for it",
             { MaxLagMs: 0, Witness.IsShared: true } => "time out waiting for it. If this lasts, this cluster goes on alone",
             { MaxLagMs: not null } => "time out waiting for it. `baton rpo off` lets them go on without it",
+            _ when metadata.Mirror?.SyncTopics is not null => "wait for it. `baton rpo off --topic '*'` lets them go on without it",
             _ => null,
         };
         return slow.Count == 0 || effect is null

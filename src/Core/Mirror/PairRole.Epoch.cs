@@ -20,6 +20,7 @@ public abstract partial record PairRole
         {
             var epoch = ChooseEpoch(next, clusterId);
             next = next with { Source = null, Version = Basis.PrimarySince, Epoch = epoch, HighestEpoch = epoch };
+            next = next with { SyncTopics = next.SyncTopics?.Unconfirmed() };
             if (state is not null && Basis.Origin is RoleOrigin.Detach)
             {
                 // Its own id may be the one that the pair goes on with.

@@ -89,7 +89,11 @@ public readonly partial record struct RoleSnapshot
             return state;
         }
 
-        return state.Knowing(primary.Epoch) with { Sync = state is { IsCopy: true, Sync: not null } ? SyncState.Off : state.Sync };
+        return state.Knowing(primary.Epoch) with
+        {
+            Sync = state is { IsCopy: true, Sync: not null } ? SyncState.Off : state.Sync,
+            SyncTopics = state.SyncTopics?.Unconfirmed(),
+        };
     }
 
     /// <summary>The clusters that accept writes beside this one, under its Kafka cluster id or despite a promotion between them.</summary>

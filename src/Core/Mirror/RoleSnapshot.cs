@@ -39,6 +39,9 @@ public readonly partial record struct RoleSnapshot(
     MetadataState Metadata,
     ClusterState? Cluster)
 {
+    /// <summary>The node has joined again, and its metadata may lack what was written while it was out of the cluster.</summary>
+    public bool MayHaveMissedMetadata { get; init; }
+
     /// <summary>The role of the topics; null where none are mirrored.</summary>
     public PairRole? Mirror => MirrorOf(Standing);
 

@@ -21,7 +21,10 @@ public sealed record TopicFilter(IReadOnlyList<string> Include, IReadOnlyList<st
     public static TopicFilter All { get; } = new(["*"], []);
 
     /// <summary>Whether the topic that Kafka clients call <paramref name="name"/> is mirrored.</summary>
-    public bool Matches(string name) => Include.Any(p => Matches(p, name)) && !Exclude.Any(p => Matches(p, name));
+    public bool Matches(string name) => MatchesAny(Include, name) && !MatchesAny(Exclude, name);
+
+    /// <summary>Whether <paramref name="name"/> matches one of the patterns.</summary>
+    public static bool MatchesAny(IReadOnlyList<string> patterns, string name) => patterns.Any(p => Matches(p, name));
 
     /// <summary>Whether <paramref name="topic"/> is mirrored.</summary>
     public bool Matches(TopicState topic)

@@ -29,6 +29,9 @@ public sealed record TopicLoss(IReadOnlyList<PartitionMirror> Partitions, long? 
     /// <summary>See <see cref="MirrorStatus.Importing"/>. Null after the promotion.</summary>
     public IReadOnlyList<string>? Importing { get; init; }
 
+    /// <summary>See <see cref="MirrorStatus.SyncTopics"/>.</summary>
+    public SyncTopicsStatus? SyncTopics { get; init; }
+
     /// <summary>The time through which everything is kept; null where that is not known, or there is no partition and no cut.</summary>
     public DateTimeOffset? CompleteAt() => IsKnown() ? Partitions.Select(p => p.CompleteAt).Append(Cut?.At).Min() : null;
 
@@ -46,6 +49,7 @@ public sealed record TopicLoss(IReadOnlyList<PartitionMirror> Partitions, long? 
         {
             Cut = Cut is { Mode: PromotionMode.Lossless } ? Cut with { Mode = PromotionMode.Cut } : Cut,
             MaxLagMs = null,
+            SyncTopics = null,
         },
         _ => this,
     };

@@ -9,6 +9,11 @@ public static class TransactionCompletion
     public static IReadOnlyList<MetadataCommand> Complete(MetadataState state, long txnId) =>
         state.Transactions.ById.GetValueOrDefault(txnId) is { Phase: not TransactionPhase.Ongoing } ? [new DeleteTransaction(txnId)] : [];
 
+    /// <summary>Whether a transaction has a mirrored partition of a topic that is <paramref name="chosen"/> for RPO 0.</summary>
+    public static bool WritesTo(this MetadataState state, KafkaTransaction transaction, Mirror.SyncTopics chosen) =>
+        transaction.Partitions.Any(
+            p => state.Topics.TryGetValue(p.Topic, out var topic) && chosen.Matches(topic) && state.Mirror!.Topics.Matches(topic));
+
     /// <summary>Whether the transactions of the last forced promotion, if there was one, have been dealt with.</summary>
     public static bool IsRecovered(this MetadataState state) =>
         state.Transactions.Recovery is { IsDone: true } recovery && recovery.Epoch == (state.Mirror?.Epoch ?? 0);

@@ -85,6 +85,7 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
             Cut = status.Cut,
             Epoch = status.TakesWrites ? status.Epoch : null,
             Importing = status.Importing,
+            SyncTopics = status.SyncTopics,
             PartialPartitions = status.Links.Sum(link => link.PartialPartitions),
         };
     }

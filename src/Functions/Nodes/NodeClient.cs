@@ -139,6 +139,11 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
     public async Task<ClusterHistory> ClusterHistoryAsync(Uri endpoint, ClusterHistoryRequest body, CancellationToken cancellationToken) =>
         Read<ClusterHistory>(await SendAsync(HttpMethod.Post, endpoint, "mirror/cluster-history", body, ControlTimeout, cancellationToken));
 
+    /// <summary>Has the metadata leader change which topics have RPO 0.</summary>
+    /// <exception cref="NodeCallException">The call failed.</exception>
+    public async Task<SyncTopicsChanged> SyncTopicsAsync(Uri endpoint, SyncTopicsChange body, CancellationToken cancellationToken) =>
+        Read<SyncTopicsChanged>(await SendAsync(HttpMethod.Post, endpoint, "mirror/sync-topics", body, ControlTimeout, cancellationToken));
+
     /// <summary>Has a node run its part of the region drill.</summary>
     /// <exception cref="NodeCallException">The call failed.</exception>
     public async Task<NodeProbeResult> ProbeAsync(Uri endpoint, NodeProbeRequest body, CancellationToken cancellationToken) =>

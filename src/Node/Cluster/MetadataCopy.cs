@@ -19,6 +19,9 @@ internal sealed class MetadataCopy(TimeProvider time)
     private readonly Queue<MetadataState> _recent = new();
     private readonly Signal _progress = new();
     private readonly Signal _userChanges = new();
+    private readonly Signal _joined = new();
+    private long _joins;
+    private long _caughtUpJoins = 1;
     private MetadataState _state = MetadataState.Empty;
     private long _currentAt = time.GetTimestamp();
     private bool _wasCurrent;
@@ -36,6 +39,15 @@ internal sealed class MetadataCopy(TimeProvider time)
     /// <summary>Completes at the next change of users or ACLs. Take it before <see cref="State"/>.</summary>
     public Task UsersChanged => _userChanges.Moved;
 
+    /// <summary>How often this process has joined the cluster.</summary>
+    public long Joins => Volatile.Read(ref _joins);
+
+    /// <summary>Completes at the next join.</summary>
+    public Task Joined => _joined.Moved;
+
+    /// <summary>The node has joined again, and has not caught up since: see <see cref="RejoinCatchUp"/>.</summary>
+    public bool MayHaveMissed => Volatile.Read(ref _caughtUpJoins) < Joins;
+
     /// <summary>How long ago this copy was known to have all that the leader had; null before the first time.</summary>
     public TimeSpan? Age
     {
@@ -46,6 +58,20 @@ internal sealed class MetadataCopy(TimeProvider time)
                 return _wasCurrent ? time.GetElapsedTime(_currentAt) : null;
             }
         }
+    }
+
+    /// <summary>Call it before the node opens the channels of a join.</summary>
+    public void OnJoined()
+    {
+        Interlocked.Increment(ref _joins);
+        _joined.Pulse();
+    }
+
+    /// <summary>The state has all that the leader had after so many <see cref="Joins"/>.</summary>
+    public void OnCaughtUp(long joins)
+    {
+        Volatile.Write(ref _caughtUpJoins, joins);
+        _progress.Pulse();
     }
 
     /// <summary>A later state is durable. An earlier one than the present changes nothing.</summary>

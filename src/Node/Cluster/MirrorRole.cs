@@ -76,6 +76,9 @@ internal sealed class MirrorRole(
     /// <summary>What <paramref name="channel"/> is.</summary>
     public ChannelPlace PlaceOf(string channel) => Snapshot().PlaceOf(channel);
 
+    /// <inheritdoc cref="RoleSnapshot.IsSyncPartition"/>
+    public bool IsSyncPartition(string channel) => Snapshot().IsSyncPartition(channel);
+
     /// <summary>Whether readers may have to stop before the durable end of a channel: see <c>VisibleLog</c>.</summary>
     public bool LimitsReads(string channel, Isolation isolation) => Snapshot().LimitsReads(channel, isolation);
 
@@ -192,7 +195,11 @@ internal sealed class MirrorRole(
     /// The inputs are read in this order. A join sets the configuration before HasJoined, so the reverse order could take a secondary for
     /// a standalone cluster. The metadata comes after the check, since its epoch tells whether a reported promotion is old news.
     /// </summary>
-    private RoleSnapshot Snapshot() => new(ClusterId, heard.HasJoined, heard.Now, _check, copy.State, cluster.Known);
+    private RoleSnapshot Snapshot()
+    {
+        var mayHaveMissed = copy.MayHaveMissed;
+        return new(ClusterId, heard.HasJoined, heard.Now, _check, copy.State, cluster.Known) { MayHaveMissedMetadata = mayHaveMissed };
+    }
 
     /// <summary>Only a check that expires needs the time, so other clusters do not read the clock for every write.</summary>
     private TimeSpan UptimeFor(PromotionCheck? check) => check?.ExpiresAt is null ? TimeSpan.Zero : time.GetElapsedTime(0);

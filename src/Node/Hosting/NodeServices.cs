@@ -254,6 +254,8 @@ internal static class NodeServices
         services.AddSingleton<SalvageFinder>();
         services.AddSingleton<CompareHandler>();
         services.AddJobs<MetadataMirror>();
+        services.AddJobs<SyncTopicsKeeper>();
+        services.AddJobs<RejoinCatchUp>();
         services.AddJobs<PartitionMirrors>();
         services.AddJobs<PromotionWatch>();
         services.AddSingleton<SyncProver>();

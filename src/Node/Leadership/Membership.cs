@@ -38,6 +38,7 @@ internal sealed partial class Membership(
     ControlPlaneClient controlPlane,
     ICluster cluster,
     ClusterFeatures features,
+    MetadataCopy copy,
     KnownNames names,
     ChannelTable channels,
     ReplicaTable replicas,
@@ -230,7 +231,12 @@ internal sealed partial class Membership(
                     Level = (int)Feature.LatestLevel,
                 };
                 _heartbeatBeganAt = time.GetTimestamp();
-                var joined = await channels.JoinAsync(() => controlPlane.JoinAsync(join, ct));
+                var joined = await channels.JoinAsync(async () =>
+                {
+                    var response = await controlPlane.JoinAsync(join, ct);
+                    copy.OnJoined();
+                    return response;
+                });
                 Incarnation = joined.Incarnation;
                 Watch = joined.Watch ?? WatchRules.Default;
                 _standing.Heard();

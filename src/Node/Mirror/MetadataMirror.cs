@@ -183,6 +183,7 @@ internal sealed class MetadataMirror(
             // A topic that has diverged was retired meanwhile. Only the complete metadata has it again.
             var own = copy.State;
             request = request with { SinceLsn = ReferenceEquals(retired, own.Retired) ? request.SinceLsn : 0, Cut = own.Cut };
+            request = request with { ReadsSyncTopics = features.Supports(Feature.SyncTopics) };
             retired = own.Retired;
             var askedAt = time.GetUtcNow();
             var isLarge = request.SinceLsn == 0 || (request.CutLsn == 0 && own.Mirror?.Sync is not null);

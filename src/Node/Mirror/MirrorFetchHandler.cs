@@ -162,7 +162,7 @@ internal sealed class MirrorFetchHandler(
             problem,
             target.Cut,
             target.IsPartial);
-        var mayOmit = target.End.Lsn == 0 && policies.Find(led.Name) is { Compacts: false };
+        var mayOmit = target.End.Lsn == 0 && policies.Find(led.Name) is { Compacts: false } && !role.IsSyncPartition(led.Name);
         part.SkipsToLsn = await led.PartialHistory.SkipsToAsync(plan.FromLsn, mayOmit ? standing.Role!.Peer(secondary)?.Since : null, ct);
     }
 

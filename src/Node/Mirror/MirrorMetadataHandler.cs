@@ -32,6 +32,10 @@ internal sealed class MirrorMetadataHandler(
     public MirrorMetadataRequest? RequestUnder(MetadataLog led, string secondary, MirrorState state) =>
         Has(led, secondary, state) ? _sources.GetOrCreateValue(led)[secondary].Request : null;
 
+    /// <summary>The secondaries that are not known to have <paramref name="state"/>.</summary>
+    public IReadOnlyList<string> Unaware(MetadataLog led, MirrorState? state) =>
+        [.. (role.Mirror?.Secondaries ?? []).Select(s => s.ClusterId).Where(id => state is null || !Has(led, id, state))];
+
     /// <summary>What has changed since the state that the secondary has; waits while nothing has.</summary>
     /// <exception cref="ApiException">
     /// NotLeader; Unavailable where this cluster is not that secondary's primary under its filter.
@@ -113,6 +117,13 @@ internal sealed class MirrorMetadataHandler(
             if (request.Topics != now.Mirror!.Topics)
             {
                 throw new ApiException(ApiErrorCode.Unavailable, "it mirrors other topics: its configuration has not arrived here yet");
+            }
+
+            // It would drop the choice, and then lack it as the primary.
+            if (now.Mirror.SyncTopics is not null && !request.ReadsSyncTopics)
+            {
+                var why = $"it has topics with RPO 0: upgrade cluster {request.ClusterId}, or run `baton rpo off --topic '*'`";
+                throw new ApiException(ApiErrorCode.Unavailable, why);
             }
 
             var usesCuts = request.CutLsn is not null && now.Mirror.Sync is not null;

@@ -20,6 +20,7 @@ internal sealed class MirrorSurveyor(
     OwnNodes nodes,
     PeerClusters peers,
     SecondaryTokens tokens,
+    MirrorMetadataHandler secondaries,
     PromotionProblems promotionProblems,
     IOptions<NodeSettings> self,
     TimeProvider time,
@@ -37,7 +38,7 @@ internal sealed class MirrorSurveyor(
     /// <exception cref="ApiException">NotLeader; Unavailable where the configuration or the cluster's state cannot be read.</exception>
     public async Task<MirrorStatus> OfClusterAsync(long version, bool withPartitions, CancellationToken ct)
     {
-        channels.Led(MetadataChannel.Name);
+        var led = channels.Led(MetadataChannel.Name);
         var standing = await role.HeardAsync(version, ct);
         if (standing.Version < version)
         {
@@ -52,8 +53,12 @@ internal sealed class MirrorSurveyor(
         var state = await ReadStateAsync(ct);
         var said = await Task.WhenAll(state.Nodes.Where(n => n.Value.IsLive && role.Mirror is not null).Select(
             async n => KeyValuePair.Create(n.Key, await OfNodeAsync(new LeaderHint(n.Key, n.Value.Endpoint, 0), standing.Version, ct))));
-        var status = new MirrorSurvey(standing, state, copy.State, said.ToDictionary(StringComparer.Ordinal))
-            .Status(withPartitions, time.GetUtcNow());
+        var metadata = copy.State;
+        var survey = new MirrorSurvey(standing, state, metadata, said.ToDictionary(StringComparer.Ordinal))
+        {
+            IsStateMirrored = secondaries.Unaware(led.Metadata!, metadata.Mirror).Count == 0,
+        };
+        var status = survey.Status(withPartitions, time.GetUtcNow());
         status = await tokens.CheckAsync(status, role.ClusterId, standing, ct);
         status = status with { Problems = [.. status.Problems, .. promotionProblems.Find()] };
         return withPartitions || status.Problems.Count > 0 || standing.Role is not PairRole.Secondary { Source: var primary }
@@ -164,6 +169,8 @@ internal sealed class MirrorSurveyor(
             return status with
             {
                 Links = [.. theirs.Links.Where(l => l.ClusterId == role.ClusterId).Select(l => l with { ClusterId = primary.ClusterId })],
+                SyncTopics = theirs.SyncTopics,
+                SchemasRisk = theirs.SchemasRisk,
                 Problems = [.. theirs.Problems.Concat(unsent).Select(p => $"Cluster {primary.ClusterId} reports: {p}")],
             };
         }

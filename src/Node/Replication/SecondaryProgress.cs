@@ -19,6 +19,9 @@ internal sealed record SecondaryAck(long Lsn, long Version, long HeardAt, long S
 {
     /// <summary>See <see cref="PartitionPosition.IsPartial"/>.</summary>
     public bool IsPartial { get; init; }
+
+    /// <summary>No promotion of it voids a record through here.</summary>
+    public long KeptLsn => Math.Min(Lsn, Cut?.KeptLsn ?? Lsn);
 }
 
 /// <summary>
@@ -46,6 +49,9 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
 
     /// <summary>Every secondary is known to have the log through here.</summary>
     public long AckedLsn => role.Mirror?.Secondaries.Min(s => (long?)(Of(s.ClusterId)?.Lsn ?? 0)) ?? long.MaxValue;
+
+    /// <summary>Every promotion is known to keep the log through here.</summary>
+    public long KeptLsn => role.Mirror?.Secondaries.Min(s => (long?)(Of(s.ClusterId)?.KeptLsn ?? 0)) ?? long.MaxValue;
 
     /// <summary>A channel without a topic is pushed to the secondaries, and hears nothing of them while it is idle.</summary>
     private bool IsFetched => MetadataChannel.Is(log.Name) || role.PlaceOf(log.Name).Kind != ChannelKind.Plain;
@@ -144,6 +150,33 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
         "has not confirmed the write, which may still take effect",
         _ => isAwaited?.Invoke() == true);
 
+    /// <summary>As <see cref="AdmitAsync"/> with a bound of 0, for a partition of the <see cref="SyncTopics"/>.</summary>
+    /// <exception cref="ApiException">Unavailable: a secondary is away. Nothing was written.</exception>
+    public Task AdmitChosenAsync(Func<bool> isAwaited) => WaitAsync(
+        mirror => role.IsSyncPartition(log.Name)
+            ? mirror.Secondaries.FirstOrDefault(s => ProblemOf(s.ClusterId) is not null || LagOf(s.ClusterId) > AwayAfter)
+            : null,
+        "is too far behind or silent, so nothing was written",
+        late => isAwaited() && ProblemOf(late.ClusterId) is null,
+        isOfTopic: true);
+
+    /// <summary>
+    /// For the <see cref="SyncTopics"/>: waits until every promotion would keep <paramref name="lsn"/>. It gives up on a secondary that is
+    /// away, so that a gateway can respond to the requests for other topics behind this one.
+    /// </summary>
+    /// <param name="lsn">The write's last LSN.</param>
+    /// <param name="before">As for <see cref="ConfirmAsync"/>.</param>
+    /// <param name="isChosen">The wait ends when this no longer holds, unless the cluster has stopped being the primary.</param>
+    /// <param name="isAwaited">While this holds, the write goes on waiting for a secondary that is only slow.</param>
+    /// <exception cref="ApiException">Unavailable: a promotion may still lose it.</exception>
+    public Task ConfirmKeptAsync(long lsn, PairRole before, Func<bool> isChosen, Func<bool> isAwaited) => WaitAsync(
+        now => isChosen() || role.IsCopy
+            ? (now is PairRole.Secondary ? before : now).Secondaries.FirstOrDefault(s => !(Of(s.ClusterId)?.KeptLsn >= lsn))
+            : null,
+        "has not confirmed the write, which may still take effect",
+        late => isAwaited() && ProblemOf(late.ClusterId) is null,
+        isOfTopic: true);
+
     /// <summary>
     /// Under RPO 0, asks every secondary whether it still follows. Its next fetch would show nothing: that may have waited in a socket
     /// while this node was frozen.
@@ -157,7 +190,7 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
             return;
         }
 
-        foreach (var secondary in Synchronous(now, before))
+        foreach (var secondary in role.IsSyncPartition(log.Name) ? before.Secondaries : Synchronous(now, before))
         {
             MirrorRoleView view;
             try
@@ -188,8 +221,10 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
     /// <param name="findLate">Finds a secondary to wait for.</param>
     /// <param name="what">What the error says of it.</param>
     /// <param name="waitsAgain">Is asked after each <see cref="TimeoutStreak.Wait"/>. The secondary counts as slow either way.</param>
+    /// <param name="isOfTopic">The <see cref="SyncTopics"/> ask for the wait, and not the lag limit.</param>
     /// <exception cref="ApiException">Unavailable: it still finds one.</exception>
-    public async Task WaitAsync(Func<PairRole, MirrorPeer?> findLate, string what, Func<MirrorPeer, bool>? waitsAgain = null)
+    public async Task WaitAsync(
+        Func<PairRole, MirrorPeer?> findLate, string what, Func<MirrorPeer, bool>? waitsAgain = null, bool isOfTopic = false)
     {
         var began = time.GetTimestamp();
         while (true)
@@ -209,17 +244,19 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
                     continue;
                 }
 
+                var rule = isOfTopic ? "the topic has RPO 0" : $"maxLagMs is {mirror.MaxLagMs ?? 0}";
                 throw new ApiException(
                     ApiErrorCode.Unavailable,
-                    $"channel {log.Name}: cluster {late.ClusterId} {what} (maxLagMs is {mirror.MaxLagMs ?? 0}). "
-                    + "If that cluster is gone, an operator runs `baton rpo off`")
+                    $"channel {log.Name}: cluster {late.ClusterId} {what} ({rule}). "
+                    + $"If that cluster is gone, an operator runs `baton rpo off{(isOfTopic ? " --topic '*'" : "")}`")
                 {
                     RetryAfterSeconds = 1,
                 };
             }
 
             // While the configuration has RPO 0, no change of the metadata ends a wait.
-            await Waits.ForAnyAsync(mirror.MaxLagMs == 0 ? [moved, changed] : [moved, changed, metadata], left, time, default);
+            Task[] signals = mirror.MaxLagMs == 0 && !isOfTopic ? [moved, changed] : [moved, changed, metadata];
+            await Waits.ForAnyAsync(signals, left, time, default);
         }
     }
 
@@ -250,7 +287,7 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
         var silence = ack is not null ? time.GetElapsedTime(ack.HeardAt) - (MetadataChannel.Is(log.Name) ? 2 * FetchWait : FetchWait)
             : _createdAt is { } createdAt ? time.GetElapsedTime(createdAt) - AwayAfter
             : TimeSpan.MaxValue;
-        var keptLsn = Math.Min(lsn, ack?.Cut?.KeptLsn ?? lsn);
+        var keptLsn = ack?.KeptLsn ?? 0;
         return silence > bound || keptLsn < _openedLsn || AgeAfter(keptLsn) > bound;
     }
 

@@ -17,6 +17,7 @@ internal sealed record ReadLimits(long Lsn, long CommittedLsn, long StableLsn);
 /// <code>
 /// a mirrored partition             readers stop at                        which moves with
 /// on a primary under RPO 0         what every secondary has               their fetches, and the end of RPO 0
+/// of a topic chosen for RPO 0      what every promotion keeps             the fetches, and the metadata
 /// on a secondary that has a cut    committed ones: the cut's stable LSN   the metadata
 /// on a secondary, with a tail      nothing: they wait                     the gap, or a fetch that finds no tail
 /// promoted, before its gap         that, and all at what the cut keeps    the gap
@@ -77,7 +78,7 @@ internal sealed class VisibleLog(ChannelLog log, ChannelMirror mirror, MirrorRol
         var refusal = mirror.CheckRead() ?? new ApiError(
             ApiErrorCode.Unavailable,
             $"channel {log.Name} has a new leader, which serves reads under RPO 0 once every secondary has confirmed its log. "
-            + "If a secondary is gone, an operator runs `baton rpo off`");
+            + $"If a secondary is gone, an operator runs `baton rpo off{(role.IsSynchronous ? "" : " --topic '*'")}`");
         throw refusal.ToExceptionWithRetryAfter();
     }
 
@@ -101,8 +102,17 @@ internal sealed class VisibleLog(ChannelLog log, ChannelMirror mirror, MirrorRol
         return Math.Max(storedLsn, end.LeadingGapLsn(nextEpoch) + 1);
     }
 
-    private long SafeLsn() => Math.Min(
-        log.LastDurableLsn, role.IsSynchronous && role.LimitsReads(log.Name, Isolation.All) ? mirror.Secondaries.AckedLsn : long.MaxValue);
+    private long SafeLsn()
+    {
+        var durableLsn = log.LastDurableLsn;
+        if (role.IsSyncPartition(log.Name))
+        {
+            return Math.Min(durableLsn, mirror.Secondaries.KeptLsn);
+        }
+
+        var waits = role.IsSynchronous && role.LimitsReads(log.Name, Isolation.All);
+        return waits ? Math.Min(durableLsn, mirror.Secondaries.AckedLsn) : durableLsn;
+    }
 
     private (ReadLimits? Limits, bool IsHeld) Evaluate()
     {
@@ -126,7 +136,7 @@ internal sealed class VisibleLog(ChannelLog log, ChannelMirror mirror, MirrorRol
 
         // A promotion's gap lowers the confirmed LSN before it lifts the cut, so they are read in the other order.
         var cut = mirror.Cut.Bounds();
-        if (cut is not null && role.Metadata.IsCutting())
+        if (cut is not null && (role.Metadata.IsCutting() || role.IsSyncPartition(log.Name)))
         {
             lsn = Math.Min(lsn, cut.KeptLsn);
         }

@@ -41,7 +41,9 @@ internal enum WriteKind
 /// stay within the small gap of a promotion under RPO 0        yes               yes      yes         yes
 /// append, and wait for storage                                yes      yes      yes      yes         yes
 /// under RPO 0, wait for the secondaries                       yes      yes      yes
+/// in a chosen topic, wait until every promotion keeps it      yes      yes
 /// </code>
+/// A chosen topic's marker does not wait: the coordinator waits for the cut that has the decision, from which a promotion commits.
 /// An import may skip more offsets at once than the small gap has. It needs no bound, because a promotion ends it.
 /// A retry that writes nothing is checked and waits as well, so that no client is told too early that its write is safe.
 /// </remarks>
@@ -77,7 +79,13 @@ internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, 
             await mirror.Secondaries.AdmitAsync(IsAwaited);
         }
 
+        if (IsChosen() && TakesWrites)
+        {
+            await mirror.Secondaries.AdmitChosenAsync(IsAwaited);
+        }
+
         var (prepared, durable) = await log.WriteLockedAsync(() => QueueAsync(kind, before, prepare), deadline.GetValueOrDefault());
+        var wasChosen = IsChosen();
         await log.SettledAsync(durable);
         var waits = kind is WriteKind.Client or WriteKind.Import || (kind == WriteKind.Marker && before is not null);
         if (waits && (before ?? role.Mirror) is { } standing && !IsExcluded)
@@ -85,7 +93,17 @@ internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, 
             await mirror.Secondaries.ConfirmAsync(prepared.DurableLsn, standing, IsAwaited);
         }
 
+        // Asked again now that the write is durable: the barrier that confirms a choice covers only what was durable before it.
+        if (wasChosen || IsChosen())
+        {
+            await mirror.Secondaries.ConfirmKeptAsync(prepared.DurableLsn, PrimaryRole(), IsChosen, IsAwaited);
+        }
+
         return prepared.Answer!;
+
+        PairRole PrimaryRole() => before is { Secondaries.Count: > 0 } ? before : role.Mirror!;
+
+        bool IsChosen() => kind is WriteKind.Client or WriteKind.Import && role.IsSyncPartition(log.Name);
 
         bool IsAwaited() => deadline is { IsCancellationRequested: false } && !log.Ended && TakesWrites;
     }

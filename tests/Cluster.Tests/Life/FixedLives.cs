@@ -53,6 +53,13 @@ internal static class FixedLives
             Event(ChangeReplicationFactor), Event(KillNode, lasts: 3), Event(TakeBackUnheard, lasts: 5),
         ]),
         Life(6, Shape.Witness, [], [Event(OverrideWitness, lasts: 5), Event(TakeBack, lasts: 5), Event(SlowStorageUnderBurst, lasts: 12)]),
+        Life(7, Shape.Asynchronous, LifePlan.SmallLogs,
+        [
+            Event(LongTransactions, lasts: 8), Event(ChooseTopics, wait: 5), Event(RecreateTopic, choice: 2), Event(Settle),
+            Event(LoseRegionAfterCommit, lasts: 15, choice: 1), Event(Settle),
+            Event(EventKind.Switchover, wait: 8), Event(LoseRegionAfterCommit, lasts: 15, choice: 2), Event(Settle),
+            Event(UnchooseTopics),
+        ]),
     ];
 
     private static LifePlan Life(int seed, Shape shape, string[] settings, LifeEvent[] events) =>

@@ -56,6 +56,8 @@ internal sealed partial class Ledger(TestCluster cluster)
     /// <summary>How often <see cref="Acknowledging"/> has changed.</summary>
     public int RoleChanges { get; private set; }
 
+    public SafeTopics SafeTopics { get; } = new();
+
     public int Count => _facts.Values.Sum(facts => facts.Count);
 
     public Sent Send(string producer, bool isIdempotent, string topic, int index, int valueBytes = 0)
@@ -142,13 +144,18 @@ internal sealed partial class Ledger(TestCluster cluster)
     public void BeginOutage() => _outageUntil = TimeSpan.MaxValue;
 
     /// <summary>What a region has said since the last audit, and not before <paramref name="since"/>, may be lost.</summary>
-    public void ExcuseLoss(Region region, TimeSpan since = default) => _lostSince.TryAdd(region, since);
+    public void ExcuseLoss(Region region, TimeSpan since = default)
+    {
+        _lostSince.TryAdd(region, since);
+        SafeTopics.OnPromotion(isOfSecondary: since == TimeSpan.Zero);
+    }
 
     /// <summary>A primary is replaced while it may be running. Until it hears of that, it acknowledges below its successor.</summary>
     public void ExcuseStalePrimary(Region region)
     {
         _lostSince[region] = TimeSpan.Zero;
         _stalePrimaries.Add(region);
+        SafeTopics.OnPromotion(isOfSecondary: true);
     }
 
     /// <summary>Forgets what may have been lost of a topic that cannot be audited now.</summary>
@@ -169,6 +176,7 @@ internal sealed partial class Ledger(TestCluster cluster)
         _stalePrimaries.Clear();
         _highestAck.Clear();
         _polls.Clear();
+        SafeTopics.OnAudit();
     }
 
     private void CheckReadable(Polled polled, Message message)

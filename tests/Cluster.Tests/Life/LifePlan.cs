@@ -87,6 +87,10 @@ internal enum EventKind
 
     /// <summary>Mirroring stalls, applications write and commit, and then the region is lost.</summary>
     LoseRegionAfterCommit,
+
+    /// <summary>Some topics get RPO 0, and no promotion of the secondary may lose anything of theirs.</summary>
+    ChooseTopics,
+    UnchooseTopics,
     Switchover,
     Detach,
     Reattach,
@@ -167,6 +171,11 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
             .Select(kind => DrawEvent(random, kind))
             .ToList();
         events.Insert(0, DrawEvent(random, EventKind.ZombieMembers));
+        if (shape == Shape.Asynchronous && random.Next(2) == 0)
+        {
+            events.Insert(1, DrawEvent(random, EventKind.ChooseTopics));
+        }
+
         events.Add(new LifeEvent(0, EventKind.Settle, false, 0, TimeSpan.Zero, TimeSpan.Zero));
         string[] settings = random.Next(4) == 0 ? ["Placement:LeaderPolicy=Spread"] : [];
         settings = random.Next(2) == 0 ? [.. settings, .. SmallLogs] : settings;

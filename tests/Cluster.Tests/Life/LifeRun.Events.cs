@@ -105,6 +105,8 @@ internal sealed partial class LifeRun
         EventKind.Replay => Do(_applications.Replay),
         EventKind.RollingRestart => Enqueue(ref _deployer, () => DoAsync(RestartAsync(region))),
         EventKind.Switchover => Enqueue(ref _operator, _pair!.SwitchOverAsync),
+        EventKind.ChooseTopics => Enqueue(ref _operator, () => _pair!.ChooseTopicsAsync(next.Choice)),
+        EventKind.UnchooseTopics => Enqueue(ref _operator, () => _pair!.UnchooseTopicsAsync(next.Choice)),
         EventKind.Detach => Enqueue(ref _operator, _pair!.DetachAsync),
         EventKind.Reattach => Enqueue(ref _operator, _pair!.ReattachAsync),
         _ => BreakAsync(region, next),

@@ -12,6 +12,9 @@ internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Led
     /// <summary>A primary that returns before the promotion has begun would be replaced while it is in use.</summary>
     private static readonly TimeSpan PromotionTime = TimeSpan.FromSeconds(10);
 
+    private static readonly string[][] Choices =
+        [[Topics.Orders, Topics.Payments, Topics.Compacted], [Topics.Copy, Topics.Balances, Topics.Kept], [Topics.Queue, Topics.Expiring]];
+
     /// <summary>With a witness, a pair needs an operator only at first, and after a detach or an override.</summary>
     private bool _isManual = true;
 
@@ -47,6 +50,21 @@ internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Led
     public async Task<bool> SwitchOverAsync() => await FindPrimaryAsync() is var (primary, _, _)
         && (await Baton.RunAsync($"switchover {cluster.PeerOf(primary)} -c {primary} --yes")).Succeeded;
 
+    public async Task<bool> ChooseTopicsAsync(int choice)
+    {
+        var topics = Choices[choice % Choices.Length];
+        var isChosen = await SetRpoAsync("0", topics);
+        ledger.SafeTopics.Add(isChosen ? topics : []);
+        return isChosen;
+    }
+
+    public Task<bool> UnchooseTopicsAsync(int choice)
+    {
+        var topics = Choices[choice % Choices.Length];
+        ledger.SafeTopics.Remove(topics);
+        return SetRpoAsync("off", topics);
+    }
+
     public async Task<bool> DetachAsync()
     {
         if (await FindPrimaryAsync() is not var (primary, _, _))
@@ -55,6 +73,7 @@ internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Led
         }
 
         _isManual = true;
+        ledger.SafeTopics.OnDetach();
         return (await Baton.RunAsync($"detach {cluster.PeerOf(primary)} --read-only -c {primary} --yes")).Succeeded;
     }
 
@@ -95,6 +114,9 @@ internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Led
 
         return null;
     }
+
+    private async Task<bool> SetRpoAsync(string bound, string[] topics) => await FindPrimaryAsync() is var (primary, _, _)
+        && (await Baton.RunAsync($"rpo {bound} {string.Join(' ', topics.Select(t => $"--topic {t}*"))} -c {primary} --yes")).Succeeded;
 
     private Task<ReplicateConfigurationView?> ViewAsync(Region region) =>
         Baton.GetAsync<ReplicateConfigurationView>(region, "api/replicate-configuration");

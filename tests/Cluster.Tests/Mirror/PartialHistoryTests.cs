@@ -32,7 +32,9 @@ public sealed class PartialHistoryTests
         await cluster.ExpectEventuallyAsync("status -c b", 0, Warning);
         await cluster.ExpectAsync("switchover b --dry-run -c a", 0, Warning);
         await cluster.ExpectAsync("promote --force --dry-run -c b", 0, Warning);
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
+
+        // A gateway without clients polls its nodes every 10 s.
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(12));
         using var reader = await cluster.ConnectAsync(cluster.B, new() { Software = "librdkafka" });
         Assert.Equal((1, 2), ((await reader.LeadersAsync("events"))[0], (await reader.LeadersAsync("table"))[0]));
     });

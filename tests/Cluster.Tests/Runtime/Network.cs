@@ -23,6 +23,9 @@ internal sealed class Network(VirtualClock clock, Random random)
     /// <summary>Processes on a bad link: a third of their packets, in both directions, are up to ten seconds late.</summary>
     public HashSet<VirtualProcess> Congested { get; } = [];
 
+    /// <summary>A fixed round trip between the two regions; null for 20 to 40 ms.</summary>
+    public TimeSpan? RegionRoundTrip { get; set; }
+
     public VirtualClock Clock => clock;
 
     public IReadOnlyCollection<VirtualProcess> Processes => _sockets.Keys;
@@ -72,6 +75,11 @@ internal sealed class Network(VirtualClock clock, Random random)
         if ((Congested.Contains(from) || Congested.Contains(to)) && random.Next(3) == 0)
         {
             return TimeSpan.FromMilliseconds(random.Next(10_000));
+        }
+
+        if (RegionRoundTrip is { } roundTrip && (from.Region, to.Region) is ("a", "b") or ("b", "a"))
+        {
+            return roundTrip / 2;
         }
 
         return TimeSpan.FromMicroseconds(from.Region == to.Region ? random.Next(200, 1_000) : random.Next(10_000, 20_000));

@@ -50,7 +50,7 @@ public sealed class RouteAccessTests(ModelAccounts storage) : IClassFixture<Mode
         [Who.Admin] =
         [
             "PUT replicate-configuration", "PUT switchover", "DELETE switchover", "PUT pause", "DELETE pause", "DELETE nodes/{nodeId}",
-            "POST nodes/{nodeId}/drill", "POST nodes/{nodeId}/repair", "DELETE cdc-tasks/{targetCluster}",
+            "POST nodes/{nodeId}/drill", "POST nodes/{nodeId}/repair", "DELETE cdc-tasks/{targetCluster}", "POST mirror/sync-topics",
         ],
     };
 

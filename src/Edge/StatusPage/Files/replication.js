@@ -71,8 +71,9 @@ function peer(other, status) {
     lacking > 0 && element('p', { class: 'detail' }, `${count(lacking, 'partition')} had records deleted before they could be sent.`));
 }
 
-function mirrored({ topicCount, partitionCount, excludedCount, maxLagMs }) {
+function mirrored({ topicCount, partitionCount, excludedCount, maxLagMs, syncTopics }) {
   const rpo = maxLagMs === undefined ? 'RPO unbounded' : `RPO ${maxLagMs === 0 ? 0 : duration(maxLagMs)}`;
   const excluded = excludedCount > 0 ? `; ${count(excludedCount, 'topic')} left out` : '';
-  return `Mirroring ${count(topicCount, 'topic')} with ${count(partitionCount, 'partition')}${excluded}. ${rpo}.`;
+  const chosen = syncTopics ? ` Chosen for RPO 0: ${syncTopics.patterns.join(', ')}.` : '';
+  return `Mirroring ${count(topicCount, 'topic')} with ${count(partitionCount, 'partition')}${excluded}. ${rpo}.${chosen}`;
 }

@@ -23,8 +23,8 @@ internal sealed class SecondaryConfirmation(Brokers brokers, TimeProvider time)
     {
         var (began, before) = (time.GetTimestamp(), brokers.Known);
         var page = await catalogue.EmptyPageAsync(ct);
-        var awaitedLsn = page?.MirroredLsn is null ? (long?)null : page.Lsn;
-        while (page?.MirroredLsn < awaitedLsn && time.GetElapsedTime(began) < MirrorTimeout)
+        var awaitedLsn = MirroredLsn() is null ? null : page?.Lsn;
+        while (MirroredLsn() < awaitedLsn && time.GetElapsedTime(began) < MirrorTimeout)
         {
             await Task.Delay(MirrorPoll, time, ct);
             page = await catalogue.EmptyPageAsync(ct);
@@ -38,11 +38,17 @@ internal sealed class SecondaryConfirmation(Brokers brokers, TimeProvider time)
         }
 
         // Also if RPO 0 has ended meanwhile: the reason may be a promotion that this gateway has not heard of.
-        if (awaitedLsn is not null && !(page?.MirroredLsn >= awaitedLsn))
+        if (awaitedLsn is not null && !(MirroredLsn() >= awaitedLsn))
         {
             throw new ApiException(
                 ApiErrorCode.Unavailable,
-                "A secondary has not confirmed the latest changes (maxLagMs is 0). If it is gone, an operator runs `baton rpo off`.");
+                page?.SyncTopics is null
+                    ? "A secondary has not confirmed the latest changes (maxLagMs is 0). If it is gone, an operator runs `baton rpo off`."
+                    : "A secondary has not confirmed the latest changes. If it is gone, an operator runs `baton rpo off --topic '*'`.");
         }
+
+        long? MirroredLsn() => topic is not null && page?.SyncTopics is { } chosen && TopicFilter.MatchesAny(chosen.Patterns, topic)
+            ? chosen.MirroredLsn
+            : page?.MirroredLsn;
     }
 }

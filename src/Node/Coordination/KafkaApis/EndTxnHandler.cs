@@ -16,6 +16,11 @@ internal sealed class EndTxnHandler : IProducerHandler<EndTxnRequest>
         // The decision is enough. Waiting for the markers lets the client read what it has committed, and begin again at once.
         await coordinator.Finisher.FinishPreviousAsync(request.TransactionalId, ct);
         var error = request.Committed ? SourceCommits.ErrorOf(state, who, decision.Error) : decision.Error;
+        if (request.Committed && error == TransactionError.None && coordinator.Finisher.AwaitsSecondaries(request.TransactionalId, state))
+        {
+            error = TransactionError.ConcurrentTransactions;
+        }
+
         return TransactionResponses.With(request, error.ToKafka());
     }
 }

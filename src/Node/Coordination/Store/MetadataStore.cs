@@ -145,6 +145,7 @@ internal sealed class MetadataStore
             await _log.Mirror.Secondaries.AdmitAsync(isAwaited);
         }
 
+        var before = Cached;
         var append = await Eviction.WithRoomAsync(write.RoomFor, () => AppendAsync(write, awaitedBy, ct), ct);
         _metrics.Written(append.Commands);
         if (write.WhenDurable is { } whenDurable)
@@ -158,7 +159,23 @@ internal sealed class MetadataStore
         }
 
         await WaitForSecondariesAsync(append.LastLsn, awaitedBy, isAwaited);
+        await WaitUntilKeptAsync(append.LastLsn, awaitedBy, chosen => Changes(write, chosen, before), ct);
         return append;
+    }
+
+    /// <summary>Waits until every promotion would keep the metadata through <paramref name="lsn"/>, if a chosen topic needs that.</summary>
+    /// <param name="lsn">The LSN.</param>
+    /// <param name="before">The role before the write.</param>
+    /// <param name="isNeeded">Whether the write concerns these topics. It is asked again when the choice changes.</param>
+    /// <param name="ct">Ends the wait for a slow secondary.</param>
+    /// <exception cref="ApiException">Unavailable: a secondary's cut lacks it.</exception>
+    public Task WaitUntilKeptAsync(long lsn, PairRole? before, Func<SyncTopics, bool> isNeeded, CancellationToken ct)
+    {
+        return before is not null && IsChosen()
+            ? _log.Mirror.Secondaries.ConfirmKeptAsync(lsn, before, IsChosen, WhileOnlySlow(ct))
+            : Task.CompletedTask;
+
+        bool IsChosen() => Cached.Mirror?.SyncTopics is { } chosen && isNeeded(chosen);
     }
 
     /// <summary>Waits for a write of <see cref="WriteLevel.Queued"/>.</summary>
@@ -172,6 +189,9 @@ internal sealed class MetadataStore
     public Task<(long ProducerId, Task Durable)> QueueProducerIdAsync() =>
         _log.AppendProducerIdAsync(hasPeers: () => _role.Standing is { Replicates: true }, _ids);
 
+    private static bool Changes(MetadataWrite write, SyncTopics chosen, MetadataState state) =>
+        write.Commands?.Any(command => chosen.IsChangedBy(command, state)) == true;
+
     private async Task<MetadataAppend> AppendAsync(MetadataWrite write, PairRole? awaitedBy, CancellationToken ct)
     {
         var encoded = write.Commands is { } known ? new EncodedCommands(known, write.Producer, write.IsRepeatable) : null;
@@ -184,7 +204,9 @@ internal sealed class MetadataStore
             && e.Error is { Code: ApiErrorCode.Conflict or ApiErrorCode.NotFound, Limit: null })
         {
             // To a client that retries, "exists" and "not found" say that its first attempt has succeeded.
-            await WaitForSecondariesAsync((await ReadQueuedAsync()).LastLsn, awaitedBy);
+            var queued = await ReadQueuedAsync();
+            await WaitForSecondariesAsync(queued.LastLsn, awaitedBy);
+            await WaitUntilKeptAsync(queued.LastLsn, awaitedBy, chosen => Changes(write, chosen, queued), ct);
             throw;
         }
 

@@ -56,6 +56,25 @@ internal sealed partial class TransactionFinisher(
         }
     }
 
+    /// <summary>
+    /// Whether a promotion may still undo a commit to a topic with RPO 0. Such a transaction is completed only when none would.
+    /// </summary>
+    /// <param name="transactionalId">Its producer.</param>
+    /// <param name="decidedOn">The state on which EndTxn was decided.</param>
+    public bool AwaitsSecondaries(string transactionalId, MetadataState decidedOn)
+    {
+        var table = decidedOn.Transactions;
+        if (!table.Producers.TryGetValue(transactionalId, out var producer) || table.OpenOf(producer) is not { } commit)
+        {
+            return false;
+        }
+
+        // A cluster that has become a secondary has its successor's transactions.
+        return (IsChosenIn(store.Cached) && !decisions.IsComplete(commit.TxnId)) || (IsChosenIn(decidedOn) && role.IsCopy);
+
+        bool IsChosenIn(MetadataState state) => state.Mirror?.SyncTopics is { } chosen && decidedOn.WritesTo(commit, chosen);
+    }
+
     /// <summary>Writes a decided transaction's markers, or aborts one that has timed out. It never fails; the sweep tries again.</summary>
     public Task FinishAsync(long txnId)
     {
@@ -155,6 +174,10 @@ internal sealed partial class TransactionFinisher(
         await store.ReadConfirmedAsync(Confirmation.Replicated, CancellationToken.None);
         var request = new PartitionsRequest([], txnId, decided.ProducerId, decided.Phase == TransactionPhase.Committing);
         await partitions.CallAsync(decided.NeedsMarkers ? Keys(decided) : [], request, RetryFor, default);
+
+        // After the markers, so that readers of the transaction's other topics go on without the secondary.
+        await store.WaitUntilKeptAsync(
+            state.LastLsn, role.Mirror, chosen => request.Commit == true && state.WritesTo(decided, chosen), CancellationToken.None);
 
         // It shares a write with the producer's next transaction. If it is lost, so is that, and the next leader repeats the markers.
         var completion = MetadataWrite.Decided(head => TransactionCompletion.Complete(head, txnId));

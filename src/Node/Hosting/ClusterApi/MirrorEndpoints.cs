@@ -36,6 +36,7 @@ internal static class MirrorEndpoints
         routes.MapGet("/mirror/status", StatusAsync).Takes(Caller.Replication).TakesQuery("version", "partitions");
         routes.MapGet("/mirror/node", NodeStatusAsync).Takes(Caller.Control).TakesQuery("version");
         routes.MapPost("/mirror/barrier", BarrierAsync).Takes(Caller.Control);
+        routes.MapPost("/mirror/sync-topics", SyncTopicsAsync).Takes(Caller.Control);
         routes.MapPost("/mirror/voids", VoidsAsync).Takes(Caller.Control);
         routes.MapGet("/mirror/peer", PeerAsync).Takes(Caller.Control).TakesQuery("version");
         routes.MapGet("/mirror/in-sync", InSyncAsync).Takes(Caller.Control).TakesQuery("version");
@@ -81,6 +82,9 @@ internal static class MirrorEndpoints
         var request = await JsonBody.ReadAsync<BarrierRequest>(context.Request);
         return await drain.AnswerAsync(context, async ct => Json(await barriers.ServeAsync(request, ct)));
     }
+
+    private static async Task<IResult> SyncTopicsAsync(HttpContext context, SyncTopicsKeeper keeper) =>
+        Json(await keeper.ChangeAsync(await JsonBody.ReadAsync<SyncTopicsChange>(context.Request), context.RequestAborted));
 
     private static async Task<IResult> VoidsAsync(HttpRequest request, ReplicaVoids voids) =>
         Json(voids.Serve(await JsonBody.ReadAsync<VoidsRequest>(request)));

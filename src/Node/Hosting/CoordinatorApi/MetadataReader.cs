@@ -123,6 +123,9 @@ internal sealed class MetadataReader(
         var response = look(state, new MetadataAnswer(state.LastLsn, term, node.Value.Id, led is not null, age)
         {
             MirroredLsn = led is not null && role.IsSynchronous ? Math.Min(led.Mirror.Secondaries.AckedLsn, state.LastLsn) : null,
+            SyncTopics = led is not null && !role.IsSynchronous && state.Mirror is { IsCopy: false, SyncTopics: { } chosen }
+                ? new(chosen.Patterns, Math.Min(led.Mirror.Secondaries.AckedLsn, state.LastLsn))
+                : null,
         });
         var hasTopics = response.Topic is not null || response.Topics is not null;
         var needsSettings = response.Topics is not null || response.GroupConfigs is not null;

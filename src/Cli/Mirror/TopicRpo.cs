@@ -1,0 +1,74 @@
+using Baton.Cli.Clusters;
+using Baton.Cli.Operations;
+using Baton.Cli.Text;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+
+namespace Baton.Cli.Mirror;
+
+/// <summary><c>rpo 0 --topic</c> and <c>rpo off --topic</c>.</summary>
+internal static class TopicRpo
+{
+    public static async Task<int> RunAsync(Asked asked, ReplicateConfigurationView view, SyncTopicsChange change, CancellationToken ct)
+    {
+        if (change.Check() is { } invalid)
+        {
+            throw new RefusedException(Printable.Plain(invalid.Detail));
+        }
+
+        // A promoted cluster may give up its choice before it has a secondary again.
+        if (change.IsChosen || view.Role == ClusterRole.Secondary)
+        {
+            RpoCommand.CheckIsPrimary(view);
+        }
+
+        var names = InWords.Few(change.Patterns);
+        var what = $"Writes to {names} will wait for every secondary. While one is down, they stop until you run `baton rpo off --topic`.";
+        if (change.IsChosen && !await Confirmation.AskAsync(asked, view.ClusterId, what, ct))
+        {
+            return ExitCode.Wrong;
+        }
+
+        var changed = await SendAsync(asked.Cluster, change, ct);
+        var status = change.IsChosen
+            ? await MirrorWait.UntilSafeAsync(asked, change.Patterns, ct)
+            : (await asked.Cluster.GetAsync<MirrorStatus>("api/mirror", ct)).SyncTopics;
+        string[] warnings = change.IsChosen ? [] : [.. WarningsOfRemoval(view, changed)];
+        var result = changed.Patterns.Count > 0 ? $"RPO 0 for {string.Join(", ", changed.Patterns)}" : "no topic is chosen for RPO 0";
+        asked.Print(new { maxLagMs = view.Configuration?.MaxLagMs, syncTopics = status, warnings }, () =>
+        {
+            foreach (var line in warnings.Concat(SyncTopicsText.Lines(status)).Append($"{view.ClusterId}: {result}."))
+            {
+                asked.Output.Line(Printable.Plain(line));
+            }
+        });
+        return ExitCode.Clean;
+    }
+
+    private static IEnumerable<string> WarningsOfRemoval(ReplicateConfigurationView view, SyncTopicsChanged changed)
+    {
+        foreach (var secondary in changed.Unaware)
+        {
+            yield return $"{secondary} has not heard of this. Until it is back, its status and dry run may still call these topics safe.";
+        }
+
+        if (view.Configuration?.MaxLagMs is { } bound)
+        {
+            yield return $"The limit for all topics stays until `baton rpo off`: {RpoCommand.InWords(bound)}.";
+        }
+    }
+
+    private static async Task<SyncTopicsChanged> SendAsync(ClusterApi cluster, SyncTopicsChange change, CancellationToken ct)
+    {
+        try
+        {
+            return await cluster.AdminAsync<SyncTopicsChanged>(HttpMethod.Post, "api/mirror/sync-topics", change, ct);
+        }
+        catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
+        {
+            throw new RefusedException($"The control plane runs a version without {Feature.SyncTopics.Name}. Upgrade it first.");
+        }
+    }
+}

@@ -1,0 +1,193 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Edge.Jobs;
+using Baton.Node.Cluster;
+using Baton.Node.Coordination;
+using Baton.Node.Coordination.Store;
+using Baton.Node.Runtime;
+
+namespace Baton.Node.Mirror;
+
+/// <summary>
+/// Changes and confirms the <see cref="SyncTopics"/> on a primary's metadata leader. The order is the proof, and no clock takes part:
+/// <code>
+/// step                                                                  after it
+/// every live node has heard the configuration                           each knows the secondaries
+/// each has the choice, and then the secondaries have all that it leads  every record has arrived, or its write waits
+/// the secondaries' cuts have all of the metadata                        no promotion voids those records, or aborts their commits
+/// </code>
+/// </summary>
+internal sealed class SyncTopicsKeeper(
+    Coordinators coordinators,
+    MirrorRole role,
+    MirrorSurveyor surveyor,
+    MirrorMetadataHandler secondaries,
+    Barriers barriers,
+    ClusterFeatures features,
+    TimeProvider time) : IJobSource
+{
+    /// <summary>How long a request waits for the secondaries to have the mirror state, before its change and after it.</summary>
+    private static readonly TimeSpan TellWithin = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
+
+    private readonly Signal _changed = new();
+
+    public IEnumerable<Job> Jobs() =>
+    [
+        coordinators.JobOfTerm("sync-topics", "Try another metadata leader with `baton move __metadata`.", RunAsync) with
+        {
+            Signals = () => [role.Changed, _changed.Moved],
+            Backoff = new(RetryAfter.TotalMilliseconds, RetryAfter.TotalMilliseconds),
+        },
+    ];
+
+    /// <summary>Stores an operator's change. A removal needs no secondary.</summary>
+    /// <exception cref="ApiException">It is rejected; or as a metadata write.</exception>
+    public async Task<SyncTopicsChanged> ChangeAsync(SyncTopicsChange change, CancellationToken ct)
+    {
+        var coordinator = coordinators.Require();
+        if ((change.Check() ?? CheckRole(role.Metadata) ?? change.Check(role.Metadata)) is { } refusal)
+        {
+            throw refusal.ToException();
+        }
+
+        var current = role.Metadata.Mirror!.SyncTopics;
+        if (change.IsChosen && change.ApplyTo(current) != current
+            && (await features.CheckAsync(Feature.SyncTopics, ct) ?? await CheckSecondariesAsync(coordinator, ct)) is { } unready)
+        {
+            throw unready.ToException();
+        }
+
+        await WriteAsync(
+            coordinator, head => change.Check(head) is { } error ? throw error.ToException() : change.ApplyTo(head.Mirror!.SyncTopics));
+        _changed.Pulse();
+
+        // A change that writes nothing would not tell a replaced leader that its state is old.
+        var stored = (await coordinator.Store.ReadConfirmedAsync(Confirmation.Leader, ct)).Mirror!.SyncTopics;
+        return new SyncTopicsChanged(stored?.Patterns ?? [], await TellAsync(coordinator, ct));
+    }
+
+    private async Task RunAsync(Coordinator coordinator, JobRun run)
+    {
+        var state = role.Metadata;
+        if (state.Mirror?.SyncTopics is not { } chosen
+            || role.Standing is not { Role: { CopiedPrimary: null } primary, Version: var version }
+            || chosen.Under(version).Confirmed.Count == chosen.Patterns.Count)
+        {
+            return;
+        }
+
+        run.NextAfter = RetryAfter;
+        if (CheckRole(state) is not null)
+        {
+            return;
+        }
+
+        if (chosen.Under(version) != chosen)
+        {
+            await WriteAsync(coordinator, head => head.Mirror!.SyncTopics?.Under(version));
+            run.NextAfter = TimeSpan.Zero;
+        }
+        else if (primary.Secondaries.Count > 0 && await ProveAsync(state, version, run))
+        {
+            // By reference: a pattern that was removed and added again has had writes that did not wait.
+            var confirmed = chosen with { Confirmed = chosen.Patterns, ConfirmedUnder = version };
+            await WriteAsync(coordinator, head => IsUnchanged(head, chosen, version) ? confirmed : head.Mirror!.SyncTopics);
+        }
+    }
+
+    private bool IsUnchanged(MetadataState state, SyncTopics? chosen, long version) =>
+        ReferenceEquals(state.Mirror!.SyncTopics, chosen) && role.Standing!.Version == version;
+
+    private async Task<bool> ProveAsync(MetadataState state, long version, JobRun run)
+    {
+        var links = (await surveyor.OfClusterAsync(version, withPartitions: false, run.Token)).Links;
+        foreach (var link in links)
+        {
+            if (!link.IsConnected || !await PassAsync(CutBarrier.Of(state), link.ClusterId)
+                || !await PassAsync(new CutBarrier([MetadataChannel.Name], []), link.ClusterId))
+            {
+                return false;
+            }
+        }
+
+        return true;
+
+        async Task<bool> PassAsync(CutBarrier barrier, string secondary)
+        {
+            while (!run.Token.IsCancellationRequested && IsUnchanged(role.Metadata, state.Mirror!.SyncTopics, version)
+                && CutBarrier.CanPass(state, role.Metadata))
+            {
+                if (await barriers.TryPassAsync(barrier, secondary, state.LastLsn))
+                {
+                    return true;
+                }
+
+                run.Progress();
+            }
+
+            return false;
+        }
+    }
+
+    private ApiError? CheckRole(MetadataState state)
+    {
+        if (role.Mirror is not { } mirror)
+        {
+            return ApiError.Conflict($"No secondary mirrors the topics of {role.ClusterId}. `baton attach` one first.");
+        }
+
+        // MetadataMirror is about to replace a state that the role has outdated, and would overwrite a change.
+        var isCurrent = mirror.StateToLead(state.Mirror, role.ClusterId, Guid.Empty) == state.Mirror;
+        return role.CheckWrite(state.Mirror) ?? (isCurrent ? null : MirrorAccess.Changing);
+    }
+
+    private async Task<ApiError?> CheckSecondariesAsync(Coordinator coordinator, CancellationToken ct)
+    {
+        await TellAsync(coordinator, ct);
+        foreach (var id in role.Mirror!.Secondaries.Select(s => s.ClusterId))
+        {
+            if (secondaries.RequestUnder(coordinator.Log, id, role.Metadata.Mirror!) is not { } request
+                || coordinator.Log.Mirror.Secondaries.ProblemOf(id) is not null)
+            {
+                return ApiError.Conflict(
+                    $"Nothing was changed, since writes would stop at once: cluster {id} is not fetching. `baton status` says why.");
+            }
+
+            if (!request.ReadsSyncTopics)
+            {
+                return ApiError.Conflict($"Cluster {id} runs a version without {Feature.SyncTopics.Name}. Upgrade it first.");
+            }
+        }
+
+        return null;
+    }
+
+    /// <returns>The secondaries that still lack the mirror state.</returns>
+    private async Task<IReadOnlyList<string>> TellAsync(Coordinator coordinator, CancellationToken ct)
+    {
+        var began = time.GetTimestamp();
+        while (true)
+        {
+            var heard = coordinator.Log.Mirror.Secondaries.Moved;
+            var unaware = secondaries.Unaware(coordinator.Log, role.Metadata.Mirror);
+            if (unaware.Count == 0 || TellWithin - time.GetElapsedTime(began) is not { Ticks: > 0 } left)
+            {
+                return unaware;
+            }
+
+            await Waits.ForAnyAsync([heard], left, time, ct);
+        }
+    }
+
+    private async Task WriteAsync(Coordinator coordinator, Func<MetadataState, SyncTopics?> decide)
+    {
+        var write = MetadataWrite.Decided(head => decide(head) is var next && next != head.Mirror!.SyncTopics
+            ? [new SetMirrorState(head.Mirror with { SyncTopics = next })]
+            : []);
+        await coordinator.Store.WriteAsync(write with { Level = WriteLevel.Durable, Check = CheckRole }, CancellationToken.None);
+    }
+}

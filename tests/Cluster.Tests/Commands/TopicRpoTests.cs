@@ -1,0 +1,96 @@
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Kafka;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using static Baton.Cluster.Tests.Mirror.SyncTopicsTests;
+
+namespace Baton.Cluster.Tests.Commands;
+
+/// <summary>What <c>rpo --topic</c> waits for, and what it refuses.</summary>
+public sealed class TopicRpoTests
+{
+    [Fact]
+    public Task A_topic_is_called_safe_only_when_the_secondary_has_its_history() => RunAsync(async (cluster, a, b) =>
+    {
+        var resume = await StallAsync(cluster.A, Records);
+        await a.AppendAsync("pay-0", "earlier");
+
+        await cluster.ExpectAsync(Choose, 1, "has not caught up within 30 s");
+        await cluster.ExpectAsync("promote --force --dry-run -c b", 0, "not safe yet: pay.");
+        await cluster.A.Nodes[0].RestartAsync();
+        await a.AppendAsync("logs-0", "the next leader is up");
+        await AssertWaitsAsync(cluster, cluster.ExpectAsync(Choose, 0, Safe), resume);
+
+        Assert.Equal("earlier", await b.TextsAsync("pay-0"));
+        await a.UntilTimelineSaysAsync("RPO 0 is on for the topics pay*.");
+    });
+
+    [Fact]
+    public Task It_refuses_what_it_could_not_keep() => RunAsync(async (cluster, a, _) =>
+    {
+        await cluster.Pair.AttachAsync("--exclude logs");
+        await cluster.ExpectAsync(Choose);
+
+        await cluster.ExpectAsync("rpo 5s --topic pay -c a", 2, "--topic needs the bound 0 or off");
+        await cluster.ExpectAsync("rpo 0 --topic a/b --yes -c a", 1, "not a valid pattern");
+        await cluster.ExpectAsync("rpo 0 --topic pay --yes -c b", 1, "b is a secondary");
+        await cluster.ExpectAsync("rpo 0 --topic other --topic l* --yes -c a", 1, "leave out logs");
+        await cluster.ExpectAsync("rpo off --topic pay -c a", 1, "by the pattern 'pay*'");
+        await cluster.ExpectAsync("attach b --exclude pay --yes -c a", 0, "not safe, because not mirrored: pay.");
+        cluster.B.KillForNow();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        await cluster.ExpectAsync("rpo 0 --topic logs --yes -c a", 1, "writes would stop at once");
+
+        Assert.Equal(["pay*"], (await a.MirrorAsync()).SyncTopics!.Patterns);
+    });
+
+    [Fact]
+    public Task It_names_the_part_that_runs_an_older_version() => RunAsync(async (cluster, a, b) =>
+    {
+        foreach (var (older, text) in new[] { (b, "Cluster b runs a version without"), (a, "Upgrade every node of this cluster") })
+        {
+            await GroupConfigTests.SetLevelAsync(older, (int)FeatureLevel.Version06);
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+            await cluster.ExpectAsync(Choose, 1, text);
+        }
+
+        Tap.Reject(cluster.A.Nodes[0], "POST /mirror/sync-topics", 404);
+        await cluster.ExpectAsync(Choose, 1, "chosen topics. Upgrade it first");
+        Tap.Reject(cluster.A.ControlPlane, "POST /api/mirror/sync-topics", 404);
+        await cluster.ExpectAsync(Choose, 1, "The control plane runs a version without");
+        Assert.Null((await a.MirrorAsync()).SyncTopics);
+    });
+
+    [Fact]
+    public Task An_older_secondary_gets_no_metadata_until_the_choice_ends() => RunAsync(async (cluster, _, b) =>
+    {
+        await cluster.ExpectAsync(Choose);
+
+        await GroupConfigTests.SetLevelAsync(b, (int)FeatureLevel.Version06);
+
+        await cluster.ExpectEventuallyAsync("status -c b", 1, "upgrade cluster b");
+        await cluster.ExpectAsync("rpo off --topic pay* -c a");
+        await cluster.Pair.UntilEqualAsync();
+    });
+
+    [Fact]
+    public Task Attach_since_copies_a_chosen_topic_whole_and_one_that_it_has_shortened_is_not_safe() =>
+        TestCluster.RunAsync(Pair.Plan, async cluster =>
+        {
+            var a = cluster.A.Client;
+            await cluster.Pair.AttachAsync("--include other");
+            await cluster.ExpectAsync(Choose, 0, "no topic matches pay* yet");
+            await a.RunAsync(new CreateTopic("pay", 1), new CreateTopic("logs", 1));
+            await a.AppendAsync("pay-0", "old");
+            await a.AppendAsync("logs-0", "old");
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+
+            await cluster.Pair.AttachAndVerifyAsync("--include * --since 10s");
+
+            Assert.Equal(("old", ""), (await cluster.B.Client.TextsAsync("pay-0"), await cluster.B.Client.TextsAsync("logs-0")));
+            await cluster.ExpectAsync("rpo 0 --topic logs --yes -c a", 1, "older records are not safe: logs.");
+            await cluster.ExpectAsync("promote --force --dry-run -c b", 0, $"{Safe}.");
+        });
+}
