@@ -80,6 +80,33 @@ public sealed class LargeFailoverTests
         await load.WriteToAllAsync();
     });
 
+    [Theory, Tier(Tier.Gate)]
+    [InlineData(100)]
+    [InlineData(400)]
+    public Task The_whole_clusters_storage_calls_after_a_failover_have_one_bound_for_any_number_of_partitions(int partitions) =>
+        RunAsync(0, partitions, async load =>
+        {
+            var region = load.Cluster.A;
+            await load.UntilInSyncAsync();
+            await load.WriteToAllAsync();
+            region.BusiestNode.Kill(Downtime);
+            await load.WriteToAllAsync();
+            var callsBySecond = new int[41];
+            var began = load.Cluster.Now;
+            region.Storage.Faults = (_, _) =>
+            {
+                callsBySecond[Math.Min(40, (int)(load.Cluster.Now - began).TotalSeconds)]++;
+                return StorageFault.None;
+            };
+
+            await load.Cluster.AdvanceAsync(TimeSpan.FromSeconds(40));
+
+            Assert.InRange(callsBySecond.Max(), 1, 300);
+            Assert.InRange(callsBySecond.Average(), 1, 110);
+            var replicas = (await region.StateAsync()).PChannels.SelectMany(c => c.Value.Replicas);
+            Assert.All(replicas, replica => Assert.Equal(ReplicaProgress.InSync, replica.State));
+        });
+
     // The seed decides which two nodes a gateway polls for the route.
     [Theory]
     [InlineData(0)]
@@ -97,22 +124,24 @@ public sealed class LargeFailoverTests
         Assert.InRange((load.Cluster.Now - began).TotalMilliseconds, 0, 1_000);
     });
 
-    private static Task RunAsync(int seed, Func<Load, Task> test) => TestCluster.RunAsync(new() { Seed = seed }, async cluster =>
+    private static Task RunAsync(int seed, Func<Load, Task> test) => RunAsync(seed, Partitions, test);
+
+    private static Task RunAsync(int seed, int count, Func<Load, Task> test) => TestCluster.RunAsync(new() { Seed = seed }, async cluster =>
     {
         var client = new KafkaClient(cluster, "producer", new ClientOptions());
         await cluster.Operator.InsistAsync("status");
-        await new AdminClient(client).CreateTopicAsync(Topic, Partitions);
-        await test(new Load(cluster, (await Producer.InitAsync(client)).Producer));
+        await new AdminClient(client).CreateTopicAsync(Topic, count);
+        await test(new Load(cluster, (await Producer.InitAsync(client)).Producer, count));
     });
 
-    private sealed record Load(TestCluster Cluster, Producer Producer)
+    private sealed record Load(TestCluster Cluster, Producer Producer, int Count)
     {
         private int _rounds;
 
         /// <summary>Each message gets the next offset, so none before it was lost or written twice.</summary>
         public async Task WriteToAllAsync()
         {
-            var sent = Enumerable.Range(0, Partitions).Select(p => Producer.SendAsync(Topic, p, new Message(-1, "key", $"{_rounds}")));
+            var sent = Enumerable.Range(0, Count).Select(p => Producer.SendAsync(Topic, p, new Message(-1, "key", $"{_rounds}")));
             Assert.All(await Task.WhenAll(sent), delivery => Assert.Equal(_rounds, delivery.Offset));
             _rounds++;
         }

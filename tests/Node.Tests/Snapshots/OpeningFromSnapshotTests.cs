@@ -269,10 +269,9 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
             await GrowAsync(node, channel, 33);
         }
 
-        var litter = await LitterAsync(channel, lsn: 2);
         await TestNode.OkAsync<ControlResponse>(pair.ChangeAsync(node, 2, pair.Replicating));
         await SnapshotsAsync(node, 2);
-        await SweptAsync(litter);
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(5));
         Assert.Equal(1, (await node.ReadAsync(channel, "all")).Messages[0].Lsn);
 
         await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(node, [.. Enumerable.Range(1, 100).Select(i => Pair.Plain(i, 10 + i, "m"))]));

@@ -19,6 +19,8 @@ internal sealed class LogPaging(ChannelTable channels, ClusterFeatures features)
     public IEnumerable<Job> Jobs() =>
         [new("log-paging", Fix, RunAsync) { Interval = TimeSpan.FromSeconds(1), HungAfter = TimeSpan.FromHours(1) }];
 
+    private static bool HasPages(LedChannel led) => led.Log.Storage.Manifest.HasPages;
+
     private async Task RunAsync(JobRun run)
     {
         await channels.YieldToClientsAsync(run.Token);
@@ -36,11 +38,15 @@ internal sealed class LogPaging(ChannelTable channels, ClusterFeatures features)
             }
         }
 
-        for (var paged = 0; paged < ChannelsPerSecond && _due.TryDequeue(out var led); paged++)
+        List<LedChannel> next = [];
+        while (next.Count < ChannelsPerSecond && _due.TryDequeue(out var led))
         {
-            await PageAsync(led, run.Token);
+            next.Add(led);
         }
 
+        // A log's first page cannot be undone, so the stored state decides.
+        var mayBegin = next.TrueForAll(HasPages) || await features.CheckAsync(Feature.Pages, run.Token) is null;
+        await Task.WhenAll(next.Where(led => mayBegin || HasPages(led)).Select(led => PageAsync(led, run.Token)));
         if (_failure is not null)
         {
             run.Fail(_failure);
@@ -51,10 +57,7 @@ internal sealed class LogPaging(ChannelTable channels, ClusterFeatures features)
     {
         try
         {
-            if (led.Log.Storage.Manifest.HasPages || await features.CheckAsync(Feature.Pages, ct) is null)
-            {
-                await led.Log.Index.PageAsync(ct);
-            }
+            await led.Log.Index.PageAsync(ct);
         }
         catch (Exception e) when (e is WalFaultedException or WalDamagedException)
         {
