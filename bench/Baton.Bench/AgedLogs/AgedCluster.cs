@@ -64,7 +64,7 @@ internal sealed class AgedCluster : IAsyncDisposable
     public Samples HealthyWrites { get; } = new();
 
     private long LaggingOffset =>
-        Math.Max(0, Producer.Acknowledged - (long)(_run.Age.TotalSeconds * MessagesPerSecond)) / _topic.Partitions;
+        _topic.FirstOffset + (Math.Max(0, Producer.Acknowledged - (long)(_run.Age.TotalSeconds * MessagesPerSecond)) / _topic.Partitions);
 
     /// <summary>Fills the producer table of every partition, and returns how many messages that took.</summary>
     public async Task<int> AddPastProducersAsync(CancellationToken ct)

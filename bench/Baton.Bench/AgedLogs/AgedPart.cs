@@ -8,8 +8,7 @@ namespace Baton.Bench.AgedLogs;
 /// <summary>
 /// Failovers after minutes of paced load. A successor then reads the journal since its checkpoint and <c>__metadata</c> since its snapshot,
 /// and a lagging consumer needs the unflushed backlog. Logs age in real time, because pacing decides how many blocks they have. A failover
-/// ends a node's journal, so they age again before each fault. Five minutes give a time index about 750 ranges; after a day it swings
-/// between 300 and 2,048.
+/// ends a node's journal, so they age again before each fault.
 /// </summary>
 internal sealed class AgedPart(LocalMachine machine, FailoverRun run, Budgets budgets, CancellationToken ct)
 {
@@ -35,7 +34,9 @@ internal sealed class AgedPart(LocalMachine machine, FailoverRun run, Budgets bu
 
         // A node's default. Local clusters shorten it, and with it the time in which a stopping leader checks its journal.
         Environment.SetEnvironmentVariable("Node__DrainTimeoutMs", "10000");
-        var topic = await ReplicatedTopic.StartAsync(machine, ClusterId, run.AgedPartitions, o => conditions.Apply(machine, o), ct);
+        var topic = run.History > TimeSpan.Zero
+            ? await new PastLoad(run.History, run.AgedPartitions).StartAsync(machine, ClusterId, conditions, ct)
+            : await ReplicatedTopic.StartAsync(machine, ClusterId, run.AgedPartitions, o => conditions.Apply(machine, o), ct);
         try
         {
             await using var cluster = new AgedCluster(topic, machine.Proxy, run);

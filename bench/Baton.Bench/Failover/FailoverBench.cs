@@ -32,6 +32,8 @@ internal static class FailoverBench
             "--age", "Seconds of load before each fault, and the consumer's lag; 0 skips that part", 0, 3_600, () => 300);
         var firstAge = DevHost.Commands.WholeNumber.Optional(
             "--first-age", "Seconds of load before the first fault, 1 to 3600. Default: --age.", least: 1, most: 3_600);
+        var history = WholeNumber.Option(
+            "--history-days", $"Days of made-up history at 10 MB/s; needs --only {FailoverRun.OnlyAged}", 0, 3_650, () => 0);
         var conditions = new ConditionsOptions("with aged logs or --as-deployed");
         var seed = WholeNumber.Option("--seed", "Random seed that picks each round's target", 0, int.MaxValue, () => 1121);
         var seconds = WholeNumber.Option("--seconds", "Seconds after which a part starts no further round", 1, 100_000, () => 1_200);
@@ -57,12 +59,17 @@ internal static class FailoverBench
         var command = new Command("failover", "Failover times, compared with etcd.")
         {
             kills, freezes, stops, secondKills, blackHoles, partitions, seed, seconds, routine, pause, delay, only, etcd, age, firstAge,
-            conditions.Pace, conditions.Policy, conditions.Profile, conditions.AsDeployed,
+            history, conditions.Pace, conditions.Policy, conditions.Profile, conditions.AsDeployed,
         };
         command.Validators.Add(given => RefuseUnused(given, only, age, [firstAge, stops, secondKills], conditions));
         command.Validators.Add(given => RefuseNoKills(given, only, kills));
         command.Validators.Add(given =>
         {
+            if (IsGiven(given, history) && Text(given, only) != FailoverRun.OnlyAged)
+            {
+                given.AddError($"--history-days changes the retention of every node in this run: add --only {FailoverRun.OnlyAged}.");
+            }
+
             if (IsGiven(given, stops) && !IsGiven(given, conditions.Profile) && !IsGiven(given, conditions.AsDeployed))
             {
                 given.AddError("--stops finds the hand-over in the storage proxy's calls: add --as-deployed or --storage-profile azure.");
@@ -84,6 +91,7 @@ internal static class FailoverBench
                 AgedPartitions = parsed.GetValue(partitions) ?? AgedPart.DefaultPartitions,
                 Age = TimeSpan.FromSeconds(parsed.GetValue(age)),
                 FirstAge = TimeSpan.FromSeconds(parsed.GetValue(firstAge) ?? parsed.GetValue(age)),
+                History = TimeSpan.FromDays(parsed.GetValue(history)),
                 Conditions = conditions.Read(parsed),
                 Seed = parsed.GetValue(seed),
                 Time = TimeSpan.FromSeconds(parsed.GetValue(seconds)),

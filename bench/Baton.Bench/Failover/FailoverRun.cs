@@ -53,6 +53,9 @@ internal sealed record FailoverRun
     /// <summary>Takes the place of <see cref="Age"/> before the first fault.</summary>
     public required TimeSpan FirstAge { get; init; }
 
+    /// <summary>The made-up past with which aged logs begin; zero for none.</summary>
+    public required TimeSpan History { get; init; }
+
     /// <summary>The storage of every part, and pacing and TLS of those with Kafka clients.</summary>
     public required Conditions Conditions { get; init; }
 

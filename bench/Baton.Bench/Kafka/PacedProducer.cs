@@ -84,7 +84,8 @@ internal sealed class PacedProducer(ReplicatedTopic topic, bool idempotent, int 
     {
         var config = new ConsumerConfig(topic.ClientConfig()) { GroupId = ReplicatedTopic.Name };
         using var consumer = new ConsumerBuilder<Ignore, Ignore>(config).Build();
-        return Enumerable.Range(0, topic.Partitions).Sum(p => consumer.QueryWatermarkOffsets(ReplicatedTopic.Locate(p), Timeout).High);
+        return Enumerable.Range(0, topic.Partitions)
+            .Sum(p => consumer.QueryWatermarkOffsets(ReplicatedTopic.Locate(p), Timeout).High.Value - topic.FirstOffset);
     }
 
     public void Dispose() => _producer.Dispose();

@@ -16,6 +16,9 @@ internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partit
     public const int DefaultPartitions = 12;
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
+    /// <summary>Where the messages of this run begin in each partition.</summary>
+    public long FirstOffset { get; init; }
+
     public ClientConfig ClientConfig(string? gateway = null) => KafkaClients.Config(Cluster, gateway);
 
     /// <summary>Starts the cluster, creates the topic and waits until its replicas are in sync.</summary>

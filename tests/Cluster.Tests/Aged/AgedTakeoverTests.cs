@@ -16,6 +16,9 @@ public sealed class AgedTakeoverTests
     private const int BytesPerSecond = 100_000;
     private const int BlocksForCheckpoint = 30;
 
+    /// <summary>By then a new leader has written all states to its journal.</summary>
+    private static readonly TimeSpan FirstStates = TimeSpan.FromSeconds(15);
+
     private static readonly ClusterPlan Plan = new() { Nodes = 2, Gateways = 1, Settings = ["Replicas:RetainBytes=262144"] };
 
     [Fact, Tier(Tier.Gate)]
@@ -28,6 +31,7 @@ public sealed class AgedTakeoverTests
 
             Assert.InRange(old.Sum(call => call.Bytes), 100_000, 1_000_000);
             Assert.Equal(young.Count, old.Count);
+            Assert.DoesNotContain(old, call => call.Has("/snapshots/"));
         }
     }
 
@@ -78,6 +82,7 @@ public sealed class AgedTakeoverTests
         {
             var topic = await AgedTopic.CreateAsync(cluster, history, Partitions);
             var node = topic.Leader;
+            await cluster.AdvanceAsync(FirstStates);
             await topic.WriteAsync();
 
             // A takeover also reads recent batches and their outlines, at any age. Few of them leave the manifests and states to count.

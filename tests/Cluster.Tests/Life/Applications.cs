@@ -1,3 +1,4 @@
+using Baton.Cluster.Tests.Aged;
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Runtime;
@@ -274,7 +275,8 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
 
             try
             {
-                var all = (await client.MetadataAsync()).Topics.OrderBy(t => t.Name != Topics.Orders).SelectMany(Partition.Of).ToList();
+                var all = (await client.MetadataAsync()).Topics.Where(t => t.Name != AgedTopic.Name)
+                    .OrderBy(t => t.Name != Topics.Orders).SelectMany(Partition.Of).ToList();
                 all.RemoveAll(p => readsUncommitted && p.Topic is Topics.Copy or Topics.Payments or Topics.Balances);
                 KafkaException.ThrowIf(all.Count == 0 ? KafkaError.UnknownTopicOrPartition : KafkaError.None);
                 var before = consumer.Positions.GetValueOrDefault(all[0]);

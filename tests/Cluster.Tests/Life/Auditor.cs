@@ -1,3 +1,4 @@
+using Baton.Cluster.Tests.Aged;
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Runtime;
@@ -64,7 +65,7 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
         }
 
         topics.Learn(present);
-        return [.. present.SelectMany(Partition.Of)];
+        return [.. present.Where(topic => topic.Name != AgedTopic.Name).SelectMany(Partition.Of)];
     }
 
     /// <summary>Returns the primary's log. It waits for the transactions that are open, and for the secondary.</summary>

@@ -60,6 +60,10 @@ internal static class FixedLives
             Event(EventKind.Switchover, wait: 8), Event(LoseRegionAfterCommit, lasts: 15, choice: 2), Event(Settle),
             Event(UnchooseTopics),
         ]),
+        Life(8, Shape.OneRegion, LifePlan.PagedLogs,
+        [
+            Event(KillNode, lasts: 3, wait: 60), Event(LosePages), Event(KillAllNodes, lasts: 2, wait: 8), Event(Replay),
+        ]) with { History = ManifestLayout.Flat },
     ];
 
     private static LifePlan Life(int seed, Shape shape, string[] settings, LifeEvent[] events) =>

@@ -38,6 +38,9 @@ internal enum EventKind
     RestartStaticMembers,
     SwitchGroupProtocol,
     ConnectionStorm,
+
+    /// <summary>Each paged log loses a page.</summary>
+    LosePages,
     Replay,
 
     // These disturb.
@@ -143,6 +146,12 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
     /// <summary>With the defaults, no life writes enough for a snapshot, a flush of the journal or a second segment.</summary>
     public static string[] SmallLogs { get; } = ["Node:SnapshotEveryRecords=100", "Wal:FlushAfterMs=20000", "Wal:MaxSegmentBlocks=200"];
 
+    /// <summary>Each flush is a segment, so a busy partition soon has a page.</summary>
+    public static string[] PagedLogs { get; } = ["Node:SnapshotEveryRecords=100", "Wal:FlushAfterMs=1000", "Wal:MaxSegmentBlocks=2"];
+
+    /// <summary>If set, the life starts with a topic that is three years old.</summary>
+    public ManifestLayout? History { get; init; }
+
     /// <summary>
     /// Draws the events, and has them happen twice. Each life has only a few kinds of events, so that those meet each other often.
     /// Every other life of a pair ends with procedures. The first seeds are the <see cref="FixedLives"/>.
@@ -178,9 +187,13 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
 
         events.Add(new LifeEvent(0, EventKind.Settle, false, 0, TimeSpan.Zero, TimeSpan.Zero));
         string[] settings = random.Next(4) == 0 ? ["Placement:LeaderPolicy=Spread"] : [];
-        settings = random.Next(2) == 0 ? [.. settings, .. SmallLogs] : settings;
+        var hasPages = routine.Contains(EventKind.LosePages);
+        settings = hasPages ? [.. settings, .. PagedLogs] : random.Next(2) == 0 ? [.. settings, .. SmallLogs] : settings;
         var ending = shape != Shape.OneRegion && seed / 4 % 2 == 1 ? DrawProcedures(random, shape, routine) : [];
-        return new(seed, shape, settings, [.. events.Concat(events).Concat(ending).Select((drawn, n) => drawn with { Number = n })]);
+        return new(seed, shape, settings, [.. events.Concat(events).Concat(ending).Select((drawn, n) => drawn with { Number = n })])
+        {
+            History = hasPages ? random.GetItems([ManifestLayout.Paged, ManifestLayout.Flat], 1)[0] : null,
+        };
     }
 
     public LifePlan Only(IEnumerable<int> numbers) => this with { Events = [.. Events.IntersectBy(numbers, e => e.Number)] };

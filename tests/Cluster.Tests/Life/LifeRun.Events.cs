@@ -102,6 +102,7 @@ internal sealed partial class LifeRun
         EventKind.SwitchGroupProtocol => Do(() => _applications.SwitchGroupProtocol(next.Choice)),
         EventKind.ConnectionStorm => Enqueue(ref _administrator, () => DoAsync(ConnectAllAsync(next))),
         EventKind.BulkLoad => DoAsync(Task.WhenAll(RushAsync(), _applications.LoadInBulkAsync())),
+        EventKind.LosePages => _history.LosePagesAsync(region, next.Choice),
         EventKind.Replay => Do(_applications.Replay),
         EventKind.RollingRestart => Enqueue(ref _deployer, () => DoAsync(RestartAsync(region))),
         EventKind.Switchover => Enqueue(ref _operator, _pair!.SwitchOverAsync),

@@ -45,6 +45,7 @@ internal sealed partial class LifeRun
     private readonly Retries _retries;
     private readonly Zombies _zombies;
     private readonly Standbys _standbys;
+    private readonly History _history;
     private readonly Auditor _auditor;
     private readonly List<Task> _running = [];
     private readonly List<LifeEvent> _skipped = [];
@@ -54,7 +55,7 @@ internal sealed partial class LifeRun
     private TimeSpan _faultsUntil, _unseenFaultsUntil;
     private string _waitingFor = "";
 
-    private LifeRun(TestCluster cluster, Shape shape)
+    private LifeRun(TestCluster cluster, LifePlan plan)
     {
         (_cluster, _ledger, _pace) = (cluster, new Ledger(cluster), new Pace(cluster));
         (_topics, _users) = (new Topics(cluster, _ledger), new Users(cluster, _ledger));
@@ -64,8 +65,9 @@ internal sealed partial class LifeRun
         (_rights, _retries) = (new Rights(cluster, _ledger, _topics, _pace), new Retries(cluster, _ledger, _topics));
         _zombies = new Zombies(cluster, _ledger);
         _standbys = new Standbys(cluster);
+        _history = new History(cluster, plan.History);
         _auditor = new Auditor(cluster, _ledger, _topics, _applications, _importer);
-        _pair = shape == Shape.OneRegion ? null : new PairOperator(cluster, shape, _ledger);
+        _pair = plan.Shape == Shape.OneRegion ? null : new PairOperator(cluster, plan.Shape, _ledger);
     }
 
     /// <exception cref="ViolationException">A promise was broken.</exception>
@@ -81,7 +83,7 @@ internal sealed partial class LifeRun
             OnLog = log,
             LogLevel = level,
         };
-        await TestCluster.RunAsync(cluster, async started => summary = await new LifeRun(started, plan.Shape).LiveAsync(plan.Events));
+        await TestCluster.RunAsync(cluster, async started => summary = await new LifeRun(started, plan).LiveAsync(plan.Events));
         return summary!;
     }
 
@@ -117,6 +119,7 @@ internal sealed partial class LifeRun
 
     private async Task SetUpAsync()
     {
+        await _history.SetUpAsync();
         await UntilHealthyAsync();
         await _topics.SetUpAsync();
         await Task.WhenAll(_staticMembers.SetUpAsync(), _rights.SetUpAsync());
@@ -189,6 +192,7 @@ internal sealed partial class LifeRun
         await Task.WhenAll(_retries.AuditAsync(primary), _users.AuditAsync(), _rights.AuditAsync(primary));
         _waitingFor = "the audit of logs and offsets";
         await _auditor.AuditAsync(primary, mark);
+        await _history.AuditAsync();
         _waitingFor = "the audit of replicas";
         await _topics.AuditReplicasAsync(primary);
         _waitingFor = "the audit of standbys";

@@ -35,13 +35,27 @@ public sealed class TimeIndexTests
         }
 
         Assert.Equal((long)Records * recordBytes, index.Bytes);
-        Assert.InRange(index.Ranges.Count, 256, 2_048 + (index.Bytes >> 24));
+        Assert.InRange(index.Ranges.Count, 64, 160 + (index.Bytes >> 22));
         Assert.Equal(index.Ranges.Select(r => r.LastLsn + 1).Prepend(1), index.Ranges.Select(r => r.FirstLsn).Append(Records + 1));
         Assert.All(index.Ranges, r =>
         {
             Assert.Equal(timestamps[(int)r.FirstLsn..((int)r.LastLsn + 1)].Max(), r.MaxTimestamp);
-            Assert.InRange(r.Bytes, 1, Math.Min(index.Bytes / 256, 64 << 20));
+            Assert.InRange(r.Bytes, 1, Math.Min(index.Bytes / 64, 8 << 20));
         });
+    }
+
+    [Fact]
+    public void Ranges_that_the_manifest_has_are_left_out_of_the_state_also_when_they_are_refined()
+    {
+        var index = new TimeIndex();
+        var page = new TimeRange(1, 1_000, 1_000, 0, 1_000, 0) { IsCoarse = true };
+        index.Add(new TimeRange(1, 2_000, 2_000, 0, 2_000, 0));
+
+        index.FollowManifest([page]);
+        index.Refine(page, [.. Enumerable.Range(1, 1_000).Select(lsn => new TimeRange(lsn, lsn, 1, lsn, lsn, 0))]);
+
+        Assert.Equal((1_001, 2_000), (index.Ranges.Count, index.Bytes));
+        Assert.Equal([new TimeRange(1_001, 2_000, 1_000, 0, 2_000, 0)], TimeIndex.TryDecode(index.Encode())!.Ranges);
     }
 
     [Fact]

@@ -1,0 +1,63 @@
+using Baton.Cluster.Tests.Aged;
+using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Runtime;
+using Baton.Core.Cluster;
+using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+
+namespace Baton.Cluster.Tests.Life;
+
+/// <summary>The old topic that a life may start with, which no application uses, and the pages of all logs.</summary>
+internal sealed class History(TestCluster cluster, ManifestLayout? layout)
+{
+    /// <summary>Two levels of pages.</summary>
+    private const int Segments = 140;
+
+    private AgedTopic? _topic;
+
+    public async Task SetUpAsync()
+    {
+        if (layout is { } given)
+        {
+            var history = LogHistory.OfTinySegments(Segments, LogHistory.ThreeYears) with { Layout = given };
+            _topic = await AgedTopic.CreateAsync(cluster, history, replicas: 3);
+        }
+    }
+
+    /// <summary>Deletes a page of each log. Returns whether the applications' logs had any.</summary>
+    public async Task<bool> LosePagesAsync(Region region, int choice)
+    {
+        var stored = new StoredLogs(cluster, region);
+        try
+        {
+            var logs = (await stored.BlobsAsync("", BlobNames.PageSuffix)).ToLookup(blob => blob.Split('/')[0], StringComparer.Ordinal);
+            await stored.DeleteAsync(logs.Select(pages => pages.ElementAt(choice % pages.Count())));
+            return logs.Any(pages => pages.Key is not (AgedTopic.Channel or MetadataChannel.Name));
+        }
+        catch (WalStorageUncertainException)
+        {
+            // Another event has broken the storage, so this one counts as skipped.
+            return false;
+        }
+    }
+
+    public async Task AuditAsync()
+    {
+        if (_topic is null)
+        {
+            return;
+        }
+
+        foreach (var region in cluster.Regions)
+        {
+            var client = new KafkaClient(cluster, $"historian.{region}", new ClientOptions { PinnedTo = region });
+            var read = await Consumer.ReadAllAsync(client, _topic.Partition, _ => _topic.EndOffset);
+            client.Process.Kill();
+            if (!read.Messages.SequenceEqual(_topic.MessagesFrom(0)))
+            {
+                throw new ViolationException(Promise.NothingLost, $"the history at {region} differs, with {read.Messages.Count} messages");
+            }
+        }
+    }
+}
