@@ -2376,6 +2376,7 @@ paths:
       parameters:
         - {name: version, in: query, description: The API version of both bodies.,
             schema: {type: integer, minimum: 8, maximum: 9, default: 8}}
+        - {name: clientId, in: query, description: 'Identifies the client, for `/groups/starts`.', schema: {type: string}}
       requestBody:
         description: Kafka's request, in the highest version served.
         required: true
@@ -2384,6 +2385,22 @@ paths:
         '200':
           description: Kafka's response, in the highest version served.
           content: {application/octet-stream: {}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /groups/starts:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: recordFetchStarts
+      summary: Records where a consumer without committed offsets has begun to fetch. Its group's lag counts from there.
+      tags: [between nodes]
+      security: [clientSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/FetchStartsRequest'}}}
+      responses:
+        '200':
+          description: How many starts were attributed to a group.
+          content: {application/json: {schema: {$ref: '#/components/schemas/FetchStartsResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /groups/describe:
@@ -4218,6 +4235,7 @@ components:
         replicationFactor: {type: integer, format: int32}
         retentionMs: {type: integer, format: int64}
         retentionBytes: {type: integer, format: int64}
+        newTopicConfigs: {type: string, description: '`Metadata:DefaultTopicConfigs`, if it is set. Only new topics get these.'}
     MetadataCommand:
       description: A metadata change. `type` identifies the command.
       oneOf: [{$ref: '#/components/schemas/CreateTopic'}, {$ref: '#/components/schemas/GrowTopic'}, {$ref:
@@ -4679,6 +4697,7 @@ components:
         group: {type: string, description: Its Kafka name. It is created if it does not exist.}
         offsets: {type: array, items: {$ref: '#/components/schemas/OffsetReset'}, minItems: 1, maxItems: 20000}
         dryRun: {type: boolean, default: false, description: 'Makes every check, and returns the resulting lag instead of writing.'}
+        delete: {type: boolean, default: false, description: 'Deletes the offsets, given as -1. Members may subscribe to other topics.'}
     OffsetResetResponse:
       type: object
       properties:
@@ -5798,6 +5817,24 @@ components:
         lag: {$ref: '#/components/schemas/ConsumerLag', description: 'Absent if unknown.'}
         committed: {$ref: '#/components/schemas/GroupOffsetView'}
         endOffset: {type: integer, format: int64, description: 'The lag was measured from `committed` to here.'}
+    FetchStartsRequest:
+      type: object
+      required: [client, starts]
+      properties:
+        client: {type: string, description: 'The `clientId` of its `/groups/offsets`.'}
+        starts: {type: array, items: {$ref: '#/components/schemas/FetchStart'}, maxItems: 500}
+    FetchStart:
+      type: object
+      required: [topic, partition, offset]
+      properties:
+        topic: {type: string, description: Its Kafka name.}
+        partition: {type: integer, format: int32}
+        offset: {type: integer, format: int64}
+    FetchStartsResponse:
+      type: object
+      required: [matched]
+      properties:
+        matched: {type: integer, format: int32}
     ConsumerLag:
       type: object
       required: [messages, ageMs]

@@ -26,6 +26,9 @@ param writesPerSecond string
 @description('The least time between two writes of a node\'s journal, in milliseconds: 0 to 1000. Empty derives it from writesPerSecond.')
 param paceMs string = ''
 
+@description('The configs that new topics get, such as max.message.bytes=5000000;message.timestamp.type=LogAppendTime.')
+param defaultTopicConfigs string = ''
+
 @allowed(['PreferCoordinator', 'Spread'])
 @description('Whether one node leads all partitions, which is faster, or all nodes lead some, which carries more.')
 param leaderPolicy string
@@ -345,6 +348,7 @@ output BATON_OIDC_AUDIENCE string = oidcAudience
 output BATON_OIDC_SCOPES string = oidcScopes
 output BATON_OIDC_SUPERUSERS string = oidcSuperusers
 output BATON_PACE_MS string = paceMs
+output BATON_DEFAULT_TOPIC_CONFIGS string = defaultTopicConfigs
 output BATON_PEER_NETWORK_ID string = peerNetworkId
 output BATON_PRIVATE_NETWORK string = privateNetwork
 output BATON_PROMOTION_READY string = promotionReady

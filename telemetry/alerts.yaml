@@ -140,6 +140,7 @@ groups:
 
       - alert: BatonConsumerBehind
         # Five minutes. A group without members counts too: delete one that is not used any more, or exclude it here.
+        # If it has only left this topic, run `baton groups delete-offsets`.
         expr: max by (baton_cluster, group, topic) (baton_consumer_lag_seconds) > 300
         for: 10m
         labels:

@@ -9,7 +9,7 @@ spec:
   minReplicaCount: 0
   # The topic's partitions: more consumers would be idle.
   maxReplicaCount: 12
-  # While the lag is unknown. This also starts a new group, which has no lag before its first commit.
+  # While the lag is unknown. This also starts a new group, which has no series before its first member joins.
   fallback:
     failureThreshold: 3
     replicas: 2

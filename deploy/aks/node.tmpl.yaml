@@ -148,6 +148,7 @@ spec:
             - { name: Wal__WritesPerSecond, value: "{{.Env.BATON_WRITES_PER_SECOND}}" }
             - { name: Wal__PaceMs, value: "{{.Env.BATON_PACE_MS}}" }
             - { name: Wal__LowLatency, value: "{{.Env.BATON_LOW_LATENCY}}" }
+            - { name: Metadata__DefaultTopicConfigs, value: "{{.Env.BATON_DEFAULT_TOPIC_CONFIGS}}" }
             # The CSI driver replaces this file when the certificate is renewed, and the node reloads it.
             - { name: Tls__CertificateFile, value: "{{.Env.BATON_NODE_CERTIFICATE_FILE}}" }
             - { name: Tls__Ca, value: "{{.Env.BATON_TLS_TRUSTED}}" }

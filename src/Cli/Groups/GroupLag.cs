@@ -24,11 +24,11 @@ internal sealed class GroupLag(IReadOnlyList<TopicLag> topics, string? note)
 
     public static string Age(ConsumerLag? lag) => lag switch { null => "?", { Messages: 0 } => "-", _ => Lines.Span(lag.AgeMs) };
 
-    public static async Task<GroupLag> ReadAsync(ClusterApi cluster, string? groupId, CancellationToken ct)
+    public static async Task<GroupLag> ReadAsync(ClusterApi cluster, GroupView? group, CancellationToken ct)
     {
         try
         {
-            var path = groupId is null ? "status/lag" : $"status/lag?group={Uri.EscapeDataString(groupId)}";
+            var path = group is null ? "status/lag" : $"status/lag?group={Uri.EscapeDataString(group.GroupId)}";
             var (_, report) = await MetadataClient.FirstResponseAsync<LagReport>(cluster, path, ct);
             return new(
                 report.Topics,
@@ -36,11 +36,22 @@ internal sealed class GroupLag(IReadOnlyList<TopicLag> topics, string? note)
                 : report.Topics.Any(t => t.UnknownPartitions > 0) ? "Some partitions could not be measured. Retry, or run `baton status`."
                 : null);
         }
+        catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.NotFound) && group?.Offsets is [])
+        {
+            // The group is in its first rebalance, and not stored yet.
+            return new([], note: null);
+        }
         catch (Exception e) when (e is CannotLookException or RefusedException)
         {
             return new([], $"The lag is unknown. {(ClusterApi.IsUnknownRoute(e) ? "It needs gateways and nodes of 0.4.0." : e.Message)}");
         }
     }
+
+    /// <summary>In a report on one group, whether it reads the topic.</summary>
+    public bool Reads(string topic) => _byPartition.ContainsKey((topic, 0));
+
+    /// <summary>Whether the report is complete, and lacks the topic.</summary>
+    public bool HasLeft(string topic) => note is null && !Reads(topic);
 
     /// <summary>In a report on one group, its lag on a partition; null if that is unknown.</summary>
     public ConsumerLag? Find(string topic, int partition) => _byPartition.GetValueOrDefault((topic, partition))?.Lag;

@@ -8,14 +8,15 @@ using Spectre.Console;
 
 namespace Baton.Cli.Groups;
 
-/// <summary>A group's offsets beside the end and the lag, for every partition of the topics on which it has committed.</summary>
+/// <summary>A group's offsets beside the end and the lag, for every partition of the topics that it reads or has read.</summary>
 internal sealed class GroupOffsets(GroupView group, Dictionary<string, TopicView> topics, PartitionLogs ends, GroupLag lag)
 {
     public static async Task<GroupOffsets> ReadAsync(ClusterApi cluster, GroupView group, GroupLag lag, CancellationToken ct)
     {
         var stored = (group.Offsets ?? []).Select(o => o.Topic).ToHashSet(StringComparer.Ordinal);
-        var all = stored.Count == 0 ? [] : (await TopicListing.ReadAsync(cluster, ct)).Topics;
-        var topics = all.Where(t => stored.Contains(t.Name)).ToDictionary(t => t.Name, StringComparer.Ordinal);
+        var all = (await TopicListing.ReadAsync(cluster, ct)).Topics;
+        var topics = all.Where(t => stored.Contains(t.Name) || lag.Reads(KafkaNames.Of(t)))
+            .ToDictionary(t => t.Name, StringComparer.Ordinal);
         var unmeasured = topics.Values.SelectMany(t => t.Partitions.Where(p => lag.FindEnd(KafkaNames.Of(t), p.Partition) is null));
         var ends = await PartitionLogs.ReadAsync(cluster, unmeasured, ChannelTime.Latest, ct);
         return new(group, topics, ends, lag);
@@ -42,7 +43,8 @@ internal sealed class GroupOffsets(GroupView group, Dictionary<string, TopicView
     {
         var committed = group.CommittedOffsets();
         var table = Lines.Columns("TOPIC", "PARTITION", "OFFSET", "END", "LAG", "OLDEST", "COMMITTED", "NOTE");
-        var inUse = committed.Keys.Select(key => topics.GetValueOrDefault(key.Topic)).OfType<TopicView>().DistinctBy(t => t.TopicId);
+        var inUse = committed.Keys.Select(key => topics.GetValueOrDefault(key.Topic)).OfType<TopicView>()
+            .UnionBy(topics.Values.Where(t => lag.Reads(KafkaNames.Of(t))), t => t.TopicId);
         foreach (var topic in inUse.OrderBy(KafkaNames.Of, StringComparer.Ordinal))
         {
             var name = KafkaNames.Of(topic);
@@ -55,8 +57,8 @@ internal sealed class GroupOffsets(GroupView group, Dictionary<string, TopicView
                     Lines.Number(partition.Partition),
                     offset is null ? "-" : Lines.Number(offset.Committed()),
                     lag.FindEnd(name, partition.Partition) is { } end ? Lines.Number(end) : ends.Show(partition),
-                    GroupLag.Messages(behind),
-                    GroupLag.Age(behind),
+                    lag.HasLeft(name) ? "-" : GroupLag.Messages(behind),
+                    lag.HasLeft(name) ? "-" : GroupLag.Age(behind),
                     offset is null ? "-" : InWords.Time(offset.At),
                     Printable.Cell(offset?.Note ?? ""));
             }

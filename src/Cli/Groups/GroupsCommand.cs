@@ -14,7 +14,8 @@ internal static class GroupsCommand
     public static Command Create() => new ResourceCommand("group", ShowAsync).Create(
         "Show consumer groups and their lag, or the members and offsets of one. Reset their offsets, or delete them.",
         ResetCommand.Create(),
-        DeleteCommand.Create());
+        DeleteCommand.Create(),
+        DeleteOffsetsCommand.Create());
 
     /// <summary>Prints one row for each group.</summary>
     public static void Print(Output output, IEnumerable<GroupView> groups)
@@ -64,7 +65,7 @@ internal static class GroupsCommand
     private static async Task<int> DescribeAsync(Asked asked, string name, CancellationToken ct)
     {
         var group = await GroupListing.ReadAsync(asked.Cluster, name, ct);
-        var lag = group.Offsets is [] ? new GroupLag([], note: null) : await GroupLag.ReadAsync(asked.Cluster, group.GroupId, ct);
+        var lag = await GroupLag.ReadAsync(asked.Cluster, group, ct);
         group = lag.AsMeasured(group);
         var offsets = await GroupOffsets.ReadAsync(asked.Cluster, group, lag, ct);
         asked.Print(offsets.AddTo(lag.ToJson(group)), () =>

@@ -148,7 +148,7 @@ internal static class ResetCommand
         }
     }
 
-    private static async Task<OffsetResetResponse> SendAsync(ClusterApi cluster, OffsetResetRequest request, CancellationToken ct)
+    internal static async Task<OffsetResetResponse> SendAsync(ClusterApi cluster, OffsetResetRequest request, CancellationToken ct)
     {
         try
         {

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
@@ -11,6 +12,8 @@ namespace Baton.Cli.Topics;
 /// <summary>Prints a line for each message: columns for people, and with <c>--json</c> an object.</summary>
 internal sealed class MessagePrinter(Asked asked)
 {
+    private const int FrameBytes = 5;
+
     private bool _hasPrinted;
     private bool _hasStopped;
 
@@ -28,6 +31,16 @@ internal sealed class MessagePrinter(Asked asked)
         {
             var json = JsonSerializer.SerializeToNode(message, BatonJson.Options)!.AsObject();
             json.Insert(0, "partition", partition);
+            if (SchemaIdOf(message.Key) is { } keyId)
+            {
+                json["keySchemaId"] = keyId;
+            }
+
+            if (SchemaIdOf(message.Value) is { } valueId)
+            {
+                json["valueSchemaId"] = valueId;
+            }
+
             asked.Output.Line(json.ToJsonString());
             return;
         }
@@ -40,7 +53,8 @@ internal sealed class MessagePrinter(Asked asked)
 
         var time = message.Timestamp.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
         var headers = string.Concat(message.Headers.Select(header => $"  [{Printable.Plain(header.Key)}: {TextOf(header.Value)}]"));
-        Row(Lines.Number(partition), Lines.Number(message.Offset), time, TextOf(message.Key), TextOf(message.Value) + headers);
+        var schemas = SchemaNote("key", message.Key) + SchemaNote("value", message.Value);
+        Row(Lines.Number(partition), Lines.Number(message.Offset), time, TextOf(message.Key), TextOf(message.Value) + headers + schemas);
     }
 
     /// <summary>Names the places at which the search reached its limit. It writes to standard error, also with JSON.</summary>
@@ -61,6 +75,15 @@ internal sealed class MessagePrinter(Asked asked)
             asked.Say("No messages.");
         }
     }
+
+    // Confluent's wire format: a zero byte, a 32-bit id from 1 on, and the data.
+    private static int? SchemaIdOf(byte[]? bytes) =>
+        bytes is [0, ..] and { Length: >= FrameBytes } && BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(1)) is > 0 and var id
+            ? id
+            : null;
+
+    private static string SchemaNote(string part, byte[]? bytes) =>
+        SchemaIdOf(bytes) is { } id ? string.Create(CultureInfo.InvariantCulture, $"  ({part}: schema id {id})") : "";
 
     private static string TextOf(byte[]? bytes) => bytes switch
     {

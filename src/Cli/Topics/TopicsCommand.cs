@@ -90,7 +90,8 @@ internal static class TopicsCommand
             output.Line(Importing);
         }
 
-        foreach (var (key, value) in topic.Config.Where(c => hasInternals || c.Key != KafkaNames.Setting))
+        var configs = topic.Config.Where(c => hasInternals || !(c.Key == KafkaNames.Setting || DefaultConfigs.IsMarker(c.Key)));
+        foreach (var (key, value) in configs)
         {
             var isInvalid = TopicConfigTable.Find(key)?.Accepts(value) == false;
             output.Line(Printable.Plain($"  {key} = {value}{(isInvalid ? "  (invalid, not in force)" : "")}"));

@@ -4,7 +4,7 @@ using Baton.Core.Transactions;
 namespace Baton.Core.Lag;
 
 /// <summary><c>GET /status/lag</c>: how far consumer groups are behind.</summary>
-/// <param name="Topics">One entry for each group and topic on which it has committed, ordered by both.</param>
+/// <param name="Topics">One entry for each group and topic that it reads, ordered by both.</param>
 /// <param name="OmittedGroups">Groups that did not fit. They can be asked for one by one.</param>
 public sealed record LagReport(IReadOnlyList<TopicLag> Topics, int OmittedGroups);
 
@@ -65,6 +65,21 @@ public sealed record LagResponse(IReadOnlyDictionary<string, ConsumerLag[]> Chan
     /// <summary>The same channels as they were measured. Absent before 0.6.0.</summary>
     public IReadOnlyDictionary<string, MeasuredLog>? Logs { get; init; }
 }
+
+/// <summary><c>POST /groups/starts</c>: where a consumer has begun to fetch.</summary>
+/// <param name="Client">The <c>clientId</c> with which gateways pass on its OffsetFetch.</param>
+/// <param name="Starts">At most <see cref="MaxStarts"/>.</param>
+public sealed record FetchStartsRequest(string Client, IReadOnlyList<FetchStart> Starts) : IRequestBody
+{
+    /// <summary>The partitions of one request.</summary>
+    public const int MaxStarts = 500;
+}
+
+/// <summary>The Kafka offset of a consumer's first fetch of a partition, by the topic's Kafka name.</summary>
+public sealed record FetchStart(string Topic, int Partition, long Offset);
+
+/// <summary>How many starts were attributed to a group.</summary>
+public sealed record FetchStartsResponse(int Matched);
 
 /// <summary>A partition at the moment at which its lag was measured.</summary>
 /// <param name="EndOffset">Kafka's high watermark.</param>

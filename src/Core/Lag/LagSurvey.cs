@@ -1,5 +1,7 @@
 using Baton.Core.Api;
+using Baton.Core.Groups;
 using Baton.Core.Metadata;
+using Baton.Core.ModernGroups;
 using Baton.Core.Transactions;
 
 namespace Baton.Core.Lag;
@@ -26,13 +28,13 @@ public sealed class LagSurvey
         ArgumentNullException.ThrowIfNull(state);
         _state = state;
         _isOfOneGroup = only is not null;
-        IEnumerable<ConsumerGroup> groups = only is not null ? [only] : state.Groups.Values.Where(g => !g.Offsets.IsEmpty)
+        IEnumerable<ConsumerGroup> groups = only is not null ? [only] : state.Groups.Values
             .OrderBy(g => g.Members.IsEmpty)
-            .ThenByDescending(g => g.Offsets.Values.Max(t => t.Values.Max(o => o.At)));
+            .ThenByDescending(g => g.Offsets.Values.Max(t => t.Values.Max(o => (DateTimeOffset?)o.At)));
         var positions = 0;
         foreach (var group in groups)
         {
-            var topics = TopicsOf(group).Select(t => state.Topics[t]).ToList();
+            var topics = TopicsOf(state, group).ToList();
             var partitions = topics.Sum(t => t.PartitionCount);
             if (!_isOfOneGroup && (_rows.Count + topics.Count > MaxRows || positions + partitions > MaxPositions))
             {
@@ -54,9 +56,13 @@ public sealed class LagSurvey
     /// <summary>The request for each leader.</summary>
     public IReadOnlyDictionary<MetadataNode, LagRequest> Requests { get; }
 
-    /// <summary>The topics on which a group has a position, by their stored names.</summary>
-    public static IEnumerable<string> TopicsOf(ConsumerGroup group) =>
-        group.Offsets.Where(t => t.Value.Values.Any(IsPosition)).Select(t => t.Key);
+    /// <summary>The topics that a group reads: those that its members subscribe to, or else those on which it has a position.</summary>
+    public static IEnumerable<TopicState> TopicsOf(MetadataState state, ConsumerGroup group)
+    {
+        var names = SubscriptionOf(group)?.Select(KafkaNames.TopicOf)
+            ?? group.Offsets.Where(t => t.Value.Values.Any(IsPosition)).Select(t => t.Key);
+        return names.Select(name => state.Topics.GetValueOrDefault(name)).OfType<TopicState>();
+    }
 
     /// <summary>The report. A partition that no response has is unknown.</summary>
     public LagReport Report(IReadOnlyList<LagResponse> responses)
@@ -74,12 +80,41 @@ public sealed class LagSurvey
         return new([.. topics.OrderBy(t => t.Group, StringComparer.Ordinal).ThenBy(t => t.Topic, StringComparer.Ordinal)], _omitted);
     }
 
-    // A deleted offset stays as LSN 0. So does a reset to the earliest offset, after which the group has everything to read.
-    private static bool IsPosition(GroupOffset stored) => stored.Offset > 0 || CommittedOffset.Of(stored)?.Offset == EarliestOffset;
+    /// <summary>Kafka names, by the stored members. Null without members, or if they do not say what they read.</summary>
+    private static IEnumerable<string>? SubscriptionOf(ConsumerGroup group)
+    {
+        if (group.Modern is { Members.IsEmpty: false } modern)
+        {
+            return modern.Topics.Values.Union(modern.Subscriptions.Values.SelectMany(s => s.Names), StringComparer.Ordinal);
+        }
 
-    // librdkafka commits nothing on an empty partition. The first message there must still wake a group that is scaled to zero.
+        if (group.Membership is not { ProtocolType: ModernGroup.Type, Members.Count: > 0 } classic)
+        {
+            return null;
+        }
+
+        var all = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var member in classic.Expand().Members)
+        {
+            var metadata = member.Protocols.FirstOrDefault(p => p.Name == classic.Protocol)?.Metadata;
+            if (ConsumerProtocol.ReadTopics(metadata) is not { } topics)
+            {
+                return null;
+            }
+
+            all.UnionWith(topics);
+        }
+
+        return all;
+    }
+
+    // A deleted offset stays as LSN 0. So does a reset to the earliest offset, after which the group has everything to read.
+    private static bool IsPosition(GroupOffset stored) =>
+        stored.Offset > 0 || StartPosition.Of(stored) is not null || CommittedOffset.Of(stored)?.Offset == EarliestOffset;
+
+    // A partition without a known position counts in full: too much lag wakes a consumer, and too little would hide a stuck one.
     private static long PositionOf(ConsumerGroup group, TopicState topic, int partition) =>
-        group.OffsetOf(topic.Name, partition)?.Offset ?? 0;
+        group.OffsetOf(topic.Name, partition) is { } stored ? StartPosition.Of(stored) ?? stored.Offset : 0;
 
     private TopicLag LagOf(
         ConsumerGroup group,
@@ -110,7 +145,9 @@ public sealed class LagSurvey
 
         PartitionLag WithOffsets(PartitionLag p) => p with
         {
-            Committed = group.OffsetOf(topic.Name, p.Partition) is { } offset ? MetadataViews.Of(topic.Name, p.Partition, offset) : null,
+            Committed = group.OffsetOf(topic.Name, p.Partition) is { } offset && StartPosition.Of(offset) is null
+                ? MetadataViews.Of(topic.Name, p.Partition, offset)
+                : null,
             EndOffset = LogOf(p)?.EndOffset,
         };
     }

@@ -39,7 +39,7 @@ public readonly record struct CommittedOffset(long Offset, string? Metadata, int
     /// <summary>What was committed; null if nothing was, or if it was deleted.</summary>
     public static CommittedOffset? Of(GroupOffset? stored)
     {
-        if (stored is null or { Offset: 0, Note: null })
+        if (stored is null or { Offset: 0, Note: null } || StartPosition.Of(stored) is not null)
         {
             return null;
         }

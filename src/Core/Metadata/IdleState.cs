@@ -82,6 +82,40 @@ public sealed class IdleState(MetadataState state, Func<string, bool> isJoining)
     public IEnumerable<IdleEntry> ExpiredGroups(DateTimeOffset now, TimeSpan retention) =>
         Groups(_ => true).Where(e => now - e.Since > retention);
 
+    /// <summary>
+    /// The deletions of offsets in topics that a group has left, and on which it has not committed for <paramref name="retention"/>. As in
+    /// Kafka, a group whose members have all gone expires as a whole instead.
+    /// </summary>
+    /// <param name="groupId">The group.</param>
+    /// <param name="subscribed">Returns the Kafka names that its members subscribe to; null if they may read any topic.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="retention">Kafka's <c>offsets.retention.minutes</c>.</param>
+    public IEnumerable<CommitOffset> ExpiredOffsets(
+        string groupId, Func<IReadOnlySet<string>?> subscribed, DateTimeOffset now, TimeSpan retention)
+    {
+        if (state.Groups.GetValueOrDefault(groupId) is not { Membership: { } membership } group
+            || (group.Members.IsEmpty && !string.IsNullOrEmpty(membership.ProtocolType)))
+        {
+            return [];
+        }
+
+        var old = group.Offsets.Where(t => t.Value.Values.All(o => now - o.At > retention || IsDeleted(o)))
+            .Where(t => !t.Value.Values.All(IsDeleted))
+            .ToList();
+        if (old.Count == 0 || subscribed() is not { } read)
+        {
+            return [];
+        }
+
+        var pending = state.Transactions.ById.Values.SelectMany(t => t.Offsets).Where(o => o.GroupId == groupId).Select(o => o.Topic);
+        return from topic in old.ExceptBy(pending.Concat(read.Select(KafkaNames.TopicOf)), t => t.Key, StringComparer.Ordinal)
+               from offset in topic.Value
+               where !IsDeleted(offset.Value)
+               select new CommitOffset(groupId, topic.Key, offset.Key, 0);
+
+        static bool IsDeleted(GroupOffset offset) => offset is { Offset: 0, Note: null };
+    }
+
     /// <summary>Whether an entry that was chosen on an earlier state has not been used since.</summary>
     public bool IsStillIdle(IdleEntry entry) => entry == entry.Delete switch
     {

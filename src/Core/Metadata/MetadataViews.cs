@@ -150,12 +150,15 @@ public static class MetadataViews
         group.Generation,
         group.Leader,
         group.Members,
-        withOffsets ? [.. group.Offsets.SelectMany(t => t.Value.Select(o => Of(t.Key, o.Key, o.Value)))] : null)
+        withOffsets ? [.. OffsetsOf(group)] : null)
     {
         Name = group.Name == group.GroupId ? null : group.Name,
         Type = group.Modern is null ? null : ModernGroup.Type,
         Assignor = group.Modern?.Assignor,
     };
+
+    private static IEnumerable<GroupOffsetView> OffsetsOf(ConsumerGroup group) =>
+        group.Offsets.SelectMany(t => t.Value.Where(o => StartPosition.Of(o.Value) is null).Select(o => Of(t.Key, o.Key, o.Value)));
 
     internal static GroupOffsetView Of(string topic, int partition, GroupOffset stored)
     {

@@ -9,7 +9,12 @@ namespace Baton.Core.OffsetResets;
 /// <param name="Offsets">The new offsets. One that is rejected rejects all.</param>
 /// <param name="DryRun">Makes every check, and returns the resulting lag instead of writing.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-public sealed record OffsetResetRequest(string Group, IReadOnlyList<OffsetReset> Offsets, bool DryRun = false) : IRequestBody;
+public sealed record OffsetResetRequest(string Group, IReadOnlyList<OffsetReset> Offsets, bool DryRun = false) : IRequestBody
+{
+    /// <summary>Deletes the offsets, which are given as −1. The group may have members, if they subscribe to other topics only.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Delete { get; init; }
+}
 
 /// <summary>The new offset in one partition.</summary>
 /// <param name="Topic">The topic's Kafka name.</param>

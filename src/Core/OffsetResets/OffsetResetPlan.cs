@@ -30,6 +30,9 @@ public sealed class OffsetResetPlan
     /// <summary>The commands of an offset commit, which every release can read. They may be applied twice.</summary>
     public IReadOnlyList<MetadataCommand> Commands { get; }
 
+    /// <summary>It deletes the offsets.</summary>
+    public bool Deletes { get; private init; }
+
     /// <summary>Validates a request.</summary>
     /// <exception cref="ApiException">InvalidArgument.</exception>
     public static OffsetResetPlan Of(MetadataState state, OffsetResetRequest request)
@@ -50,7 +53,13 @@ public sealed class OffsetResetPlan
         var groupId = !state.Groups.ContainsKey(KafkaNames.GroupOf(name)) && state.Groups.GetValueOrDefault(name) is { Name: null }
             ? name
             : KafkaNames.GroupOf(name);
-        return new(name, groupId, [.. offsets.Select(o => (o, CommandOf(state, groupId, o)))], isNew: !state.Groups.ContainsKey(groupId));
+        var group = state.Groups.GetValueOrDefault(groupId);
+        var changes = offsets.Select(o => (Reset: o, Command: CommandOf(state, groupId, o, request.Delete)))
+            .Where(o => !request.Delete || group?.OffsetOf(o.Command.Topic, o.Command.Partition) is not null)
+            .ToList();
+        return changes.Count > 0
+            ? new(name, groupId, changes, isNew: group is null) { Deletes = request.Delete }
+            : throw Invalid($"Group '{Names.Shown(name)}' has no offset in {InWords.Few([.. offsets.Select(NameOf)])}.");
     }
 
     /// <summary>The refusal to reset or delete a group that has members.</summary>
@@ -96,6 +105,12 @@ public sealed class OffsetResetPlan
         return null;
     }
 
+    /// <summary>Why members that subscribe to these Kafka names prevent a deletion; null if they do not.</summary>
+    public ApiError? CheckNotSubscribed(IReadOnlySet<string> subscribed) =>
+        _offsets.IntersectBy(subscribed.Select(KafkaNames.TopicOf), o => o.Command.Topic, StringComparer.Ordinal)
+            .Select(o => ApiError.Conflict($"Group '{Names.Shown(Name)}' subscribes to topic '{o.Reset.Topic}'. Stop its consumers first."))
+            .FirstOrDefault();
+
     /// <summary>The group as it would be, with only its offsets on the topics of the reset.</summary>
     /// <exception cref="ApiException">The group would exceed a limit, or a topic is gone.</exception>
     public ConsumerGroup Preview(MetadataState state)
@@ -117,11 +132,11 @@ public sealed class OffsetResetPlan
     {
         ArgumentNullException.ThrowIfNull(before);
         var group = before.Groups.GetValueOrDefault(GroupId);
-        var moves = _offsets.ConvertAll(o => $"{NameOf(o.Reset)} from {Shown(OffsetIn(group, o.Command))} to {o.Reset.Offset}");
+        var moves = _offsets.ConvertAll(o => $"{NameOf(o.Reset)} from {Shown(OffsetIn(group, o.Command))} to {Shown(o.Reset.Offset)}");
         return new MetadataChange("Reset", "group", $"{Names.Shown(Name)} ({InWords.Few(moves)})");
     }
 
-    private static CommitOffset CommandOf(MetadataState state, string groupId, OffsetReset reset)
+    private static CommitOffset CommandOf(MetadataState state, string groupId, OffsetReset reset, bool deletes)
     {
         var topic = KafkaNames.IsValid(reset.Topic)
             ? state.Topics.GetValueOrDefault(KafkaNames.TopicOf(reset.Topic)) ?? state.Topics.GetValueOrDefault(reset.Topic)
@@ -139,6 +154,13 @@ public sealed class OffsetResetPlan
         if (reset.Partition < 0 || reset.Partition >= topic.PartitionCount)
         {
             throw Invalid($"Topic '{reset.Topic}' has no partition {reset.Partition}: give 0 to {topic.PartitionCount - 1}.");
+        }
+
+        if (deletes)
+        {
+            return reset is { Offset: -1, Metadata: null }
+                ? new CommitOffset(groupId, topic.Name, reset.Partition, 0, null, topic.TopicId)
+                : throw Invalid($"To delete the offset of {NameOf(reset)}, give the offset -1 and no metadata.");
         }
 
         if (reset.Offset < 0 || !CommittedOffset.FitsLsn(reset.Offset))

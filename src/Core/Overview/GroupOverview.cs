@@ -40,12 +40,13 @@ public sealed class GroupOverview(MetadataState state, Rights rights, IReadOnlyD
         return new GroupsReport(at, ids.Count, matched.Count, [.. query.Page(matched, g => FigureOf(g, query.Sort), g => g.Name)]);
     }
 
-    /// <summary>The groups that have committed on a topic, with their lag there.</summary>
+    /// <summary>The groups that read a topic, with their lag there.</summary>
     public IReadOnlyList<GroupSummary> ReadersOf(TopicState topic, LagReport lag)
     {
         var lags = ByGroupAndTopic(lag);
         var ids = (state.GroupsOfTopic.GetValueOrDefault(topic.Name) ?? [])
-            .Where(id => MayDescribe(id) && LagSurvey.TopicsOf(state.Groups[id]).Contains(topic.Name, StringComparer.Ordinal));
+            .Union(lag.Topics.Where(t => t.Topic == TopicOverview.NameOf(topic)).Select(t => t.GroupId), StringComparer.Ordinal)
+            .Where(id => TopicsOf(id).Exists(t => t.TopicId == topic.TopicId) && MayDescribe(id));
         return [.. ids.Select(id => Summarize(id, [topic], lags))];
     }
 
@@ -156,7 +157,7 @@ public sealed class GroupOverview(MetadataState state, Rights rights, IReadOnlyD
 
     private List<TopicState> TopicsOf(string id)
     {
-        var topics = state.Groups.TryGetValue(id, out var group) ? LagSurvey.TopicsOf(group).Select(name => state.Topics[name]) : [];
+        var topics = state.Groups.TryGetValue(id, out var group) ? LagSurvey.TopicsOf(state, group) : [];
         return [.. topics.Where(topic => TopicOverview.Allows(state, rights, AclOperation.Describe, topic))];
     }
 

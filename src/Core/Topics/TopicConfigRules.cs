@@ -64,10 +64,13 @@ public static class TopicConfigRules
 
     /// <summary>The configs of a topic after these changes.</summary>
     public static IReadOnlyDictionary<string, string> After(
-        IReadOnlyDictionary<string, string> stored, IReadOnlyDictionary<string, string?> changes) =>
-        stored.Where(c => !changes.ContainsKey(c.Key))
-            .Concat(changes.Where(c => c.Value is not null).Select(c => KeyValuePair.Create(c.Key, c.Value!)))
+        IReadOnlyDictionary<string, string> stored, IReadOnlyDictionary<string, string?> changes)
+    {
+        var written = DefaultConfigs.ForChange(stored, changes);
+        return stored.Where(c => !written.ContainsKey(c.Key))
+            .Concat(written.Where(c => c.Value is not null).Select(c => KeyValuePair.Create(c.Key, c.Value!)))
             .ToDictionary(StringComparer.Ordinal);
+    }
 
     /// <summary>The stored values that are invalid, and so not in force.</summary>
     public static IEnumerable<KeyValuePair<string, string>> Invalid(IReadOnlyDictionary<string, string> stored) =>

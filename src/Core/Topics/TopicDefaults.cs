@@ -7,6 +7,9 @@ namespace Baton.Core.Topics;
 /// <param name="RetentionBytes"><c>Wal:RetainBytes</c>.</param>
 public sealed record TopicDefaults(int Partitions, int ReplicationFactor, long RetentionMs, long RetentionBytes)
 {
+    /// <summary><c>Metadata:DefaultTopicConfigs</c>, if it is set. Only new topics get these: see <see cref="DefaultConfigs"/>.</summary>
+    public string? NewTopicConfigs { get; init; }
+
     /// <summary>The settings' own defaults. They are assumed for a node of an earlier version, which reports none.</summary>
     public static TopicDefaults Standard { get; } = new(1, 3, 7L * 24 * 60 * 60 * 1_000, 64L * 1024 * 1024 * 1024);
 }

@@ -15,7 +15,10 @@ internal sealed class TopicPolicies(MetadataCopy copy, ICluster cluster, IOption
 
     /// <summary>What a topic gets where it has no value of its own.</summary>
     public TopicDefaults Defaults { get; } =
-        new(metadata.Value.DefaultPartitions, metadata.Value.DefaultReplicationFactor, wal.Value.RetainMs, wal.Value.RetainBytes);
+        new(metadata.Value.DefaultPartitions, metadata.Value.DefaultReplicationFactor, wal.Value.RetainMs, wal.Value.RetainBytes)
+        {
+            NewTopicConfigs = metadata.Value.DefaultTopicConfigs is { Length: > 0 } configs ? configs : null,
+        };
 
     /// <summary>Null where the channel is no partition, or its topic is not in the copy: not yet, or not any more.</summary>
     public TopicPolicy? Find(string channel) => copy.State.FindPartition(channel) is var (topic, _)

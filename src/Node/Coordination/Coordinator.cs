@@ -33,6 +33,7 @@ internal sealed class Coordinator
         _cutover = Create<ImportCutover>(Store, log);
         Commands = Create<CommandWriter>(Store, initializer, GroupAdmin, _cutover, Factors);
         Commits = Create<UnchangedCommits>();
+        Starts = Create<GroupStarts>(Store);
         Transactions = Create<TransactionDecisions>(Store);
         Finisher = Create<TransactionFinisher>(Store, Transactions);
         TransactionAdmin = Create<TransactionAdmin>(Store, Transactions, Finisher);
@@ -71,6 +72,9 @@ internal sealed class Coordinator
     /// <summary>The offset commits that this term has acknowledged.</summary>
     public UnchangedCommits Commits { get; }
 
+    /// <summary>Where groups begin to read partitions on which they have not committed.</summary>
+    public GroupStarts Starts { get; }
+
     public TransactionDecisions Transactions { get; }
 
     /// <summary>Writes the markers of decided transactions.</summary>
@@ -85,7 +89,7 @@ internal sealed class Coordinator
     {
         if (Store.CheckRole() is null && Store.Cached.IsRecovered())
         {
-            await Store.Eviction.ExpireAsync();
+            await Store.Eviction.ExpireAsync(GroupAdmin.SubscribedTopics);
             ClassicGroups.Sweep();
             ConsumerGroups.Sweep();
         }

@@ -215,6 +215,7 @@ public sealed partial class KafkaNamesTests
     {
         var broadcast = (await _cluster.A.BroadcastAsync(new BroadcastMessage("note", [$"{ChannelOf(Orders)}_v1"], [], [1]))).Value;
         await RunAsync($"broadcasts {broadcast.BroadcastId}", shows: $"{Orders}-0_v1");
+        await RunAsync($"groups delete-offsets {Group} --topic {Orders} --yes", shows: Orders);
         await RunAsync($"groups delete {Group} --yes", shows: Group);
         await RunAsync($"topics delete {Orders} --yes", shows: Orders);
         await RunAsync($"topics create {Orders} --partitions 1", shows: Orders);

@@ -41,6 +41,20 @@ public sealed class MessageCommandTests
     });
 
     [Fact]
+    public Task Tail_names_the_schema_id_of_what_looks_framed_and_keeps_the_bytes() => KafkaScenario.RunAsync(async s =>
+    {
+        var request = new ProduceMessagesRequest([new([0, 0, 1, 134, 161, 255], [0, 0, 0, 0, 7]), new(new byte[8], [0, 0, 0, 7])]);
+        Assert.True((await s.Gateway.PostAsync<ProducedMessages>("topics/t/partitions/0/messages", request)).IsSuccess);
+
+        var rows = (await s.Cluster.Operator.RunAsync("topics tail t")).Rows;
+        var json = JsonNode.Parse((await s.Cluster.Operator.RunAsync("topics tail t --json")).Rows[0])!;
+
+        Assert.EndsWith("0x00000186a1ff (key: schema id 7) (value: schema id 100001)", rows[1], StringComparison.Ordinal);
+        Assert.DoesNotContain("schema", rows[2], StringComparison.Ordinal);
+        Assert.Equal("7 100001 AAABhqH/", $"{json["keySchemaId"]} {json["valueSchemaId"]} {json["value"]}");
+    });
+
+    [Fact]
     public Task Input_lines_arrive_once_and_in_order_although_a_response_is_lost() => KafkaScenario.RunAsync(async s =>
     {
         string[] lines = [.. Enumerable.Range(0, 2_500).Select(number => $"line {number}")];

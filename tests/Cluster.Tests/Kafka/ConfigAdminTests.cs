@@ -10,6 +10,8 @@ namespace Baton.Cluster.Tests.Kafka;
 public sealed class ConfigAdminTests
 {
     private const sbyte Topic = 2, Broker = 4;
+    private const string Size = "max.message.bytes";
+    private const string Defaults = $"Metadata:DefaultTopicConfigs={Size}=5000000; cleanup.policy=compact,delete;";
     private const sbyte Set = 0, Delete = 1, Append = 2, Subtract = 3;
 
     [Fact]
@@ -162,6 +164,41 @@ public sealed class ConfigAdminTests
             var errors = await AlterAsync(s, new IncrementalAlterConfigsResource(Broker, "1", [change]));
             Assert.Equal((change, error), (change, errors.Single()));
         }
+    });
+
+    [Fact]
+    public Task A_new_topic_gets_the_default_configs_however_it_is_created() => KafkaScenario.RunAsync([Defaults], async s =>
+    {
+        await s.CreateTopicAsync("Admin");
+        await s.Client.CallAsync<MetadataResponse>(new MetadataRequest([new("asked")], AllowAutoTopicCreation: true));
+        await s.Cluster.ExpectAsync("topics create typed");
+        await s.Http.AppendAsync("appended-0", "m");
+
+        foreach (var name in (string[])["Admin", "asked", "typed", "appended"])
+        {
+            var configs = await DescribeAsync(s, Topic, name);
+            Assert.Equal(["5000000 4", "1048588 5"], configs[Size].Synonyms.Select(c => $"{c.Value} {c.Source}"));
+            Assert.True(configs["cleanup.policy"] is { Value: "compact,delete", Source: 4 });
+            Assert.DoesNotContain(configs.Values, c => c.Source == 1);
+        }
+
+        Assert.True((await DescribeAsync(s, Broker, "1"))["message.max.bytes"] is { Value: "5000000", Source: 4 });
+        Assert.Equal(KafkaError.None, await s.Client.ProduceAsync("asked", new string('x', 2_000_000)));
+    });
+
+    [Fact]
+    public Task A_config_that_is_deleted_or_left_out_returns_to_the_default() => KafkaScenario.RunAsync([Defaults], async s =>
+    {
+        await s.CreateTopicAsync("t", 1, $"{Size}=900");
+        Assert.True((await DescribeAsync(s, Topic, "t"))[Size] is { Value: "900", Source: 1 });
+
+        await AlterAsync(s, new IncrementalAlterConfigsResource(Topic, "t", [new(Size, Delete, null)]));
+        Assert.True((await DescribeAsync(s, Topic, "t"))[Size] is { Value: "5000000", Source: 4 });
+
+        Assert.Empty(await s.Client.ErrorsAsync(new AlterConfigsRequest([new(Topic, "t", [new(Size, "5000000")])], false)));
+        var configs = await DescribeAsync(s, Topic, "t");
+        Assert.True(configs[Size] is { Value: "5000000", Source: 1 });
+        Assert.True(configs["cleanup.policy"] is { Value: "compact,delete", Source: 4 });
     });
 
     private static async Task CreateTopicsAsync(KafkaScenario s, params string[] names)

@@ -36,7 +36,9 @@ public sealed class OverviewTests
         Assert.Equal([(0L, 30L), (0L, 21L)], topic.Partitions.Select(p => (p.StartOffset!.Value, p.EndOffset!.Value)));
         Assert.Equal(usage.SizeBytes, topic.Partitions.Sum(p => p.SizeBytes));
         Assert.All(topic.Partitions, p => Assert.Equal([p.Leader!], p.InSyncReplicas));
-        Assert.Equal(new EffectiveConfig("retention.ms", "600000", false, true), Assert.Single(topic.Configs!, c => !c.IsDefault));
+        Assert.Equal(
+            [new EffectiveConfig("retention.bytes", "-1", false, true), new EffectiveConfig("retention.ms", "600000", false, true)],
+            topic.Configs!.Where(c => !c.IsDefault));
         Assert.Contains(new EffectiveConfig("cleanup.policy", "delete", true, true), topic.Configs!);
 
         Assert.Equal(["Orders"], await NamesAsync("sort=rate&max=1"));
@@ -111,7 +113,9 @@ public sealed class OverviewTests
         var everything = RequiredRight.ToSeeCluster.Select(r => new Acl("auditor", r.Resource, r.Name, AclPattern.Literal, r.Operation));
         await s.AddUserAsync("auditor", [.. everything]);
         await s.Cluster.AdvanceAsync(PageReads.Step);
-        await new GroupMember(new KafkaClient(s.Cluster, "reader", new ClientOptions()), "Billing", "Secret").JoinAsync();
+        var options = new ClientOptions { UsesConsumerProtocol = true };
+        await new GroupMember(new KafkaClient(s.Cluster, "one", options), "Billing", "Secret").JoinAsync();
+        await new GroupMember(new KafkaClient(s.Cluster, "two", options), "Billing", "Orders").JoinAsync();
 
         // The superuser's surveys are the ones that the user's requests share.
         Assert.Equal(703, (await s.Cluster.A.PageAsync<TopicsReport>("topics")).Summary.History!.Messages.Sum());

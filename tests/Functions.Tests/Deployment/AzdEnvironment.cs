@@ -65,6 +65,7 @@ internal sealed partial class AzdEnvironment
         (await Full.Value).Values,
         ("BATON_ALLOW_RELEASED_PROGRAMS", "true"),
         ("BATON_CHANNEL_METRICS", "true"),
+        ("BATON_DEFAULT_TOPIC_CONFIGS", "max.message.bytes=5000000;cleanup.policy=compact,delete"),
         ("BATON_GATEWAYS", "6"),
         ("BATON_GATEWAY_CORES", "2"),
         ("BATON_KAFKA_BROKER_IDS", "25"),

@@ -174,13 +174,14 @@ public sealed partial class InfraTests
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
-    public async Task The_operator_chooses_the_pace_and_the_leader_policy()
+    public async Task The_operator_chooses_the_pace_the_leader_policy_and_the_configs_of_new_topics()
     {
         var azd = await AzdEnvironment.Changed.Value;
         var node = (await DeployedProgram.NodeAsync(azd)).Environment;
 
         Assert.Equal(nameof(LeaderPolicy.Spread), AppSettings(azd)["Placement:LeaderPolicy"]);
         Assert.Equal(("60", "0"), (node["Wal__WritesPerSecond"], node["Wal__PaceMs"]));
+        Assert.Equal("max.message.bytes=5000000;cleanup.policy=compact,delete", node["Metadata__DefaultTopicConfigs"]);
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]

@@ -52,7 +52,7 @@ const messageCount = value => count(value, 'message');
 export const lagSeries = (group, at, topic = '') =>
   sample(`lag ${topic} ${group.name}`, at, group.unknownPartitions > 0 ? null : group.lag?.messages);
 
-/** A group's lag in messages. One that has committed nothing has none. */
+/** A group's lag in messages. One that reads no topic has none. */
 export const lagOf = group => (group.topics === 0 ? none() : measured(group.lag?.messages, number, group.unknownPartitions > 0));
 
 /** The messages behind an open transaction, if there are any. */

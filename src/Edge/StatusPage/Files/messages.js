@@ -3,7 +3,7 @@ import { linkWith, setting, wholeSetting } from './address.js';
 import { element } from './elements.js';
 import { bytes, clock, count, number } from './format.js';
 import { facts, none, note } from './parts.js';
-import { full, preview, sizeOf } from './payload.js';
+import { full, preview, schemaTag, sizeOf } from './payload.js';
 import { INTERVAL_MS, poll, route } from './polling.js';
 import { atControlPlane } from './session.js';
 import { step } from './table.js';
@@ -115,8 +115,8 @@ function message({ partition, offset, timestamp, key, value, headers = [] }) {
         cell('partition', partition),
         cell('offset', number(offset)),
         element('span', { class: 'time' }, timestamp ? clock(timestamp) : none()),
-        cell('key', preview(key)),
-        cell('value', preview(value))),
+        cell('key', [schemaTag(key), preview(key)]),
+        cell('value', [schemaTag(value), preview(value)])),
       element('div', { class: 'message' },
         part('Key', key),
         part('Value', value),

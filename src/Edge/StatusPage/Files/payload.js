@@ -2,6 +2,7 @@
 import { element } from './elements.js';
 import { bytes, escaped, HIDDEN_CHARACTER } from './format.js';
 
+const FRAME_BYTES = 5;
 const PREVIEW_BYTES = 200;
 const FULL_BYTES = 16_384;
 const FULL_HEX_BYTES = 2_048;
@@ -11,6 +12,13 @@ const MOST_MARKS = 50;
 
 /** The size of a base64 value in bytes; 0 for null. */
 export const sizeOf = base64 => (base64 ? (base64.length / 4) * 3 - (base64.slice(-2).split('=').length - 1) : 0);
+
+/** A tag for a key or value that looks like Confluent's wire format: a zero byte, a 32-bit id from 1 on, and the data. */
+export function schemaTag(base64) {
+  const { data } = decode(base64 ?? '', FRAME_BYTES);
+  const id = data.length === FRAME_BYTES && data[0] === 0 ? new DataView(data.buffer).getInt32(1) : 0;
+  return id > 0 && [element('span', { class: 'tag' }, `schema id ${id}`), ' '];
+}
 
 /** The start of a base64 value, on one line. */
 export function preview(base64) {

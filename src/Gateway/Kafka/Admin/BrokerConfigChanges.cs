@@ -25,7 +25,8 @@ internal static class BrokerConfigChanges
             ? long.TryParse(value, out var number) && number >= 0 ? null
                 : $"Invalid value '{Names.Shown(value)}' for {name}: give an integer, 0 or more."
         : TopicConfigTable.All.FirstOrDefault(c => c.BrokerName == name) is { } config
-            ? $"Broker config {name} cannot be set to '{Names.Shown(value)}': set {config.Name} on each topic."
+            ? $"Broker config {name} cannot be set to '{Names.Shown(value)}': set {config.Name} on each topic, or for new "
+                + "topics in the setting Metadata:DefaultTopicConfigs."
         : $"Broker config '{Names.Shown(name)}' cannot be set to '{Names.Shown(value)}': change Baton's settings "
             + "(docs/reference/settings.md).";
 

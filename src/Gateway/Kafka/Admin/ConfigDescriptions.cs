@@ -29,13 +29,14 @@ internal static class ConfigDescriptions
     public static IEnumerable<DescribedConfig> OfTopic(IReadOnlyDictionary<string, string> stored, TopicDefaults defaults) =>
         TopicConfigTable.All.Where(c => !c.IsInternal || c.Own(stored) is not null).Select(c => OfTopic(c, stored, defaults)).Concat(
             stored.Where(c => c.Key is not (KafkaNames.Setting or CutoverResult.Setting) && TopicConfigTable.Find(c.Key) is null)
+                .Where(c => !DefaultConfigs.IsMarker(c.Key))
                 .Select(c => OfOtherKey(c.Key, c.Value)));
 
     /// <summary>All are read-only: they follow from Baton's settings.</summary>
     public static IEnumerable<DescribedConfig> OfBroker(
         string brokerId, (TopicDefaults Topics, BrokerSettings? Broker) cluster, KafkaSettings settings) =>
         TopicConfigTable.All.Where(c => c.BrokerName is not null)
-            .Select(c => Described(c.BrokerName!, Defaults(c, cluster.Topics), c.Type, c.Effect ?? NoEffect, isReadOnly: true))
+            .Select(c => Described(c.BrokerName!, OfNewTopics(c, cluster.Topics), c.Type, c.Effect ?? NoEffect, isReadOnly: true))
             .Concat(Settings(brokerId, cluster.Topics, settings))
             .Concat(cluster.Broker is { } broker ? Settings(broker) : [])
             .OrderBy(c => c.Name, StringComparer.Ordinal);
@@ -43,10 +44,13 @@ internal static class ConfigDescriptions
     private static DescribedConfig OfTopic(TopicConfig config, IReadOnlyDictionary<string, string> stored, TopicDefaults defaults)
     {
         // An implied value is a default: Terraform and Strimzi take a config that they did not set for drift.
-        ConfigSynonym[] own = config.Own(stored) is { } value ? [new(config.Name, value, FromTopic)] : [];
-        var inherited = config.Implied?.Invoke(stored) is { } implied
+        ConfigSynonym[] own = config.Own(stored) is { } value && !DefaultConfigs.IsInherited(stored, config.Name)
+            ? [new(config.Name, value, FromTopic)]
+            : [];
+        var atCreation = DefaultConfigs.Of(stored, config.Name);
+        var inherited = atCreation is null && config.Implied?.Invoke(stored) is { } implied
             ? [new(config.Name, implied, FromDefault)]
-            : Defaults(config, defaults);
+            : Defaults(config, defaults, atCreation);
         return Described(config.Name, [.. own, .. inherited], config.Type, config.Effect ?? NoEffect, isReadOnly: false);
     }
 
@@ -122,8 +126,11 @@ internal static class ConfigDescriptions
     private static DescribedConfig Setting(string name, string value, string standard, TopicConfigType type, string documentation) =>
         Described(name, Chain(name, value, standard), type, documentation, isReadOnly: true);
 
-    private static ConfigSynonym[] Defaults(TopicConfig config, TopicDefaults defaults) =>
-        Chain(config.BrokerName ?? config.Name, config.Default(defaults), config.Default(TopicDefaults.Standard));
+    private static ConfigSynonym[] OfNewTopics(TopicConfig config, TopicDefaults defaults) =>
+        Defaults(config, defaults, config.Own(DefaultConfigs.Parse(defaults.NewTopicConfigs)));
+
+    private static ConfigSynonym[] Defaults(TopicConfig config, TopicDefaults defaults, string? configured) =>
+        Chain(config.BrokerName ?? config.Name, configured ?? config.Default(defaults), config.Default(TopicDefaults.Standard));
 
     private static ConfigSynonym[] Chain(string name, string value, string standard) =>
         value == standard ? [new(name, standard, FromDefault)] : [new(name, value, FromSettings), new(name, standard, FromDefault)];

@@ -179,7 +179,8 @@ internal sealed class CreateTopicsHandler(
         }
 
         var (wanted, view, defaults) = (Wanted(topic), result.Topic, shared.Value!);
-        var configs = ConfigDescriptions.OfTopic(view?.Config ?? wanted.Config!, defaults)
+        var stored = view?.Config ?? DefaultConfigs.ForNewTopic(wanted.Config, defaults.NewTopicConfigs);
+        var configs = ConfigDescriptions.OfTopic(stored, defaults)
             .Select(c => new CreatedConfig(c.Name, c.Value, c.IsReadOnly, c.Source, c.IsSensitive));
         return new CreatedTopic(
             topic.Name,

@@ -23,6 +23,8 @@ internal sealed class KafkaClient(string host, ClientLogin login, IdSource ids) 
 
     public ClientLogin Login => login;
 
+    public FirstFetches FirstFetches { get; } = new();
+
     /// <summary>This connection has carried a request that only a primary takes. Others of the same client may have too.</summary>
     public bool HasWritten { get; set; }
 

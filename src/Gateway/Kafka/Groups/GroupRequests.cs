@@ -117,6 +117,12 @@ internal sealed partial class GroupRequests(
 
     private static QueryString QueryOf(object request, KafkaCall call)
     {
+        if (request is OffsetFetchRequest)
+        {
+            // Every release accepts this name on every route.
+            return QueryString.Create("clientId", StartReports.ClientOf(call));
+        }
+
         if (request is not (JoinGroupRequest or ConsumerGroupHeartbeatRequest))
         {
             return QueryString.Empty;

@@ -43,6 +43,7 @@ internal static partial class KafkaDoor
         builder.Services.AddSingleton<Brokers>();
         builder.Services.AddSingleton<OpenConnections>();
         builder.Services.AddJobs<ClusterWatch>();
+        builder.Services.AddJobs<StartReports>();
         builder.Services.AddSingleton<Redirects>();
         builder.Services.AddSingleton<SuperuserVerifiers>();
         builder.Services.AddSingleton<LoginSecrets>();

@@ -42,6 +42,7 @@ internal sealed class RequestAnswers(
     ConfigPropagation propagation,
     FindCoordinatorHandler coordinators,
     GroupRequests groups,
+    StartReports starts,
     TransactionRequests transactions,
     DescribeProducersHandler producers,
     ElectLeadersHandler elections,
@@ -185,10 +186,19 @@ internal sealed class RequestAnswers(
     private async Task<object?> HandleAsync(object request, KafkaCall call, PartitionQueues queues)
     {
         KafkaAuthors.Begin(request, call);
+        if (request is FetchRequest fetch)
+        {
+            starts.Fetching(fetch, call);
+        }
+
         var response = await AnswerAsync(request, call, queues);
         if (response is AlterConfigsResponse altered)
         {
             await propagation.AwaitLeadersAsync(altered, call.Aborted);
+        }
+        else if (response is ListOffsetsResponse listed)
+        {
+            StartReports.Listed(listed, call.Client);
         }
 
         return response;

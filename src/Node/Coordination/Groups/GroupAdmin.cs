@@ -1,5 +1,7 @@
+using System.Collections.ObjectModel;
 using Baton.Core.Api;
 using Baton.Core.Audit;
+using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Core.OffsetResets;
 using Baton.Node.Cluster;
@@ -13,7 +15,7 @@ namespace Baton.Node.Coordination.Groups;
 /// partitions only when its membership is in the log, so it either makes the change fail, or starts from its result.
 /// </summary>
 internal sealed class GroupAdmin(
-    MetadataStore store, GroupSessions sessions, ClassicGroups classic, ConsumerGroups consumers, AuditTrail audit)
+    MetadataStore store, GroupSessions sessions, ClassicGroups classic, ConsumerGroups consumers, TopicCatalogs catalogs, AuditTrail audit)
 {
     /// <summary>Makes the checks of <see cref="ResetAsync"/>, and returns the group as it would be.</summary>
     /// <exception cref="ApiException">As <see cref="ResetAsync"/>.</exception>
@@ -72,11 +74,30 @@ internal sealed class GroupAdmin(
         return sessions.IsInUse(groupId) ? new(ApiErrorCode.Unavailable, "a member is joining or leaving the group: retry") : null;
     }
 
+    /// <summary>The Kafka names that a group's members subscribe to, also joining ones. Null if they may read any topic.</summary>
+    public IReadOnlySet<string>? SubscribedTopics(MetadataState state, string groupId)
+    {
+        if (consumers.Find(state, groupId) is { } modern)
+        {
+            var topics = modern.Subscriptions.SelectMany(s => catalogs.Current.Resolve(s.Key, s.Value).Topics);
+            return topics.Select(t => t.Name).ToHashSet(StringComparer.Ordinal);
+        }
+
+        return classic.FindInUse(groupId) is { } live
+            ? live.Ask((g, _) => g.CheckOffsetDelete() == GroupError.None ? g.SubscribedTopics() : null)
+            : ReadOnlySet<string>.Empty;
+    }
+
     private OffsetResetPlan Plan(MetadataState state, OffsetResetRequest request) =>
         store.CheckRole() is { } refusal ? throw refusal.ToExceptionWithRetryAfter() : OffsetResetPlan.Of(state, request);
 
-    private ApiError? CheckReset(MetadataState head, OffsetResetPlan plan) =>
-        CheckNoMembers(head, plan.GroupId, plan.Name) ?? plan.Check(head);
+    private ApiError? CheckReset(MetadataState head, OffsetResetPlan plan)
+    {
+        var inUse = plan.Deletes && SubscribedTopics(head, plan.GroupId) is { } subscribed
+            ? plan.CheckNotSubscribed(subscribed)
+            : CheckNoMembers(head, plan.GroupId, plan.Name);
+        return inUse ?? plan.Check(head);
+    }
 
     private ApiError? CheckNoMembers(MetadataState head, string groupId, string name)
     {

@@ -60,6 +60,7 @@ internal sealed class OffsetCommitHandler(LimitMonitor limits) : IKafkaHandler<O
             return Failed(request, refusal.ToKafka());
         }
 
+        await coordinator.Starts.StoreHeldAsync(groupId, ct);
         limits.Observe(GroupCaps.OffsetsPerGroup, coordinator.Store.Cached.Groups.GetValueOrDefault(groupId)?.OffsetCount ?? 0);
         return new OffsetCommitResponse(0, errors);
 

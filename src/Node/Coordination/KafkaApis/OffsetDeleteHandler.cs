@@ -1,4 +1,3 @@
-using System.Collections.ObjectModel;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Kafka;
@@ -9,7 +8,7 @@ using Baton.Node.Coordination.Store;
 namespace Baton.Node.Coordination.KafkaApis;
 
 /// <summary>OffsetDelete. It forgets offsets in topics that no member subscribes to.</summary>
-internal sealed class OffsetDeleteHandler(TopicCatalogs catalogs) : IKafkaHandler<OffsetDeleteRequest>
+internal sealed class OffsetDeleteHandler : IKafkaHandler<OffsetDeleteRequest>
 {
     public async Task<object> HandleAsync(
         Coordinator coordinator, OffsetDeleteRequest request, RequestContext context, CancellationToken ct)
@@ -32,7 +31,7 @@ internal sealed class OffsetDeleteHandler(TopicCatalogs catalogs) : IKafkaHandle
             return new OffsetDeleteResponse(refusal.ToKafka(), 0, []);
         }
 
-        var subscribed = SubscribedTopics(coordinator, state, groupId, classic);
+        var subscribed = coordinator.GroupAdmin.SubscribedTopics(state, groupId);
         var commands = new List<MetadataCommand>();
         var errors = new List<PartitionErrors>();
         foreach (var topic in request.Topics)
@@ -60,17 +59,5 @@ internal sealed class OffsetDeleteHandler(TopicCatalogs catalogs) : IKafkaHandle
         }
 
         return new OffsetDeleteResponse(KafkaError.None, 0, errors);
-    }
-
-    /// <summary>Null if they may subscribe to any topic.</summary>
-    private IReadOnlySet<string>? SubscribedTopics(Coordinator coordinator, MetadataState state, string groupId, GroupSession? classic)
-    {
-        if (coordinator.ConsumerGroups.Find(state, groupId) is { } modern)
-        {
-            var topics = modern.Subscriptions.SelectMany(s => catalogs.Current.Resolve(s.Key, s.Value).Topics);
-            return topics.Select(t => t.Name).ToHashSet(StringComparer.Ordinal);
-        }
-
-        return classic is null ? ReadOnlySet<string>.Empty : classic.Ask((g, _) => g.SubscribedTopics());
     }
 }

@@ -36,6 +36,14 @@ internal sealed class OffsetFetchHandler(MirrorRole role) : IKafkaHandler<Offset
         var open = request.RequireStable ? state.Transactions.ById.Values.Where(t => t.Phase != TransactionPhase.Committed) : [];
         var pending = open.SelectMany(t => t.Offsets)
             .ToLookup(o => o.GroupId, o => new PartitionKey(o.Topic, o.Partition), StringComparer.Ordinal);
+        foreach (var asked in context.ClientId.Length > 0 ? request.Groups : [])
+        {
+            foreach (var topic in asked.Topics ?? [])
+            {
+                coordinator.Starts.LookedUp(context.ClientId, KafkaNames.GroupOf(asked.GroupId), topic.Name, topic.Partitions);
+            }
+        }
+
         var groups = request.Groups.Select(g => Fetch(state, g, [.. pending[KafkaNames.GroupOf(g.GroupId)]]));
         return new OffsetFetchResponse(0, [], KafkaError.None, [.. groups]);
     }

@@ -65,14 +65,17 @@ internal sealed partial class IdleEviction(
     }
 
     /// <summary>Deletes what has been idle for longer than its setting allows. It calls the storage only if there is something.</summary>
-    public async Task ExpireAsync()
+    /// <param name="subscribed">The topics that a group's members subscribe to, by its id; null if they may read any.</param>
+    public async Task ExpireAsync(Func<MetadataState, string, IReadOnlySet<string>?> subscribed)
     {
         var (idle, now, set) = (new IdleState(store.Cached, isInUse), time.GetUtcNow(), settings.Value);
         var ids = idle.ExpiredIds(now, TimeSpan.FromMilliseconds(set.TransactionalIdExpirationMs));
         await DeleteAsync(ids, TransactionCaps.Ids, "expired");
         if (set.OffsetsRetentionMinutes < int.MaxValue)
         {
-            await DeleteAsync(idle.ExpiredGroups(now, TimeSpan.FromMinutes(set.OffsetsRetentionMinutes)), GroupCaps.Groups, "expired");
+            var retention = TimeSpan.FromMinutes(set.OffsetsRetentionMinutes);
+            await DeleteAsync(idle.ExpiredGroups(now, retention), GroupCaps.Groups, "expired");
+            await ExpireOffsetsAsync(subscribed, now, retention);
         }
 
         ObserveTables();
@@ -117,6 +120,25 @@ internal sealed partial class IdleEviction(
         }
     }
 
+    // One write for each group. The next sweep takes what does not fit.
+    private async Task ExpireOffsetsAsync(
+        Func<MetadataState, string, IReadOnlySet<string>?> subscribed, DateTimeOffset now, TimeSpan retention)
+    {
+        var state = store.Cached;
+        var idle = new IdleState(state, isInUse);
+        foreach (var group in state.Groups.Values.Where(g => Expired(state, idle, g.GroupId).Count > 0))
+        {
+            List<CommitOffset> deleted = [];
+            var deletion = MetadataWrite.Decided(head => deleted = Expired(head, new IdleState(head, isInUse), group.GroupId));
+            await store.WriteAsync(deletion with { Level = WriteLevel.Durable }, CancellationToken.None);
+            var name = Names.Shown(group.Name ?? group.GroupId);
+            LogOffsetsExpired(log, deleted.Count, name);
+        }
+
+        List<CommitOffset> Expired(MetadataState at, IdleState rules, string id) =>
+            [.. rules.ExpiredOffsets(id, () => subscribed(at, id), now, retention).Take(MetadataLimits.MaxCommandsPerRequest)];
+    }
+
     private async Task DeleteAsync(IEnumerable<IdleEntry> entries, Limit table, string reason)
     {
         var batches = entries.Chunk(MetadataLimits.MaxCommandsPerRequest).SelectMany(some => MetadataBatches.Split(
@@ -142,6 +164,9 @@ internal sealed partial class IdleEviction(
             }
         }
     }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Expired {Count} offsets of group {Group} in topics that it no longer reads")]
+    private static partial void LogOffsetsExpired(ILogger log, int count, string group);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Evicted {Count} idle entries of the table {Limit} (limit {Max}): {Reason}")]
     private static partial void LogEvicted(ILogger log, int count, string limit, long max, string reason);

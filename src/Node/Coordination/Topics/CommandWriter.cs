@@ -41,6 +41,7 @@ internal sealed class CommandWriter(
     {
         var defaults = settings.Value;
         commands = [.. commands.Select(c => MetadataRules.WithDefaults(c, defaults.DefaultPartitions, defaults.DefaultReplicationFactor))];
+        commands = [.. commands.Select(c => DefaultConfigs.Apply(c, store.Cached, defaults.DefaultTopicConfigs))];
         List<string> toPlace = [.. commands.Select(TopicToPlace).OfType<string>()];
         await PrepareAsync(commands, placesTopics: toPlace.Count > 0, ct);
         commands = features.Supports(Feature.SessionIds) ? commands : PutUser.WithoutSessionIds(commands);

@@ -1,5 +1,7 @@
 using System.Globalization;
 using Baton.Core.Api;
+using Baton.Core.Lag;
+using Baton.Edge.Bodies;
 using Baton.Edge.Queries;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;
@@ -25,7 +27,7 @@ internal static class GroupEndpoints
         CoordinatorRoutes.Map<HeartbeatRequest>(routes, "/groups/heartbeat");
         CoordinatorRoutes.Map<LeaveGroupRequest>(routes, "/groups/leave");
         CoordinatorRoutes.Map<OffsetCommitRequest>(routes, "/groups/commit", ProducerOf);
-        CoordinatorRoutes.Map<OffsetFetchRequest>(routes, "/groups/offsets").TakesQuery("version");
+        CoordinatorRoutes.Map<OffsetFetchRequest>(routes, "/groups/offsets", ClientOf).TakesQuery("clientId", "version");
         CoordinatorRoutes.Map<OffsetDeleteRequest>(routes, "/groups/forget", ProducerOf);
         CoordinatorRoutes.Map<DescribeGroupsRequest>(routes, "/groups/describe");
         CoordinatorRoutes.Map<ListGroupsRequest>(routes, "/groups/list").TakesQuery("version");
@@ -33,7 +35,16 @@ internal static class GroupEndpoints
         CoordinatorRoutes.Map<ConsumerGroupHeartbeatRequest>(routes, "/groups/consumer-heartbeat", ClientOf)
             .TakesQuery("clientId", "clientHost", "version", "principal");
         CoordinatorRoutes.Map<ConsumerGroupDescribeRequest>(routes, "/groups/consumer-describe");
+        routes.MapPost("/groups/starts", RecordStartsAsync).Takes(Caller.Client);
         routes.MapPost("/mirror/commit", CommitRelayedAsync).Takes(Caller.Replication);
+    }
+
+    private static async Task<IResult> RecordStartsAsync(HttpContext http, CoordinatorRoutes adapter)
+    {
+        var body = await RequestBody.ReadAsync(http.Request);
+        var request = JsonBody.Parse<FetchStartsRequest>(body.Span, maxObjects: FetchStartsRequest.MaxStarts + 1);
+        return await adapter.AtCoordinatorAsync(http, body, async (coordinator, ct) =>
+            Results.Json(new FetchStartsResponse(await coordinator.Starts.RecordAsync(request, ct)), BatonJson.Options));
     }
 
     /// <summary>The other end of <see cref="CommitRelay"/>. It forwards nothing.</summary>

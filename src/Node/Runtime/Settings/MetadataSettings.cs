@@ -1,4 +1,5 @@
 using Baton.Core.Metadata;
+using Baton.Core.Topics;
 
 namespace Baton.Node.Runtime.Settings;
 
@@ -49,6 +50,9 @@ internal sealed class MetadataSettings
     /// Copies of each partition of a topic whose creation does not say how many; as many as there are live nodes where these are fewer.
     /// </summary>
     public int DefaultReplicationFactor { get; set; } = 3;
+
+    /// <summary>The configs that new topics get, such as <c>max.message.bytes=5000000;cleanup.policy=compact,delete</c>.</summary>
+    public string? DefaultTopicConfigs { get; set; }
 
     /// <summary>Seconds between two comparisons of a follower's state with the leader's.</summary>
     public int AntiEntropySeconds { get; set; } = 60;
@@ -145,6 +149,10 @@ internal sealed class MetadataSettings
         Check(nameof(TransactionalIdExpirationMs), TransactionalIdExpirationMs, 1_000, int.MaxValue);
         Check(nameof(MaxTransactionTimeoutMs), MaxTransactionTimeoutMs, 1_000, 86_400_000);
         Check(nameof(TransactionWarningMs), TransactionWarningMs, 1_000, 86_400_000);
+        if (DefaultConfigs.Problem(DefaultTopicConfigs) is { } problem)
+        {
+            throw new InvalidOperationException($"{Section}:{nameof(DefaultTopicConfigs)} is '{DefaultTopicConfigs}': {problem}");
+        }
     }
 
     private static void Check(string setting, int value, int least, int most)

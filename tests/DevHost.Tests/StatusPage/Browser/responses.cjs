@@ -49,7 +49,7 @@ const MESSAGES = [
   { key: base64(MARKUP), value: base64('<script>alert(1)</script>'), headers: [{ key: MARKUP }, { key: 'trace', value: base64('7f') }] },
   { key: '', value: undefined },
   { key: base64([0xff, 0xfe, 0]), value: base64('\u001b[31mred\u202egpj.exe') },
-  { key: base64('huge'), value: base64('€'.repeat(350_000)) },
+  { key: base64([0, 0, 1, 0x86, 0xa1, 0xff]), value: base64('€'.repeat(350_000)) },
 ];
 
 const FIGURES = {

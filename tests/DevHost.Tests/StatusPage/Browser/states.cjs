@@ -105,6 +105,7 @@ async function bytesAreText(page, { open }) {
   const [huge, binary, absent, markup, json] = await page.locator('.message').allInnerTexts();
   assert.match(huge, /€\s+The first 16 KiB of 1 MiB/);
   assert.match(binary, /ff fe 00\s+Not UTF-8[^]*\\u001b\[31mred\\u202egpj\.exe/);
+  assert.deepEqual([...new Set(await page.locator('#messages .tag', { hasText: 'schema' }).allTextContents())], ['schema id 100001']);
   assert.match(absent, /Key\s+empty\s+Value\s+null/);
   assert.match(markup, /<script>alert\(1\)<\/script>\s+Headers\s+<img src=x>\s+null\s+trace\s+7f/);
   assert.ok(json.includes('{\n  "id": 12345678901234567890,\n  "items": [],\n  "note": "a, b: {c}"\n}'), json);
