@@ -4479,6 +4479,7 @@ components:
         promotedFrom: {type: string}
         promotionBroadcastId: {type: integer, format: int64}
         servesConsumerProtocol: {type: boolean, description: Every node supports Kafka's consumer protocol (KIP-848).}
+        syncPatterns: {type: array, items: {type: string}, description: 'The topics that wait for the secondaries, while others do not.'}
         isPaced: {type: boolean, description: The node paces its writes.}
     MirrorRoute:
       type: object

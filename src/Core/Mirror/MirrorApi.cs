@@ -223,6 +223,9 @@ public sealed record MirrorRoleView(
     /// <summary>Every node knows the consumer group protocol (KIP-848), so gateways advertise it.</summary>
     public bool ServesConsumerProtocol { get; init; }
 
+    /// <summary>The patterns of the <see cref="SyncTopics"/>, while other topics wait for no secondary; else null.</summary>
+    public IReadOnlyList<string>? SyncPatterns { get; init; }
+
     /// <summary>The node paces its writes, so producers need more requests in flight. Versions before 0.5.0 do not say.</summary>
     public bool IsPaced { get; init; }
 

@@ -150,6 +150,32 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
         });
 
     [Fact]
+    public Task Without_the_secondary_other_topics_go_on_even_on_the_same_connection_until_the_choice_ends() =>
+        RunAsync(Pair.Plan with { Settings = ["Kafka:MaxBatchesInFlight=16"] }, async (cluster, a, _) =>
+        {
+            await cluster.ExpectAsync(Choose);
+            var (shared, _) = await Producer.InitAsync(ClientAt(cluster.A, "shared"));
+            await shared.SendAsync("logs", 0, Text("first"));
+            cluster.B.KillForNow();
+
+            var waiting = shared.SendAsync("pay", 0, Text("waited"));
+            var first = await TimeAsync(cluster, shared, "logs", 5);
+            var later = await TimeAsync(cluster, shared, "logs", 30);
+            var crowd = Enumerable.Range(0, 40).Select(n => ProducerAt(cluster.A, $"p{n}").SendAsync("pay", 0, Text("crowd"))).ToList();
+            var beside = await TimeAsync(cluster, ProducerAt(cluster.A), "logs", 30);
+
+            output.WriteLine($"longest: first {first.Max()}, later {later.Max()}, beside a crowd {beside.Max()} ms");
+            Assert.InRange(first.Max(), 0, 15_000);
+            Assert.InRange(later.Concat(beside).Max(), 0, 1_000);
+            Assert.DoesNotContain(crowd.Append(waiting), sent => sent.IsCompleted);
+            await cluster.ExpectAsync("status -c a", 1, "baton rpo off --topic");
+            await cluster.ExpectAsync("rpo off -c a", 0, "RPO 0 stays for pay*");
+            await cluster.ExpectAsync("rpo off --topic * -c a", 0, "b has not heard of this");
+            await waiting;
+            Assert.Single(await a.ReadAsync("pay-0"), entry => entry.Text == "waited");
+        });
+
+    [Fact]
     public Task A_witness_lets_only_the_other_topics_go_on_alone() => RunAsync(async (cluster, a, _) =>
     {
         await cluster.ExpectAsync(Choose);

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Edge.Links;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Mirror;
@@ -17,6 +18,7 @@ internal sealed class PartitionOutages(
     Outages outages,
     TopicDirectory topics,
     Redirects redirects,
+    Brokers brokers,
     RouteTable routes,
     Forwarder forwarder,
     Attempts attempts,
@@ -51,6 +53,7 @@ internal sealed class PartitionOutages(
     /// <summary>
     /// Whether the queue's connection uses a partition that the outage has spared. If the queue's leader is unreachable, that is any with a
     /// reachable leader. A leader that refuses may speak for the whole cluster, so then the other must have accepted a later batch.
+    /// A topic that is chosen for RPO 0 needs no such proof against one that is not.
     /// </summary>
     /// <param name="queue">The queue whose partition is unavailable.</param>
     /// <param name="since">Since when, as a timestamp.</param>
@@ -59,9 +62,12 @@ internal sealed class PartitionOutages(
         && time.GetElapsedTime(write.Arrived) < UsedFor
         && write.Queue.Oldest?.Refusal is null
         && HasReachableLeader(write.Queue.Topic, write.Queue.Partition)
-        && (write.Arrived > since || !HasReachableLeader(queue.Topic, queue.Partition)));
+        && (write.Arrived > since || !HasReachableLeader(queue.Topic, queue.Partition)
+            || (IsChosen(queue.Topic) && !IsChosen(write.Queue.Topic))));
 
     private static string NameOf(string topic, int partition) => $"{topic}-{partition}";
+
+    private bool IsChosen(string topic) => TopicFilter.MatchesAny(brokers.Last.Role.SyncPatterns ?? [], topic);
 
     private bool HasReachableLeader(string topic, int partition) =>
         topics.Cached(topic)?.Find(partition) is { } known
