@@ -8,7 +8,7 @@ using Baton.Functions.Requests;
 using Baton.Functions.Timeline;
 using Baton.Functions.Topology;
 
-namespace Baton.Functions.Mirror;
+namespace Baton.Functions.TopicRpo;
 
 /// <summary><c>POST /api/mirror/sync-topics</c>: passes a change of the topics with RPO 0 on to the metadata leader.</summary>
 internal sealed class SyncTopicsUpdate(ClusterStateStore states, NodeClient nodes, TimelineStore timeline, IdSource ids, TimeProvider time)
