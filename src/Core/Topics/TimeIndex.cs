@@ -103,7 +103,7 @@ public sealed class TimeIndex
     }
 
     /// <summary>The parts of ranges within these LSNs. A range that is cut keeps its times, and a share of its bytes.</summary>
-    public static List<TimeRange> Within(IEnumerable<TimeRange> ranges, long firstLsn, long lastLsn) =>
+    public static IReadOnlyList<TimeRange> Within(IEnumerable<TimeRange> ranges, long firstLsn, long lastLsn) =>
         [.. ranges.SkipWhile(r => r.LastLsn < firstLsn).TakeWhile(r => r.FirstLsn <= lastLsn).Select(r => r.Cut(firstLsn, lastLsn))];
 
     /// <summary>What a channel's state carries of it.</summary>

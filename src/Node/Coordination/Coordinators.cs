@@ -6,7 +6,6 @@ using Baton.Core.Status;
 using Baton.Edge.Jobs;
 using Baton.Edge.Status;
 using Baton.Node.Channels;
-using Baton.Node.Cluster;
 using Baton.Node.Coordination.Topics;
 using Baton.Node.Metadata;
 

@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Status;
 using Baton.Node.Runtime.Metrics;
-using Baton.Storage.Retries;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Channels.Recovery;
