@@ -4,7 +4,6 @@ using Baton.Core.Retries;
 using Baton.Core.Topics;
 using Baton.Core.Wal;
 using Baton.Node.Cluster;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Mirror;
 

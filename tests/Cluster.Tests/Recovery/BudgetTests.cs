@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Cluster.Tests.Recovery;
 

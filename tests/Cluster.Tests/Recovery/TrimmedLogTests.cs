@@ -6,7 +6,6 @@ using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Cluster.Tests.Recovery;
 
