@@ -229,9 +229,9 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
     public async Task The_rows_of_many_deleted_channels_go_in_few_calls()
     {
         await using var plane = await storage.StartRecoveriesAsync([.. Enumerable.Range(1, 150).Select(i => $"ch{i}")], replicas: 1);
-        await plane.SweepRecoveriesAsync();
+        await TestMachine.AdvanceAsync(await plane.SweepRecoveriesAsync() ?? TimeSpan.Zero);
         await KeepOnlyAsync(plane, "ch1");
-        await plane.SweepRecoveriesAsync();
+        await TestMachine.AdvanceAsync(await plane.SweepRecoveriesAsync() ?? TimeSpan.Zero);
         Assert.Equal(150, (await plane.Get<RecoveryStore>().ListRowsAsync(default)).Count);
         plane.Storage.Clear();
 
