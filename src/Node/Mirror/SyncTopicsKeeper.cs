@@ -74,18 +74,24 @@ internal sealed class SyncTopicsKeeper(
     {
         var state = role.Metadata;
         if (state.Mirror?.SyncTopics is not { } chosen
-            || role.Standing is not { Role: { CopiedPrimary: null } primary, Version: var version }
-            || chosen.Under(version).Confirmed.Count == chosen.Patterns.Count)
+            || role.Standing is not { Role: { CopiedPrimary: null } primary, Version: var version })
+        {
+            return;
+        }
+
+        // First, because a former primary's confirmation may have the same version: each cluster counts its own.
+        if (CheckRole(state) is not null)
+        {
+            run.NextAfter = RetryAfter;
+            return;
+        }
+
+        if (chosen.Under(version).Confirmed.Count == chosen.Patterns.Count)
         {
             return;
         }
 
         run.NextAfter = RetryAfter;
-        if (CheckRole(state) is not null)
-        {
-            return;
-        }
-
         if (chosen.Under(version) != chosen)
         {
             await WriteAsync(coordinator, head => head.Mirror!.SyncTopics?.Under(version));

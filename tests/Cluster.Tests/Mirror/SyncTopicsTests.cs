@@ -66,6 +66,22 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
     });
 
     [Fact]
+    public Task The_choice_is_confirmed_again_by_each_primary_after_a_failback() => RunAsync(async (cluster, _, _) =>
+    {
+        await cluster.ExpectAsync(Choose);
+        await cluster.Pair.SupersedeAsync();
+        await cluster.Pair.AttachAsync();
+        await cluster.ExpectEventuallyAsync("status -c b", 0, Safe);
+        for (var switchover = 0; switchover < 2; switchover++)
+        {
+            await cluster.Pair.SwitchOverAsync();
+
+            await cluster.ExpectEventuallyAsync("status -c a", 0, Safe);
+            await cluster.ExpectEventuallyAsync("status -c b", 0, Safe);
+        }
+    });
+
+    [Fact]
     public Task A_topic_is_created_grown_deleted_and_created_again_only_with_the_secondary() => RunAsync(async (cluster, a, b) =>
     {
         await cluster.ExpectAsync(Choose);
