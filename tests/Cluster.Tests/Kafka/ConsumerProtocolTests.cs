@@ -46,7 +46,7 @@ public sealed class ConsumerProtocolTests
             Assert.Empty(await client.ErrorsAsync(new OffsetFetchRequest("", null, [new("classic", [new("t", [0])])], false)));
             Assert.Equal([("classic", ListedGroup.Classic)], await ListAsync(client));
             Assert.Empty(await ListAsync(client, "consumer"));
-            Assert.Equal(["", "", ""], known.Select(tap => tap.Requests.Single().Query));
+            Assert.Equal(["", "?clientId", ""], known.Select(tap => tap.Requests.Single().Query.Split('=')[0]));
             Assert.Equal([KafkaError.UnsupportedVersion], await client.ErrorsAsync(Join));
             Assert.Equal([KafkaError.UnsupportedVersion], await client.ErrorsAsync(new ConsumerGroupDescribeRequest(["g"])));
 
