@@ -93,8 +93,11 @@ internal sealed class JournalSchedule(int seed, JournalFault fault = JournalFaul
             var led = await last.OpenAsync(channel, 1_001);
             Assert.Equal(log, led.State.Texts);
             await Actors.ReadAsync(last.Store, channel, led.Writer.Manifest.FirstLsn, log.Count);
-            await led.Writer.DisposeAsync();
+
+            // In this order: a writer that is closed and flushed may be trimmed away at once, and would then refuse a flush.
             await led.Writer.FlushAsync(CancellationToken.None);
+            await led.Writer.DisposeAsync();
+            Assert.Equal(WalEndReason.Closed, (await led.Writer.Ended).Reason);
         }
 
         // Flushed and closed, the own logs have everything, and no journal is left.
