@@ -15,7 +15,7 @@ function build(copy, project) {
 // Stops at the first failure. Resolves to { test, message } for that, to { error } without a verdict, and to null if all pass.
 function firstFailure({ copy, project, filter, env, log }) {
   const args = [
-    'test', `tests/${project}/bin/Debug/net10.0/Baton.${project}.dll`, '--settings', 'tests/Testing/Settings/.runsettings',
+    'test', `tests/${project}/bin/Debug/net10.0/Baton.${project}.dll`, '--settings', 'tests/TestLibrary/Settings/.runsettings',
     '--filter', filter, '--logger', 'console;verbosity=normal',
   ];
 

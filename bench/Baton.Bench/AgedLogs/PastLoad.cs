@@ -3,7 +3,7 @@ using Baton.Bench.Kafka;
 using Baton.DevHost.Clusters;
 using Baton.Node.Channels.Recovery;
 using Baton.Storage;
-using Baton.Testing;
+using Baton.TestLibrary;
 
 namespace Baton.Bench.AgedLogs;
 

@@ -1,7 +1,7 @@
 using System.Net.Http.Headers;
 using Baton.Core.Api;
 using Baton.Gateway.Tests.Harness;
-using static Baton.Testing.TestUsers;
+using static Baton.TestLibrary.TestUsers;
 
 namespace Baton.Gateway.Tests.Forwarding;
 

@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Users;
 using Baton.Edge.Access;
-using static Baton.Testing.TestUsers;
+using static Baton.TestLibrary.TestUsers;
 
 namespace Baton.Node.Tests.Access;
 

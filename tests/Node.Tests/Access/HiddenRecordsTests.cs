@@ -3,7 +3,7 @@ using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
-using static Baton.Testing.TestUsers;
+using static Baton.TestLibrary.TestUsers;
 
 namespace Baton.Node.Tests.Access;
 

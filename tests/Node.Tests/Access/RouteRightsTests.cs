@@ -13,7 +13,7 @@ using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
 using static Baton.Core.Users.AclOperation;
 using static Baton.Core.Users.AclResource;
-using static Baton.Testing.TestUsers;
+using static Baton.TestLibrary.TestUsers;
 
 namespace Baton.Node.Tests.Access;
 

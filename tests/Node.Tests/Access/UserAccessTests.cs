@@ -7,7 +7,7 @@ using Baton.Core.Users;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using static Baton.Core.Users.AclOperation;
-using static Baton.Testing.TestUsers;
+using static Baton.TestLibrary.TestUsers;
 
 namespace Baton.Node.Tests.Access;
 

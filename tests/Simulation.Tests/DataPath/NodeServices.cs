@@ -18,7 +18,7 @@ using Baton.Storage.Wal.Unflushed;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using StorageFault = Baton.Testing.JournalFault;
+using StorageFault = Baton.TestLibrary.JournalFault;
 
 namespace Baton.Simulation.Tests.DataPath;
 

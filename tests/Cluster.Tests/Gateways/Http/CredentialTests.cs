@@ -12,7 +12,7 @@ using Baton.Core.Users;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using static Baton.Cluster.Tests.Gateways.Http.HttpScenario;
-using static Baton.Testing.TestUsers;
+using static Baton.TestLibrary.TestUsers;
 
 namespace Baton.Cluster.Tests.Gateways.Http;
 

@@ -1,0 +1,98 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+
+namespace Baton.TestLibrary;
+
+/// <summary>A certificate as an authority gives it: another one stands between it and the root, which is all that clients know.</summary>
+internal sealed class NewCertificate : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("baton-certificate-").FullName;
+
+    public NewCertificate(string host, int fromDay = -1, int toDay = 1)
+    {
+        var now = SystemDate;
+        var (from, to) = (now.AddDays(-10), now.AddDays(10));
+        (Expiry, CaExpiry) = (now.AddDays(toDay), to);
+        using var rootKey = NewKey();
+        using var root = Authority("root", rootKey).CreateSelfSigned(from, to);
+        using var issuerKey = NewKey();
+        using var issuer = IssuedBy(root, Authority("issuer", issuerKey)).Create(root, from, to, [1]).CopyWithPrivateKey(issuerKey);
+        using var key = NewKey();
+        var request = new CertificateRequest($"CN={host}", key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        if (IPAddress.TryParse(host, out var address))
+        {
+            names.AddIpAddress(address);
+        }
+        else
+        {
+            names.AddDnsName(host);
+        }
+
+        request.CertificateExtensions.Add(names.Build());
+        using var own = IssuedBy(issuer, request).Create(issuer, now.AddDays(fromDay), Expiry, [2]).CopyWithPrivateKey(key);
+
+        var certificates = $"{own.ExportCertificatePem()}\n{issuer.ExportCertificatePem()}\n";
+        System.IO.File.WriteAllText(File, certificates);
+        System.IO.File.WriteAllText(KeyFile, key.ExportPkcs8PrivateKeyPem());
+        System.IO.File.WriteAllText(RootFile, root.ExportCertificatePem());
+        Pem = Convert.ToBase64String(Encoding.UTF8.GetBytes(certificates + key.ExportPkcs8PrivateKeyPem()));
+        using var issuerAlone = X509CertificateLoader.LoadCertificate(issuer.RawData);
+        Pfx = Convert.ToBase64String(new X509Certificate2Collection { issuerAlone, own }.Export(X509ContentType.Pkcs12)!);
+    }
+
+    public static DateTimeOffset SystemDate => DateTimeOffset.UtcNow;
+
+    public DateTimeOffset Expiry { get; }
+
+    public DateTimeOffset CaExpiry { get; }
+
+    /// <summary>With the issuer's behind it.</summary>
+    public string File => Path.Combine(_folder, "certificate.pem");
+
+    public string KeyFile => Path.Combine(_folder, "key.pem");
+
+    /// <summary>For clients.</summary>
+    public string RootFile => Path.Combine(_folder, "root.pem");
+
+    /// <summary>A PEM file with all of it but the root, in base64.</summary>
+    public string Pem { get; }
+
+    /// <summary>The same as a PFX file, which is what Key Vault gives.</summary>
+    public string Pfx { get; }
+
+    /// <summary>The test's clock at the system's date, for a program that judges the validity of these certificates.</summary>
+    public static TimeProvider NewClock()
+    {
+        if (TestMachine.Time is not VirtualProcess)
+        {
+            return TestMachine.Time;
+        }
+
+        var process = TestMachine.NewProcess();
+        process.Skew = SystemDate - process.GetUtcNow();
+        return process;
+    }
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    private static ECDsa NewKey() => ECDsa.Create(ECCurve.NamedCurves.nistP256);
+
+    private static CertificateRequest Authority(string name, ECDsa key)
+    {
+        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(
+            new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: false, 0, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        return request;
+    }
+
+    private static CertificateRequest IssuedBy(X509Certificate2 issuer, CertificateRequest request)
+    {
+        request.CertificateExtensions.Add(
+            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(issuer, includeKeyIdentifier: true, includeIssuerAndSerial: false));
+        return request;
+    }
+}

@@ -1,0 +1,123 @@
+using System.Globalization;
+using System.Reflection;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Baton.TestLibrary;
+
+/// <summary>
+/// All settings of a program, found in what it registers: a property that is added to a section is tried like the others.
+/// </summary>
+/// <param name="build">The program's own <c>Build</c>.</param>
+/// <param name="good">What it needs to start.</param>
+internal sealed class EverySetting(
+    Func<string[], Action<WebApplicationBuilder>?, WebApplication> build, IReadOnlyDictionary<string, string?> good)
+{
+    private sealed record Setting(Type Section, PropertyInfo Property)
+    {
+        public string Name => $"{Section.GetField("Section")!.GetRawConstantValue()}:{Property.Name}";
+    }
+
+    /// <summary>Text where there is none of its kind: each setting has one line, which names it and no type.</summary>
+    public async Task IsNamedWhenItsTextDoesNotFitAsync()
+    {
+        var settings = await FindAsync();
+        var values = new Dictionary<string, string?>(good, StringComparer.OrdinalIgnoreCase);
+        foreach (var setting in settings)
+        {
+            values[setting.Name] = Unfit(setting.Property.PropertyType);
+        }
+
+        var fault = Assert.Throws<AggregateException>(() => Build([], values));
+
+        var lines = fault.InnerExceptions.Cast<OptionsValidationException>().SelectMany(e => e.Failures).ToList();
+        Assert.Equal(
+            settings.Select(s => s.Name).Order(StringComparer.Ordinal), lines.Select(l => l.Split(' ')[0]).Order(StringComparer.Ordinal));
+        Assert.All(lines, line => Assert.Contains(": give ", line, StringComparison.Ordinal));
+        Assert.DoesNotContain(lines, line => line.Contains("System.", StringComparison.Ordinal) || line.Any(char.IsControl));
+    }
+
+    /// <summary>No number is taken that is lower than any setting can mean.</summary>
+    public async Task IsNamedWhenItsNumberIsFarTooLowAsync()
+    {
+        var settings = await FindAsync();
+        await using var app = Build([], good);
+        foreach (var setting in settings)
+        {
+            object? lowest = (Nullable.GetUnderlyingType(setting.Property.PropertyType) ?? setting.Property.PropertyType) switch
+            {
+                var t when t == typeof(int) => int.MinValue,
+                var t when t == typeof(long) => long.MinValue,
+                _ => null,
+            };
+            if (lowest is not null)
+            {
+                var check = typeof(EverySetting).GetMethod(nameof(Check), BindingFlags.NonPublic | BindingFlags.Static)!;
+                var said = check.MakeGenericMethod(setting.Section).Invoke(null, [app.Services, setting.Property, lowest]);
+                Assert.Contains(setting.Name, (string)said!, StringComparison.Ordinal);
+            }
+        }
+    }
+
+    /// <summary>A line break behind a value, and space before it, change nothing.</summary>
+    public async Task IsTakenWithoutTheSpaceAroundItAsync()
+    {
+        var settings = await FindAsync();
+        await using var plain = Build([], good);
+        var values = settings.ToDictionary(s => s, s => s.Property.GetValue(Options(plain, s.Section)));
+        var arguments = values
+            .Select(v => (v.Key.Name, Text: Convert.ToString(v.Value, CultureInfo.InvariantCulture)))
+            .Where(v => !string.IsNullOrEmpty(v.Text))
+            .Select(v => $"--{v.Name}= {v.Text}\r\n");
+
+        await using var padded = Build([.. arguments], new Dictionary<string, string?>(StringComparer.Ordinal));
+
+        Assert.All(values, v => Assert.Equal(v.Value, v.Key.Property.GetValue(Options(padded, v.Key.Section))));
+    }
+
+    private static string Unfit(Type type) => (Nullable.GetUnderlyingType(type) ?? type) switch
+    {
+        var t when t == typeof(string) => "two\nlines",
+        var t when t == typeof(bool) => "perhaps",
+        var t when t == typeof(Uri) => "http://host:port",
+        var t when t == typeof(int) || t == typeof(long) => "5s",
+        { IsEnum: true } => "Sometimes",
+        var t => throw new NotSupportedException($"Say here which text is no {t}."),
+    };
+
+    private static object Options(WebApplication app, Type section) =>
+        ((IOptions<object>)app.Services.GetRequiredService(typeof(IOptions<>).MakeGenericType(section))).Value;
+
+    private static string Check<T>(IServiceProvider services, PropertyInfo property, object value)
+        where T : class
+    {
+        var options = services.GetRequiredService<IOptionsFactory<T>>().Create(Microsoft.Extensions.Options.Options.DefaultName);
+        property.SetValue(options, value);
+        return string.Join('\n', services.GetServices<IValidateOptions<T>>().Select(v => v.Validate(null, options).FailureMessage));
+    }
+
+    private async Task<List<Setting>> FindAsync()
+    {
+        List<Type> sections = [];
+        await using var app = Build([], good, services => sections = [.. services
+            .Select(s => s.ServiceType)
+            .Where(t => t.IsGenericType && t.GetGenericTypeDefinition() == typeof(IConfigureOptions<>))
+            .Select(t => t.GenericTypeArguments[0])
+            .Where(t => t.Assembly.GetName().Name!.StartsWith("Baton.", StringComparison.Ordinal))
+            .Distinct()]);
+        Assert.NotEmpty(sections);
+        return [.. sections.SelectMany(section => section.GetProperties().Where(p => p.CanWrite).Select(p => new Setting(section, p)))];
+    }
+
+    private WebApplication Build(
+        string[] arguments, IReadOnlyDictionary<string, string?> values, Action<IServiceCollection>? see = null) =>
+        build(arguments, builder =>
+        {
+            builder.Logging.ClearProviders();
+            builder.Configuration.AddInMemoryCollection(values);
+            see?.Invoke(builder.Services);
+        });
+}

@@ -1,0 +1,39 @@
+using Baton.DevHost.Azurite;
+
+namespace Baton.TestLibrary;
+
+/// <summary>
+/// Azurite, for what the model account cannot show. The classes of an assembly share one, in memory, on free ports. It starts when the
+/// first class asks for it, and ends with this process. Every test that asks gets an account of its own.
+/// </summary>
+public sealed class AzuriteFixture : IAsyncLifetime
+{
+    // TRAP: Azurite gets them in one environment variable, which on Linux holds about 1,300.
+    private const int AccountCount = 1_200;
+
+    private static readonly AzuriteAccount[] Accounts = [.. Enumerable.Range(0, AccountCount).Select(i => AzuriteAccount.Create($"test{i:D4}"))];
+    private static readonly Lazy<Task<AzuriteServer>> Shared =
+        new(() => AzuriteServer.StartAsync(new AzuriteOptions { Accounts = Accounts }, CancellationToken.None));
+
+    private static int _accountsTaken = -1;
+
+    private AzuriteServer? _server;
+
+    /// <summary>The running server.</summary>
+    public AzuriteServer Server => _server ?? throw new InvalidOperationException("The fixture has not started.");
+
+    /// <summary>The connection string of an account that nobody has used.</summary>
+    public string NewAccount() => Server.ConnectionString(NewAzuriteAccount().Name);
+
+    /// <summary>An account that nobody has used.</summary>
+    public static AzuriteAccount NewAzuriteAccount()
+    {
+        var index = Interlocked.Increment(ref _accountsTaken);
+        return index < AccountCount ? Accounts[index] : throw new InvalidOperationException($"More than {AccountCount} accounts asked for: raise AccountCount.");
+    }
+
+    public async Task InitializeAsync() => _server = await Shared.Value;
+
+    /// <summary>Others may be using the service.</summary>
+    public Task DisposeAsync() => Task.CompletedTask;
+}

@@ -1,0 +1,80 @@
+using System.Runtime.InteropServices;
+
+namespace Baton.TestLibrary;
+
+/// <summary>What a test needs, and a machine may lack. No test downloads it.</summary>
+public enum Tool
+{
+    Bicep,
+    Chromium,
+    FullDevice,
+    Java,
+    KafkaPython,
+    Kcat,
+    Kubernetes,
+    NewPicture,
+    Promtool,
+    PublishedApp,
+    Shell,
+    Tmpfs,
+    Unix,
+}
+
+/// <summary>Where a tool is missing, the test is skipped with the way to get it.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class NeedsAttribute(params Tool[] tools) : Attribute
+{
+    public Tool[] Tools => tools;
+}
+
+/// <summary>Finds the tools. A variable that names a wrong program fails its tests.</summary>
+internal static class Tools
+{
+    public const string Kcat = "/usr/bin/kcat", Python = "/usr/bin/python3";
+
+    private static readonly string[] ShellPrograms = ["bash", "curl", "jq", "openssl"];
+    private static readonly string[] KubernetesPrograms =
+        ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"];
+
+    public static string? Chromium =>
+        Variable("BATON_CHROMIUM") ?? OnPath("chromium", "chromium-browser", "google-chrome", "google-chrome-stable");
+
+    public static string? Promtool => Variable("BATON_PROMTOOL") ?? OnPath("promtool");
+
+    public static string? KafkaJars => Variable("BATON_KAFKA_JARS");
+
+    public static string? PublishedApp => Variable("BATON_PUBLISHED_APP");
+
+    public static string? Kubernetes(string program) =>
+        Variable("BATON_KUBERNETES") is { } folder ? Path.Combine(folder, program) : OnPath(program);
+
+    public static bool Has(Tool tool) => Missing(tool) is null;
+
+    /// <summary>Why the tool's tests are skipped; null where they run.</summary>
+    public static string? Missing(Tool tool) => tool switch
+    {
+        Tool.Bicep when !OperatingSystem.IsLinux() || RuntimeInformation.ProcessArchitecture != Architecture.X64 =>
+            "The Bicep compiler is restored on Linux x64 only.",
+        Tool.Chromium when Chromium is null => "There is no Chromium on the PATH. Install one, or give its path in BATON_CHROMIUM.",
+        Tool.FullDevice when !File.Exists("/dev/full") => "This system has no /dev/full.",
+        Tool.Java when !Directory.Exists(KafkaJars) || !Directory.EnumerateFiles(KafkaJars, "kafka-clients-*.jar").Any() =>
+            "BATON_KAFKA_JARS names no folder with kafka-clients-*.jar: tests/kafka-clients.sh fetches one.",
+        Tool.KafkaPython when !Path.Exists("/usr/lib/python3/dist-packages/kafka") => "Debian's python3-kafka is not installed.",
+        Tool.Kcat when !Path.Exists(Kcat) => $"{Kcat} is not installed.",
+        Tool.Kubernetes when KubernetesPrograms.Any(program => Kubernetes(program) is null) =>
+            "Install conda-forge's kubernetes-server, kubernetes-client and etcd, and give their folder in BATON_KUBERNETES.",
+        Tool.NewPicture when Variable("BATON_PICTURE") is null => "BATON_PICTURE=new replaces the manual's picture.",
+        Tool.Promtool when Promtool is null => "There is no promtool on the PATH. Install Prometheus, or give its path in BATON_PROMTOOL.",
+        Tool.PublishedApp when PublishedApp is null => "Install Core Tools, and give the published function app in BATON_PUBLISHED_APP.",
+        Tool.Shell when ShellPrograms.Any(program => OnPath(program) is null) => $"The hooks need {string.Join(", ", ShellPrograms)}.",
+        Tool.Tmpfs => SmallFileSystem.SkipReason,
+        Tool.Unix when OperatingSystem.IsWindows() => "This system has no signals or file modes.",
+        _ => null,
+    };
+
+    private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+
+    private static string? OnPath(params string[] names) => (Variable("PATH") ?? "").Split(Path.PathSeparator)
+        .SelectMany(folder => names.Select(name => Path.Combine(folder, name)))
+        .FirstOrDefault(File.Exists);
+}
