@@ -137,7 +137,11 @@ public sealed partial class JournalledWriter
         while (true)
         {
             // Outside the flush's lock, since other flushes make room for the load.
-            await (Unflushed.Backlog?.AfterLsn < throughLsn ? LoadForFlushAsync() : Task.CompletedTask).ConfigureAwait(false);
+            if (Unflushed.Backlog?.AfterLsn < throughLsn)
+            {
+                await LoadForFlushAsync().ConfigureAwait(false);
+            }
+
             await FlushLoadedAsync(throughLsn, keepBytes: 0).ConfigureAwait(false);
             if (_own is { } own && own.LastLsn >= throughLsn)
             {

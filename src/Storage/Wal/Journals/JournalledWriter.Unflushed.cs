@@ -80,8 +80,10 @@ public sealed partial class JournalledWriter : IJournalledReads, IUnflushedLog
     {
         try
         {
-            await (Unflushed.Find(lsn) is { IsBacklog: true } ? _journal.Backlog.LoadAsync(this) : Task.CompletedTask)
-                .ConfigureAwait(false);
+            if (Unflushed.Find(lsn) is { IsBacklog: true })
+            {
+                await _journal.Backlog.LoadAsync(this).ConfigureAwait(false);
+            }
         }
         catch (WalFencedException fenced)
         {

@@ -8,7 +8,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Baton.Storage.Wal.Manifests;
 
-/// <summary>Step 4 of <c>WalFence</c>: rebuilds the state that a log stands for, from its newest usable snapshot and the records behind that, and finds the log's end.</summary>
+/// <summary>
+/// Step 4 of <c>WalFence</c>: rebuilds the state that a log stands for, from its newest usable snapshot and the records behind that,
+/// and finds the log's end.
+/// </summary>
 internal sealed class WalRecovery(
     IWalStorage storage, WalRetry retry, WalSegmentIndex index, WalSnapshots snapshots, PageReader pages, int rangeBytes, ILogger logger)
 {

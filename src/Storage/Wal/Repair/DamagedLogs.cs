@@ -78,7 +78,10 @@ public sealed class DamagedLogs
         await _journals.SealAsync(directory.TenuresOf(channel), ct).ConfigureAwait(false);
         try
         {
-            await (held.Manifest.Tail is { } tail ? _fence.SealAsync(channel, tail, ct) : Task.CompletedTask).ConfigureAwait(false);
+            if (held.Manifest.Tail is { } tail)
+            {
+                await _fence.SealAsync(channel, tail, ct).ConfigureAwait(false);
+            }
         }
         catch (WalDamagedException)
         {

@@ -112,8 +112,10 @@ public sealed class WalStore
         if (_azure is not null)
         {
             await _azure.PrepareAsync(cancellationToken).ConfigureAwait(false);
-            await (Wal.Options.LowLatency ? _azure.PrepareTableSegmentsAsync(cancellationToken) : Task.CompletedTask)
-                .ConfigureAwait(false);
+            if (Wal.Options.LowLatency)
+            {
+                await _azure.PrepareTableSegmentsAsync(cancellationToken).ConfigureAwait(false);
+            }
         }
     }
 

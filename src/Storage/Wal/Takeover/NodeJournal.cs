@@ -170,8 +170,10 @@ public sealed class NodeJournal : IAsyncDisposable
             .ConfigureAwait(false);
         try
         {
-            await (manifest.Tail is { } tail ? _fence.SealAsync(request.Channel, tail, Stop) : Task.CompletedTask)
-                .ConfigureAwait(false);
+            if (manifest.Tail is { } tail)
+            {
+                await _fence.SealAsync(request.Channel, tail, Stop).ConfigureAwait(false);
+            }
         }
         catch (WalDamagedException)
         {
@@ -228,7 +230,10 @@ public sealed class NodeJournal : IAsyncDisposable
                 Stop.ThrowIfCancellationRequested();
                 var directory = await _shared.Directory.ReadAsync(Stop).ConfigureAwait(false);
                 round = Admit(TakePending(), directory);
-                await (round.Count > 0 ? HandOverAsync(round) : Task.CompletedTask).ConfigureAwait(false);
+                if (round.Count > 0)
+                {
+                    await HandOverAsync(round).ConfigureAwait(false);
+                }
             }
             catch (Exception failure)
             {

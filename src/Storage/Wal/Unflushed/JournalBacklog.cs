@@ -138,7 +138,11 @@ internal sealed class JournalBacklog(
     private async Task<bool> IsRescuedAsync(IUnflushedLog log, Exception loss)
     {
         var afterLsn = log.Unflushed.Backlog?.AfterLsn;
-        await (loss is WalDamagedException ? NoteOwnLogAsync(log) : Task.CompletedTask).ConfigureAwait(false);
+        if (loss is WalDamagedException)
+        {
+            await NoteOwnLogAsync(log).ConfigureAwait(false);
+        }
+
         return afterLsn is null || log.Unflushed.FlushedLsn > afterLsn;
     }
 

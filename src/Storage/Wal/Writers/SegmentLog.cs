@@ -100,7 +100,11 @@ internal sealed partial class SegmentLog
     public Task RollAsync() => InOrderAsync(async () =>
     {
         var hasRecords = _appender.Blocks > 1;
-        await (hasRecords ? RollAsync(LastLsn + 1, formatVersion: 0, Term) : Task.CompletedTask).ConfigureAwait(false);
+        if (hasRecords)
+        {
+            await RollAsync(LastLsn + 1, formatVersion: 0, Term).ConfigureAwait(false);
+        }
+
         return hasRecords;
     });
 
