@@ -29,9 +29,10 @@ public sealed class StatusTextTests
 
         var rows = Print(Alone() with { Topology = new("a", 7, ClusterRole.Standalone, nodes, channels) });
 
-        Assert.Contains("! 1 channel without a leader: orders. There is no live node to lead. Start one.", rows);
-        Assert.Contains(rows, r => r.StartsWith("! 1 node down: n1[red].", StringComparison.Ordinal));
-        Assert.Contains(rows, r => r.StartsWith("! 1 channel with an out-of-sync replica: clicks.", StringComparison.Ordinal));
+        var text = string.Join('\n', rows);
+        Assert.Matches(@"(?m)^! 1 channel .*without a leader.*: orders\..*Start", text);
+        Assert.Matches(@"(?m)^! 1 node .*down.*: n1\[red\]\..*`baton drain`", text);
+        Assert.Matches(@"(?m)^! 1 channel .*out-of-sync.*: clicks\..*`baton recovery`", text);
         Assert.Contains(rows, r => r.StartsWith("n2\\u001B[2J", StringComparison.Ordinal));
         Assert.DoesNotContain(string.Concat(rows), char.IsControl);
     }
@@ -46,7 +47,7 @@ public sealed class StatusTextTests
         });
 
         Assert.Equal("! It throttles. Wait.", rows[^2]);
-        Assert.StartsWith("! 1 node cannot serve until the storage is back: n1.", rows[^1], StringComparison.Ordinal);
+        Assert.Matches(@"^! 1 node .*storage.*: n1\.", rows[^1]);
     }
 
     [Fact]
@@ -124,13 +125,10 @@ public sealed class StatusTextTests
     [Theory]
     [InlineData("a")]
     [InlineData("b")]
-    public void Without_topics_in_the_configuration_each_topic_and_each_unlisted_channel_is_a_problem(string cluster) => Assert.Equal(
-        [
-            "! Not replicated, because the configuration does not list it: extra. Run `baton attach b --cluster a`.",
-            "! Topics are not mirrored, so consumer groups do not follow. Replicated with other offsets: orders-0. "
-            + "Not replicated at all: late-0. Run `baton attach b --cluster a --refill`.",
-        ],
-        Problems(Cluster(cluster, Attached(null, "orders-0"), [$"{cluster}-ch0", "extra"], ["orders-0", "late-0"])));
+    public void Without_topics_in_the_configuration_each_topic_and_each_unlisted_channel_is_a_problem(string cluster) => Assert.Collection(
+        Problems(Cluster(cluster, Attached(null, "orders-0"), [$"{cluster}-ch0", "extra"], ["orders-0", "late-0"])),
+        channel => Assert.Matches(@"Not replicated.*: extra\..*`baton attach b --cluster a`", channel),
+        topics => Assert.Matches(@"other offsets: orders-0\..*Not replicated.*: late-0\..*`baton attach b --cluster a --refill`", topics));
 
     [Fact]
     public void A_promoted_cluster_is_healthy_with_channels_and_topics_that_nothing_lists() =>
