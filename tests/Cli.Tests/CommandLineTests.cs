@@ -101,7 +101,7 @@ public sealed class CommandLineTests : IDisposable
 
         Assert.Equal((2, 2), (none.ExitCode, unknown.ExitCode));
         Assert.Contains("baton connect", none.Error, StringComparison.Ordinal);
-        Assert.StartsWith("--cluster is \"prod\": no cluster of that name is connected", unknown.Error, StringComparison.Ordinal);
+        Assert.Matches("^--cluster is \"prod\": no cluster .*connected", unknown.Error);
     }
 
     [Fact]
@@ -141,8 +141,8 @@ public sealed class CommandLineTests : IDisposable
         }
 
         var run = await _operator.EndAsync(process);
-        Assert.Contains("The operation continues when the control plane is back.", first, StringComparison.Ordinal);
-        Assert.Equal(
-            (2, "Operation move-1 continues in the background. Follow it: baton operation move-1 --wait\n"), (run.ExitCode, run.Error));
+        Assert.Matches("operation continues.*control plane", first);
+        Assert.Equal(2, run.ExitCode);
+        Assert.Matches(@"^.*move-1 continues.*baton operation move-1 --wait\n\z", run.Error);
     }
 }

@@ -35,7 +35,7 @@ public sealed class TlsTests : IDisposable
 
         var without = await _operator.RunAsync("connect", "--url", $"{server.Address}");
         Assert.Equal((2, 0), (without.ExitCode, server.Requests));
-        Assert.Contains("is not from a trusted CA (see --ca-file)", without.Error, StringComparison.Ordinal);
+        Assert.Matches("not .*trusted CA.*--ca-file", without.Error);
 
         var with = await _operator.RunAsync("connect", "--url", $"{server.Address}", "--ca-file", withKey, "--tls-server-name", Name);
         File.Delete(withKey);

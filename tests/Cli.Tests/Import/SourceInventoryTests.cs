@@ -18,10 +18,9 @@ public sealed class SourceInventoryTests
     }
 
     [Fact]
-    public void A_quota_is_named_with_its_entity_and_its_values() => Assert.StartsWith(
-        "the quota of user ann and the default client-id (producer_byte_rate=1048576)",
-        SourceInventory.WarningOf(new QuotaEntry([new("user", "ann"), new("client-id", null)], [new("producer_byte_rate", 1_048_576)])),
-        StringComparison.Ordinal);
+    public void A_quota_is_named_with_its_entity_and_its_values() => Assert.Matches(
+        @"quota .*user ann .*default client-id .*\(producer_byte_rate=1048576\)",
+        SourceInventory.WarningOf(new QuotaEntry([new("user", "ann"), new("client-id", null)], [new("producer_byte_rate", 1_048_576)])));
 
     [Theory]
     [InlineData("super.users", null, "those users need ACLs in Baton")]

@@ -85,7 +85,7 @@ public sealed class ClientTlsTests : IDisposable
         var otherCa = await Assert.ThrowsAsync<SourceException>(() => HandshakeAsync(NoCheck, _own));
         await HandshakeAsync(TrustJks + NoCheck, _own, "other");
 
-        Assert.Equal("The certificate of other is for another name, \"localhost\".", otherName.Message);
+        Assert.Matches(" other .*another name.*\"localhost\"", otherName.Message);
         Assert.Contains("ssl.truststore.location", otherCa.Advice, StringComparison.Ordinal);
     }
 

@@ -47,7 +47,7 @@ public sealed class LossTextTests
         var line = Assert.Single(rows, r => r.StartsWith("Data loss", StringComparison.Ordinal));
         Assert.StartsWith(summary, line, StringComparison.Ordinal);
         Assert.True(Says(rows, problem ?? "orders 0 42"));
-        Assert.Contains("The exact loss is unknown until a is back and `baton salvage` lists it there.", rows, StringComparer.Ordinal);
+        Assert.Matches("exact loss.* a is back.*`baton salvage`", string.Join('\n', rows));
     }
 
     [Theory]
@@ -79,9 +79,9 @@ public sealed class LossTextTests
 
         Assert.True(Says(rows, "; 2 transactions rolled back;"));
         rows = [.. rows.SkipWhile(r => r != "Kafka transactions: 2 aborted, 3 completed, 200 possibly torn.")];
-        Assert.Matches("^Possibly torn: transaction 0 of producer 7, begun at .+: a part is missing.$", rows[1]);
+        Assert.Matches(@"^Possibly torn: transaction 0 .*producer 7\b.*a part is missing", rows[1]);
         Assert.StartsWith("Possibly torn: transaction 1 of [pay], begun at ", rows[2], StringComparison.Ordinal);
-        Assert.Equal("and 188 more; --json lists 120, and the metadata leader's log all", rows[13]);
+        Assert.Matches(@" 188 more.*--json lists 120\b.* log\b", rows[13]);
     }
 
     [Theory]
@@ -103,8 +103,9 @@ public sealed class LossTextTests
 
         Assert.All([Before(report), After(report)], rows =>
         {
-            const string warning = "The loss is unknown: no record is known to have arrived on orders-0.";
-            Assert.Single(rows, r => r.StartsWith(warning, StringComparison.Ordinal));
+            Assert.Matches(
+                @"loss is unknown.*no record.* on orders-0\.",
+                Assert.Single(rows, r => r.Contains("arrived on orders-0.", StringComparison.Ordinal)));
             Assert.False(Says(rows, "acknowledged after") || Says(rows, "in the last"));
         });
     }

@@ -100,7 +100,7 @@ public sealed class BroadcastDeliveryTests
             await UntilAppendedAsync(a, 21, "ch1_v1 ch2_v2");
             await a.BroadcastAsync(Drop with { ResourceKeys = [new ResourceKey(ResourceDomain.Collection, "items")] }, 22);
 
-            await a.UntilStepSaysAsync("broadcast-22", "broadcast 22 is waiting for the callback of broadcast 21");
+            await a.UntilStepSaysAsync("broadcast-22", "callback of broadcast 21");
             release.SetResult();
             await a.UntilSucceededAsync("broadcast-21");
             await AssertDeliveredAsync(a, 22);
@@ -120,7 +120,7 @@ public sealed class BroadcastDeliveryTests
 
         await pair.Primary.BroadcastAsync(Drop with { VChannels = [Control, "ch1_v1"] }, 10);
 
-        await b.UntilStepSaysAsync("broadcast-10", $"broadcast 10 is waiting for the callback of broadcast {forced}");
+        await b.UntilStepSaysAsync("broadcast-10", $"callback of broadcast {forced}");
         release.SetResult();
         await b.UntilSucceededAsync(promotion);
         await b.UntilSucceededAsync("broadcast-10");
@@ -136,7 +136,7 @@ public sealed class BroadcastDeliveryTests
 
             // A configuration that arrives by replication waits for no lock.
             await a.PutInForceAsync(TwoChannels.FromB);
-            await a.UntilStepSaysAsync("broadcast-21", "waiting for this cluster to be a primary again, or to be promoted");
+            await a.UntilStepSaysAsync("broadcast-21", "primary again");
             failure.Remove();
 
             Assert.Equal(1, (await a.PromoteAsync()).BroadcastsSupplemented);

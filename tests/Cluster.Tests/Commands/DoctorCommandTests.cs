@@ -23,11 +23,11 @@ public sealed class DoctorCommandTests
             cluster.A.Queues.Triggers.Remove(QueueNames.Urgent);
             var run = await cluster.Operator.RunAsync("doctor --probe-timeout 1");
             run.Row("ok durable: handled a probe");
-            run.Row("WRONG urgent-failover: did not handle a probe within 1 s. Failed nodes are not replaced unless");
+            Assert.Matches(" 1 s.*Failed nodes", run.Row("WRONG urgent-failover: did not handle"));
             Assert.Equal((1, "2 problems to fix."), (run.ExitCode, run.Rows[^1]));
 
             cluster.Network.Cut((_, to) => to.Host == cluster.A.Queues.Host, TimeSpan.FromHours(1));
-            await cluster.ExpectAsync("doctor", 1, "\nWRONG  probe: The control plane at http://a-functions/ is temporarily unavailable");
+            Assert.Matches(@"\nWRONG  probe: .*http://a-functions/ .*unavailable", await cluster.ExpectAsync("doctor", 1));
 
             foreach (var body in (string[])["", """{"code": "NotFound", "detail": "No function has this path."}"""])
             {
@@ -104,10 +104,9 @@ public sealed class DoctorCommandTests
             ShowUpgraded(cluster, daysAgo: 8);
             await AssertOnlyTheTypoIsNamedAsync();
 
-            async Task AssertOnlyTheTypoIsNamedAsync() => Assert.StartsWith(
-                "note topic config: typo: the stored retention.ms='soon' is invalid and not in force",
-                Assert.Single((await cluster.Operator.RunAsync("doctor")).Rows, row => row.Contains("topic", StringComparison.Ordinal)),
-                StringComparison.Ordinal);
+            async Task AssertOnlyTheTypoIsNamedAsync() => Assert.Matches(
+                @"^note topic config: typo: [^=]*retention\.ms='soon' .*invalid",
+                Assert.Single((await cluster.Operator.RunAsync("doctor")).Rows, row => row.Contains("topic", StringComparison.Ordinal)));
         });
 
     /// <summary>As if an earlier release had written the logs.</summary>

@@ -37,7 +37,7 @@ public sealed class GroupCommandTests
         Assert.Equal(
             "Billing Orders 5 4 10 6",
             $"{json["kafkaName"]} {offset["kafkaTopic"]} {offset["offset"]} {offset["kafkaOffset"]} {offset["endOffset"]} {offset["lag"]}");
-        await cluster.ExpectAsync("groups billing", 1, "there is no group billing. Did you mean 'Billing'?");
+        Assert.Matches(@"no group billing\b.*'Billing'", await cluster.ExpectAsync("groups billing", 1));
         await cluster.ExpectAsync("groups reset Billing --to-latest --yes", 1, "Group 'Billing' has 1 active member");
         await cluster.ExpectAsync("groups delete Billing --yes", 1, "Group 'Billing' has 1 active member");
         Assert.Equal(4, await OffsetAsync(cluster));

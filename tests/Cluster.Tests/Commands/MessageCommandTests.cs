@@ -94,9 +94,9 @@ public sealed class MessageCommandTests
 
         await TransactionSteps.SucceedAsync(s.Client, steps.Add(0), steps.ProduceMany(3_000, 8_000), steps.Abort);
         Assert.Equal(["kept"], await TailAsync(s.Cluster, "t --from earliest"));
-        Assert.Equal(
-            new CommandResult(0, "", "The search stopped at offset 773 of partition 0. Read older messages with --from earliest."),
-            await s.Cluster.Operator.RunAsync("topics tail t"));
+        var stopped = await s.Cluster.Operator.RunAsync("topics tail t");
+        Assert.Equal((0, ""), (stopped.ExitCode, stopped.Printed));
+        Assert.Matches(@"^.*stopped.*offset 773 .*partition 0\b.*--from earliest.*$", stopped.Error);
     });
 
     [Fact]

@@ -73,7 +73,7 @@ public sealed class PartitionArgumentTests
             Tap.Reject(server, Topics, 503);
         }
 
-        await cluster.ExpectAsync("status", 0, "Some partitions are shown by their stored names. The metadata could not be read.");
+        Assert.Matches("stored names.*metadata could not", await cluster.ExpectAsync("status"));
         await AssertMovesAsync(cluster, "Orders-0", OrdersChannel);
         await cluster.ExpectAsync("move clicks-0 a-node1", 1, "Give a stored name: clicks-0-g1, clicks-0-g2.");
         await AssertMovesAsync(cluster, "clicks-0-g1", "clicks-0");

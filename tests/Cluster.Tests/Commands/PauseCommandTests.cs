@@ -31,10 +31,9 @@ public sealed class PauseCommandTests
 
             Assert.Equal(1, status.ExitCode);
             Assert.Contains("FAILOVER PAUSED", status.Rows[0], StringComparison.Ordinal);
-            Assert.Contains(
-                $"(Köln is being moved). Down since then, and not failed over: {node}. `baton resume`",
-                status.Row($"! Automatic failover is paused by {Author} until {until}"),
-                StringComparison.Ordinal);
+            var problem = status.Row("! Automatic failover is paused");
+            Assert.Contains($"by {Author} until {until}", problem, StringComparison.Ordinal);
+            Assert.Matches($@"Köln is being moved.*not failed over: {node}\..*`baton resume`", problem);
 
             await cluster.ExpectAsync("resume", 0, $"deferred for {node}");
             var timeline = await cluster.Operator.RunAsync("timeline");

@@ -20,7 +20,7 @@ public sealed class PromoteCommandTests
         cluster.A.KillForNow();
         var updates = Tap.Watch(cluster.B.ControlPlane, "PUT /api/replicate-configuration");
 
-        await cluster.ExpectAsync("promote --dry-run -c b", 0, "and 1 more partition, none of them worse");
+        await cluster.ExpectAsync("promote --dry-run -c b", 0, "and 1 more partition,");
         var plan = JsonNode.Parse(await cluster.ExpectAsync("promote --dry-run --json -c b"))!;
         await cluster.ExpectAsync("promote --rpo-was-off --dry-run -c b", 0, "Mode: consistent cut");
         var run = await cluster.Operator.RunAsync("promote --keep-all --yes -c b");

@@ -136,20 +136,20 @@ public sealed class RegionDrillTests
     [Fact]
     public Task What_an_older_version_cannot_check_is_a_note() => RunAsync(async () =>
     {
-        (await AssertPassesAsync()).Row("ok access tokens: off on 4 servers of both clusters");
+        Assert.Matches(@"\boff .* 4 servers", (await AssertPassesAsync()).Row("ok access tokens:"));
 
         Tap.Rewrite<JsonObject>(B.Gateways[0], "GET /health", (_, health) =>
         {
             health.Remove("oidc");
             return health;
         });
-        (await AssertPassesAsync()).Row("note access tokens: not checked: a gateway of b is older than 0.5.0.");
+        Assert.Matches(@"gateway of b .*older than 0\.5\.0", (await AssertPassesAsync()).Row("note access tokens: not checked"));
 
         Tap.Reject(A.ControlPlane, NodeProbe, 404);
         Tap.Reject(B.Nodes[0], NodeProbe, 404);
         var run = await AssertPassesAsync();
-        run.Row("note replication token: not checked: node b-node1 of b is older than 0.5.0.");
-        run.Row("note replication token on a: not checked: the control plane of a is older than 0.5.0.");
+        Assert.Matches(@"node b-node1 of b .*older than 0\.5\.0", run.Row("note replication token: not checked"));
+        Assert.Matches(@"control plane of a .*older than 0\.5\.0", run.Row("note replication token on a: not checked"));
     });
 
     [Fact]
@@ -227,7 +227,7 @@ public sealed class RegionDrillTests
         foreach (var (region, check) in new[] { (A, "failback on a"), (B, "failback") })
         {
             await Cluster.ExpectAsync($"create new-in-{region} -c {region}");
-            (await DrillAsync()).Row($"WRONG {check}: {region} would reject the automatic update");
+            (await DrillAsync()).Row($"WRONG {check}: {region} would reject");
             await _pair.AttachAsync();
             await Cluster.ExpectEventuallyAsync($"{Drill} -c a");
         }

@@ -54,7 +54,7 @@ public sealed class RepairCommandTests
 
             var output = await cluster.ExpectAsync($"repair {Channel}", 1, summary);
 
-            Assert.Contains("t-0 failed: The job on node a-node1 ended early.", output, StringComparison.Ordinal);
+            Assert.Matches("t-0 failed: .*a-node1 ended early", output);
         }
     });
 

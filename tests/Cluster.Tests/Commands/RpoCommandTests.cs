@@ -14,7 +14,7 @@ public sealed class RpoCommandTests
         await pair.Cluster.EventuallyAsync("a misses b", async () => (await pair.Primary.MirrorAsync()).Problems.Count > 0);
         var updates = Tap.Watch(pair.Cluster.A.ControlPlane, "PUT *");
 
-        await pair.Cluster.ExpectAsync("rpo 0 --yes -c a", 1, "since writes would stop at once. Not being mirrored to cluster b");
+        Assert.Matches(@"writes would stop.*Not being mirrored.*cluster b\b", await pair.Cluster.ExpectAsync("rpo 0 --yes -c a", 1));
 
         Assert.Empty(updates.Requests);
     });

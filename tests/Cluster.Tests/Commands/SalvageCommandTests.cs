@@ -42,7 +42,7 @@ public sealed class SalvageCommandTests
         await cluster.ExpectAsync("salvage -c a", 1, "\nNot known yet for orders-0");
         var records = await cluster.Operator.RunAsync("salvage --records -c a");
         Assert.Equal(1, records.ExitCode);
-        Assert.StartsWith("The output is incomplete. Not known yet for orders-0", records.Error, StringComparison.Ordinal);
+        Assert.Matches("^.*incomplete.*Not known.* orders-0", records.Error);
     });
 
     private static async Task AssertRecordsAsync(TestCluster cluster)

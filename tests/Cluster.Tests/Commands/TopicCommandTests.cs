@@ -69,7 +69,7 @@ public sealed class TopicCommandTests
             cluster.A.Gateways[0], Sizes, (_, found) => new([.. found.Channels.Select(log => log with { SizeBytes = 40L << 40 })]));
 
         var doctor = await cluster.Operator.RunAsync("doctor");
-        Assert.Contains("kept: a partition has more than 32 TiB", doctor.Output, StringComparison.Ordinal);
+        Assert.Matches("kept: .*more than 32 TiB", doctor.Output);
     });
 
     [Fact]

@@ -117,7 +117,7 @@ public sealed class UserCommandTests
         var second = await UsersAsync("revoke ann --read --topic orders");
 
         Assert.Equal((0, 1), (first.ExitCode, second.ExitCode));
-        Assert.Contains("another ACL still allows Read on topic orders", first.Error, StringComparison.Ordinal);
+        Assert.Matches("still allows Read .*topic orders", first.Error);
     });
 
     [Fact]

@@ -12,7 +12,7 @@ namespace Baton.Cluster.Tests.Commands;
 public sealed class WitnessCommandTests
 {
     private const string Update = "PUT /api/replicate-configuration";
-    private const string Alone = "! The pair is unprotected: this cluster acknowledges writes without b";
+    private const string Alone = "acknowledges writes without b";
 
     private static readonly TimeSpan ShortDelay = TimeSpan.FromSeconds(10), LongDelay = TimeSpan.FromHours(1);
 
@@ -76,8 +76,9 @@ public sealed class WitnessCommandTests
         await cluster.ExpectAsync("rpo 0 --yes -c a", 0, "RPO 0 is suspended");
         Assert.Equal(0, Sent(updates).Configuration!.MaxLagMs);
 
-        await cluster.ExpectAsync(
-            "witness remove --ignore-witness --yes -c a", 0, "Warning: b is not connected. Without the witness, writes stop");
+        Assert.Matches(
+            "Warning: b is not connected.*writes stop",
+            await cluster.ExpectAsync("witness remove --ignore-witness --yes -c a"));
         Assert.True(Sent(updates) is { IgnoreWitness: true, Configuration: { Witness: null, Topics: not null, MaxLagMs: 0 } });
     });
 

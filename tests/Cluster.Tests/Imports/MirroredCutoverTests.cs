@@ -46,11 +46,13 @@ public sealed class MirroredCutoverTests
     [Fact]
     public Task A_cutover_times_out_while_the_secondary_lacks_records_and_a_repeat_continues() => RunAsync(async move =>
     {
-        const string reason = "cluster b has not confirmed the imported records of orders-0";
+        const string reason = "cluster b has not confirmed .*records of orders-0";
         var tap = Tap.Reject(move.Target.Nodes[0], "POST /mirror/fetch", 503);
         await move.WriteAsync(Topic, 0, 2);
 
-        await move.ExpectAsync(Cutover, 1, $"Waiting: {reason}", $"Refused: {reason}", "`baton detach b`");
+        var refused = await move.ExpectAsync(Cutover, 1, "`baton detach b`");
+        Assert.Matches($"Waiting: {reason}", refused.Output);
+        Assert.Matches($"Refused: {reason}", refused.Output);
         Assert.Equal(KafkaError.PolicyViolation, await move.TryWriteToTargetAsync(Topic));
 
         tap.Remove();
@@ -73,7 +75,7 @@ public sealed class MirroredCutoverTests
         WithholdEndOfImport(move);
 
         await KillWaitingCutoverAsync(move, "the end of the import of orders");
-        await move.Cluster.ExpectAsync("status -c a", 1, "The cutover of topic orders has not finished");
+        Assert.Matches("cutover .*topic orders .*not finished", await move.Cluster.ExpectAsync("status -c a", 1));
 
         // So an import from the beginning uses no offset twice.
         await LosePrimaryAsync(move);

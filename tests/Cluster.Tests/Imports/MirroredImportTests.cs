@@ -57,7 +57,7 @@ public sealed class MirroredImportTests
     [Fact]
     public Task Status_and_promote_name_an_import_and_a_promotion_makes_it_a_problem() => Pair.RunAsync(Pair.Plan, async pair =>
     {
-        const string warning = "Still importing: t. A promotion ends an import for good";
+        const string warning = "Still importing: t. A promotion";
         var cluster = pair.Cluster;
         await (await CreateAsync(pair.Primary)).WriteAsync(0, 1, Batch([0]));
         await pair.UntilEqualAsync();

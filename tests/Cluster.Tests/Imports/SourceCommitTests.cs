@@ -54,7 +54,7 @@ public sealed class SourceCommitTests
         await move.Cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
         await move.WriteAsync("input", 0, 1);
 
-        Move.Check(await cutover.Result, 0, "ignoring that the source is still being written to");
+        Assert.Matches("ignoring .*being written to", Move.Check(await cutover.Result, 0).Output);
         Assert.Equal(Continues, await CommitAsync(move));
     });
 

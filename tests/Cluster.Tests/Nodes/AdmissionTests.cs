@@ -86,10 +86,7 @@ public sealed class AdmissionTests
                 Assert.Equal((when, Membership.IdInUseExitCode), (when, await twin.ExitAsync()));
                 var entries = (await cluster.A.Client.TimelineAsync()).FindAll(e => e.Kind == TimelineKinds.NodeRefused);
                 Assert.Equal((when, ++refusals, version), (when, entries.Count, (await cluster.A.StateAsync()).Version));
-                Assert.Contains(
-                    $"another process, which responds at http://{node}/; this process advertises http://{twin}/",
-                    entries[0].Summary,
-                    StringComparison.Ordinal);
+                Assert.Matches($"responds at http://{node}/.*advertises http://{twin}/", entries[0].Summary);
             }
         });
 

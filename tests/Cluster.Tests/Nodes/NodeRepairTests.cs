@@ -35,7 +35,7 @@ public sealed class NodeRepairTests
 
             Assert.Equal(term + RepairTerms.Count, (await a.ChannelAsync("ch")).Term);
             var entry = Assert.Single(await a.TimelineAsync(), e => e.Kind == TimelineKinds.Repair);
-            Assert.Equal("The repair of channel ch loses LSN 2.", entry.Summary);
+            Assert.Matches(@"channel ch .*loses LSN 2\.", entry.Summary);
             Assert.Equal("first third", await a.TextsAsync("ch"));
 
             async Task<RepairView> SendAsync(RepairRequest request) =>

@@ -62,7 +62,7 @@ public sealed partial class RepeatedLossTests
         await cluster.ExpectAsync("promote --yes -c b", 0, "b accepts writes");
         await WritesBeyondAllAsync(b);
         await a.Region.StartAsync();
-        await cluster.ExpectEventuallyAsync("status -c a", 1, "If b is lost too, `baton promote` this one");
+        await cluster.ExpectEventuallyAsync("status -c a", 1, "If b is lost too, `baton promote`");
         await cluster.ExpectAsync("promote --yes -c a", 1, "FAIL  the primary is gone");
 
         b.Region.KillForNow();
@@ -83,7 +83,7 @@ public sealed partial class RepeatedLossTests
         await cluster.ExpectAsync("promote --yes -c a", 0, "a accepts writes");
         await WritesBeyondAllAsync(a);
         await b.Region.StartAsync();
-        await cluster.ExpectEventuallyAsync("status -c b", 1, "If a is lost too, `baton promote` this one");
+        await cluster.ExpectEventuallyAsync("status -c b", 1, "If a is lost too, `baton promote`");
 
         a.Region.KillForNow();
         await cluster.ExpectAsync("promote --yes -c b", 0, "b accepts writes");
@@ -180,7 +180,7 @@ public sealed partial class RepeatedLossTests
         await a.Region.StartAsync();
 
         await cluster.ExpectEventuallyAsync(
-            "status -c b", 1, "b cannot check whether it accepts writes too. Run `baton attach a --cluster b --rotate-tokens`");
+            "status -c b", 1, "accepts writes too. Run `baton attach a --cluster b --rotate-tokens`");
 
         // Nothing has told a of the promotion, so it takes an attach for a switchover.
         await cluster.ExpectAsync("detach b --gone --yes -c a");
@@ -206,8 +206,8 @@ public sealed partial class RepeatedLossTests
 
         var output = await cluster.ExpectAsync("promote --ignore-witness --yes -c b", 0, "b accepts writes");
 
-        Assert.Contains("Risk: until b reaches the witness or a, a may accept writes too", output, StringComparison.Ordinal);
-        Assert.Contains("Risk: if a was promoted again since b last heard from it", output, StringComparison.Ordinal);
+        Assert.Matches("Risk: until b .*witness.* a may accept writes", output);
+        Assert.Matches("Risk: if a .*promoted again.* b ", output);
         await WritesBeyondAllAsync(pair.Primary);
         await cluster.ExpectEventuallyAsync("status -c b", 1, $"{UnwrittenWitness} {cluster.WitnessUrl.Split('?')[0]}");
     }

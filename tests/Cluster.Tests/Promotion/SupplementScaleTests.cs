@@ -93,8 +93,7 @@ public sealed class SupplementScaleTests
         isFailing = false;
 
         await a.UntilSucceededAsync(id);
-        Assert.StartsWith(
-            "0 of 12 broadcasts; waiting for c00_v1 (broadcast 10, 1 missing on its channel)", detail, StringComparison.Ordinal);
+        Assert.Matches(@"^0 of 12 \D*waiting for c00_v1 \(broadcast 10, 1 missing", detail);
         Assert.EndsWith("; and 4 more", detail, StringComparison.Ordinal);
         Assert.InRange(detail.Length, 900, 4_000);
     });

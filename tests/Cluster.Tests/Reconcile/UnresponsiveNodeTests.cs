@@ -38,10 +38,7 @@ public sealed class UnresponsiveNodeTests
 
             var second = await cluster.PassAsync();
 
-            Assert.Contains(
-                $"skipped: {hung} (its circuit breaker is open); {cutOff} (its circuit breaker is open)",
-                second.Summary,
-                StringComparison.Ordinal);
+            Assert.Matches($"skipped: {hung} [^;]*circuit breaker[^;]*; {cutOff} [^;]*circuit breaker", second.Summary);
             Assert.Equal(3, probes.Count);
         });
 

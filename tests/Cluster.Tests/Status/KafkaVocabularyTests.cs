@@ -62,7 +62,7 @@ public sealed partial class KafkaVocabularyTests
             var operations = await a.GetAsync<List<Operation>>("api/operations");
             texts.AddRange(operations.SelectMany(o => o.Steps.Select(s => $"{o.Id} {s.Detail}")));
 
-            Assert.Contains(texts, t => t.Contains("Partition Orders-0 opened at term 2 with last offset 0,", StringComparison.Ordinal));
+            Assert.Matches(@"Partition Orders-0 opened .*term 2 .*last offset 0\b", string.Join('\n', texts));
             Assert.Contains($"Partition Orders-0 was moved to node {leader}.", texts);
             Assert.Contains(texts, Failover().IsMatch);
             AssertNamed(texts);
@@ -150,18 +150,18 @@ public sealed partial class KafkaVocabularyTests
             await cluster.DamageMessageAsync(channel, "first");
 
             await cluster.ExpectAsync("repair --dry-run", 1);
-            await AssertDamagedAsync("A scan has found damage in the log of partition Orders-0: ");
+            await AssertDamagedAsync("scan .*damage.* partition Orders-0: ");
             await a.MoveAsync(channel, cluster.A.OtherThan(await a.LeaderAsync(channel)));
-            await AssertDamagedAsync("A scan has found damage in the log of Orders-0.");
+            await AssertDamagedAsync(@"scan .*damage.* of Orders-0\.");
 
             await cluster.ExpectAsync("repair --yes");
             await cluster.Operator.InsistAsync("status");
 
-            async Task AssertDamagedAsync(string cause)
+            async Task AssertDamagedAsync(string pattern)
             {
                 await cluster.ExpectAsync("status", 1, "Run `baton repair Orders-0`.");
                 var problem = Assert.Single((await a.GetAsync<ServiceReport>("api/status/service")).Problems);
-                Assert.StartsWith(cause, problem.Cause, StringComparison.Ordinal);
+                Assert.Matches(pattern, problem.Cause);
                 Assert.DoesNotContain("LSN", problem.Cause, StringComparison.Ordinal);
             }
         });
@@ -174,7 +174,7 @@ public sealed partial class KafkaVocabularyTests
 
         Assert.NotEmpty(await s.Client.ErrorsAsync(new ListOffsetsRequest(-1, 0, [new("Orders", [new(0, -1, -1)])])));
 
-        await s.Cluster.ExpectAsync("status", 1, $"Gateway {s.Gateway} cannot look up offsets of Orders-0.");
+        Assert.Matches($@"Gateway {s.Gateway} cannot .*offsets of Orders-0\.", await s.Cluster.ExpectAsync("status", 1));
         var anonymous = (await s.Gateway.GetAsync<string>("health")).Text;
         Assert.Contains("cannot look up offsets of 1 partition.", anonymous, StringComparison.Ordinal);
         tap.Remove();

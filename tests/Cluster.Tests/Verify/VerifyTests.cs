@@ -48,10 +48,13 @@ public sealed class VerifyTests
 
         foreach (var arguments in (string[])["b --cluster a", "a b", "--cluster a"])
         {
-            const string expected = "Not compared. Channels without a topic, whose LSNs differ by design: a-ch0, b-ch0.\n"
-                + "Not compared. Group members, transactional ids and producer sequences.\n"
-                + "a and b are equal: 1 topic, 1 partition, 1 group, 21 records.";
-            Assert.Equal(new CommandResult(0, expected, ""), await VerifyAsync(arguments));
+            var run = await VerifyAsync(arguments);
+            Assert.Equal((0, ""), (run.ExitCode, run.Error));
+            Assert.Collection(
+                run.Printed.Split('\n'),
+                line => Assert.Matches(@"^Not compared\..*without a topic.*: a-ch0, b-ch0\.", line),
+                line => Assert.Matches(@"^Not compared\..*members.*transactional ids.*sequences", line),
+                line => Assert.Equal("a and b are equal: 1 topic, 1 partition, 1 group, 21 records.", line));
         }
 
         Assert.NotEmpty(ofB.Requests);

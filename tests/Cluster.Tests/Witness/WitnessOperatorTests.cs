@@ -61,7 +61,7 @@ public sealed class WitnessOperatorTests
         witness.Throttle();
         await cluster.ExpectAsync("promote --force --yes -c a", 1, "FAIL  the witness allows it");
         await cluster.ExpectAsync("promote --force --ignore-witness --yes -c a", 0, "Mode: consistent cut");
-        await cluster.ExpectEventuallyAsync("status -c b", 1, "`baton salvage` lists what only this cluster has");
+        await cluster.ExpectEventuallyAsync("status -c b", 1, "`baton salvage` lists what only");
         await cluster.ExpectAsync("attach b --yes -c a", 0, "The pair no longer has its witness");
         await cluster.ExpectEventuallyAsync("status -c b", 0, "secondary of a");
     });

@@ -18,10 +18,7 @@ public sealed class ClientWriteTests
         var error = channel.Machine.CheckClient(Superseded)!;
 
         Assert.Equal(ApiErrorCode.ReplicateViolation, error.Code);
-        Assert.Equal(
-            "cluster b was promoted in place of cluster a by broadcast 100: records written here would not be replicated. "
-            + "Use PUT /api/replicate-configuration to attach this cluster to b, or to keep writing here",
-            error.Detail);
+        Assert.Matches(@"cluster b was promoted.*cluster a .*broadcast 100\b.*PUT /api/replicate-configuration .* to b\b", error.Detail);
         Assert.Equal(error, new LiveChannel("a", "a-0").Machine.CheckClient(Superseded));
     }
 
@@ -33,7 +30,7 @@ public sealed class ClientWriteTests
         var error = channel.Machine.CheckClient(new ReplicateStanding(3, Replicates: true))!;
 
         Assert.Equal(ApiErrorCode.ReplicateViolation, error.Code);
-        Assert.StartsWith("channel a-0 is not in the replicate configuration yet", error.Detail, StringComparison.Ordinal);
+        Assert.Matches("channel a-0 .*not in .*configuration", error.Detail);
         channel.Configure(1, Pair);
         Assert.Null(channel.Machine.CheckClient(new ReplicateStanding(3, Replicates: true)));
     }

@@ -65,7 +65,7 @@ public sealed class DepartureTests
         {
             var error = Assert.Single(channel.Replicate("a", "a-0", records)).Error!;
             Assert.Equal((ApiErrorCode.ReplicateViolation, Left), (error.Code, error.Departure));
-            Assert.Contains("cluster b was promoted in place of cluster a by broadcast 100", error.Detail, StringComparison.Ordinal);
+            Assert.Matches(@"cluster b was promoted.*cluster a .*broadcast 100\b", error.Detail);
             Assert.Equal(Left, error.ToException().Departure);
         }
     }

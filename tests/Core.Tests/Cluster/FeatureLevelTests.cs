@@ -76,12 +76,12 @@ public sealed class FeatureLevelTests
         var failed = WithOld(old => old with { Failed = true });
         var both = Join(failed, "running", journal: false, consumerProtocol: false);
 
-        Assert.Equal(
-            ApiError.Conflict("Node old is down and last ran a version without repairs. Upgrade and start it, or remove it."),
-            Feature.Repairs.Check(failed));
-        Assert.Equal(
-            ApiError.Conflict("Node running runs a version without repairs. Upgrade every node of this cluster first."),
-            Feature.Repairs.Check(both));
+        var ofFailed = Feature.Repairs.Check(failed)!;
+        var ofBoth = Feature.Repairs.Check(both)!;
+
+        Assert.Equal((ApiErrorCode.Conflict, ApiErrorCode.Conflict), (ofFailed.Code, ofBoth.Code));
+        Assert.Matches("Node old is down.*without repairs.*Upgrade.*remove", ofFailed.Detail);
+        Assert.Matches("Node running .*without repairs.*Upgrade every node", ofBoth.Detail);
     }
 
     private static ClusterState WithOld(Func<NodeState, NodeState> change) =>

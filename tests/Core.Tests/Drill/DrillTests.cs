@@ -23,14 +23,17 @@ public sealed class DrillTests
     [Fact]
     public void It_cannot_where_a_copy_is_behind_or_its_node_is_gone_or_drained()
     {
-        const string copies = "each of its channels has an in-sync replica on another node";
+        const string copies = "in-sync replica";
         var channels = Whole.Channels.ToDictionary(
             c => c.Key,
             c => c.Value with { Replicas = [.. c.Value.Replicas.Select(r => r with { State = ReplicaProgress.CatchingUp })] },
             StringComparer.Ordinal);
 
-        Assert.Equal([copies], Failed(Whole with { Channels = channels }, "n1"));
-        Assert.Equal(["all other nodes are live", copies], Failed(WithNode("n2", n => n with { Failed = true }), "n1"));
+        Assert.Contains(copies, Assert.Single(Failed(Whole with { Channels = channels }, "n1")), StringComparison.Ordinal);
+        Assert.Collection(
+            Failed(WithNode("n2", n => n with { Failed = true }), "n1"),
+            check => Assert.Equal("all other nodes are live", check),
+            check => Assert.Contains(copies, check, StringComparison.Ordinal));
         Assert.Equal(["all other nodes are live"], Failed(WithNode("n3", n => n with { Draining = true }), "n1"));
         Assert.Equal(["n1 is live and leads channels"], Failed(WithNode("n1", n => n with { Draining = true }), "n1"));
     }

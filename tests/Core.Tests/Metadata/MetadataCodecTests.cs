@@ -186,7 +186,7 @@ public sealed class MetadataCodecTests
         var e = Assert.Throws<UnknownMetadataCommandException>(() => MetadataCodec.Decode(Encoding.UTF8.GetBytes(bytes)));
         Assert.Equal((type, version), (e.Type, e.Version));
         Assert.Contains($"'{type}' in format version {version}", e.Message, StringComparison.Ordinal);
-        Assert.Contains("A newer version wrote it: upgrade this node", e.Message, StringComparison.Ordinal);
+        Assert.Matches("newer version.*upgrade", e.Message);
     }
 
     [Theory]

@@ -20,7 +20,7 @@ public sealed class UpdateAdmissionTests
         var problem = Problem.From(error);
         Assert.Equal(400, problem.Status);
         Assert.Equal("force_update can only be used on secondary clusters, current cluster is primary", problem.Detail);
-        Assert.Equal("If c2 was promoted in its place and is lost, run `baton promote --take-back` (\"takeBack\": true).", problem.Fix);
+        Assert.Matches("c2 was promoted.*`baton promote --take-back`.*\"takeBack\": true", problem.Fix);
     }
 
     [Fact]

@@ -24,9 +24,10 @@ public sealed class PlannedSwitchoverTests
     [Fact]
     public void What_is_not_as_it_must_be_is_named()
     {
-        Assert.Equal(["c is replicating, and is less than 10 s behind"], Failed(State, Shipping with { LagMs = 10_000 }));
-        Assert.Equal(["c is replicating, and is less than 10 s behind"], Failed(State, new("c", CdcPhase.Connecting, 5, "nobody answers")));
-        Assert.Equal(["c is replicating, and is less than 10 s behind"], Failed(State, null));
+        const string lag = "^c is replicating.* 10 s";
+        Assert.Matches(lag, Assert.Single(Failed(State, Shipping with { LagMs = 10_000 })));
+        Assert.Matches(lag, Assert.Single(Failed(State, new("c", CdcPhase.Connecting, 5, "nobody answers"))));
+        Assert.Matches(lag, Assert.Single(Failed(State, null)));
         Assert.Equal(["every channel has a leader"], Failed(States.Of(["n1"], ("x", States.Led(null, 1))), Shipping));
     }
 

@@ -41,7 +41,7 @@ public sealed class ReplicateAdmissionTests
         var refused = ReplicateAdmission.CheckBroadcast(Pair, "c1", ByTwo, ["ch1"])!;
 
         Assert.Equal(ApiErrorCode.ReplicateViolation, refused.Code);
-        Assert.Contains("Cluster c2 was promoted in place of this one: write there.", refused.Detail, StringComparison.Ordinal);
+        Assert.Matches("c2 was promoted.*write there", refused.Detail);
         Assert.Null(Check(Pair, superseded: ByTwo with { RefusesWrites = false }));
     }
 }

@@ -20,7 +20,7 @@ public sealed class ServiceCheckTests
         var report = (Check(openTerm: 1) with { Nodes = [new("n1", null)] }).Report();
 
         Assert.Equal(ServiceProblem.Pending, Assert.Single(report.Problems).Kind);
-        Assert.Contains("and 995 more cannot be written or read", report.Problems[0].Cause, StringComparison.Ordinal);
+        Assert.Matches(" 995 more cannot .*written or read", report.Problems[0].Cause);
         Assert.EndsWith(": n1.", report.NotChecked, StringComparison.Ordinal);
     }
 

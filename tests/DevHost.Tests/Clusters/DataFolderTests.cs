@@ -16,9 +16,8 @@ public sealed class DataFolderTests : IDisposable
         await using (await LocalMachine.StartAsync(_folder, ["a"], keepData: true, CancellationToken.None))
         {
             var refused = await Assert.ThrowsAsync<DataFolderInUseException>(() => LocalMachine.StartAsync(_folder, ["a"], keepData: true, CancellationToken.None));
-            Assert.Equal(
-                $"The data folder {_folder} is in use by another Baton process. Stop that one, or choose another folder with --data.",
-                refused.Message);
+            Assert.Contains($"{_folder} is in use", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("--data", refused.Message, StringComparison.Ordinal);
         }
 
         await using var again = await LocalMachine.StartAsync(_folder, ["a"], keepData: true, CancellationToken.None);

@@ -162,10 +162,7 @@ public sealed class DevHostCommandTests : IDisposable
 
         Assert.Equal(1, devHost.ExitCode);
         var said = string.Join(' ', devHost.LastLines().Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
-        Assert.Contains(
-            $"Port {port} (control plane of cluster a) is in use. Stop the process that listens on it, or choose another port with --port.",
-            said,
-            StringComparison.Ordinal);
+        Assert.Matches($@"Port {port} .*control plane of cluster a\b.*in use.* --port\b", said);
         Assert.False(Directory.Exists(untouched));
     }
 

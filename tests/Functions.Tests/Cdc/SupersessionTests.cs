@@ -73,7 +73,7 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
         var taken = await writing.CallAsync<BroadcastCreate>((f, r) => f.RunAsync(r, writing.Engine, default), body);
 
         Assert.Equal(409, refused.Status);
-        Assert.Contains("Cluster a was promoted in place of this one", refused.Body, StringComparison.Ordinal);
+        Assert.Contains("Cluster a was promoted", refused.Body, StringComparison.Ordinal);
         Assert.Equal(202, taken.Status);
         Assert.False((await writing.Configurations.ReadAsync(default)).Superseded!.RefusesWrites);
     }

@@ -171,16 +171,16 @@ public sealed class PrivateNetworkTests
 
     [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep)]
     public async Task A_public_second_cluster_for_a_private_one_is_refused() => await AssertRefusedAsync(
-        "is the network of a private cluster. Set it to true.", (await AzdEnvironment.Private.Value).SecondAsync());
+        "BATON_PEER_NETWORK_ID .*private cluster.* true", (await AzdEnvironment.Private.Value).SecondAsync());
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Making_a_provisioned_cluster_private_is_refused() => await AssertRefusedAsync(
-        "is true, but this cluster was provisioned as public.",
+        "is true.*provisioned as public",
         (await AzdEnvironment.Plain.Value).UpAgainAsync(("BATON_PRIVATE_NETWORK", "true")));
 
     [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep)]
     public async Task Making_a_provisioned_cluster_public_is_refused() => await AssertRefusedAsync(
-        "is false, but this cluster was provisioned as private.",
+        "is false.*provisioned as private",
         (await AzdEnvironment.Private.Value).UpAgainAsync(("BATON_PRIVATE_NETWORK", "false")));
 
     [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep)]
@@ -255,8 +255,8 @@ public sealed class PrivateNetworkTests
         Assert.Contains(links, link => Text(link, "name").Contains($"'{Id(cluster, Environments)}'", StringComparison.Ordinal));
     }
 
-    private static async Task AssertRefusedAsync(string message, Task provisioning) => Assert.Contains(
-        message, (await Assert.ThrowsAsync<InvalidOperationException>(() => provisioning)).Message, StringComparison.Ordinal);
+    private static async Task AssertRefusedAsync(string pattern, Task provisioning) =>
+        Assert.Matches(pattern, (await Assert.ThrowsAsync<InvalidOperationException>(() => provisioning)).Message);
 
     /// <summary>Target, sub-resource and DNS zone of each endpoint.</summary>
     private static IEnumerable<string> Connections(CompiledInfra infra) =>

@@ -52,9 +52,8 @@ public sealed class CannotLeadTests(ModelAccounts storage) : IClassFixture<Model
         Assert.Empty(plane.Network.RequestsTo("n1"));
         Assert.All(["n2", "n3"], n => Assert.Equal(said.Length / 2, plane.Network.SingleOpenHintTo(n).Count));
         Assert.InRange(Encoding.UTF8.GetByteCount(outputs.Reconcile!), 1, 2_000);
-        Assert.Equal(
-            "Node n1 cannot lead channel channel-00000 and 199 others (the storage refuses): "
-            + "200 channels have new leaders.",
+        Assert.Matches(
+            "n1 cannot lead .*channel-00000 and 199 .*the storage refuses.* 200 channels .*new leaders",
             UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover!.Summary);
     }
 

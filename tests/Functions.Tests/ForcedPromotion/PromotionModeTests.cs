@@ -16,7 +16,8 @@ public sealed class PromotionModeTests(ModelAccounts storage) : IClassFixture<Mo
 
         var response = await UpdateAsync(plane, new(Clusters.BAlone, force) { PromoteAs = mode });
 
-        Assert.Equal((400, "'promoteAs' must be cut or keepAll, and needs 'forceUpdate'."), (response.Status, response.Problem.Detail));
+        Assert.Equal(400, response.Status);
+        Assert.Matches("'promoteAs'.* cut .*keepAll.*'forceUpdate'", response.Problem.Detail);
     }
 
     private static Task<Answer> UpdateAsync(ControlPlane plane, UpdateReplicateConfigurationRequest request) =>

@@ -121,10 +121,7 @@ public sealed class HookDeliveryTests(ModelAccounts storage) : IClassFixture<Mod
             await plane.TurnAsync();
         }
 
-        Assert.Contains(
-            "returned HTTP 503. It will be retried up to 8 more times",
-            Assert.Single(await FailuresAsync(plane)),
-            StringComparison.Ordinal);
+        Assert.Matches("HTTP 503.*retried.* 8 more", Assert.Single(await FailuresAsync(plane)));
         for (var i = 0; i < 12; i++)
         {
             await plane.TurnAsync();

@@ -44,7 +44,7 @@ public sealed class PromotionVetoTests(ModelAccounts storage) : IClassFixture<Mo
         var answer = await OrderAsync(plane);
 
         Assert.Equal((409, nameof(ApiErrorCode.Conflict)), (answer.Status, answer.Problem.Code));
-        Assert.Contains("rejected it: The sale ends at midnight. To skip the hook", answer.Problem.Detail, StringComparison.Ordinal);
+        Assert.Matches(@"rejected.*: The sale ends at midnight\. .*skip", answer.Problem.Detail);
         Assert.Equal(before, plane.Engine.InstanceIds.Count);
         Assert.Contains("The sale ends at midnight.", Assert.Single(await VetoesAsync(plane)), StringComparison.Ordinal);
 

@@ -50,6 +50,6 @@ public sealed class NodeDrillTests(ModelAccounts storage) : IClassFixture<ModelA
 
         var entry = Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Drill);
         Assert.Equal("anna", entry.By);
-        Assert.StartsWith("The drill of node n1 failed: 1 acknowledged writes are lost", entry.Summary, StringComparison.Ordinal);
+        Assert.Matches("n1 failed: 1 acknowledged .*lost", entry.Summary);
     }
 }

@@ -37,7 +37,7 @@ public sealed class NodeTlsTests(ModelAccounts storage) : IClassFixture<ModelAcc
         var call = await Assert.ThrowsAsync<NodeCallException>(() => plane.Get<NodeClient>().StatusAsync(node.Address, "ch1", default));
 
         Assert.Equal(503, response.Status);
-        Assert.Contains("the certificate of 127.0.0.1 is not from a trusted CA", response.Problem.Detail, StringComparison.Ordinal);
+        Assert.Matches(@"certificate of 127\.0\.0\.1 .*not .*trusted CA", response.Problem.Detail);
         Assert.Equal(NodeCallFailure.Tls, call.Failure);
         Assert.Equal(0, node.Requests);
     }

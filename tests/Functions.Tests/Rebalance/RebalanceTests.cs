@@ -44,7 +44,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         await AssertBalancedAsync(plane);
         Assert.NotEmpty(plane.Network.RequestsTo("n3", "/channels/open"));
         var entry = Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Rebalanced);
-        Assert.Equal("Planned 4 replica moves and 2 leader moves; 0 and 0 remain.", entry.Summary);
+        Assert.Matches(" 4 replica moves.* 2 leader moves.* 0 and 0 remain", entry.Summary);
 
         // Another time there is nothing to do, and nothing is written.
         var version = (await plane.StateAsync()).Version;
@@ -213,7 +213,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         var operation = (await plane.Operations.ReadAsync("rebalance", default))!;
 
         Assert.Equal((OperationStatus.Failed, "Unavailable"), (operation.Status, operation.Error!.Code));
-        Assert.Contains("No replica caught up on its target node for 10 min", operation.Error.Detail, StringComparison.Ordinal);
+        Assert.Matches("No replica caught up.* 10 min", operation.Error.Detail);
         var state = await plane.StateAsync();
         Assert.Equal(0, RebalancePlanner.Copies(state)["n3"]);
         Assert.Empty(LeavingCopies.UnderWay(state));

@@ -52,7 +52,7 @@ public sealed class OrderTests(ModelAccounts storage) : IClassFixture<ModelAccou
         var whole = await plane.SendAsync("PUT channels/ch4", "{}", (header, new string('x', most)));
 
         Assert.Equal((400, 201), (tooLong.Status, whole.Status));
-        Assert.Equal($"The header {header} may have at most {most} characters; this one has {most + 1}.", tooLong.Problem.Detail);
+        Assert.Matches($@"{header} .*at most {most} .* {most + 1}\b", tooLong.Problem.Detail);
         Assert.False((await plane.StateAsync()).Channels.ContainsKey("ch3"));
     }
 

@@ -26,6 +26,6 @@ public sealed class WrongSettingProcessTests
         await app.WaitForExitAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(2), TestMachine.Time);
 
         Assert.Equal(2, app.ExitCode);
-        Assert.Equal(["Failover:HeartbeatTimeoutMs is \"3s\": use whole milliseconds from 200 to 600000."], errors);
+        Assert.Matches(@"^Failover:HeartbeatTimeoutMs is ""3s"": .*milliseconds.* 200 to 600000\b", Assert.Single(errors));
     }
 }

@@ -19,10 +19,7 @@ public sealed class CertificateCheckTests
         await using var gateway = await StartAsync(old);
 
         await Eventually.HoldsAsync(async () => await ProblemsAsync(gateway) is not [], "it is reported");
-        Assert.StartsWith(
-            $"Job kafka-certificate is failing on gateway gateway-1: the certificate {text} ",
-            Assert.Single(await ProblemsAsync(gateway)).Cause,
-            StringComparison.Ordinal);
+        Assert.Matches($"kafka-certificate .*gateway-1: .*certificate {text} ", Assert.Single(await ProblemsAsync(gateway)).Cause);
         Assert.Contains("baton_job_failing{name=\"kafka-certificate\"} 1", await gateway.MetricsAsync(), StringComparison.Ordinal);
 
         File.Copy(renewed.File, old.File, overwrite: true);

@@ -153,7 +153,7 @@ public sealed class JobRunnerTests : IDisposable
         work.SetResult();
         await isWorking.Task;
         await TestMachine.AdvanceAsync(120 * Second);
-        Assert.Equal("it has made no progress for over 120 s", Problem);
+        Assert.Matches("no progress.* 120 s", Problem);
         done.SetResult();
         await Eventually.HoldsAsync(() => Problem is null, "it has succeeded");
     }

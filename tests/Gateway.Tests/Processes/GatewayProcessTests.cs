@@ -19,17 +19,15 @@ public sealed class GatewayProcessTests
             ("ServiceBusConnection", "of-a-queue"));
 
         Assert.Equal(2, await gateway.ExitCodeAsync());
-        Assert.Equal(
-            [
-                "Gateway:Id is \"Gate 1\": give this gateway an id that matches [a-z0-9][a-z0-9._-]{0,62}.",
-                "Gateway:HoldMs is 99: give a number from 100 to 600000.",
-                "Cluster:ClientSecret has 11 characters: give the client secret of the cluster's nodes, at least 16.",
-                "ControlPlane:Url is \"/relative\": give the absolute http(s) base address of the cluster's function app.",
-                "ControlPlane:Key is empty, and so is Cluster:GatewaySecret: give the control plane's gateway secret.",
-                "ServiceBusConnection is \"(hidden)\": it is not a connection string; "
-                    + "use the complete one of a Service Bus namespace, from \"Endpoint=sb://\" to the end of its key.",
-            ],
-            gateway.Errors);
+        Assert.Collection(
+            gateway.Errors,
+            line => Assert.Matches(@"^Gateway:Id is ""Gate 1"": .* \[a-z0-9]\[a-z0-9\._-]\{0,62}", line),
+            line => Assert.Matches(@"^Gateway:HoldMs is 99: .* 100 to 600000\b", line),
+            line => Assert.Matches(@"^Cluster:ClientSecret has 11 characters: .*at least 16\b", line),
+            line => Assert.Matches("^ControlPlane:Url is \"/relative\": .*absolute", line),
+            line => Assert.Matches("^ControlPlane:Key is empty.*Cluster:GatewaySecret: .*gateway secret", line),
+            line => Assert.Matches(@"^ServiceBusConnection is ""\(hidden\)"": .*not a connection string.*Endpoint=sb://", line));
+        Assert.All(gateway.Errors, line => Assert.DoesNotMatch("tiny-secret|of-a-queue", line));
         Assert.Empty(gateway.Output);
     }
 

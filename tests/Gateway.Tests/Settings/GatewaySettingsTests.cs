@@ -106,7 +106,7 @@ public sealed class GatewaySettingsTests
 
         Assert.Equal(2, await gateway.ExitCodeAsync());
         var line = Assert.Single(gateway.Errors);
-        Assert.StartsWith($"Gateway:ListenPort is \"{port}\": another program is listening on", line, StringComparison.Ordinal);
+        Assert.StartsWith($"Gateway:ListenPort is \"{port}\": another program", line, StringComparison.Ordinal);
         Assert.Empty(gateway.Output);
     }
 

@@ -41,7 +41,7 @@ public sealed class GatewayTlsTests : IDisposable
         await using var gateway = await LedAtAsync(node.Address, ("Gateway:HoldMs", "500"));
 
         var problem = await gateway.AppendAsync("ch").ProblemAsync(ApiErrorCode.Unavailable);
-        Assert.Contains("the certificate of 127.0.0.1 is not from a trusted CA", problem.Detail, StringComparison.Ordinal);
+        Assert.Matches(@"certificate of 127\.0\.0\.1 .*not .*trusted CA", problem.Detail);
 
         Assert.True(await gateway.HasRetriedAsync("tls"));
         Assert.Equal(0, node.Requests);

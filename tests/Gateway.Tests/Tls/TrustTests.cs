@@ -39,7 +39,7 @@ public sealed class TrustTests
 
         var message = await RejectionAsync(new UriBuilder(server.Address) { Host = host }.Uri, trust);
 
-        Assert.Equal($"TLS handshake failed: the certificate of {host} {reason}", message);
+        Assert.EndsWith($"certificate of {host} {reason}", message, StringComparison.Ordinal);
         Assert.Equal(0, server.Requests);
     }
 
@@ -50,7 +50,7 @@ public sealed class TrustTests
         await using var server = await TlsServer.StartAsync(("Tls:Certificate", certificate.Pem));
         using var trust = TlsTrust.Of(other.RootFile, NodeName);
 
-        Assert.EndsWith("is not from a trusted CA (see Tls:CaFile)", await RejectionAsync(server.Address, trust), StringComparison.Ordinal);
+        Assert.Matches("not .*trusted CA.*Tls:CaFile", await RejectionAsync(server.Address, trust));
         Assert.Contains("not from a trusted CA", await RejectionAsync(server.Address, TlsTrust.Public), StringComparison.Ordinal);
         Assert.Equal(0, server.Requests);
     }

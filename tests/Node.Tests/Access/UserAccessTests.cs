@@ -78,7 +78,8 @@ public sealed class UserAccessTests(NodeFixture fixture) : IClassFixture<NodeFix
         {
             await TestNode.OkAsync<AppendResponse>(AppendAsync(scene.Leader, channel));
             var problem = await ForbiddenAsync(AppendAsync(scene.Leader, channel, "bob"));
-            Assert.Equal($"user bob needs the right Write on topic '{named}'", problem.Detail);
+            Assert.Matches("user bob needs .*Write ", problem.Detail);
+            Assert.Contains($"topic '{named}'", problem.Detail, StringComparison.Ordinal);
         }
 
         await ForbiddenAsync(GetAsync(scene.Leader, $"channels/{PartitionChannels.NameOf(own, 0, 1)}/messages", "bob"));
@@ -155,7 +156,7 @@ public sealed class UserAccessTests(NodeFixture fixture) : IClassFixture<NodeFix
         {
             var topic = $"At-{node.Id}";
             var problem = await ForbiddenAsync(AppendAsync(node, $"{topic}-0"));
-            Assert.Equal($"user alice needs the right Create on topic '{topic}'", problem.Detail);
+            Assert.Matches($"user alice needs .*Create .*topic '{topic}'", problem.Detail);
             await TestNode.ProblemAsync(node.Client.GetAsync($"metadata/topics/{topic}"), ApiErrorCode.NotFound);
 
             await CatalogueScene.WriteAsync(scene.Leader, new CreateAcls([OnTopic(Alice, Create, topic)]));

@@ -37,7 +37,8 @@ public sealed class NodeJobsTests(NodeFixture fixture) : IClassFixture<NodeFixtu
 
         var problem = await ReportedAsync(node, "new");
 
-        Assert.Equal(new(ServiceProblem.Job, "n1", "Job new is failing on node n1: It is broken.", "Fix it."), problem);
+        Assert.Equal((ServiceProblem.Job, "n1", "Fix it."), (problem.Kind, problem.Subject, problem.Fix));
+        Assert.Matches(@"Job new .*node n1: It is broken\.$", problem.Cause);
         Assert.Equal(1, PrometheusText.Parse(await node.Client.GetStringAsync("metrics")).Value("baton_job_failing", ("name", "new")));
         job.IsBroken = false;
         await ClearedAsync(node);

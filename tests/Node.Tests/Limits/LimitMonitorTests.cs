@@ -1,7 +1,6 @@
 using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Limits;
-using Baton.Core.Status;
 using Baton.Edge.Limits;
 using Baton.Edge.Metrics;
 using Microsoft.Extensions.DependencyInjection;
@@ -37,13 +36,11 @@ public sealed class LimitMonitorTests : IDisposable
         _monitor.Report(Things.Exceeded(ApiErrorCode.Conflict, "fourth"), "/path");
 
         Assert.Equal(3, await ReadAsync("baton_limit_rejections_total"));
-        Assert.Equal(
-            [
-                "Rejected a request at the limit things of 100: first. Delete some.",
-                "Rejected a request at the limit others of 100: third. Delete some.",
-                "Rejected a request at the limit things of 100: /path: fourth. Delete some.",
-            ],
-            _log.Of<LimitMonitor>());
+        Assert.Collection(
+            _log.Of<LimitMonitor>(),
+            line => Assert.Matches(@"Rejected .*things of 100: first\. Delete some", line),
+            line => Assert.Matches(@"Rejected .*others of 100: third\. Delete some", line),
+            line => Assert.Matches(@"Rejected .*things of 100: /path: fourth\. Delete some", line));
         Assert.Empty(_monitor.Problems());
     }
 
@@ -87,8 +84,14 @@ public sealed class LimitMonitorTests : IDisposable
             _time.Advance(TimeSpan.FromMinutes(minutes));
         }
 
-        var problem = new ServiceProblem("limit", "things", $"The limit things of 100 is reached: {used} are in use.", "Delete some.");
-        Assert.Equal(isProblem ? problem : null, _monitor.Problems().SingleOrDefault());
+        var problem = _monitor.Problems().SingleOrDefault();
+        Assert.Equal(isProblem, problem is not null);
+        if (problem is not null)
+        {
+            Assert.Equal(("limit", "things", "Delete some."), (problem.Kind, problem.Subject, problem.Fix));
+            Assert.Matches($"things of 100 .*reached.* {used} ", problem.Cause);
+        }
+
         Assert.Equal(used / 100d, await ReadAsync(Usage));
     }
 

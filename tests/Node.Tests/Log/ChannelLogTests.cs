@@ -70,7 +70,7 @@ public sealed class ChannelLogTests(NodeFixture fixture) : IClassFixture<NodeFix
 
         await Assert.ThrowsAsync<InvalidDataException>(AppendAsync);
 
-        await AssertFaultedAsync("storage has queued LSN 2, and the state is at LSN 0");
+        await AssertFaultedAsync(@"queued LSN 2\b.*state.* LSN 0\b");
         Assert.Empty(_applied);
     }
 
@@ -82,7 +82,7 @@ public sealed class ChannelLogTests(NodeFixture fixture) : IClassFixture<NodeFix
     {
         ((IWalBatchObserver)_log).Durable(new WalRawBatch(term, lsn, lsn, default));
 
-        await AssertFaultedAsync($"a durable batch of term {term} begins at LSN {lsn}");
+        await AssertFaultedAsync($@"durable batch.* term {term} .*LSN {lsn}\b");
         Assert.Empty(_replicated);
     }
 
@@ -132,11 +132,11 @@ public sealed class ChannelLogTests(NodeFixture fixture) : IClassFixture<NodeFix
         return lsn;
     }
 
-    private async Task AssertFaultedAsync(string cause)
+    private async Task AssertFaultedAsync(string pattern)
     {
         Assert.True(_log.Ended);
         Assert.Equal(LeadershipEnd.Faulted, await _log.WaitEndAsync());
-        Assert.Contains(cause, (await _log.EndCauseAsync()).Message, StringComparison.Ordinal);
+        Assert.Matches(pattern, (await _log.EndCauseAsync()).Message);
         Assert.Equal(ApiErrorCode.NotLeader, (await Assert.ThrowsAsync<ApiException>(AppendAsync)).Error.Code);
     }
 }

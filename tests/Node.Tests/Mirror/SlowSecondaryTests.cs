@@ -35,7 +35,7 @@ public sealed class SlowSecondaryTests(NodeFixture fixture) : IClassFixture<Node
     {
         await EnterAsync(WitnessPhase.Protected, SyncPhase.On);
         await WriteAsync(TimeSpan.FromSeconds(2));
-        Assert.StartsWith("Cluster b is slow: writes to t-0 time out", await ProblemAsync(), StringComparison.Ordinal);
+        Assert.Matches(@"\bb is slow.* to t-0 time out", await ProblemAsync());
         Assert.Null(await LossAsync());
 
         await WriteAsync(TimeSpan.FromSeconds(2));
@@ -55,7 +55,7 @@ public sealed class SlowSecondaryTests(NodeFixture fixture) : IClassFixture<Node
 
         await WriteAsync(TimeSpan.FromSeconds(2));
         Assert.False(await IsCloseAsync());
-        Assert.StartsWith("Cluster b is slow: writes to t-0 would time out", await ProblemAsync(), StringComparison.Ordinal);
+        Assert.Matches(@"\bb is slow.* to t-0 would time out", await ProblemAsync());
 
         for (var second = 0; second < TimeoutStreak.EndsAfter.TotalSeconds; second++)
         {

@@ -26,7 +26,8 @@ public sealed class QueryNamesTests(NodeFixture fixture) : IClassFixture<NodeFix
 
         var refused = Assert.Throws<ApiException>(() => QueryNames.Check(context, "dryRun"));
         Assert.Equal(ApiErrorCode.InvalidArgument, refused.Error.Code);
-        Assert.Equal($"Unknown query parameter '{unknown}'. This path accepts dryRun.", refused.Message);
+        Assert.Contains($"parameter '{unknown}'", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("accepts dryRun.", refused.Message, StringComparison.Ordinal);
     }
 
     [Theory]

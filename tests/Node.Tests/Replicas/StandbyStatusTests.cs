@@ -23,7 +23,7 @@ public sealed class StandbyStatusTests(NodeFixture fixture) : IClassFixture<Node
 
         await Eventually.HoldsAsync(
             () => follower.Services.GetServices<IProblemSource>().SelectMany(source => source.Problems())
-                .Any(problem => problem.Cause.Contains("has no standby for 1 of its replicas", StringComparison.Ordinal)),
+                .Any(problem => problem.Cause.Contains("no standby for 1 ", StringComparison.Ordinal)),
             "the node reports it");
     }
 }

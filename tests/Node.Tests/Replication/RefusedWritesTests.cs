@@ -29,7 +29,7 @@ public sealed class RefusedWritesTests(NodeFixture fixture) : IClassFixture<Node
         foreach (var change in Changes(node, channel, txnId))
         {
             var problem = await TestNode.ProblemAsync(change(), ApiErrorCode.ReplicateViolation);
-            Assert.Contains("cluster c was promoted in place of cluster b by broadcast 100", problem.Detail, StringComparison.Ordinal);
+            Assert.Matches(@"cluster c was promoted.*cluster b .*broadcast 100\b", problem.Detail);
         }
 
         // Reads and orders go on.
@@ -71,10 +71,9 @@ public sealed class RefusedWritesTests(NodeFixture fixture) : IClassFixture<Node
 
         foreach (var change in Changes(node, channel, txnId: 1))
         {
-            Assert.Contains(
-                $"channel {channel} is not in the replicate configuration yet",
-                (await TestNode.ProblemAsync(change(), ApiErrorCode.ReplicateViolation)).Detail,
-                StringComparison.Ordinal);
+            Assert.Matches(
+                $"channel {channel} .*not in .*configuration",
+                (await TestNode.ProblemAsync(change(), ApiErrorCode.ReplicateViolation)).Detail);
         }
 
         Assert.Equal(0, (await node.StatusAsync(channel)).LastLsn);

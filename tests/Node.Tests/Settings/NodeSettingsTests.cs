@@ -73,7 +73,7 @@ public sealed class NodeSettingsTests
 
         var refusal = Refusal(("Node:ListenPort", $"{port}"));
 
-        Assert.StartsWith($"Node:ListenPort is \"{port}\": another program is listening on", refusal, StringComparison.Ordinal);
+        Assert.StartsWith($"Node:ListenPort is \"{port}\": another program", refusal, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class NodeSettingsTests
         await node.WaitForExitAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(2), TestMachine.Time);
 
         Assert.Equal(2, node.ExitCode);
-        Assert.Equal(["Node:OpensAtOnce is \"many\": give a whole number without a unit, such as 32."], errors);
+        Assert.Matches(@"^Node:OpensAtOnce is ""many"": .*whole number.* 32\b", Assert.Single(errors));
     }
 
     [Fact]

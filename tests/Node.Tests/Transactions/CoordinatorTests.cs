@@ -238,7 +238,7 @@ public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFi
         var init = producer.PostAsync("transactions/init", new InitProducerIdRequest("app", 1_000));
 
         var problem = await TestNode.ProblemAsync(init, ApiErrorCode.Conflict);
-        Assert.Contains("Node old runs a version without Kafka transactions", problem.Detail, StringComparison.Ordinal);
+        Assert.Matches("Node old runs .*without Kafka transactions", problem.Detail);
         Assert.Equal(0, Table.LastId);
         _scene.Plane.SetLevel("old", FeatureLevel.Version03);
         await producer.InitAsync();

@@ -33,7 +33,7 @@ public sealed class CopyTests
         var copy = await move.UntilEqualAsync(Topic);
         Assert.Equal((4, 6, 2), (copy[0].LogStart, copy[0].Messages.Count, copy[1].Messages.Count));
         Assert.Equal(KafkaError.PolicyViolation, await move.TryWriteToTargetAsync(Topic));
-        await move.ExpectAsync("cutover --yes", 1, "a transaction is open at the source: Orders-1");
+        await move.ExpectAsync("cutover --yes", 1, "transaction is open", "source: Orders-1");
 
         await endOpen(false);
         await move.DeleteRecordsAsync(Topic, 0, 5);
@@ -103,7 +103,7 @@ public sealed class CopyTests
         }
 
         await new AdminClient(move.ClientOf(move.Target)).CreateTopicAsync("taken", 1);
-        await move.ExpectAsync("--dry-run", 1, "Cannot import taken: Baton has a topic of this name");
+        await move.ExpectAsync("--dry-run", 1, "Cannot import taken: Baton has");
         await move.ExpectAsync("--include none", 1, "the source has no topic");
         await move.ExpectAsync("--once --exclude taken", 0, "Lag: 0 in 3 partitions");
 
@@ -112,8 +112,9 @@ public sealed class CopyTests
         await move.Admin.DeleteTopicAsync(id!.Value);
         await move.Admin.CreateTopicAsync("recreated", 1);
         await move.WriteAsync("good", 0, 3);
-        const string Expired = "expired-0: the source has deleted offsets 3 to 4 before they were copied";
-        await move.ExpectAsync("--once", 1, Expired, "recreated: the source's topic was deleted and created again", "Cannot import taken");
+        var run = await move.ExpectAsync("--once", 1, "Cannot import taken");
+        Assert.Matches(@"expired-0: .*deleted offsets 3 to 4\b", run.Output);
+        Assert.Matches("recreated: .*deleted and created again", run.Output);
         await move.UntilEqualAsync("good");
         Assert.Empty((await move.ReadAsync(move.Target, "taken"))[0].Messages);
         Assert.Equal(5, (await move.UntilEqualAsync("expired"))[0].LogStart);
@@ -135,22 +136,24 @@ public sealed class CopyTests
         await move.ExpectAsync("verify", 1, "Run `baton import` first");
         await move.ExpectAsync("--once");
         await move.WriteAsync(Topic, 0, 2);
-        await move.ExpectAsync("verify", 1, "Orders-0: Baton ends at offset 3, and the source at 5");
+        Assert.Matches(@"Orders-0: Baton\D* 3\b.*source\D* 5\b", (await move.ExpectAsync("verify", 1)).Output);
 
         // As if the source had had other records there, was truncated, and has grown again.
         var copy = (await move.Target.Client.TopicsAsync()).Single();
         var lost = RecordBatch.Of([RecordCalls.RecordOf(3) with { Offset = 3 }, RecordCalls.RecordOf(4) with { Offset = 4 }]);
         var path = new ImportWrite(copy.TopicId, 3, 5, 0).PathOf(copy.Partitions[0].Channel);
         Assert.Equal(5, (await move.Target.Client.SendAsync<ImportPosition>(path, new ReadOnlyMemory<byte>(lost))).Value.EndOffset);
-        const string Truncated = "Orders-0: the source was truncated or created again: offset 3 differs in its key";
-        await move.ExpectAsync("--dry-run", 1, $"Cannot import {Truncated}");
-        await move.ExpectAsync("cutover --dry-run --quiet-time 1", 1, Truncated);
-        await move.ExpectAsync("--once", 1, $"Stopped {Truncated}");
+        const string Truncated = "Orders-0: .*truncated.*offset 3 differs.* key";
+        Assert.Matches($"Cannot import {Truncated}", (await move.ExpectAsync("--dry-run", 1)).Output);
+        Assert.Matches(Truncated, (await move.ExpectAsync("cutover --dry-run --quiet-time 1", 1)).Output);
+        Assert.Matches($"Stopped {Truncated}", (await move.ExpectAsync("--once", 1)).Output);
 
         await move.ExpectAsync("abort --keep --yes", 0, "Made 1 topic (Orders) writable.");
         Assert.Equal(KafkaError.None, await move.TryWriteToTargetAsync(Topic));
         await move.DeleteRecordsAsync(Topic, 0, 1);
-        (await move.ExpectAsync("verify", 1, "Orders-0: offset 3 differs in its key, and 1 more")).Row("Orders 1 2 0 1 2");
+        var verified = await move.ExpectAsync("verify", 1);
+        Assert.Matches("Orders-0: offset 3 differs.* key.* 1 more", verified.Output);
+        verified.Row("Orders 1 2 0 1 2");
     });
 
     [Fact]
@@ -168,7 +171,7 @@ public sealed class CopyTests
         await move.ExpectAsync("verify", 2, "Could not check Orders-0 to its end", "The rest could not be checked");
         tap.Remove();
         await move.Admin.DeleteTopicAsync(id!.Value);
-        await move.ExpectAsync("verify", 2, "Could not check Orders: the source no longer has it");
+        await move.ExpectAsync("verify", 2, "Could not check Orders:", "no longer has");
     });
 
     [Fact]

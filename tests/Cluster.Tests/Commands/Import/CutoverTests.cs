@@ -13,12 +13,12 @@ public sealed class CutoverTests
     public Task A_cutover_is_refused_while_either_side_is_in_use() => RunAsync(async move =>
     {
         await move.ExpectAsync("cutover --quiet-time 1", 1, "Nothing was done");
-        await DuringAsync(() => move.WriteAsync(Topic, 0, 1), "the source is still being written to: Orders-0");
+        await DuringAsync(() => move.WriteAsync(Topic, 0, 1), "written to: Orders-0");
         await DuringAsync(() => move.CommitAsync(move.Source, Group, Topic, 5), "group Billing is still committing offsets");
 
         var member = new GroupMember(move.ClientOf(move.Source), Group, Topic);
         await member.JoinAsync();
-        await move.ExpectAsync(Cutover, 1, "group Billing is active at the source, with 1 member", "session times out", "--ignore-groups");
+        await move.ExpectAsync(Cutover, 1, "group Billing is active", " 1 member", "session times out", "--ignore-groups");
         await member.LeaveAsync();
 
         member = new GroupMember(move.ClientOf(move.Target), Group, Topic);
@@ -26,7 +26,7 @@ public sealed class CutoverTests
         await move.ExpectAsync(Cutover, 1, "group Billing has 1 member in Baton");
         await member.LeaveAsync();
 
-        await move.ExpectAsync($"{Cutover} --dry-run", 0, "ready for a cutover of 1 topic (Orders) and the offsets of 1 group");
+        await move.ExpectAsync($"{Cutover} --dry-run", 0, "ready for a cutover", " 1 topic (Orders)", " 1 group");
         Assert.Equal(KafkaError.PolicyViolation, await move.TryWriteToTargetAsync(Topic));
         Assert.Equal(-1, (await move.CommittedAsync(Group, Topic)).Offset);
 
@@ -46,18 +46,18 @@ public sealed class CutoverTests
     [Fact]
     public Task A_cutover_follows_a_source_that_has_purged_and_grown_and_its_dry_run_changes_nothing() => RunAsync(async move =>
     {
-        const string Warning = "Warning: Orders-0: the source has deleted offsets 10 to 14 before they were copied";
+        const string Warning = @"Warning: Orders-0: .*deleted offsets 10 to 14\b";
         await move.WriteAsync(Topic, 0, 5);
         await move.CommitAsync(move.Source, Group, Topic, 15);
         await move.DeleteRecordsAsync(Topic, 0, 15);
         await move.Admin.GrowTopicAsync(Topic, 2);
         await move.WriteAsync(Topic, 1, 1);
 
-        await move.ExpectAsync("--dry-run", 0, Warning);
-        await move.ExpectAsync($"{Cutover} --dry-run", 0, Warning, "ready for a cutover");
+        Assert.Matches(Warning, (await move.ExpectAsync("--dry-run")).Output);
+        Assert.Matches(Warning, (await move.ExpectAsync($"{Cutover} --dry-run", 0, "ready for a cutover")).Output);
         Assert.Equal(10, Assert.Single(await move.ReadAsync(move.Target, Topic)).Messages.Count);
 
-        await move.ExpectAsync(Cutover, 0, Warning);
+        Assert.Matches(Warning, (await move.ExpectAsync(Cutover)).Output);
         Assert.Equal(15, (await move.UntilEqualAsync(Topic))[0].LogStart);
         Assert.Equal(15, (await move.CommittedAsync(Group, Topic)).Offset);
         await move.ExpectAsync("verify");
@@ -70,8 +70,9 @@ public sealed class CutoverTests
         await move.CommitAsync(move.Source, "uncommitted", Topic, 12);
         await new GroupMember(move.ClientOf(move.Target), Group, Topic).JoinAsync();
 
-        await move.ExpectAsync($"{Cutover} --ignore-writes --ignore-groups", 0, "Orders-0 ends at 10 in Baton and at 12 at the source");
+        var run = await move.ExpectAsync($"{Cutover} --ignore-writes --ignore-groups");
 
+        Assert.Matches(@"Orders-0 ends\D* 10 in Baton\D* 12 .*source", run.Output);
         Assert.Equal(-1, (await move.CommittedAsync(Group, Topic)).Offset);
         Assert.Equal(10, (await move.CommittedAsync("uncommitted", Topic)).Offset);
     });

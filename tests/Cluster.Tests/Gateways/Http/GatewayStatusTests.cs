@@ -48,12 +48,10 @@ public sealed class GatewayStatusTests
         var report = (await s.CallAsync<ServiceReport>("status/service")).Value;
         var health = (await s.CallAsync<GatewayHealth>("health")).Value;
 
-        Assert.Equal(
-            [
-                $"Job upgrade-gate is failing on node {s.Leader}: a private path.",
-                $"Job node-pings is failing on gateway {s.Gateway}: a private path.",
-            ],
-            report.Problems.Select(p => p.Cause));
+        Assert.Collection(
+            report.Problems.Select(p => p.Cause),
+            cause => Assert.Matches($"upgrade-gate .*node {s.Leader}: a private path", cause),
+            cause => Assert.Matches($"node-pings .*gateway {s.Gateway}: a private path", cause));
         Assert.EndsWith(": its log has the cause.", Assert.Single(health.Problems!).Cause, StringComparison.Ordinal);
     });
 

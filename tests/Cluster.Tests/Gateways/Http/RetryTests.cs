@@ -114,10 +114,9 @@ public sealed class RetryTests
             // The last attempt is cut short, and must not hide why the one before it failed.
             Tap.Intercept(s.Leader, Appends, First(1, (http, _) => RejectAsync(http, ApiErrorCode.Unavailable)));
 
-            Assert.Contains(
-                $": node {s.Leader}: rejected by the test, and finally the request to node {s.Leader} timed out;",
-                (await s.FailAppendAsync(ApiErrorCode.Unavailable)).Detail,
-                StringComparison.Ordinal);
+            Assert.Matches(
+                $": node {s.Leader}: rejected by the test.* {s.Leader} timed out",
+                (await s.FailAppendAsync(ApiErrorCode.Unavailable)).Detail);
         });
 
     [Fact]

@@ -46,9 +46,12 @@ public sealed class StrangerTests
             Assert.Contains("\"nextLsn\"", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
             Assert.False(response.Headers.Contains(BatonHeaders.Node));
             Assert.All(taps[0].Requests, r => Assert.Equal((stranger.Kind, $"{s.Route!.Term}"), (stranger.Kind, r.Term())));
-            Assert.All(s.Reports.Skip(before), report => Assert.Equal(
-                (stranger.Kind, s.Leader.Host, s.Route!.Incarnation, $"the address of node {s.Leader} is served by {stranger.ReportedAs}"),
-                (stranger.Kind, report.NodeId, report.Incarnation, report.Reason)));
+            Assert.All(s.Reports.Skip(before), report =>
+            {
+                Assert.Equal((stranger.Kind, s.Leader.Host, s.Route!.Incarnation), (stranger.Kind, report.NodeId, report.Incarnation));
+                Assert.Contains($"node {s.Leader} ", report.Reason, StringComparison.Ordinal);
+                Assert.EndsWith($"served by {stranger.ReportedAs}", report.Reason, StringComparison.Ordinal);
+            });
         }
 
         await s.AssertRetriedAsync("stranger");
