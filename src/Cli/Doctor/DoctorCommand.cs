@@ -148,10 +148,11 @@ internal static class DoctorCommand
             yield return new("mirroring", Verdict.Ok, MirrorTable.Summary(sight, sight.Mirror!, link));
         }
 
+        // A topic that is not safe is among the problems.
         if (sight is { Mirror: { SupersededBy: null } status, Configuration: var view })
         {
             var secondary = view.Role == ClusterRole.Primary && status.Links is [var first, ..] ? first.ClusterId : view.ClusterId;
-            foreach (var finding in SyncTopicsText.Findings(status, secondary))
+            foreach (var finding in SyncTopicsText.Findings(status, secondary).Where(f => f.Verdict != Verdict.Wrong))
             {
                 yield return finding;
             }

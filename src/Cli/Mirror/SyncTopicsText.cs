@@ -35,7 +35,8 @@ internal static class SyncTopicsText
         return Findings(mirror.SyncTopics).Concat(registry);
     }
 
-    private static IEnumerable<Finding> Findings(SyncTopicsStatus? status) => status switch
+    /// <summary>The chosen topics, by their protection.</summary>
+    public static IEnumerable<Finding> Findings(SyncTopicsStatus? status) => status switch
     {
         null => [],
         { Topics: [] } => [new(What, Verdict.Note, $"no topic matches {InWords.Few(status.Patterns)} yet.")],

@@ -1,3 +1,4 @@
+using Baton.Cli.Doctor;
 using Baton.Cli.Mirror;
 using Baton.Cli.Text;
 using Baton.Cli.Witness;
@@ -79,9 +80,10 @@ internal static class MirrorTable
 
     private static void PrintSyncTopics(IAnsiConsole console, MirrorStatus? mirror)
     {
-        foreach (var line in SyncTopicsText.Lines(mirror?.SyncTopics))
+        // The others are among the problems.
+        foreach (var finding in SyncTopicsText.Findings(mirror?.SyncTopics).Where(f => f.Verdict != Verdict.Wrong))
         {
-            console.MarkupLine(Printable.Cell(line));
+            console.MarkupLine(Printable.Cell(SyncTopicsText.Line(finding)));
         }
     }
 

@@ -1,3 +1,5 @@
+using Baton.Cli.Doctor;
+using Baton.Cli.Mirror;
 using Baton.Cli.Partitions;
 using Baton.Cli.Text;
 using Baton.Cli.Witness;
@@ -28,8 +30,14 @@ internal sealed record Problem(string What, string Fix)
         .. sight.Gateway?.Problems ?? [],
         .. OfMirroring(sight),
         .. OfReplication(sight),
+        .. OfSyncTopics(sight),
         .. OfWitness(sight),
     ];
+
+    private static IEnumerable<Problem> OfSyncTopics(ClusterSight sight) =>
+        SyncTopicsText.Findings(sight.Mirror is { SupersededBy: null } mirror ? mirror.SyncTopics : null)
+            .Where(f => f.Verdict == Verdict.Wrong)
+            .Select(f => new Problem($"{f.What}: {f.Detail}", f.Fix ?? ""));
 
     private static IEnumerable<Problem> OfWitness(ClusterSight sight) =>
         sight.Mirror?.Witness is { IsProtected: false } witness ? [new(WitnessText.Problem(witness), "")] : [];

@@ -4,6 +4,7 @@ using Baton.Cli.Operations;
 using Baton.Cli.Partitions;
 using Baton.Cli.Text;
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Spectre.Console;
 
@@ -92,6 +93,11 @@ internal static class StatusCommand
             Print(console, table, table == tables[^1] ? sight.Topology.Channels.Count - most : 0);
         }
 
+        if (sight.Topology.PChannels.Any(c => c.TopicId is null))
+        {
+            console.MarkupLine("[grey]Channels without a topic serve the HTTP /channels routes. Kafka clients do not see them.[/]");
+        }
+
         if (sight.Names.Failure is { } failure && sight.Topology.Channels.Any(c => PartitionNames.HasStoredName(sight.Names.Of(c.Name))))
         {
             console.MarkupLine($"[yellow]Some partitions are shown by their stored names.[/] {Printable.Cell(failure)}");
@@ -148,7 +154,9 @@ internal static class StatusCommand
         }
         else if (sight.Problems.Count == 0)
         {
-            console.MarkupLine("[green]All is well.[/]");
+            console.MarkupLine(sight.Mirror?.SyncTopics?.Topics.Any(t => t.Protection == TopicProtection.NoSecondary) == true
+                ? "[yellow]No problem found, but RPO 0 needs a secondary.[/]"
+                : "[green]All is well.[/]");
         }
     }
 

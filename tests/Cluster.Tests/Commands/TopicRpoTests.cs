@@ -19,6 +19,7 @@ public sealed class TopicRpoTests
 
         await cluster.ExpectAsync(Choose, 1, "has not caught up within 30 s");
         await cluster.ExpectAsync("promote --force --dry-run -c b", 0, "not safe yet: pay.");
+        await cluster.ExpectAsync("status -c a", 1, "! RPO 0 topics: not safe yet: pay.");
         await cluster.A.Nodes[0].RestartAsync();
         await a.AppendAsync("logs-0", "the next leader is up");
         await AssertWaitsAsync(cluster, cluster.ExpectAsync(Choose, 0, Safe), resume);
@@ -39,6 +40,7 @@ public sealed class TopicRpoTests
         await cluster.ExpectAsync("rpo 0 --topic other --topic l* --yes -c a", 1, "leave out logs");
         await cluster.ExpectAsync("rpo off --topic pay -c a", 1, "by the pattern 'pay*'");
         await cluster.ExpectAsync("attach b --exclude pay --yes -c a", 0, "not safe, because not mirrored: pay.");
+        await cluster.ExpectAsync("status -c a", 1, "! RPO 0 topics: not safe, because not mirrored: pay.");
         cluster.B.KillForNow();
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
         await cluster.ExpectAsync("rpo 0 --topic logs --yes -c a", 1, "writes would stop at once");

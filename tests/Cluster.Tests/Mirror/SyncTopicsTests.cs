@@ -41,6 +41,7 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
         await b.AppendAsync("pay-0", "alone");
         Assert.Equal(("kept alone", ""), (await b.TextsAsync("pay-0"), await b.TextsAsync("logs-0")));
         await cluster.ExpectAsync("rpo -c b", 0, "not safe without a secondary: pay.");
+        await cluster.ExpectAsync("status -c b", 0, "but RPO 0 needs a secondary.");
     });
 
     [Fact]
