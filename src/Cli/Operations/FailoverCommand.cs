@@ -3,6 +3,7 @@ using Baton.Cli.Clusters;
 using Baton.Cli.Partitions;
 using Baton.Cli.Text;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 
 namespace Baton.Cli.Operations;
 
@@ -56,9 +57,27 @@ internal static class FailoverCommand
                 asked.Say($"{names.Of(channel.Name)}  {channel.Leader ?? "no leader"}, term {Lines.Number(channel.Term)}");
             }
 
+            if (moved.Count > 0)
+            {
+                asked.Say($"Each of these logs is a channel: {Kinds(moved)}.");
+            }
+
             asked.Output.Line($"{Lines.Count(moved.Count, "channel")} of {led.Count} moved.");
         });
         return moved.Count == led.Count ? ExitCode.Clean : ExitCode.Wrong;
+    }
+
+    private static string Kinds(List<ChannelView> channels)
+    {
+        var partitions = channels.Count(c => c.TopicId is not null);
+        var others = channels.Count(c => c.TopicId is null && !MetadataChannel.Is(c.Name));
+        string?[] kinds =
+        [
+            partitions > 0 ? Lines.Count(partitions, "partition") : null,
+            others > 0 ? $"{Lines.Count(others, "log")} without a topic" : null,
+            channels.Exists(c => MetadataChannel.Is(c.Name)) ? "the metadata" : null,
+        ];
+        return string.Join(", ", kinds.OfType<string>());
     }
 
     // Directly, since the queue or its trigger may be the reason why the cluster has not done it by itself.

@@ -87,7 +87,7 @@ internal static class TopicChangeCommands
         await WriteAsync(asked, [create], [name], ct);
         await ConfigChanges.WarnAsync(name, TopicConfigRules.None, changes);
         asked.Say($"Created topic {name}.");
-        return await TopicsCommand.ShowAsync(asked, name, ct);
+        return await TopicsCommand.ShowAsync(asked, name, isNew: true, ct);
     }
 
     private static async Task<int> AlterAsync(Asked asked, CancellationToken ct)

@@ -31,13 +31,18 @@ internal static class TopicsCommand
         TailCommand.Create());
 
     /// <summary>Shows one topic.</summary>
-    public static async Task<int> ShowAsync(Asked asked, string name, CancellationToken cancellationToken)
+    public static async Task<int> ShowAsync(Asked asked, string name, bool isNew, CancellationToken cancellationToken)
     {
         var (topics, defaults) = await TopicListing.ReadAsync(asked.Cluster, name, cancellationToken);
         var logs = await Task.WhenAll(
             PartitionLogs.ReadAsync(asked.Cluster, topics, cancellationToken),
             PartitionLogs.ReadAsync(asked.Cluster, topics[0].Partitions, ChannelTime.Latest, cancellationToken));
         asked.Print(Json(topics[0], defaults, logs[0], logs[1]), () => Print(asked, topics[0], defaults, logs[0], logs[1]));
+        if (isNew && topics[0].Partitions.Any(p => p.Isr.Count < p.Replicas.Count))
+        {
+            asked.Say("A new topic's replicas take a few seconds to get in sync. You can write to it already.");
+        }
+
         return ExitCode.Clean;
     }
 
@@ -48,7 +53,7 @@ internal static class TopicsCommand
             return RestoreCommand.ListAsync(asked, name, cancellationToken);
         }
 
-        return name is null ? ListAsync(asked, cancellationToken) : ShowAsync(asked, name, cancellationToken);
+        return name is null ? ListAsync(asked, cancellationToken) : ShowAsync(asked, name, isNew: false, cancellationToken);
     }
 
     private static async Task<int> ListAsync(Asked asked, CancellationToken cancellationToken)

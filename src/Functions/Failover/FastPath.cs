@@ -125,6 +125,7 @@ internal sealed class FastPath(
         var what = evidence.Kind switch
         {
             FailureEvidenceKind.Leaving => "is leaving",
+            FailureEvidenceKind.Operator => "was failed over",
             FailureEvidenceKind.CannotLead when plan.Moves.Count > 1 => $"cannot lead channel {plan.Moves[0].Channel} and {plan.Moves.Count - 1} others",
             FailureEvidenceKind.CannotLead => $"cannot lead channel {plan.Moves[0].Channel}",
             _ => "is gone",

@@ -34,7 +34,7 @@ public sealed class OpenHintTests
         failed.KillForNow();
         await cluster.ExpectAsync($"failover {failed}");
 
-        await a.UntilTimelineSaysAsync($"Node {failed} is gone");
+        await a.UntilTimelineSaysAsync($"Node {failed} was failed over");
         var timeline = await cluster.A.ControlPlane.Service<TimelineStore>().ReadAsync(100, default);
         var open = timeline.Single(e => e.Kind == TimelineKinds.Failover).Steps!.Single(step => step.Name == "Open");
         var deadlineMs = (long)FailoverOptions.Default.OpenTimeout.TotalMilliseconds;

@@ -27,7 +27,7 @@ public sealed class OperatorCommandTests
         var leader = await a.LeaderAsync(Channel);
         await cluster.ExpectAsync("pause --for 1h --reason test");
 
-        await cluster.ExpectAsync($"failover {leader}");
+        await cluster.ExpectAsync($"failover {leader}", 0, "1 log without a topic");
         Assert.NotSame(leader, await a.LeaderAsync(Channel));
         await cluster.EventuallyAsync("the node is back", async () => (await a.TopologyAsync()).Nodes.All(n => !n.Failed));
         await cluster.ExpectAsync($"move {Channel} {leader} --reason Köln", 0, "\nDone in");
