@@ -1,5 +1,7 @@
 using Baton.DevHost.Commands;
+using Baton.Edge.Connections;
 
+LoopbackBypass.Install();
 if (args is [HostCommand.Name])
 {
     return await HostCommand.RunAsync();

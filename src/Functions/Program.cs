@@ -1,10 +1,12 @@
 using Azure.Messaging.ServiceBus;
+using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
 using Baton.Functions;
 using Baton.Functions.Hosting;
 using Baton.Storage;
 using Microsoft.Azure.Functions.Worker.Builder;
 
+LoopbackBypass.Install();
 try
 {
     if (await Startup.BuildAsync(Build) is not { } app)

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
 using Baton.Gateway;
 
@@ -8,6 +9,7 @@ if (args is ["--version"])
     return 0;
 }
 
+LoopbackBypass.Install();
 if (await Startup.BuildAsync(() => GatewayApplication.Build(args)) is not { } app)
 {
     return Startup.WrongSettings;

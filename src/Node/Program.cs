@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
 using Baton.Node;
 using Baton.Node.Leadership;
@@ -9,6 +10,7 @@ if (args is ["--version"])
     return 0;
 }
 
+LoopbackBypass.Install();
 if (await Startup.BuildAsync(() => NodeApplication.Build(args)) is not { } app)
 {
     return Startup.WrongSettings;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using Baton.DevHost.Processes;
+using Baton.DevHost.Surroundings;
 
 namespace Baton.DevHost.Azurite;
 
@@ -61,11 +62,12 @@ public sealed class AzuriteServer : IAsyncDisposable
             "azurite",
             "node",
             Arguments(folder, options),
-            Environment: new Dictionary<string, string>(StringComparer.Ordinal)
+            Environment: ServerEnvironment.Current.With(new Dictionary<string, string>(StringComparer.Ordinal)
             {
                 ["AZURITE_ACCOUNTS"] = string.Join(';', options.Accounts.Select(a => $"{a.Name}:{a.Key}")),
                 ["BATON_UNSAVED_FILE"] = options.UnsavedFile ?? "",
-            }));
+            }),
+            InheritsEnvironment: false));
         try
         {
             var endpoints = new List<Uri>();

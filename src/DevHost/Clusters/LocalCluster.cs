@@ -7,6 +7,7 @@ using Baton.DevHost.Commands;
 using Baton.DevHost.FunctionsHost;
 using Baton.DevHost.Processes;
 using Baton.DevHost.ServiceBus;
+using Baton.DevHost.Surroundings;
 
 namespace Baton.DevHost.Clusters;
 
@@ -146,11 +147,12 @@ public sealed class LocalCluster : IAsyncDisposable
             $"control plane of cluster {ClusterId}",
             BuiltApps.Dotnet,
             [BuiltApps.DevHost, HostCommand.Name],
-            Environment: new Dictionary<string, string>(StringComparer.Ordinal)
+            Environment: ServerEnvironment.Current.With(new Dictionary<string, string>(StringComparer.Ordinal)
             {
                 [HostCommand.OptionsVariable] = JsonSerializer.Serialize(host, BatonJson.Options),
-            },
-            OnLine: log.Write));
+            }),
+            OnLine: log.Write,
+            InheritsEnvironment: false));
         var line = await _host.WaitForLineAsync(l => l.StartsWith(HostCommand.ReadyMark, StringComparison.Ordinal), _options.StartTimeout, cancellationToken);
         ControlPlane = new Uri(line[HostCommand.ReadyMark.Length..].Trim());
     }
@@ -318,10 +320,10 @@ public sealed class LocalCluster : IAsyncDisposable
         }
     }
 
-    // Every process inherits the environment, and what the user has set there wins.
+    // What the user has set in the environment wins.
     private static void SetUnlessInherited(Dictionary<string, string> settings, string name, string? value)
     {
-        if (value is not null && string.IsNullOrEmpty(Environment.GetEnvironmentVariable(name)))
+        if (value is not null && ServerEnvironment.Current.Find(name) is null)
         {
             settings[name] = value;
         }
@@ -332,7 +334,9 @@ public sealed class LocalCluster : IAsyncDisposable
         var ready = $"Baton {kind} listening on ";
         var line = await process.WaitForLineAsync(
             l => l.Contains(ready, StringComparison.Ordinal), _options.StartTimeout, cancellationToken);
-        return new Uri(line[(line.IndexOf(ready, StringComparison.Ordinal) + ready.Length)..].Trim());
+
+        // In a JSON log, a quote ends the message.
+        return new Uri(line[(line.IndexOf(ready, StringComparison.Ordinal) + ready.Length)..].Split('"')[0].Trim());
     }
 
     private ChildProcessStart NodeStart(int index, string log)
@@ -371,8 +375,7 @@ public sealed class LocalCluster : IAsyncDisposable
             environment[key] = value;
         }
 
-        return new ChildProcessStart(
-            $"node {log}", BuiltApps.Dotnet, [_options.ProgramOf(BuiltApps.Node)], _options.WorkingDirectory, environment, Log(log).Write);
+        return ServerStart("node", log, BuiltApps.Node, environment);
     }
 
     private ChildProcessStart GatewayStart(string id, int port, int? kafkaPort)
@@ -399,13 +402,21 @@ public sealed class LocalCluster : IAsyncDisposable
             environment[key] = value;
         }
 
+        return ServerStart("gateway", id, BuiltApps.Gateway, environment);
+    }
+
+    // It runs in the user's folder, for relative paths in settings. The content root keeps it from reading that folder's files.
+    private ChildProcessStart ServerStart(string kind, string name, string built, Dictionary<string, string> settings)
+    {
+        var program = _options.ProgramOf(built);
+        settings["ASPNETCORE_CONTENTROOT"] = Path.GetDirectoryName(program)!;
         return new ChildProcessStart(
-            $"gateway {id}",
+            $"{kind} {name}",
             BuiltApps.Dotnet,
-            [_options.ProgramOf(BuiltApps.Gateway)],
-            _options.WorkingDirectory,
-            environment,
-            Log(id).Write);
+            [program],
+            Environment: ServerEnvironment.Current.With(settings, _options.FileSettings),
+            OnLine: Log(name).Write,
+            InheritsEnvironment: false);
     }
 
     private ChildProcess Started(int index) => _nodes[index] ?? throw new InvalidOperationException($"Node {NodeId(index)} was never started.");

@@ -90,8 +90,8 @@ public sealed record LocalClusterOptions
     /// <summary>Given a program's built assembly, the one to start. Called at every start, so a test can upgrade a cluster.</summary>
     public Func<string, string> ProgramOf { get; init; } = built => built;
 
-    /// <summary>Where the nodes and the gateway run, and look for <c>appsettings.json</c>; null = where this process runs.</summary>
-    public string? WorkingDirectory { get; init; }
+    /// <summary>Settings of the nodes and the gateway from the user's <c>appsettings.json</c>. Every other source wins.</summary>
+    public IReadOnlyDictionary<string, string>? FileSettings { get; init; }
 
     /// <summary>Its data ends with it, so its processes are killed instead of drained.</summary>
     public bool IsThrowaway { get; init; }

@@ -1,3 +1,5 @@
+using Baton.DevHost.Surroundings;
+
 namespace Baton.DevHost.Clusters;
 
 /// <summary>A temporary data folder. A process that is killed cannot delete its own, so each start deletes the abandoned ones.</summary>
@@ -17,7 +19,10 @@ internal sealed class ThrowawayFolder : IDisposable
             DeleteIfAbandoned(other);
         }
 
-        return new(new DataFolder(Directory.CreateTempSubdirectory(Prefix).FullName));
+        // Some build agents have their temporary folder inside the checkout.
+        var root = Directory.CreateTempSubdirectory(Prefix).FullName;
+        GitIgnore.IgnoreAll(root);
+        return new(new DataFolder(root));
     }
 
     public void Dispose()

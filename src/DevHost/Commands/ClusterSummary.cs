@@ -1,4 +1,6 @@
+using Baton.Core.Api;
 using Baton.DevHost.Clusters;
+using Baton.DevHost.Surroundings;
 using Spectre.Console;
 
 namespace Baton.DevHost.Commands;
@@ -15,7 +17,7 @@ internal static class ClusterSummary
         table.AddRow("gateway, for clients", $"{cluster.Gateway}");
 
         // The nodes and the gateway inherit this setting.
-        var takesSecret = !bool.TryParse(Environment.GetEnvironmentVariable("Cluster__AcceptClientSecret"), out var accepts) || accepts;
+        var takesSecret = !bool.TryParse(ServerEnvironment.Current.Find("Cluster__AcceptClientSecret"), out var accepts) || accepts;
         table.AddRow($"status page, takes {(takesSecret ? "the client secret" : "an access token")}", $"{cluster.Gateway}status");
         table.AddRow("control plane", $"{cluster.ControlPlane}api/");
         foreach (var node in topology.Nodes)
@@ -23,6 +25,7 @@ internal static class ClusterSummary
             table.AddRow($"node {node.NodeId}", $"{node.Endpoint}");
         }
 
+        table.AddRow("channels: logs without a topic", $"{InWords.Few(cluster.Channels)}, only for the HTTP /channels routes");
         table.AddRow("secrets", Markup.Escape(data.SecretsFile(cluster.ClusterId)));
         if (tls is not null)
         {
@@ -56,7 +59,8 @@ internal static class ClusterSummary
         const string body = """'{"messages": [{"value": "aGVsbG8="}]}'""";
         const string json = "-H \"Content-Type: application/json\"";
         var messages = $"{cluster.Gateway}topics/greetings/partitions/0/messages";
-        var options = (cluster.Tls is { } tls ? $"--cacert {Typed.Path(tls.CaFile)} " : "") + "-H \"Authorization: Bearer $CLIENT\"";
+        var trust = cluster.Tls is { } tls ? $"--cacert {Typed.Path(tls.CaFile)} " : "";
+        var options = $"{trust}-H \"Authorization: Bearer $CLIENT\" --noproxy {cluster.Gateway.Host}";
         if (OperatingSystem.IsWindows())
         {
             // The local CA has no revocation list. Windows PowerShell drops quotes inside an argument, so the body is piped.

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Baton.Core.Settings;
+using Baton.DevHost.Surroundings;
 
 namespace Baton.DevHost.Commands;
 
@@ -25,13 +26,13 @@ internal static class DataOption
         },
     };
 
-    /// <summary>Makes the folder, unless it is there, and returns its path.</summary>
+    /// <summary>Makes the folder, unless it is there, keeps Baton's files in it out of git, and returns its path.</summary>
     /// <exception cref="WrongOptionException">It cannot be made, or nothing can be written to it.</exception>
     public static string Prepare(DirectoryInfo folder)
     {
         try
         {
-            folder.Create();
+            GitIgnore.CreateFolder(folder.FullName);
             File.Create(Path.Combine(folder.FullName, $".written-{Environment.ProcessId}"), 1, FileOptions.DeleteOnClose).Dispose();
             return folder.FullName;
         }

@@ -30,10 +30,8 @@ internal static class ThrowawayCommand
             using var folder = ThrowawayFolder.Create();
             var root = folder.Data.Root;
             await using var machine = await LocalMachine.StartAsync(root, [clusterId], keepData: false, conditions.Storage, stop.Token);
-
-            // A test runs beside its application's appsettings.json, whose Kafka section is not meant for the gateway.
             var cluster = await machine.StartClusterAsync(
-                clusterId, o => conditions.Apply(machine, configure(o)) with { IsThrowaway = true, WorkingDirectory = root }, stop.Token);
+                clusterId, o => conditions.Apply(machine, configure(o)) with { IsThrowaway = true }, stop.Token);
             await WaitForMetadataAsync(cluster, stop.Token);
             Console.WriteLine(ReadyLine(cluster, folder.Data));
             return await ServeAsync(cluster, machine.Azurite.Process, stop.Token);

@@ -7,6 +7,7 @@ using Baton.Core.Settings;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
+using Baton.DevHost.Surroundings;
 using Spectre.Console;
 
 namespace Baton.DevHost.Commands;
@@ -104,6 +105,7 @@ internal static class UpCommand
         ports.RemoveAll(p => p.Number == 0);
         CheckDifferent(ports);
         WantedPort.EnsureFree(ports);
+        WarnOfIgnoredOidc();
         return isThrowaway
             ? ThrowawayCommand.RunAsync(id, o => Configure(o) with { KafkaPort = kafkaPort ?? 0 }, ConditionsOf(parsed), cancellationToken)
             : RunAsync(parsed.GetValue(Data)!, id, Configure, ports, kafkaPort, ConditionsOf(parsed), cancellationToken);
@@ -122,6 +124,14 @@ internal static class UpCommand
             Channels = ValueOf(Channels),
             ReplicationFactor = parsed.GetValue(Copies),
         };
+    }
+
+    private static void WarnOfIgnoredOidc()
+    {
+        if (ServerEnvironment.Current.OidcProblem() is { } problem)
+        {
+            Console.Error.WriteLine($"Ignoring the Oidc__ variables, so access tokens are off. If they are meant for Baton: {problem}");
+        }
     }
 
     private static Conditions ConditionsOf(ParseResult parsed)
@@ -181,11 +191,14 @@ internal static class UpCommand
                 Terminal.Console.MarkupLine($"[grey]Storage profile: {profile.Name}[/]");
             }
 
+            var fromFile = SettingsFile.Read(Environment.CurrentDirectory, Terminal.Warn);
             await using var machine = await LocalMachine.StartAsync(
                 data, [clusterId], keepData: true, conditions.Storage, cancellationToken);
             machine.PublishAddresses(clusterId, started: null);
             var cluster = await machine.StartClusterAsync(
-                clusterId, o => conditions.Apply(machine, configure(o)) with { KafkaPort = kafkaPort }, cancellationToken);
+                clusterId,
+                o => conditions.Apply(machine, configure(o)) with { KafkaPort = kafkaPort, FileSettings = fromFile },
+                cancellationToken);
             machine.PublishAddresses(clusterId, cluster);
             await ClusterSummary.PrintAsync(cluster, new DataFolder(data), cancellationToken);
             try

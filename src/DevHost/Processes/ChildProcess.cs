@@ -14,6 +14,7 @@ namespace Baton.DevHost.Processes;
 /// <param name="Environment">Set on top of the inherited environment.</param>
 /// <param name="OnLine">Gets each line of its output.</param>
 /// <param name="OnErrorLine">Gets each line of its error output; null sends those to <paramref name="OnLine"/> as well.</param>
+/// <param name="InheritsEnvironment">False gives it only <paramref name="Environment"/>.</param>
 public sealed record ChildProcessStart(
     string Name,
     string FileName,
@@ -21,7 +22,8 @@ public sealed record ChildProcessStart(
     string? WorkingDirectory = null,
     IReadOnlyDictionary<string, string>? Environment = null,
     Action<string>? OnLine = null,
-    Action<string>? OnErrorLine = null);
+    Action<string>? OnErrorLine = null,
+    bool InheritsEnvironment = true);
 
 /// <summary>
 /// A process that never outlives this one: its standard input is a pipe that ends when this process ends, and every program that DevHost starts
@@ -76,6 +78,11 @@ public sealed class ChildProcess : IAsyncDisposable
         foreach (var argument in start.Arguments)
         {
             info.ArgumentList.Add(argument);
+        }
+
+        if (!start.InheritsEnvironment)
+        {
+            info.Environment.Clear();
         }
 
         foreach (var (key, value) in start.Environment ?? new Dictionary<string, string>(StringComparer.Ordinal))

@@ -93,8 +93,9 @@ public sealed class OidcSettings
 }
 
 /// <summary>Names the setting, its value and the fix.</summary>
-internal sealed class OidcSettingsCheck : IValidateOptions<OidcSettings>
+public sealed class OidcSettingsCheck : IValidateOptions<OidcSettings>
 {
+    /// <inheritdoc/>
     public ValidateOptionsResult Validate(string? name, OidcSettings options)
     {
         var wrong = new SettingProblems();

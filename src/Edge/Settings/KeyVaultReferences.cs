@@ -14,12 +14,15 @@ public static class KeyVaultReferences
     /// <summary>Azure repeats each app setting under this prefix. Baton does not read these copies.</summary>
     private const string CopyPrefix = "APPSETTING_";
 
+    /// <summary>Whether a value is the text of a reference.</summary>
+    public static bool IsReference(string? value) => value?.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase) == true;
+
     /// <summary>Checks every setting, so that no new secret can be missed. Call it after the values are trimmed.</summary>
     /// <exception cref="OptionsValidationException">A value is an unresolved reference. It names each such setting.</exception>
     public static void RejectKeyVaultReferences(this IConfiguration configuration)
     {
         var problems = configuration.AsEnumerable()
-            .Where(s => s.Value?.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase) == true)
+            .Where(s => IsReference(s.Value))
             .Select(s => s.Key)
             .Where(name => !name.StartsWith(CopyPrefix, StringComparison.OrdinalIgnoreCase))
             .Order(StringComparer.Ordinal)

@@ -2,6 +2,7 @@ using Baton.DevHost.FunctionsHost.Http;
 using Baton.DevHost.FunctionsHost.Worker;
 using Microsoft.Azure.WebJobs;
 using Microsoft.Azure.WebJobs.Extensions.DurableTask;
+using Microsoft.Azure.WebJobs.Extensions.Timers;
 using Microsoft.Azure.WebJobs.Host.Config;
 using Microsoft.Extensions.Configuration.Memory;
 
@@ -54,6 +55,7 @@ internal static class JobServices
 #pragma warning restore CS0618
         var jobs = services.AddWebJobs(_ => { });
         jobs.AddTimers();
+        services.AddSingleton<ScheduleMonitor, MemoryScheduleMonitor>();
         jobs.AddDurableTask();
         services.AddAzureStorageScaleServices();
     }

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.FunctionsHost.Worker.Rpc;
 using Baton.DevHost.Processes;
+using Baton.DevHost.Surroundings;
 
 namespace Baton.DevHost.FunctionsHost.Worker;
 
@@ -112,9 +113,10 @@ internal sealed class WorkerProcess : IAsyncDisposable
                 "--functions-grpc-max-message-length", int.MaxValue.ToString(System.Globalization.CultureInfo.InvariantCulture),
             ],
             appRoot,
-            environment,
+            ServerEnvironment.Current.With(environment),
             OnLine: line => logger.LogInformation("{Line}", line),
-            OnErrorLine: line => logger.LogError("{Line}", line)));
+            OnErrorLine: line => logger.LogError("{Line}", line),
+            InheritsEnvironment: false));
     }
 
     private async Task PrepareAsync(string app, CancellationToken cancellationToken)
