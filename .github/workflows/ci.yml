@@ -21,8 +21,11 @@ jobs:
       fail-fast: false
       matrix:
         node: [20, 24] # the oldest that Baton accepts, and one that is still supported
+        parts: [lint quick, lives cluster, clients, upgrades tool, sweeps]
+        exclude:
+          - { node: 24, parts: lives cluster } # these start no Node.js
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
         with:
@@ -34,11 +37,11 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: ${{ matrix.node }}
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.parts }}
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:
-          name: gate-node-${{ matrix.node }}
+          name: gate-${{ matrix.parts }}-node-${{ matrix.node }}
           path: TestResults/**/*.trx
           retention-days: 14
 

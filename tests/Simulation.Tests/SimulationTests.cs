@@ -28,12 +28,12 @@ public sealed partial class SimulationTests(ITestOutputHelper output)
     [GeneratedRegex(@"^seed (?<seed>\d+) failed", RegexOptions.Multiline, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex FailedSeed { get; }
 
-    private static int SeedCount => Setting("BATON_SEEDS") ?? Sampled.Count(50, all: 20_000);
+    private static int SeedCount => Setting("BATON_SEEDS") ?? 20_000;
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task No_seed_breaks_an_invariant() => RunSeedsAsync(SeedCount);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task No_seed_with_a_witness_breaks_an_invariant_whichever_links_are_cut() => RunSeedsAsync(SeedCount, "witness");
 
     [Fact, Tier(Tier.Gate)]

@@ -6,6 +6,7 @@ using Baton.Core.Ids;
 using Microsoft.Extensions.Logging;
 
 [assembly: VirtualTime(HasOwnClocks = true)]
+[assembly: Tier(Tier.Gate)]
 
 namespace Baton.Cluster.Tests.Clusters;
 

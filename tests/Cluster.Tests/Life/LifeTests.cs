@@ -15,7 +15,7 @@ public sealed class LifeTests
 
     public static TheoryData<int> NightlyLives { get; } = [.. Enumerable.Range(0, LivesPerNight)];
 
-    [Fact]
+    [Fact, Tier(Tier.Quick)]
     public Task A_life_keeps_every_promise_until_its_first_audit()
     {
         var life = FixedLives.All[0];

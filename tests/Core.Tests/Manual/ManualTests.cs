@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace Baton.Core.Tests.Manual;
 
 /// <summary>Every reference to the manual resolves.</summary>
+[Tier(Tier.Lint)]
 public sealed partial class ManualTests
 {
     private static readonly string Docs = Path.Combine(DocsPage.Root, "docs");

@@ -6,12 +6,8 @@ namespace Baton.Core.Tests.PairExploration;
 /// <summary><c>docs/design/pair.md</c> says what is explored, and what is not.</summary>
 public sealed class PairExplorationTests(ITestOutputHelper output)
 {
-    [Theory]
-    [InlineData(Attached, 2)]
-    [InlineData(Protected, 1)]
-    public void Every_order_of_a_few_events_keeps_every_property(string start, int depth) => Explore(start, depth);
-
     [Theory, Tier(Tier.Gate)]
+    [InlineData(Protected, 1)]
     [InlineData(Attached, 3)]
     [InlineData(Switched, 3)]
     [InlineData(Reattached, 3)]

@@ -4,6 +4,7 @@ using Baton.Core.Recovery;
 namespace Baton.Core.Tests.Recovery;
 
 /// <summary>The page that operators read names what the code writes.</summary>
+[Tier(Tier.Lint)]
 public sealed class RecoveryPageTests
 {
     public static TheoryData<string> Names =>

@@ -7,6 +7,7 @@ using Baton.DevHost.Azurite;
 
 namespace Baton.DevHost.Tests.Azurite;
 
+[Tier(Tier.Gate)]
 public sealed class AzuriteServerTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
 {
     [Fact]

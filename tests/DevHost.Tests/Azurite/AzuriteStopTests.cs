@@ -12,6 +12,7 @@ using Baton.DevHost.Tests.EndToEnd;
 namespace Baton.DevHost.Tests.Azurite;
 
 /// <summary>Azurite keeps every write that it acknowledged, however it is stopped short of SIGKILL.</summary>
+[Tier(Tier.Gate)]
 public sealed class AzuriteStopTests : IDisposable
 {
     private const string Account = "kept";

@@ -10,6 +10,7 @@ using Baton.Storage;
 namespace Baton.DevHost.Tests.Chaos;
 
 /// <summary>The storage proxy is the storage, signatures and all, but while it is told to fail.</summary>
+[Tier(Tier.Gate)]
 public sealed class FlakyStorageTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
 {
     private static readonly TimeSpan Long = TimeSpan.FromHours(1);

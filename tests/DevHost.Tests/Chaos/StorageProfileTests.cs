@@ -10,6 +10,7 @@ using Baton.DevHost.Clusters;
 
 namespace Baton.DevHost.Tests.Chaos;
 
+[Tier(Tier.Gate)]
 public sealed class StorageProfileTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>, IAsyncLifetime
 {
     private const int MiB = 1024 * 1024;

@@ -5,7 +5,7 @@ public sealed partial class FailoverTests
 {
     private const int IdInUse = 5;
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_second_process_with_a_leaders_id_ends_with_its_exit_code_and_the_leader_leads_on() =>
         fixture.UnderLoadAsync(output, async _ =>
         {

@@ -67,7 +67,7 @@ public sealed partial class FailoverTests(FailoverCluster fixture, ITestOutputHe
         await fixture.MovedAwayAsync(leader);
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task TRAP10_A_failover_whose_control_plane_is_killed_in_the_middle_of_it_is_finished_by_the_next_one() =>
         fixture.UnderLoadAsync(output, async _ =>
         {
@@ -81,7 +81,7 @@ public sealed partial class FailoverTests(FailoverCluster fixture, ITestOutputHe
             await fixture.MovedAwayAsync(leader);
         });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task TRAP13_Everything_started_at_once_after_everything_was_killed_has_one_leader_for_each_channel_and_all_that_was_acknowledged()
     {
         await fixture.WholeAsync();

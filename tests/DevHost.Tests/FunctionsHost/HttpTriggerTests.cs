@@ -5,6 +5,7 @@ using Baton.Core.Api;
 
 namespace Baton.DevHost.Tests.FunctionsHost;
 
+[Tier(Tier.Gate)]
 public sealed class HttpTriggerTests(RunningHost running) : IClassFixture<RunningHost>
 {
     [Fact]

@@ -2,6 +2,7 @@ using Baton.DevHost.FunctionsHost;
 
 namespace Baton.DevHost.Tests.FunctionsHost;
 
+[Tier(Tier.Gate)]
 public sealed class OrchestrationTests(RunningHost running) : IClassFixture<RunningHost>
 {
     [Theory]

@@ -2,6 +2,7 @@ using System.Net;
 
 namespace Baton.DevHost.Tests.FunctionsHost;
 
+[Tier(Tier.Gate)]
 public sealed class QueueTriggerTests(RunningHost running) : IClassFixture<RunningHost>
 {
     [Fact]

@@ -11,6 +11,7 @@ using Host = Baton.DevHost.FunctionsHost.FunctionsHost;
 namespace Baton.DevHost.Tests.FunctionsHost;
 
 /// <summary>The control plane's retention against the real Durable extension and its task hub.</summary>
+[Tier(Tier.Gate)]
 public sealed class RetentionTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
 {
     private const string Instance = "rebalance-1";

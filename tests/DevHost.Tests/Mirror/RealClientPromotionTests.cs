@@ -9,6 +9,7 @@ namespace Baton.DevHost.Tests.Mirror;
 
 /// <summary>A pair of real processes on Azurite with Confluent.Kafka, from the first write to the promotion.</summary>
 [Collection(nameof(RunsAlone))]
+[Tier(Tier.Gate)]
 public sealed class RealClientPromotionTests(MirroredPair pair) : IClassFixture<MirroredPair>
 {
     private const string Topic = "orders";

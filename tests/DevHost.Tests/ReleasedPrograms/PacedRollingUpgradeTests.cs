@@ -14,7 +14,7 @@ public sealed class PacedRollingUpgradeTestsFrom030() : PacedRollingUpgradeTests
 [Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
 public sealed class PacedRollingUpgradeTestsFrom040() : PacedRollingUpgradeTests("799176bb", "0.4.0", hasConsumerProtocol: true);
 
-[Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
+[Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
 public sealed class PacedRollingUpgradeTestsFrom050() : BudgetedRollingUpgradeTests("28618c5a", "0.5.0");
 
 [Collection(nameof(RunsAlone)), Tier(Tier.Gate)]

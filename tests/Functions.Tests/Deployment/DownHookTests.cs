@@ -2,6 +2,7 @@ namespace Baton.Functions.Tests.Deployment;
 
 /// <summary><c>deploy/hooks/down.sh</c>, around an <c>azd down</c> that deletes every output from the environment.</summary>
 [RealTime("child processes")]
+[Tier(Tier.Gate)]
 public sealed class DownHookTests : IAsyncLifetime
 {
     private static readonly Dictionary<string, string> Settings = new(StringComparer.Ordinal)

@@ -4,6 +4,7 @@ namespace Baton.Functions.Tests.Deployment;
 
 /// <summary>The scripts of <c>deploy/hooks</c>, against scripted responses of Azure and of a broken cluster.</summary>
 [RealTime("child processes")]
+[Tier(Tier.Gate)]
 public sealed class HookTests : IAsyncLifetime
 {
     private const string ListKeys = "POST /arm/app/host/default/listkeys";

@@ -203,7 +203,7 @@ public sealed class PrivateNetworkTests
         Assert.Equal("Allow", Text(account["properties"]!["networkAcls"]!, "defaultAction"));
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
+    [Fact, Tier(Tier.Lint), Needs(Tool.Bicep)]
     public async Task The_manual_prices_what_is_deployed()
     {
         var infra = (await AzdEnvironment.Private.Value).Main;

@@ -5,6 +5,7 @@ namespace Baton.Functions.Tests.Deployment;
 
 /// <summary><c>deploy/hooks/secrets.sh</c> never gives a cluster that exists a new secret or CA, nor an outdated one.</summary>
 [RealTime("child processes")]
+[Tier(Tier.Gate)]
 public sealed class SecretHookTests : IAsyncLifetime
 {
     private const string Client = "BATON_CURRENT_CLIENT_SECRET";
@@ -30,7 +31,7 @@ public sealed class SecretHookTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _host.DisposeAsync();
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_new_cluster_gets_four_secrets_which_a_retry_keeps_although_the_vault_is_still_closed()
     {
         await PassesAsync();
@@ -43,7 +44,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(generated, Secrets, StringComparer.Ordinal);
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_first_provisioning_that_failed_elsewhere_keeps_the_secrets_that_it_wrote()
     {
         HasVault();
@@ -95,7 +96,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         await StopsAsync("azd env set AZURE_SUBSCRIPTION_ID");
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_cluster_on_the_second_page_of_the_resources_is_found()
     {
         HasCluster();
@@ -109,7 +110,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(Old, _host.Variables[Client]);
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_secret_that_cannot_be_read_or_is_gone_is_not_generated()
     {
         HasCluster();
@@ -123,7 +124,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         await StopsAsync("Recover");
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [Fact, Needs(Tool.Shell)]
     public async Task An_upgrade_from_before_the_gateways_secret_generates_that_one()
     {
         HasCluster();
@@ -152,7 +153,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(Kinds.Select(Stored), Secrets, StringComparer.Ordinal);
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [Fact, Needs(Tool.Shell)]
     public async Task The_configuration_still_shares_and_rotates_a_secret_but_never_overrides_the_vault_otherwise()
     {
         await _host.ConfigureAsync(new() { ["clientSecret"] = New });
@@ -169,7 +170,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(New, _host.Variables[Client]);
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [Fact, Needs(Tool.Shell)]
     public async Task Each_step_of_a_rotation_passes()
     {
         HasCluster();
@@ -184,7 +185,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         }
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_copy_from_before_a_rotation_neither_ends_nor_reverts_it()
     {
         HasCluster();
@@ -199,7 +200,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(New, _host.Variables[Client]);
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_secret_that_the_template_cannot_take_is_refused()
     {
         foreach (var value in new[] { "short-value", "a \"quoted\" secret-value" })
@@ -209,7 +210,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         }
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_clusters_CA_is_replaced_only_while_it_stays_trusted()
     {
         var (old, next) = (await NewCaAsync(), await NewCaAsync());
@@ -225,7 +226,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         await PassesAsync();
     }
 
-    [Theory, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [Theory, Needs(Tool.Shell)]
     [InlineData(Old, New, New, "")]
     [InlineData(New, Old, New, "")]
     [InlineData(Old, "", Old, New)]
@@ -244,7 +245,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal((current, alternate), (_host.Variables[Client], _host.Variables[Alternate]));
     }
 
-    [Theory, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [Theory, Needs(Tool.Shell)]
     [InlineData(-5, 1)]
     [InlineData(-5, 9)]
     [InlineData(-1, 1)]
@@ -263,7 +264,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(own.Pem, _host.Variables[Kafka]);
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_renewed_Kafka_certificate_is_provisioned_once_and_then_yields_to_the_vault()
     {
         using var stored = new NewCertificate("kafka", fromDay: -3);
@@ -279,7 +280,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal("", _host.Variables[Kafka]);
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_Kafka_certificate_is_not_provisioned_unchecked_from_outside_a_private_network()
     {
         HasCluster();
@@ -290,7 +291,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         await StopsAsync($"{Kafka} may be outdated");
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [Fact, Needs(Tool.Shell)]
     public async Task The_nodes_keep_a_certificate_that_another_machine_has_renewed()
     {
         using var own = new NewCertificate("node");

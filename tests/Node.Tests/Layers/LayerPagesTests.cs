@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Baton.Node.Tests.Layers;
 
+[Tier(Tier.Lint)]
 public sealed partial class LayerPagesTests
 {
     [Fact]

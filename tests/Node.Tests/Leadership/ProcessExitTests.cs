@@ -6,6 +6,7 @@ namespace Baton.Node.Tests.Leadership;
 
 /// <summary>What only a real process shows of how a node ends: signals, its exit code and its last lines.</summary>
 [RealTime("The node is a child process")]
+[Tier(Tier.Gate)]
 public sealed class ProcessExitTests(AzureNodeFixture fixture) : IClassFixture<AzureNodeFixture>
 {
     private static readonly (string, string) ForEver = ("Node:DrainTimeoutMs", "600000");

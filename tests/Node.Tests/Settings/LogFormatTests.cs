@@ -8,6 +8,7 @@ namespace Baton.Node.Tests.Settings;
 
 /// <summary>What a node prints.</summary>
 [RealTime("The node is a child process")]
+[Tier(Tier.Gate)]
 public sealed class LogFormatTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     [Fact]

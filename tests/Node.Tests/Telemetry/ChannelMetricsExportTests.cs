@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Telemetry;
 
+[Tier(Tier.Gate)]
 public sealed class ChannelMetricsExportTests(AzureNodeFixture fixture) : IClassFixture<AzureNodeFixture>
 {
     [Theory]

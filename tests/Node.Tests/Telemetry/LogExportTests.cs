@@ -3,6 +3,7 @@ using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Telemetry;
 
+[Tier(Tier.Gate)]
 public sealed class LogExportTests(AzureNodeFixture fixture) : IClassFixture<AzureNodeFixture>
 {
     [Theory]

@@ -5,6 +5,7 @@ namespace Baton.Storage.Tests.Wal;
 
 /// <summary>Writers in processes of their own, killed by SIGKILL. The bench command <c>wal-killed</c> does the same for as long as you like.</summary>
 [RealTime("Child processes, and Azurite")]
+[Tier(Tier.Gate)]
 public sealed class KilledWriterTests(AzuriteStorageFixture azurite, ITestOutputHelper output) : IClassFixture<AzuriteStorageFixture>
 {
     // A failure names its seed: set BATON_SEED to see it again.

@@ -20,20 +20,40 @@ public sealed class BatonTestFramework(IMessageSink sink) : XunitTestFramework(s
         protected override bool FindTestsForMethod(
             ITestMethod testMethod, bool includeSourceInformation, IMessageBus messageBus, ITestFrameworkDiscoveryOptions discoveryOptions)
         {
-            var (method, type) = (testMethod.Method.ToRuntimeMethod(), testMethod.TestClass.Class.ToRuntimeType());
-            if (!Sampled.All && (method.IsDefined(typeof(TierAttribute)) || type.IsDefined(typeof(TierAttribute))))
+            var method = testMethod.Method.ToRuntimeMethod();
+            var tier = TierAttribute.Of(testMethod.TestClass.Class.ToRuntimeType(), method);
+            if (tier > TierAttribute.LastToRun)
             {
                 return true;
             }
 
+            using var bus = new TierTraitBus(messageBus, tier);
             if (method.GetCustomAttribute<NeedsAttribute>()?.Tools.Select(Tools.Missing).OfType<string>().FirstOrDefault() is { } reason)
             {
                 var skipped = new XunitSkippedDataRowTestCase(
                     DiagnosticMessageSink, TestMethodDisplay.ClassAndMethod, TestMethodDisplayOptions.None, testMethod, reason);
-                return ReportDiscoveredTestCase(skipped, includeSourceInformation, messageBus);
+                return ReportDiscoveredTestCase(skipped, includeSourceInformation, bus);
             }
 
-            return base.FindTestsForMethod(testMethod, includeSourceInformation, messageBus, discoveryOptions);
+            return base.FindTestsForMethod(testMethod, includeSourceInformation, bus, discoveryOptions);
+        }
+    }
+
+    /// <summary>Gives each discovered case one tier. With xunit's trait attributes, it would have its assembly's as well.</summary>
+    private sealed class TierTraitBus(IMessageBus bus, Tier tier) : IMessageBus
+    {
+        public bool QueueMessage(IMessageSinkMessage message)
+        {
+            if (message is ITestCaseDiscoveryMessage discovered)
+            {
+                discovered.TestCase.Traits[nameof(Tier)] = [tier.ToString()];
+            }
+
+            return bus.QueueMessage(message);
+        }
+
+        public void Dispose()
+        {
         }
     }
 

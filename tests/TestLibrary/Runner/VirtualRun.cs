@@ -13,7 +13,7 @@ internal sealed class VirtualRun(IMessageBus bus, Func<ITestCase, string> serial
     private const int RealThreads = 4;
 
     /// <summary>Only a blocked thread takes this long. Every other hang ends in virtual time.</summary>
-    private static readonly TimeSpan HangTimeout = TimeSpan.FromMinutes(Sampled.All ? 45 : 10);
+    private static readonly TimeSpan HangTimeout = TimeSpan.FromMinutes(TierAttribute.LastToRun == Tier.Quick ? 10 : 45);
 
     private readonly RunSummary _summary = new();
 

@@ -8,7 +8,7 @@ namespace Baton.TestLibrary;
 internal static class Sampled
 {
     /// <summary>Whether everything is tried.</summary>
-    public static bool All { get; } = Environment.GetEnvironmentVariable("BATON_TESTS") == "all";
+    public static bool All { get; } = TierAttribute.LastToRun == Tier.Nightly;
 
     /// <summary>How many rounds, seeds or things.</summary>
     public static int Count(int sample, int all) => All ? all : sample;

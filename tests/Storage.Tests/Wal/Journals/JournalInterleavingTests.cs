@@ -3,6 +3,7 @@ using System.Globalization;
 namespace Baton.Storage.Tests.Wal.Journals;
 
 /// <summary>The real journal under seeded schedules. A failure prints every call, since a seed may not replay on real threads.</summary>
+[Tier(Tier.Gate)]
 public sealed class JournalInterleavingTests
 {
     private const int MaxSeedsToFindAFault = 3_000;
@@ -13,11 +14,8 @@ public sealed class JournalInterleavingTests
     public Task Whatever_the_order_of_the_calls_acknowledged_records_stay_and_fenced_ones_never_appear()
     {
         var given = Environment.GetEnvironmentVariable("BATON_SCHEDULES");
-        return RunAsync(int.TryParse(given, CultureInfo.InvariantCulture, out var wanted) ? wanted : Sampled.Count(100, all: 2_000));
+        return RunAsync(int.TryParse(given, CultureInfo.InvariantCulture, out var wanted) ? wanted : Sampled.Count(400, all: 2_000));
     }
-
-    [Fact, Tier(Tier.Gate)]
-    public Task Four_hundred_schedules_keep_acknowledged_records_and_show_no_fenced_one() => RunAsync(400);
 
     [Theory]
     [MemberData(nameof(Faults))]
