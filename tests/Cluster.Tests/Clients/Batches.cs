@@ -5,6 +5,8 @@ using System.Text;
 using Baton.Core.Wal;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;
+using K4os.Compression.LZ4.Streams;
+using Snappier;
 
 namespace Baton.Cluster.Tests.Clients;
 
@@ -29,7 +31,6 @@ internal static class Batches
 {
     private const int LengthAt = 8, ChecksumAt = 17, AttributesAt = 21, ProducerAt = 43, EpochAt = 51, SequenceAt = 53, RecordsAt = 61;
     private const short Transactional = 0x10;
-    private const byte GzipCodec = 1;
     private const string IdHeader = "id";
 
     public static byte[] Write(IEnumerable<Message> messages, DateTimeOffset now, ProducerId? producer, int sequence, bool isTransactional)
@@ -58,17 +59,10 @@ internal static class Batches
         return batch;
     }
 
-    public static byte[] Compress(byte[] batch)
+    public static byte[] Compress(byte[] batch, Compression codec = Compression.Gzip)
     {
-        using var stream = new MemoryStream();
-        stream.Write(batch.AsSpan(0, RecordsAt));
-        using (var gzip = new GZipStream(stream, CompressionLevel.Fastest, leaveOpen: true))
-        {
-            gzip.Write(batch.AsSpan(RecordsAt));
-        }
-
-        var compressed = stream.ToArray();
-        compressed[AttributesAt + 1] |= GzipCodec;
+        byte[] compressed = [.. batch.AsSpan(0, RecordsAt), .. Pack(batch.AsSpan(RecordsAt), codec)];
+        compressed[AttributesAt + 1] |= (byte)codec;
         BinaryPrimitives.WriteInt32BigEndian(compressed.AsSpan(LengthAt), compressed.Length - LengthAt - sizeof(int));
         BinaryPrimitives.WriteUInt32BigEndian(compressed.AsSpan(ChecksumAt), Crc32C.Compute(compressed.AsSpan(AttributesAt)));
         return compressed;
@@ -114,6 +108,27 @@ internal static class Batches
             IsTombstone = record.Value is null,
         }
         : new(record.Offset, Text(record.Key), Text(record.Value));
+
+    private static byte[] Pack(ReadOnlySpan<byte> records, Compression codec)
+    {
+        if (codec is Compression.None or Compression.Snappy)
+        {
+            return codec == Compression.None ? records.ToArray() : Snappy.CompressToArray(records);
+        }
+
+        using var packed = new MemoryStream();
+        using (Stream encoder = codec switch
+        {
+            Compression.Gzip => new GZipStream(packed, CompressionLevel.Fastest),
+            Compression.Zstd => new ZstdSharp.CompressionStream(packed, level: 1),
+            _ => LZ4Stream.Encode(packed, new LZ4EncoderSettings { ChainBlocks = false }),
+        })
+        {
+            encoder.Write(records);
+        }
+
+        return packed.ToArray();
+    }
 
     private static bool IsAbortMarker(KafkaRecord record) => BinaryPrimitives.ReadInt16BigEndian(record.Key!.Value.Span[2..]) == 0;
 

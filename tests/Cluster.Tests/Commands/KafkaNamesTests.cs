@@ -131,7 +131,7 @@ public sealed partial class KafkaNamesTests
 
     private async Task RepairAsync()
     {
-        await _cluster.DamageMessageAsync(ChannelOf(Orders), "second");
+        _cluster.DamageMessage(ChannelOf(Orders), "second");
         await RunAsync("repair --dry-run", 1, $"{Orders}-0 is damaged");
         await RunAsync("status", 1, $"{Orders}-0");
         await RunAsync($"repair {Orders}-0 --yes", shows: "restores offset 1");

@@ -188,7 +188,7 @@ public sealed class ImportWriteTests
             await topic.WriteAsync(offset, offset + 1, Batch([offset]));
         }
 
-        await scenario.Cluster.DamageMessageAsync(topic.Channel, "value 0");
+        scenario.Cluster.DamageMessage(topic.Channel, "value 0");
         await scenario.Cluster.ExpectAsync("repair --yes");
 
         Assert.Contains("a repair", (await topic.ProbeAsync()).AssertProblem(ApiErrorCode.Conflict).Detail, StringComparison.Ordinal);

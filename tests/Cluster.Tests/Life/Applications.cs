@@ -9,8 +9,9 @@ namespace Baton.Cluster.Tests.Life;
 /// <summary>The applications that run through a whole life. Whatever they are told goes into the ledger.</summary>
 internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics topics, Pace pace)
 {
-    private const int MaxBacklog = 8, MaxMembers = 3, BurstProducers = 6, BurstBatches = 15;
+    private const int MaxBacklog = 8, MaxMembers = 3, BurstProducers = 6, BurstBatches = 15, StreamMessages = 100;
 
+    private static readonly TimeSpan StreamInterval = TimeSpan.FromMilliseconds(100);
     private static readonly ClientOptions Java = new();
     private static readonly ClientOptions Librdkafka =
         new() { Software = "librdkafka", Compresses = true, RequestTimeout = TimeSpan.FromSeconds(60) };
@@ -86,6 +87,24 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
         var messages = Enumerable.Range(0, 10).Select(n => ledger.Send(client.Name, isIdempotent: true, Topics.Orders, n % 2, 600_000));
         await Task.WhenAll(messages.Select(sent => SendAsync(client, producer, [sent])));
         client.Process.Kill();
+    }
+
+    /// <summary>Sends ten messages a second, for ten seconds. Returns whether any was acknowledged.</summary>
+    public async Task<bool> StreamToExpiringTopicAsync()
+    {
+        var client = new KafkaClient(cluster, $"job{_started++}", Java with { PointedAt = () => ledger.Acknowledging });
+        var producer = new Producer(client, id: null) { MaxInFlight = 5 };
+        var sends = new List<Task>();
+        while (sends.Count < StreamMessages)
+        {
+            sends.Add(SendAsync(client, producer, [ledger.Send(client.Name, isIdempotent: false, Topics.Expiring, 0)]));
+            cluster.Clock.Watch(sends[^1]);
+            await cluster.AdvanceAsync(StreamInterval);
+        }
+
+        // It does not wait for the rest, because the topic may be deleted.
+        client.Process.Kill();
+        return sends.Exists(send => send.IsCompleted);
     }
 
     /// <summary>Plain producers pipeline batches to three partitions for about so long.</summary>

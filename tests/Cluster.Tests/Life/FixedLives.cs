@@ -64,6 +64,11 @@ internal static class FixedLives
         [
             Event(KillNode, lasts: 3, wait: 60), Event(LosePages), Event(KillAllNodes, lasts: 2, wait: 8), Event(Replay),
         ]) with { History = ManifestLayout.Flat },
+        Life(9, Shape.OneRegion, [],
+        [
+            Event(StreamToExpiringTopic), Event(DamageJournal, lasts: 10), Event(DamageJournal), Event(VaryRetries),
+            Event(DamageSegment), Event(KillAllNodes, lasts: 2, wait: 8),
+        ]),
     ];
 
     private static LifePlan Life(int seed, Shape shape, string[] settings, LifeEvent[] events) =>

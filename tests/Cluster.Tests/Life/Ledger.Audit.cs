@@ -1,4 +1,5 @@
 using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Runtime;
 
 namespace Baton.Cluster.Tests.Life;
@@ -22,6 +23,19 @@ internal sealed partial class Ledger
         CheckNothingSkipped(log);
     }
 
+    /// <summary>A log's start has just moved. Every message before it must be due for removal by now.</summary>
+    public void CheckStart(Partition partition, Region region, long start)
+    {
+        var early = _facts.GetValueOrDefault(partition, []).Values.FirstOrDefault(fact =>
+            fact.Message.Offset >= 0 && fact.Message.Offset < start && !IsExcused(fact) && !IsRemovable(fact.Message, partition));
+        if (early is not null)
+        {
+            var age = cluster.Now - this[early.Message].At;
+            throw new ViolationException(
+                Promise.NothingLost, $"{partition} at {region} now starts at {start}, past {early}, which is {age.TotalSeconds:F3} s old");
+        }
+    }
+
     /// <summary>A message that retention, compaction or DeleteRecords should have removed by <paramref name="time"/>.</summary>
     public Message? FindOverdue(Polled log, TimeSpan time)
     {
@@ -39,12 +53,19 @@ internal sealed partial class Ledger
     private static bool IsReplaced(Message message, List<Message> log) =>
         log.Exists(later => later.Offset > message.Offset && later.Key == message.Key);
 
-    private bool IsCleanedUp(Message message, Polled log, long start) => log.Partition.Topic switch
+    // Compaction moves no start.
+    private bool IsRemovable(Message message, Partition partition) => partition.Topic switch
     {
-        Topics.Expiring => message.Offset < start && cluster.Now - this[message].At >= Topics.Retention,
-        Topics.Compacted or Topics.Balances => IsReplaced(message, log.Messages),
+        Topics.Expiring => cluster.Now - this[message].At >= Topics.Retention,
         Topics.Queue => message.Offset < DeletedBefore,
         _ => false,
+    };
+
+    private bool IsCleanedUp(Message message, Polled log, long start) => log.Partition.Topic switch
+    {
+        Topics.Expiring => message.Offset < start && IsRemovable(message, log.Partition),
+        Topics.Compacted or Topics.Balances => IsReplaced(message, log.Messages),
+        _ => IsRemovable(message, log.Partition),
     };
 
     private void CheckNothingLost(Polled log, TimeSpan until)

@@ -39,6 +39,12 @@ internal enum EventKind
     SwitchGroupProtocol,
     ConnectionStorm,
 
+    /// <summary>The following audits try retries with further libraries, codecs and batch sizes, and in transactions.</summary>
+    VaryRetries,
+
+    /// <summary>The topic with a retention gets a steady stream, so that some message is nearly due whenever its start moves.</summary>
+    StreamToExpiringTopic,
+
     /// <summary>Each paged log loses a page.</summary>
     LosePages,
     Replay,
@@ -51,6 +57,12 @@ internal enum EventKind
 
     /// <summary>Appends take seconds while plain producers pipeline to several partitions. That is no outage.</summary>
     SlowStorageUnderBurst,
+
+    /// <summary>A bit flips in a partition's segment, and the operator repairs it.</summary>
+    DamageSegment,
+
+    /// <summary>A bit flips in a journal, in a message as old as the event's duration. Then the journal's node gets SIGTERM.</summary>
+    DamageJournal,
 
     /// <summary>The operator aborts a transaction whose producer then tries to commit it.</summary>
     AbortTransaction,

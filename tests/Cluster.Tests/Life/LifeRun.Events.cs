@@ -101,6 +101,8 @@ internal sealed partial class LifeRun
         EventKind.RestartStaticMembers => Enqueue(ref _administrator, _staticMembers.RestartAsync),
         EventKind.SwitchGroupProtocol => Do(() => _applications.SwitchGroupProtocol(next.Choice)),
         EventKind.ConnectionStorm => Enqueue(ref _administrator, () => DoAsync(ConnectAllAsync(next))),
+        EventKind.VaryRetries => Do(_retries.Vary),
+        EventKind.StreamToExpiringTopic => _applications.StreamToExpiringTopicAsync(),
         EventKind.BulkLoad => DoAsync(Task.WhenAll(RushAsync(), _applications.LoadInBulkAsync())),
         EventKind.LosePages => _history.LosePagesAsync(region, next.Choice),
         EventKind.Replay => Do(_applications.Replay),

@@ -46,6 +46,7 @@ internal sealed partial class LifeRun
     private readonly Zombies _zombies;
     private readonly Standbys _standbys;
     private readonly History _history;
+    private readonly Damage _damage;
     private readonly Auditor _auditor;
     private readonly List<Task> _running = [];
     private readonly List<LifeEvent> _skipped = [];
@@ -66,6 +67,7 @@ internal sealed partial class LifeRun
         _zombies = new Zombies(cluster, _ledger);
         _standbys = new Standbys(cluster);
         _history = new History(cluster, plan.History);
+        _damage = new Damage(cluster, _ledger, _topics);
         _auditor = new Auditor(cluster, _ledger, _topics, _applications, _importer);
         _pair = plan.Shape == Shape.OneRegion ? null : new PairOperator(cluster, plan.Shape, _ledger);
     }
@@ -95,6 +97,8 @@ internal sealed partial class LifeRun
             node.MovesAtRestart = _cluster.Plan.Seed % 5 != 4;
         }
 
+        _cluster.Log.OnException = _damage.CheckLogged;
+        new LogStarts(_cluster, _ledger).Watch();
         await WithinDeadlineAsync(SetUpAsync());
         _cluster.Clock.Watch(WatchStatusAsync());
         foreach (var next in events)
@@ -104,6 +108,7 @@ internal sealed partial class LifeRun
             {
                 EventKind.Settle => SettleAsync(),
                 EventKind.SlowStorageUnderBurst => OverloadAsync(next),
+                EventKind.DamageSegment or EventKind.DamageJournal => DamageAsync(next),
                 _ when LifePlan.Procedures.Contains(next.Kind) => RunProcedureAsync(next),
                 _ => StartAsync(next),
             });
@@ -144,6 +149,22 @@ internal sealed partial class LifeRun
             _waitingFor = $"the procedure {procedure.Kind}";
             _ledger.BeginOutage();
             await _pair!.RunProcedureAsync(procedure, primary);
+        }
+    }
+
+    // A second fault could take the only other copy, so it begins with healthy clusters and meets none.
+    private async Task DamageAsync(LifeEvent damage)
+    {
+        await SettleAsync();
+        _ledger.BeginOutage();
+        _waitingFor = $"the recovery from {damage.Kind}";
+        var recovery = damage.Kind == EventKind.DamageSegment
+            ? _damage.RepairSegmentAsync(_ledger.Acknowledging)
+            : _damage.StopWithDamagedJournalAsync(_ledger.Acknowledging, damage.Duration);
+        await WithinDeadlineAsync(recovery);
+        if (!await recovery)
+        {
+            _skipped.Add(damage);
         }
     }
 

@@ -111,6 +111,17 @@ public sealed class LifeTests
     public Task A_take_back_by_a_primary_that_never_heard_of_its_successor_keeps_every_promise(int shape) =>
         AssertKeptAsync(Procedures((Shape)shape, atSecondary: false, EventKind.TakeBackUnheard));
 
+    [Theory, Tier(Tier.Nightly)]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public Task Damage_retention_and_varied_retries_around_a_promotion_keep_every_promise(int shape)
+    {
+        var life = FixedLives.All[9];
+        var loss = life.Events[^1] with { Kind = EventKind.LoseRegion, Duration = TimeSpan.FromSeconds(25) };
+        return AssertKeptAsync(life with { Shape = (Shape)shape, Events = [.. life.Events.SkipLast(1), loss] });
+    }
+
     private static LifePlan Procedures(Shape shape, bool atSecondary, params EventKind[] kinds) => new(
         Seeds.First, shape, [], [.. kinds.Select((kind, n) => new LifeEvent(n, kind, atSecondary, n, TimeSpan.FromSeconds(5), default))]);
 

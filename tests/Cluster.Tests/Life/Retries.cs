@@ -1,17 +1,23 @@
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Runtime;
-using Baton.Kafka;
-using Baton.Kafka.Messages;
+using Baton.Kafka.Records;
 
 namespace Baton.Cluster.Tests.Life;
 
-/// <summary>Idempotent producers whose batches arrive again much later, or out of order.</summary>
+/// <summary>Producers whose batches arrive again much later, out of order, or with other records.</summary>
 internal sealed class Retries(TestCluster cluster, Ledger ledger, Topics topics)
 {
     private const int BatchesInFlight = 5;
 
-    private List<(ProducerId Id, Sent Sent, long Offset)> _written = [];
+    /// <summary>A gateway checks the order of the clients that it knows, and leaves this one to the partition.</summary>
+    private static readonly ProducerKind Unnamed = new("", IsTransactional: false, Compression.None, Records: 1);
+
+    private readonly List<Written> _written = [];
+    private bool _isVaried;
+
+    /// <summary>From now on, each audit adds an idempotent and a transactional producer of each library, with any codec and size.</summary>
+    public void Vary() => _isVaried = true;
 
     /// <summary>
     /// Sends the batches of the last audit again, as if their responses had been lost. Whatever has happened since, they are repeats.
@@ -19,71 +25,101 @@ internal sealed class Retries(TestCluster cluster, Ledger ledger, Topics topics)
     /// </summary>
     public async Task AuditAsync(Region primary)
     {
-        // A gateway checks the order of the clients that it knows, and leaves this one to the partition.
-        var client = new KafkaClient(cluster, "retrier", new ClientOptions { PinnedTo = primary, Software = "" });
-        var before = _written;
-        _written = [];
-        await Task.WhenAll(before.GroupBy(written => written.Id).Select(RepeatAsync));
-
         // A producer outlives its deleted records, except at a secondary that has to copy the topic again.
         string[] names = cluster.Regions.Count == 1 ? [Topics.Orders, Topics.Queue] : [Topics.Orders];
-        await Task.WhenAll(names.Select(topic => WriteAsync(client, topic)));
-        client.Process.Kill();
-
-        async Task RepeatAsync(IEnumerable<(ProducerId, Sent, long)> batches)
+        List<(ProducerKind Kind, string Topic)> next = [.. names.Select(topic => (Unnamed, topic))];
+        if (_isVaried)
         {
-            foreach (var (sequence, (id, sent, offset)) in batches.Index())
+            var groups = ProducerKind.All.GroupBy(ClientOf, StringComparer.Ordinal);
+            next.AddRange(groups.Select(kinds => (cluster.Random.GetItems(kinds.ToArray(), 1)[0], names[^1])));
+        }
+
+        var before = _written.ToList();
+        _written.Clear();
+        await Task.WhenAll(next.GroupBy(producer => ClientOf(producer.Kind), StringComparer.Ordinal).Select(async group =>
+        {
+            var options = new ClientOptions { PinnedTo = primary, Software = group.First().Kind.Software };
+            var client = new KafkaClient(cluster, group.Key, options);
+            await Task.WhenAll(before.Where(w => ClientOf(w.Producer.Kind) == group.Key).Select(w => RepeatAsync(client, w)));
+            await Task.WhenAll(group.Select(producer => WriteAsync(client, producer.Kind, producer.Topic)));
+            client.Process.Kill();
+        }));
+    }
+
+    // The gateway's check of Java and librdkafka relies on their having one producer at a time on a connection.
+    private static string ClientOf(ProducerKind kind) => $"retrier.{kind.Software}{(kind.IsTransactional ? ".transactional" : "")}";
+
+    private async Task RepeatAsync(KafkaClient client, Written written)
+    {
+        foreach (var (number, batch) in written.Batches.Index())
+        {
+            var again = await written.Producer.SendAsync(client, number, batch);
+            if (again != batch[0].Offset)
             {
-                if (await SendAsync(client, id, sequence, sent) is var again && again != offset)
-                {
-                    throw new ViolationException(Promise.OnceInOrder, $"{sent.Message.Value} got offset {offset}, and its retry [{again}]");
-                }
+                throw new ViolationException(Promise.OnceInOrder, $"{written.Producer} wrote {batch[0]}, and its retry got [{again}]");
             }
+        }
+
+        if (_isVaried)
+        {
+            await ExpectRejectedAsync(client, written, 0, "has the sequence of an old one");
         }
     }
 
-    /// <summary>Returns its offset; null for a sequence error.</summary>
-    private static Task<long?> SendAsync(KafkaClient client, ProducerId id, int sequence, Sent sent) => client.RetryAsync(async () =>
+    private async Task WriteAsync(KafkaClient client, ProducerKind kind, string topic)
     {
-        var batch = Batches.Write([sent.Message], client.Process.GetUtcNow(), id, sequence, isTransactional: false);
-        var request = new ProduceRequest(null, Acks: -1, 30_000, [new(sent.Topic, [new(sent.Index, batch)])]);
-        var leader = await client.LeaderAsync(sent.Topic, sent.Index);
-        var result = (await leader.CallAsync<ProduceResponse>(request, client.RequestTimeout)).Topics[0].Partitions[0];
-        return result.Error switch
+        var written = new Written(await SequencedProducer.InitAsync(client, kind, topic), []);
+        if (!kind.IsTransactional)
         {
-            KafkaError.None => result.BaseOffset,
-            KafkaError.OutOfOrderSequenceNumber => (long?)null,
-            _ => throw new KafkaException(result.Error, result.ErrorMessage),
-        };
-    });
-
-    private async Task WriteAsync(KafkaClient client, string topic)
-    {
-        var (_, id) = await Producer.InitAsync(client);
-        await ExpectRejectedAsync(1, "has overtaken its producer's first");
-        for (var sequence = 0; sequence < BatchesInFlight; sequence++)
-        {
-            var sent = Next();
-            var report = ledger.Expect(sent, topics);
-            var offset = await SendAsync(client, id, sequence, sent)
-                ?? throw new ViolationException(Promise.OnceInOrder, $"{sent.Message.Value} is in order, and got a sequence error");
-            report(new Delivery(offset, ledger.Acknowledging));
-            _written.Add((id, sent, offset));
+            await ExpectRejectedAsync(client, written, 1, "has overtaken its producer's first");
         }
 
-        await ExpectRejectedAsync(BatchesInFlight + 1, "has overtaken another");
-        await ExpectRejectedAsync(BatchesInFlight - 1, "has the sequence of another");
-
-        Sent Next() => ledger.Send($"retrier.{id.Id}", isIdempotent: true, topic, 0);
-
-        async Task ExpectRejectedAsync(int sequence, string reason)
+        for (var number = 0; number < BatchesInFlight; number++)
         {
-            var sent = Next();
-            ledger.Hide(sent.Message, reason);
-            if (await SendAsync(client, id, sequence, sent) is { } offset)
-            {
-                throw new ViolationException(Promise.OnceInOrder, $"a batch that {reason} was acknowledged at offset {offset} of {topic}");
-            }
+            written.Batches.Add(await AppendAsync(client, written.Producer, number));
+        }
+
+        await ExpectRejectedAsync(client, written, BatchesInFlight + 1, "has overtaken another");
+        await ExpectRejectedAsync(client, written, BatchesInFlight - 1, "has the sequence of another");
+        if (kind.IsTransactional)
+        {
+            // The audit waits for open transactions.
+            await RepeatAsync(client, written);
+            await written.Producer.CommitAsync(client);
+        }
+        else
+        {
+            _written.Add(written);
         }
     }
+
+    private async Task<Message[]> AppendAsync(KafkaClient client, SequencedProducer producer, int number)
+    {
+        var batch = Enumerable.Range(0, producer.Kind.Records).Select(_ => Next(producer)).ToList();
+        var reports = batch.ConvertAll(sent => ledger.Expect(sent, topics));
+        var offset = await producer.SendAsync(client, number, batch.Select(sent => sent.Message))
+            ?? throw new ViolationException(Promise.OnceInOrder, $"batch {number} of {producer} is in order, and got a sequence error");
+        foreach (var (place, report) in reports.Index())
+        {
+            report(new Delivery(offset + place, ledger.Acknowledging));
+        }
+
+        return [.. batch.Select((sent, place) => sent.Message with { Offset = offset + place })];
+    }
+
+    // If a batch with that number was written, only the last record differs from it.
+    private async Task ExpectRejectedAsync(KafkaClient client, Written written, int number, string reason)
+    {
+        var other = Next(written.Producer).Message;
+        ledger.Hide(other, reason);
+        var same = written.Batches.ElementAtOrDefault(number) ?? [];
+        if (await written.Producer.SendAsync(client, number, same.SkipLast(1).Append(other)) is { } offset)
+        {
+            throw new ViolationException(Promise.OnceInOrder, $"a batch that {reason} was acknowledged at {offset} to {written.Producer}");
+        }
+    }
+
+    private Sent Next(SequencedProducer producer) => ledger.Send($"retrier.{producer.Id.Id}", isIdempotent: true, producer.Topic, 0);
+
+    private sealed record Written(SequencedProducer Producer, List<Message[]> Batches);
 }

@@ -79,7 +79,7 @@ public sealed class DrainTests
                 await node.AppendAsync("ch", text);
             }
 
-            await cluster.DamageMessageAsync(JournalFormat.NameOf(1), texts[damaged]);
+            cluster.DamageMessage(JournalFormat.NameOf(1), texts[damaged]);
 
             await node.TerminateAsync();
 
@@ -101,7 +101,7 @@ public sealed class DrainTests
                 await node.AppendAsync("ch", text);
             }
 
-            await cluster.DamageMessageAsync(JournalFormat.NameOf(1), texts[10]);
+            cluster.DamageMessage(JournalFormat.NameOf(1), texts[10]);
             var leaves = Tap.Intercept(cluster.A.ControlPlane, node.LeaveRoute(), (http, next) =>
             {
                 node.Pause(AWhile);

@@ -19,7 +19,7 @@ public sealed class NodeRepairTests
                 await node.AppendAsync("ch", text);
             }
 
-            await cluster.DamageMessageAsync("ch", "second");
+            cluster.DamageMessage("ch", "second");
             var (poll, term) = (new RepairRequest("r1"), (await a.ChannelAsync("ch")).Term);
             await cluster.EventuallyAsync("the scan has ended", async () => !(await SendAsync(poll with { Scan = ["ch"] })).Running);
             Assert.Equal(RepairStatus.Damaged, Assert.Single((await SendAsync(poll with { Apply = ["ch"] })).Channels).Status);

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Azure.Core;
 using Baton.Cluster.Tests.Runtime;
 
@@ -64,6 +65,9 @@ internal sealed class StorageService
     /// <summary>Sends a client's calls over the network. The SDK's own timers are real, so its timeout moves to the transport.</summary>
     public static void Connect(ClientOptions client, VirtualProcess caller, IReadOnlyList<StorageService> accounts) =>
         TestMachine.ConnectThrough(new Transport(caller, accounts, client.Retry.NetworkTimeout), client);
+
+    /// <inheritdoc cref="ModelAccount.Damage"/>
+    public string? DamageLog(string prefix, string text) => _account.Damage("wal", prefix, Encoding.UTF8.GetBytes(text));
 
     private static HttpResponseMessage Error(HttpStatusCode status, string code) =>
         new(status) { Headers = { { "x-ms-error-code", code } } };

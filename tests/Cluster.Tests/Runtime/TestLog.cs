@@ -6,6 +6,9 @@ namespace Baton.Cluster.Tests.Runtime;
 /// <summary>The log of all processes and of the test, in the order of virtual time.</summary>
 internal sealed class TestLog(VirtualClock clock, LogLevel level, Action<string> output)
 {
+    /// <summary>Sees every exception that a process logs.</summary>
+    public Action<VirtualProcess, Exception>? OnException { get; set; }
+
     public void Write(string source, string text) =>
         output(string.Create(CultureInfo.InvariantCulture, $"{clock.Elapsed.TotalSeconds,9:F3} {source,-12} {text}"));
 
@@ -24,6 +27,11 @@ internal sealed class TestLog(VirtualClock clock, LogLevel level, Action<string>
     {
         var mark = severity >= LogLevel.Warning ? $"{severity}: " : "";
         Write(process.Host, exception is null ? mark + message : $"{mark}{message} ({exception.GetType().Name}: {exception.Message})");
+        if (exception is not null)
+        {
+            OnException?.Invoke(process, exception);
+        }
+
         if (IsBug(exception))
         {
             clock.Fail(new ViolationException(Promise.NoCrash, $"{process} logged \"{message}\" with {exception}"));

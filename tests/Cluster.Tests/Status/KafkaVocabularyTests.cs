@@ -147,7 +147,7 @@ public sealed partial class KafkaVocabularyTests
             await a.AppendAsync("Orders-0", Enumerable.Repeat("more", 100));
             await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
             await cluster.Operator.InsistAsync("status");
-            await cluster.DamageMessageAsync(channel, "first");
+            cluster.DamageMessage(channel, "first");
 
             await cluster.ExpectAsync("repair --dry-run", 1);
             await AssertDamagedAsync("scan .*damage.* partition Orders-0: ");

@@ -35,9 +35,40 @@ public sealed class BatchDigestTests
             [First with { Headers = [new("trace", "2"u8.ToArray())] }, Second],
             [First, Second with { Key = Array.Empty<byte>() }],
             [First, Second with { Value = "Two"u8.ToArray() }],
+            [First, Second with { Value = Array.Empty<byte>() }],
+            [First, Second with { Value = null }],
         ];
 
         Assert.Distinct(batches.Select(records => DigestOf(records)));
+    }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(3, 300)]
+    [InlineData(1_100, 10)]
+    [InlineData(2, 300_000)]
+    public void A_byte_at_either_end_or_in_the_middle_changes_the_digest_for_every_codec_and_kind_of_producer(int count, int valueBytes)
+    {
+        const int transactional = 0x10;
+        KafkaRecord[] same = [.. Enumerable.Range(0, count).Select(n => Second with { Offset = n, Value = new byte[valueBytes] })];
+        KafkaRecord[][] others = [Changed(0, 0), Changed(count / 2, valueBytes / 2), Changed(count - 1, valueBytes - 1)];
+        var digest = DigestOf(same);
+
+        foreach (var codec in Enum.GetValues<Compression>())
+        {
+            foreach (var attributes in (int[])[0, transactional])
+            {
+                Assert.Equal(digest, DigestOf(same, codec, attributes));
+                Assert.All(others, other => Assert.NotEqual(digest, DigestOf(other, codec, attributes)));
+            }
+        }
+
+        KafkaRecord[] Changed(int record, int at)
+        {
+            var value = new byte[valueBytes];
+            value[at] = 1;
+            return [.. same[..record], same[record] with { Value = value }, .. same[(record + 1)..]];
+        }
     }
 
     [Fact]
@@ -57,9 +88,9 @@ public sealed class BatchDigestTests
     }
 
     // Producer 0, in epoch 0, at sequence 0.
-    private static long DigestOf(KafkaRecord[] records, Compression codec = Compression.None)
+    private static long DigestOf(KafkaRecord[] records, Compression codec = Compression.None, int attributes = 0)
     {
-        var bytes = RecordBatchFilter.Build(records, codec, attributes: 0).Bytes.ToArray();
+        var bytes = RecordBatchFilter.Build(records, codec, attributes).Bytes.ToArray();
         bytes.AsSpan(ProducerAt, ProducerBytes).Clear();
         BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(ChecksumAt), Crc32C.Compute(bytes.AsSpan(ChecksummedFrom)));
         RecordBatch.FromProducer(bytes, out _, out var digest);

@@ -32,6 +32,16 @@ internal sealed class ModelAccount(string name, TimeProvider time)
         return $"DefaultEndpointsProtocol={blobs.Scheme};AccountName={name};AccountKey={Key};BlobEndpoint={blobs};TableEndpoint={tables};";
     }
 
+    /// <summary>Flips a bit of these bytes in the first blob under the prefix that has them. The blob's writer notices nothing.</summary>
+    /// <returns>The blob's name; null if there is none.</returns>
+    public string? Damage(string container, string prefix, ReadOnlySpan<byte> bytes)
+    {
+        lock (_lock)
+        {
+            return _blobs.Damage(container, prefix, bytes);
+        }
+    }
+
     /// <summary>Serves a request for blobs or tables under <c>/{name}/</c>.</summary>
     /// <param name="request">Its content is not read.</param>
     /// <param name="body">The content. What the account keeps of it is copied.</param>

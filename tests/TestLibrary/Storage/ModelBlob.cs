@@ -24,6 +24,13 @@ internal sealed class ModelBlob(string type, string contentType)
 
     public ReadOnlyMemory<byte> Content => _bytes.AsMemory(0, Length);
 
+    /// <summary>Changes a copy, so that responses in flight keep their bytes.</summary>
+    public void FlipBit(int at)
+    {
+        _bytes = [.. _bytes];
+        _bytes[at] ^= 1;
+    }
+
     public void Append(ReadOnlySpan<byte> block)
     {
         if (Length + block.Length > _bytes.Length)

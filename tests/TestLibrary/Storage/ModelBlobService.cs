@@ -32,6 +32,21 @@ internal sealed class ModelBlobService
         return With(response, "x-ms-error-code", code);
     }
 
+    /// <inheritdoc cref="ModelAccount.Damage"/>
+    public string? Damage(string container, string prefix, ReadOnlySpan<byte> bytes)
+    {
+        foreach (var (name, blob) in _containers[container])
+        {
+            if (name.StartsWith(prefix, StringComparison.Ordinal) && blob.Content.Span.IndexOf(bytes) is >= 0 and var at)
+            {
+                blob.FlipBit(at);
+                return name;
+            }
+        }
+
+        return null;
+    }
+
     public HttpResponseMessage Serve(StorageRequest request, DateTimeOffset now)
     {
         RefuseUnknownOptions(request);
