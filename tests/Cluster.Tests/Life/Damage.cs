@@ -5,6 +5,7 @@ using Baton.Cluster.Tests.Runtime;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Takeover;
 
 namespace Baton.Cluster.Tests.Life;
 
@@ -53,21 +54,23 @@ internal sealed class Damage(TestCluster cluster, Ledger ledger, Topics topics)
     /// <returns>False if the partition has moved meanwhile, or the journal no longer has the message.</returns>
     public async Task<bool> StopWithDamagedJournalAsync(Region primary, TimeSpan age)
     {
-        var channel = await primary.Client.ChannelOfAsync(Topics.Queue);
+        // No cleanup flushes this topic early.
+        var channel = await primary.Client.ChannelOfAsync(Topics.Orders);
         var before = await primary.Client.ChannelAsync(channel);
         var client = new KafkaClient(cluster, "damaged", new ClientOptions { PinnedTo = primary });
-        var sent = ledger.Send(client.Name, isIdempotent: false, Topics.Queue, 0);
+        var sent = ledger.Send(client.Name, isIdempotent: false, Topics.Orders, 0);
         var report = ledger.Expect(sent, topics);
         var delivery = await new Producer(client, id: null).SendAsync(sent.Topic, sent.Index, sent.Message);
         report(delivery);
         client.Process.Kill();
         await cluster.AdvanceAsync(age);
-        if ((await primary.Client.ChannelAsync(channel)).Term != before.Term || !Plant(primary, JournalFormat.Folder, sent.Message.Value))
+        var leader = primary.Client.NodeOf(before.Leader!);
+        if ((await primary.Client.ChannelAsync(channel)).Term != before.Term
+            || !Plant(primary, $"{JournalFormat.NameOf(leader.Service<NodeJournal>().Current!.Id)}/", sent.Message.Value))
         {
             return false;
         }
 
-        var leader = primary.Client.NodeOf(before.Leader!);
         await leader.RestartAsync();
         await CheckStoredAsync(leader, channel, delivery.Offset + 1);
         return true;

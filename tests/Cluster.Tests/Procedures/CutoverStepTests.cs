@@ -20,7 +20,7 @@ public sealed class CutoverStepTests
     /// <summary>Time for the cutover to go on without the secondary, if it wrongly does.</summary>
     private static readonly TimeSpan BeforeFailover = TimeSpan.FromSeconds(8);
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact]
     public Task A_failover_after_any_step_leaves_the_topic_whole_or_still_importing() =>
         StepPoint.SweepAsync(step => RunAsync(PairFault.CutAndFailOver, step));
 

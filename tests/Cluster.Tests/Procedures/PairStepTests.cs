@@ -33,7 +33,7 @@ public sealed class PairStepTests
         where procedure == Procedure.Promote ? fault == PairFault.LoseB : fault != PairFault.CutAndFailOver
         select new object[] { procedure, fault };
 
-    [Theory, Tier(Tier.Gate)]
+    [Theory]
     [InlineData(Procedure.Switchover, PairFault.Cut, 1)]
     [InlineData(Procedure.Switchover, PairFault.Cut, 2)]
     [InlineData(Procedure.Switchover, PairFault.LoseA, 3)]

@@ -26,7 +26,7 @@ public sealed class PlannedStopStepTests
 
     public static IEnumerable<object[]> All => Enum.GetValues<Fault>().Select(fault => new object[] { fault });
 
-    [Theory, Tier(Tier.Gate)]
+    [Theory]
     [InlineData(Fault.KillLeader, 1)]
     [InlineData(Fault.IsolateLeader, 3)]
     [InlineData(Fault.KillSuccessor, 6)]
