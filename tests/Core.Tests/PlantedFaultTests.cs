@@ -1,19 +1,35 @@
 namespace Baton.Core.Tests;
 
-/// <summary>The faults in <c>tests/PlantedFaults</c> run only at night. This fails at once when their code changes.</summary>
+/// <summary>The faults in <c>tests/PlantedFaults</c> run only at night. This fails at once when their code or test changes.</summary>
 public sealed class PlantedFaultTests
 {
+    private static readonly string[] Faults = Directory.GetFiles(Path.Combine(DocsPage.Root, "tests", "PlantedFaults", "faults"));
+
     // With the edits so far, in the runner's order: one fault may remove or repeat the text that another looks for.
     private readonly Dictionary<string, string> _sources = new(StringComparer.Ordinal);
 
     [Fact]
     public void Every_planted_fault_applies_exactly_once_behind_its_own_switch()
     {
-        var faults = Directory.GetFiles(Path.Combine(DocsPage.Root, "tests", "PlantedFaults", "faults"));
-
-        Assert.NotEmpty(faults);
-        Assert.All(faults.Order(StringComparer.Ordinal), Apply);
+        Assert.NotEmpty(Faults);
+        Assert.All(Faults.Order(StringComparer.Ordinal), Apply);
     }
+
+    [Fact]
+    public void Every_planted_fault_names_one_test_that_exists() => Assert.All(Faults, fault =>
+    {
+        var name = Path.GetFileNameWithoutExtension(fault);
+        var lines = File.ReadLines(fault).Where(line => line.StartsWith("test: ", StringComparison.Ordinal)).ToList();
+
+        Assert.True(
+            lines is [var only] && only.Split(' ', '.', '(') is [_, var project, var type, var method, ..] && Exists(project, type, method),
+            $"The fault {name} must name one test that exists. To find one: node tests/PlantedFaults/run.cjs --search {name}");
+    });
+
+    // By the source, since the other test projects need not be built.
+    private static bool Exists(string project, string type, string method) =>
+        Directory.EnumerateFiles(Path.Combine(DocsPage.Root, "tests", $"{project}.Tests"), $"{type}.*cs", SearchOption.AllDirectories)
+            .Any(file => File.ReadAllText(file).Contains($" {method}(", StringComparison.Ordinal));
 
     private void Apply(string fault)
     {

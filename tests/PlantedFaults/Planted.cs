@@ -1,9 +1,12 @@
+using System.Runtime.CompilerServices;
+
 namespace Baton;
 
 /// <summary>The switch of the planted faults. Only the runner's copy of the source compiles it.</summary>
+/// <remarks>It uses files, since a process that a test starts need not inherit the runner's environment.</remarks>
 public static class Planted
 {
-    private static readonly string? Fault = Environment.GetEnvironmentVariable("PLANTED_FAULT");
+    private static readonly string Fault = File.ReadAllText(InCopy("fault.name"));
 
     private static int _isReached;
 
@@ -15,11 +18,14 @@ public static class Planted
             return false;
         }
 
-        if (Interlocked.Exchange(ref _isReached, 1) == 0 && Environment.GetEnvironmentVariable("PLANTED_REACHED") is { } path)
+        if (Interlocked.Exchange(ref _isReached, 1) == 0)
         {
-            File.Open(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite).Dispose();
+            File.Open(InCopy("fault.reached"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite).Dispose();
         }
 
         return true;
     }
+
+    private static string InCopy(string name, [CallerFilePath] string source = "") =>
+        Path.Combine(Path.GetDirectoryName(source)!, "..", "..", name);
 }

@@ -6,13 +6,19 @@ const path = require('path');
 const ROOT = path.resolve(__dirname, '../..');
 const FAULTS = path.join(__dirname, 'faults');
 
+function readTest(fileName, value) {
+  const [, project, test] = value.match(/^(\w+) (\w+\.\w+(?:\(.+\))?)$/) ?? [];
+  if (!test) throw new Error(`${fileName} has "test: ${value}". Write "test: Project Class.Method".`);
+  return { project, test };
+}
+
 function readFault(fileName) {
   const fault = { name: path.basename(fileName, '.txt'), edits: [] };
   let file;
   for (const line of fs.readFileSync(path.join(FAULTS, fileName), 'utf8').split(/\r?\n/).filter((text) => /^[^#]/.test(text))) {
-    const [, key, value] = line.match(/^(first|file|find|prepend|replace|append): (.+)$/) ?? [];
+    const [, key, value] = line.match(/^(test|file|find|prepend|replace|append): (.+)$/) ?? [];
     if (!key) throw new Error(`${fileName} has an invalid line: ${line}`);
-    if (key === 'first') fault.first = value;
+    if (key === 'test') Object.assign(fault, readTest(fileName, value));
     else if (key === 'file') file = value;
     else if (key === 'find') fault.edits.push({ file, find: value, prepend: [], replace: [], append: [] });
     else fault.edits.at(-1)[key].push(value);

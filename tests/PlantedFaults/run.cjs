@@ -1,100 +1,113 @@
-// Says which test finds each planted fault. Exits with 1 unless the life test finds them all. README.md has the options.
+// Runs each planted fault against the test that it names. Exits with 1 unless all are found. README.md has the options.
 const fs = require('fs');
 const os = require('os');
 const path = require('path');
 const { parseArgs } = require('util');
-const { build, firstFailure } = require('./dotnet.cjs');
+const { build, filterFor, runTests } = require('./dotnet.cjs');
 const { faults, plant } = require('./plant.cjs');
 
-const LIFE_TESTS = '.Life.LifeTests.';
-const ORDINARY_PROJECTS = ['Core.Tests', 'Storage.Tests', 'Node.Tests', 'Gateway.Tests', 'Cluster.Tests'];
+// The quickest first.
+const SEARCH_ORDER = ['Kafka', 'Core', 'Gateway', 'Storage', 'Node', 'Functions', 'Simulation', 'Cli', 'Cluster', 'DevHost'];
 
-// The message of a ViolationException, after the exception types that xunit puts before it.
-const BROKEN_PROMISE = /^(?:\S+ : )*([A-Z][A-Za-z]+): /;
-
-const flag = { type: 'boolean' };
 const { values: options, positionals: names } = parseArgs({
-  options: { copy: { type: 'string' }, 'no-build': flag, 'no-baseline': flag, 'lives-only': flag, 'first-only': flag },
+  options: { copy: { type: 'string' }, search: { type: 'boolean' } },
   allowPositionals: true,
 });
 const copy = path.resolve(options.copy ?? fs.mkdtempSync(path.join(os.tmpdir(), 'baton-planted-')));
 const logs = path.join(copy, 'logs');
 const built = new Set();
 
-const logOf = (name) => path.join(logs, `${name}.log`);
-const reachedMarkOf = (name) => path.join(logs, `${name}.reached`);
-const isReached = (name) => fs.existsSync(reachedMarkOf(name));
-const escaped = (text) => text.replace(/[\\()&|=!~]/g, '\\$&');
-const shortName = (test) => test.replace(/^(\w+\.)+(?=\w+\.)/, '');
+const secondsSince = (began) => ((Date.now() - began) / 1000).toFixed(0);
 
-function runTests(name, project, filter, tiers = '') {
-  if (!options['no-build'] && !built.has(project)) build(copy, project);
-  built.add(project);
-
-  // The gate's seeds, also at night: a fault that only some dates find would fail the job at random.
-  const env = { PLANTED_FAULT: name, PLANTED_REACHED: reachedMarkOf(name), BATON_TESTS: tiers, BATON_SEED: '', BATON_SHRINK: '0' };
-  return firstFailure({ copy, project, filter, env, log: logOf(name) });
+function buildOnce(projects) {
+  const missing = projects.filter((project) => !built.has(project));
+  if (missing.length === 0) return;
+  console.log(`Building the tests of ${missing.join(', ')} in ${copy}`);
+  build(copy, missing);
+  missing.forEach((project) => built.add(project));
 }
 
-function runLives(name, ...conditions) {
-  return runTests(name, 'Cluster.Tests', [`FullyQualifiedName~${LIFE_TESTS}`, 'Tier!=Nightly', ...conditions].join('&'), 'all');
+// Runs tests with the fault of this name, or with none. Planted.cs has the other side of the two files.
+async function run(project, filter, name = '') {
+  const reached = path.join(copy, 'fault.reached');
+  fs.writeFileSync(path.join(copy, 'fault.name'), name);
+  fs.rmSync(reached, { force: true });
+
+  const log = path.join(logs, `${name || 'baseline'}.log`);
+  const { results, error } = await runTests({ copy, project, filter, stopsAtFailure: name !== '', log });
+  return { results, error, failure: results.find(({ outcome }) => outcome === 'Failed'), isReached: fs.existsSync(reached) };
 }
 
-async function tryLives({ name, first }) {
-  if (!first) return runLives(name);
-  const failure = await runLives(name, `DisplayName~${escaped(first)}`);
-  return failure || options['first-only'] ? failure : runLives(name, `DisplayName!~${escaped(first)}`);
+// The baseline is a run without a fault that includes the fault's test.
+async function check({ name, project, test }, baseline) {
+  const cases = baseline.results.filter((result) => result.test.startsWith(test));
+  if (cases.length === 0) return { result: 'error', detail: baseline.error ?? `the gate has no test ${test} in ${project}` };
+  const unfit = cases.find(({ outcome }) => outcome !== 'Passed');
+  if (unfit) return { result: 'error', detail: `${unfit.outcome} without a fault: ${unfit.test}` };
+
+  const { error, failure, isReached } = await run(project, filterFor([test]), name);
+  if (error) return { result: 'error', detail: error };
+  if (!failure) return { result: isReached ? 'missed' : 'never reached', detail: test };
+  if (!isReached) return { result: 'error', detail: `Failed before it reached the fault: ${failure.test}` };
+  return { result: 'found', detail: `${test.split('.')[0]}: ${failure.message.slice(0, 100)}` };
 }
 
-async function tryOrdinaryTests(name) {
-  for (const project of ORDINARY_PROJECTS) {
-    const failure = await runTests(name, project, `FullyQualifiedName!~${LIFE_TESTS}&FullyQualifiedName!~.PlantedFaultTests.`);
-    if (failure?.error) return failure.error;
+async function search({ name }) {
+  let wasReached = false;
+  for (const project of SEARCH_ORDER) {
+    buildOnce([project]);
+    console.log(`Searching ${project} for a test that finds ${name}`);
+
+    // PlantedFaultTests fails in the copy, whose source has the faults already.
+    const { error, failure, isReached } = await run(project, 'FullyQualifiedName!~.PlantedFaultTests.', name);
+    if (error) return { result: 'error', detail: error };
     if (failure) {
-      const failsAnyway = !isReached(name) || await runTests('baseline', project, `FullyQualifiedName=${failure.test.split('(')[0]}`);
-      return `${shortName(failure.test)} ${failsAnyway ? 'fails without it too' : 'finds it'}`;
+      // Only a case with plain arguments is sure to be selected by its name.
+      const test = /\([\w:, -]+\)$/.test(failure.test) ? failure.test : failure.test.split('(')[0];
+      const row = await check({ name, project, test }, await run(project, filterFor([test])));
+      return row.result === 'found' ? { ...row, detail: `put this line in faults/${name}.txt:\ntest: ${project} ${test}` } : row;
     }
+    wasReached ||= isReached;
   }
-  return 'no ordinary test finds it';
+  return { result: wasReached ? 'missed' : 'never reached', detail: 'every test of the gate passes' };
 }
 
-async function tryFault(fault) {
-  [logOf(fault.name), reachedMarkOf(fault.name)].forEach((file) => fs.rmSync(file, { force: true }));
-  const failure = await tryLives(fault);
-  if (!failure) {
-    const result = isReached(fault.name) ? 'missed' : 'never reached';
-    return [result, options['lives-only'] || options['first-only'] ? '' : await tryOrdinaryTests(fault.name)];
-  }
+async function runBaselines(named) {
+  const projects = [...new Set(named.map((fault) => fault.project))];
+  buildOnce(projects);
 
-  if (failure.error) return ['error', failure.error];
-  const [test, promise] = [shortName(failure.test), failure.message.match(BROKEN_PROMISE)?.[1]];
-  if (!isReached(fault.name)) return ['error', `${test} failed before it reached the fault`];
-  return promise ? ['found', `${test}: ${promise}`] : ['error', `${test} failed without a broken promise`];
+  const baselines = new Map();
+  for (const project of projects) {
+    const tests = [...new Set(named.filter((fault) => fault.project === project).map((fault) => fault.test))];
+    console.log(`Running ${tests.length} of ${project}'s tests without a fault`);
+    baselines.set(project, await run(project, filterFor(tests)));
+  }
+  return baselines;
 }
 
 async function main() {
+  const runBegan = Date.now();
   const unknown = names.filter((name) => !faults.some((fault) => fault.name === name));
-  if (unknown.length > 0) throw new Error(`Unknown fault: ${unknown.join(', ')}`);
-  if (!options['no-build']) plant(copy);
-  fs.mkdirSync(logs, { recursive: true });
-  fs.rmSync(logOf('baseline'), { force: true });
-
-  const failure = options['no-baseline'] ? null : await runLives('baseline');
-  if (failure) throw new Error(`The lives fail without a fault: ${failure.error ?? `${failure.test}\n${failure.message}`}`);
+  if (unknown.length > 0) throw new Error(`Unknown fault: ${unknown.join(', ')}. Give the name of a file in faults/, without .txt.`);
+  plant(copy);
+  fs.rmSync(logs, { recursive: true, force: true });
+  fs.mkdirSync(logs);
 
   const chosen = faults.filter((fault) => names.length === 0 || names.includes(fault.name));
+  const named = chosen.filter((fault) => fault.test && !options.search);
+  const baselines = await runBaselines(named);
   const width = Math.max(...chosen.map((fault) => fault.name.length));
-  let found = 0;
+  const counts = { found: 0, missed: 0, 'never reached': 0, error: 0 };
   for (const fault of chosen) {
     const began = Date.now();
-    const [result, detail] = await tryFault(fault);
-    const seconds = ((Date.now() - began) / 1000).toFixed(0);
-    console.log(`${fault.name.padEnd(width)}  ${result.padEnd(13)} ${seconds.padStart(4)} s  ${detail}`);
-    if (result === 'found') found++;
+    const { result, detail } = named.includes(fault) ? await check(fault, baselines.get(fault.project)) : await search(fault);
+    console.log(`${fault.name.padEnd(width)}  ${result.padEnd(13)} ${secondsSince(began).padStart(4)} s  ${detail}`);
+    counts[result]++;
   }
 
-  console.log(`The life test found ${found} of ${chosen.length} faults. The logs are in ${logs}.`);
-  process.exitCode = found === chosen.length ? 0 : 1;
+  const totals = Object.entries(counts).map(([result, count]) => `${result}: ${count}`).join(', ');
+  console.log(`Faults: ${chosen.length}, ${totals}. The run took ${secondsSince(runBegan)} s. Its logs are in ${logs}.`);
+  process.exitCode = counts.found === chosen.length ? 0 : 1;
 }
 
 // A signal's default action would skip the exit handler that ends the running tests.

@@ -54,6 +54,18 @@ public sealed class MirroredMetadataTests
         Assert.Empty(Commands(secondary, primary));
     }
 
+    [Theory]
+    [InlineData(9)]
+    [InlineData(2)]
+    public void A_committed_offset_follows_forward_and_back(long offset)
+    {
+        var primary = Primary.With(new CommitOffset("billing", "orders", 0, offset));
+
+        var secondary = Synced(Synced(MetadataState.Empty, Primary), primary);
+
+        Assert.Equal(offset, secondary.Groups["billing"].OffsetOf("orders", 0)?.Offset);
+    }
+
     [Fact]
     public void A_primary_that_was_deployed_anew_deletes_nothing()
     {

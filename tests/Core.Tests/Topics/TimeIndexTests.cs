@@ -4,6 +4,20 @@ namespace Baton.Core.Tests.Topics;
 
 public sealed class TimeIndexTests
 {
+    [Theory]
+    [InlineData(-1, 2)]
+    [InlineData(0, 3)]
+    public void Behind_an_overdue_record_the_next_is_kept_to_its_last_millisecond(long excessMs, long startLsn)
+    {
+        const long Day = 86_400_000;
+        var week = TopicPolicy.Of(new Dictionary<string, string>(), TopicDefaults.Standard);
+        var index = new TimeIndex();
+        index.Add(new TimeRange(1, 1, 100, Day, Day, Day));
+        index.Add(new TimeRange(2, 2, 100, 3 * Day, 3 * Day, 3 * Day));
+
+        Assert.Equal(startLsn, RetentionPlan.Of(index, week, 1, long.MaxValue, 0, (10 * Day) + excessMs).StartLsn);
+    }
+
     [Fact]
     public void A_gap_expires_with_the_message_after_it()
     {

@@ -142,6 +142,23 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
     }
 
     [Fact]
+    public async Task The_retry_of_an_append_that_only_the_leader_has_waits_for_the_secondary()
+    {
+        await SetAsync(0, SyncPhase.On);
+        Ack(0);
+        var request = new AppendRequest([new MessageBody("m"u8.ToArray())], new ProducerStamp("p", 1));
+        await TimesOutAsync(_log.Led.PChannel!.AppendAsync(request));
+        Assert.Equal(1, _log.Led.Log.LastDurableLsn);
+
+        // The secondary still fetches, so the retry is admitted.
+        Ack(0);
+        await TimesOutAsync(_log.Led.PChannel!.AppendAsync(request));
+
+        Ack(1);
+        Assert.Equal(1, (await _log.Led.PChannel!.AppendAsync(request)).LastLsn);
+    }
+
+    [Fact]
     public async Task A_silent_secondary_stops_quiet_partitions_and_metadata_but_no_marker()
     {
         await SetAsync(LimitMs, SyncPhase.Off);
