@@ -37,6 +37,29 @@ public sealed class TopicHandoverTests
     });
 
     [Fact]
+    public Task A_write_between_the_drain_and_the_change_of_roles_is_rejected() => Pair.RunAsync(Pair.Plan, async pair =>
+    {
+        var a = pair.Cluster.A;
+        await a.Client.RunAsync(new CreateTopic("orders", 1));
+        await a.Client.AppendAsync(Channel, "early");
+        await pair.UntilEqualAsync();
+        int? status = null;
+        a.Engine.BeforeActivity = async activity =>
+        {
+            if (activity == nameof(DeliverBroadcast))
+            {
+                status ??= (await a.Client.AppendOnceAsync(Channel, "late", a.Nodes[0].Host)).Status;
+            }
+        };
+
+        await a.ApplyAsync(await SwitchoverAsync(a));
+
+        Assert.Equal(503, status);
+        await UntilTakesWritesAsync(pair.Cluster.B);
+        Assert.Equal("early", await pair.Cluster.B.Client.TextsAsync(Channel));
+    });
+
+    [Fact]
     public Task A_link_that_does_not_drain_aborts_the_switchover_and_writes_resume() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var a = pair.Cluster.A;
