@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Azure.Messaging.ServiceBus;
 using Baton.Storage;
 using Microsoft.Extensions.Configuration;
@@ -24,7 +23,7 @@ public sealed class EverySettingTests
     [Fact]
     public async Task A_value_that_does_not_fit_stops_the_start_with_one_line_that_names_the_setting()
     {
-        var asked = new Asked();
+        var asked = new RecordedSettings(Good);
         await ComposeAsync(new ConfigurationBuilder().Add(asked).Build());
         Assert.Contains("Failover:HeartbeatTimeoutMs", asked.Names);
 
@@ -64,21 +63,5 @@ public sealed class EverySettingTests
         await using var services = new ServiceCollection().AddCapabilities(settings).BuildServiceProvider();
         services.GetRequiredService<BatonStorage>();
         services.GetRequiredService<ServiceBusClient>();
-    }
-
-    /// <summary>Good settings that remember which of all were asked for.</summary>
-    private sealed class Asked : ConfigurationProvider, IConfigurationSource
-    {
-        private readonly ConcurrentDictionary<string, bool> _names = new(StringComparer.OrdinalIgnoreCase);
-
-        public ICollection<string> Names => _names.Keys;
-
-        public IConfigurationProvider Build(IConfigurationBuilder builder) => this;
-
-        public override bool TryGet(string key, out string? value)
-        {
-            _names.TryAdd(key, true);
-            return Good.TryGetValue(key, out value);
-        }
     }
 }

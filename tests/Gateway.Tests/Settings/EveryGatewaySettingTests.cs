@@ -11,8 +11,5 @@ public sealed class EveryGatewaySettingTests
     public Task A_text_that_does_not_fit_has_a_line_with_the_setting_and_the_fix() => _settings.IsNamedWhenItsTextDoesNotFitAsync();
 
     [Fact]
-    public Task A_number_that_is_far_too_low_is_refused_by_name() => _settings.IsNamedWhenItsNumberIsFarTooLowAsync();
-
-    [Fact]
     public Task A_line_break_behind_a_value_changes_nothing() => _settings.IsTakenWithoutTheSpaceAroundItAsync();
 }

@@ -42,6 +42,15 @@ public sealed partial class LimitsPageTests
         Assert.All(limits, limit => Assert.Equal(limit.Max, page[limit.Name]));
     }
 
+    [Fact]
+    public async Task Every_limit_has_its_consequence_and_its_remedy()
+    {
+        var rows = (await DocsPage.ReadAsync("reference/limits.md")).Split('\n').Where(line => Row().IsMatch(line)).ToList();
+
+        Assert.NotEmpty(rows);
+        Assert.All(rows, row => Assert.Equal(4, row.Split('|').Count(cell => !string.IsNullOrWhiteSpace(cell))));
+    }
+
     private static async Task<Dictionary<string, long>> ReadPageAsync() =>
         Row().Matches(await DocsPage.ReadAsync("reference/limits.md"))
             .ToDictionary(m => m.Groups["name"].Value, ValueOf, StringComparer.Ordinal);

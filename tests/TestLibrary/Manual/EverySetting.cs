@@ -16,10 +16,19 @@ namespace Baton.TestLibrary;
 internal sealed class EverySetting(
     Func<string[], Action<WebApplicationBuilder>?, WebApplication> build, IReadOnlyDictionary<string, string?> good)
 {
-    private sealed record Setting(Type Section, PropertyInfo Property)
+    public sealed record Setting(Type Section, PropertyInfo Property)
     {
         public string Name => $"{Section.GetField("Section")!.GetRawConstantValue()}:{Property.Name}";
     }
+
+    /// <summary>The properties of all options classes that a program has registered.</summary>
+    public static List<Setting> In(IServiceCollection services) => [.. services
+        .Select(s => s.ServiceType)
+        .Where(t => t.IsGenericType && t.GetGenericTypeDefinition() == typeof(IConfigureOptions<>))
+        .Select(t => t.GenericTypeArguments[0])
+        .Where(t => t.Assembly.GetName().Name!.StartsWith("Baton.", StringComparison.Ordinal))
+        .Distinct()
+        .SelectMany(section => section.GetProperties().Where(p => p.CanWrite).Select(p => new Setting(section, p)))];
 
     /// <summary>Text where there is none of its kind: each setting has one line, which names it and no type.</summary>
     public async Task IsNamedWhenItsTextDoesNotFitAsync()
@@ -38,28 +47,6 @@ internal sealed class EverySetting(
             settings.Select(s => s.Name).Order(StringComparer.Ordinal), lines.Select(l => l.Split(' ')[0]).Order(StringComparer.Ordinal));
         Assert.All(lines, line => Assert.Contains(": give ", line, StringComparison.Ordinal));
         Assert.DoesNotContain(lines, line => line.Contains("System.", StringComparison.Ordinal) || line.Any(char.IsControl));
-    }
-
-    /// <summary>No number is taken that is lower than any setting can mean.</summary>
-    public async Task IsNamedWhenItsNumberIsFarTooLowAsync()
-    {
-        var settings = await FindAsync();
-        await using var app = Build([], good);
-        foreach (var setting in settings)
-        {
-            object? lowest = (Nullable.GetUnderlyingType(setting.Property.PropertyType) ?? setting.Property.PropertyType) switch
-            {
-                var t when t == typeof(int) => int.MinValue,
-                var t when t == typeof(long) => long.MinValue,
-                _ => null,
-            };
-            if (lowest is not null)
-            {
-                var check = typeof(EverySetting).GetMethod(nameof(Check), BindingFlags.NonPublic | BindingFlags.Static)!;
-                var said = check.MakeGenericMethod(setting.Section).Invoke(null, [app.Services, setting.Property, lowest]);
-                Assert.Contains(setting.Name, (string)said!, StringComparison.Ordinal);
-            }
-        }
     }
 
     /// <summary>A line break behind a value, and space before it, change nothing.</summary>
@@ -91,25 +78,12 @@ internal sealed class EverySetting(
     private static object Options(WebApplication app, Type section) =>
         ((IOptions<object>)app.Services.GetRequiredService(typeof(IOptions<>).MakeGenericType(section))).Value;
 
-    private static string Check<T>(IServiceProvider services, PropertyInfo property, object value)
-        where T : class
-    {
-        var options = services.GetRequiredService<IOptionsFactory<T>>().Create(Microsoft.Extensions.Options.Options.DefaultName);
-        property.SetValue(options, value);
-        return string.Join('\n', services.GetServices<IValidateOptions<T>>().Select(v => v.Validate(null, options).FailureMessage));
-    }
-
     private async Task<List<Setting>> FindAsync()
     {
-        List<Type> sections = [];
-        await using var app = Build([], good, services => sections = [.. services
-            .Select(s => s.ServiceType)
-            .Where(t => t.IsGenericType && t.GetGenericTypeDefinition() == typeof(IConfigureOptions<>))
-            .Select(t => t.GenericTypeArguments[0])
-            .Where(t => t.Assembly.GetName().Name!.StartsWith("Baton.", StringComparison.Ordinal))
-            .Distinct()]);
-        Assert.NotEmpty(sections);
-        return [.. sections.SelectMany(section => section.GetProperties().Where(p => p.CanWrite).Select(p => new Setting(section, p)))];
+        List<Setting> settings = [];
+        await using var app = Build([], good, services => settings = In(services));
+        Assert.NotEmpty(settings);
+        return settings;
     }
 
     private WebApplication Build(

@@ -1,0 +1,117 @@
+using Baton.Edge.Telemetry;
+using Baton.Gateway.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Tests.Settings;
+
+/// <summary>docs/reference/settings.md says what a node, a gateway and the control plane accept.</summary>
+public sealed class SettingsPageTests
+{
+    /// <summary>Where one setting bounds another, the value that opens the other's whole range.</summary>
+    private static readonly (string For, string Name, string Value)[] Partners =
+    [
+        ("Wal:RetryDelayMs", "Wal:RetryMaxDelayMs", "60000"),
+        ("Wal:RetryMaxDelayMs", "Wal:RetryDelayMs", "0"),
+        ("Wal:PollDelayMs", "Wal:PollMaxDelayMs", "600000"),
+        ("Wal:PollMaxDelayMs", "Wal:PollDelayMs", "1"),
+        ("Follow:FeedIdleMs", "Follow:SilenceMs", "600000"),
+        ("Follow:SilenceMs", "Follow:FeedIdleMs", "10"),
+        ("Follow:RetryDelayMs", "Follow:RetryMaxDelayMs", "600000"),
+        ("Follow:RetryMaxDelayMs", "Follow:RetryDelayMs", "1"),
+        ("Cdc:RetryDelayMs", "Cdc:RetryMaxDelayMs", "600000"),
+        ("Cdc:RetryMaxDelayMs", "Cdc:RetryDelayMs", "1"),
+        ("Metadata:ConsumerSessionTimeoutMs", "Metadata:ConsumerHeartbeatIntervalMs", "100"),
+        ("Metadata:ConsumerHeartbeatIntervalMs", "Metadata:ConsumerSessionTimeoutMs", "1800000"),
+        ("Metadata:ConsumerMinSessionTimeoutMs", "Metadata:ConsumerMaxSessionTimeoutMs", "1800000"),
+        ("Metadata:ConsumerMaxSessionTimeoutMs", "Metadata:ConsumerMinSessionTimeoutMs", "1000"),
+        ("Metadata:ConsumerMinHeartbeatIntervalMs", "Metadata:ConsumerMaxHeartbeatIntervalMs", "1800000"),
+        ("Metadata:ConsumerMaxHeartbeatIntervalMs", "Metadata:ConsumerMinHeartbeatIntervalMs", "100"),
+    ];
+
+    [Fact]
+    public async Task Every_setting_has_one_row_with_a_meaning_and_no_row_is_invented()
+    {
+        await using var programs = new ProgramSettings();
+        var real = (await programs.NamesAsync()).ToList();
+        var rows = await SettingRow.ReadAllAsync();
+        var listed = rows.ConvertAll(row => row.Name);
+
+        Assert.Empty(real.Except(listed, StringComparer.Ordinal));
+        Assert.Empty(listed.Except(real, StringComparer.Ordinal));
+        Assert.Distinct(listed, StringComparer.Ordinal);
+        Assert.All(rows, row => Assert.NotEmpty(row.Meaning));
+    }
+
+    [Fact]
+    public Task Setting_the_documented_default_changes_nothing() => CheckRowsAsync(row => row.DefaultValue is not null, (row, programs) =>
+    {
+        // The page gives the memory budgets of a gateway with a large heap, which this machine may lack.
+        if (row.Name is "Gateway:MaxRequestBytesInFlight" or "Gateway:MaxAnswerBytesInFlight")
+        {
+            Assert.Equal(FormattableString.Invariant($"{DefaultBudget.Within(long.MaxValue)}"), row.DefaultValue);
+            Assert.Equal(programs.Apply(row.Name, ""), programs.Apply(row.Name, FormattableString.Invariant($"{DefaultBudget.Bytes}")));
+            return;
+        }
+
+        Assert.Equal(programs.Apply(row.Name, ""), programs.Apply(row.Name, row.DefaultValue!));
+    });
+
+    [Fact]
+    public Task A_setting_without_a_documented_default_has_none() => CheckRowsAsync(row => row.DefaultValue is null, (row, programs) =>
+    {
+        var defaults = programs.PropertiesOf(row.Name).Select(s => s.Property.GetValue(Activator.CreateInstance(s.Section))).ToList();
+
+        Assert.All(defaults, value => Assert.True(value is null or ""));
+        Assert.False(defaults.Count == 0 && (row.HasNumericRange || row.Choices.Length > 0), "The control plane has a default for it.");
+    });
+
+    [Fact]
+    public Task A_required_setting_cannot_be_left_out() => CheckRowsAsync(
+        row => row.IsRequired, (row, programs) => AssertRejected(row, () => programs.Apply(row.Name, "")));
+
+    [Fact]
+    public Task Every_number_has_a_range() => CheckRowsAsync(row => !row.HasNumericRange, (row, programs) =>
+    {
+        Assert.False(char.IsAsciiDigit(row.Default[0]));
+        Assert.DoesNotContain(
+            programs.PropertiesOf(row.Name), s => s.Property.PropertyType == typeof(int?) || s.Property.PropertyType == typeof(long?));
+    });
+
+    [Fact]
+    public Task A_range_includes_its_ends_and_nothing_beyond() => CheckRowsAsync(row => row.HasNumericRange, (row, programs) =>
+    {
+        var partners = Partners.Where(p => p.For == row.Name).Select(p => (p.Name, p.Value)).ToList();
+        var values = row.Edges().Distinct().ToLookup(edge => edge.IsValid, edge => edge.Value);
+
+        // Distinct results also prove that the comparison of defaults sees this setting.
+        Assert.Distinct(values[true].Select(value => programs.Apply(row.Name, value, partners)).ToList(), StringComparer.Ordinal);
+        Assert.All(values[false], value => AssertRejected(row, () => programs.Apply(row.Name, value, partners)));
+    });
+
+    [Fact]
+    public Task Every_listed_choice_is_accepted() => CheckRowsAsync(row => row.Choices.Length > 0, (row, programs) =>
+    {
+        (string, string)[] partners = [("Cluster:GatewaySecret", "gateway-secret-0123456789")];
+        var results = Array.ConvertAll(row.Choices, choice => programs.Apply(row.Name, choice, partners));
+
+        AssertRejected(row, () => programs.Apply(row.Name, "other"));
+
+        // This one goes straight to an exporter, so no options show it.
+        if (row.Name != TelemetryExport.PerChannel)
+        {
+            Assert.Distinct(results, StringComparer.Ordinal);
+        }
+    });
+
+    private static void AssertRejected(SettingRow row, Func<object> apply) =>
+        Assert.Contains(row.Name, Assert.ThrowsAny<OptionsValidationException>(apply).Message, StringComparison.Ordinal);
+
+    private static async Task CheckRowsAsync(Predicate<SettingRow> which, Action<SettingRow, ProgramSettings> check)
+    {
+        await using var programs = new ProgramSettings();
+        var rows = (await SettingRow.ReadAllAsync()).FindAll(which);
+
+        Assert.NotEmpty(rows);
+        Assert.All(rows, row => check(row, programs));
+    }
+}
