@@ -1,5 +1,5 @@
 // The frame of the page: signing in, navigation, and the loop that draws the view of the current link.
-import { address, linkWith } from './address.js';
+import { address, linkWith, setting } from './address.js';
 import { pollReader, READER } from './cluster.js';
 import { element, patch } from './elements.js';
 import { clock, visible } from './format.js';
@@ -34,6 +34,12 @@ let typing;
 if (atControlPlane) {
   [user, ...user.labels].forEach(part => part.remove());
   secret.labels[0].textContent = 'Function key';
+}
+
+// The link to a throwaway cluster signs in. Other hosts ignore it, so that nobody puts a lasting secret into a link.
+if (location.hostname === '127.0.0.1' && setting('secret')) {
+  signIn('', setting('secret'));
+  history.replaceState(null, '', linkWith({ secret: null }));
 }
 
 entry.addEventListener('submit', event => {

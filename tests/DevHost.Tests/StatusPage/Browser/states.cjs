@@ -16,6 +16,7 @@ run(async (page, given, complaints) => {
     await page.locator(`.view[data-key="${view.split('?')[0]}"]`).waitFor();
   };
   const checks = [
+    aLinkSignsInAndLeavesNoSecretInTheAddress,
     aWrongSecretIsRejected,
     everyViewIsReadableAndSmall,
     aStoppedSearchSaysWhere,
@@ -47,6 +48,14 @@ async function pollUntil(page, selector, text) {
 
 /** Changes the responses of a route. */
 const change = (page, url, json) => page.route(url, route => route.fulfill({ json: { at: new Date(), ...json() } }));
+
+async function aLinkSignsInAndLeavesNoSecretInTheAddress(page, { url, secret }) {
+  await page.goto(`${url}#/?secret=${encodeURIComponent(secret)}`);
+  const signOut = page.getByRole('button', { name: 'Sign out' });
+  await signOut.waitFor();
+  assert.equal(await page.evaluate(() => location.hash), '#/');
+  await Promise.all([page.waitForEvent('load'), signOut.click()]);
+}
 
 async function aWrongSecretIsRejected(page, { url, secret }) {
   await page.goto(url);
