@@ -11,6 +11,7 @@ namespace Baton.DevHost.Azurite;
 internal static class AzuriteFolder
 {
     private const int FingerprintLength = 12;
+    private const int LockTimeoutSeconds = 180;
 
     // Longer than any restore takes.
     private static readonly TimeSpan Abandoned = TimeSpan.FromHours(1);
@@ -27,12 +28,42 @@ internal static class AzuriteFolder
 
         var files = Directory.GetFiles(Path.Combine(tool, "Azurite")).Order(StringComparer.Ordinal).ToList();
         var folder = Path.Combine(Cache(), "azurite-" + Fingerprint(files));
+        if (Directory.Exists(folder))
+        {
+            return folder;
+        }
+
+        await using var downloadLock = await LockAsync($"{folder}.lock", cancellationToken);
         if (!Directory.Exists(folder))
         {
             await RestoreAsync(files, folder, cancellationToken);
         }
 
         return folder;
+    }
+
+    // Parallel tests start several clusters at once, and one download serves all. Null if the holder takes too long to wait for.
+    private static async Task<FileStream?> LockAsync(string file, CancellationToken cancellationToken)
+    {
+        Directory.CreateDirectory(Cache());
+        for (var seconds = 0; seconds < LockTimeoutSeconds; seconds++)
+        {
+            try
+            {
+                return new FileStream(file, FileMode.OpenOrCreate, FileAccess.Read, FileShare.None);
+            }
+            catch (IOException) when (File.Exists(file))
+            {
+                if (seconds == 0)
+                {
+                    await Console.Error.WriteLineAsync("Waiting for another start of Baton, which is downloading the storage emulator.");
+                }
+
+                await Task.Delay(TimeSpan.FromSeconds(1), cancellationToken);
+            }
+        }
+
+        return null;
     }
 
     // Made under another name and then renamed: whoever is killed half way leaves nothing that looks whole, and who starts at the same

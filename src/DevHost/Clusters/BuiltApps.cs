@@ -39,7 +39,9 @@ internal static class BuiltApps
     private static string Existing(string name)
     {
         var built = Built(name);
-        var path = ToolFolder is null ? built : Path.Combine(ToolFolder, Path.GetFileName(built));
+
+        // The package may have been built on Windows.
+        var path = ToolFolder is null ? built : Path.Combine(ToolFolder, Path.GetFileName(built.Replace('\\', '/')));
         return File.Exists(path)
             ? path
             : throw new InvalidOperationException($"{path} does not exist. Build it first: dotnet build Functions.sln");

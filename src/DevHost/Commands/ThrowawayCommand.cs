@@ -1,18 +1,23 @@
 using System.Runtime.InteropServices;
-using System.Text.Json;
 using Baton.Core.Cluster;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
+using Baton.DevHost.Throwaway;
 
 namespace Baton.DevHost.Commands;
 
 /// <summary><c>--throwaway</c>: a cluster for an application's tests. Standard output gets one line of JSON, and nothing else.</summary>
 internal static class ThrowawayCommand
 {
-    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromMinutes(1);
+    /// <summary>For each step of the start. Parallel tests may start several clusters on a small CI machine.</summary>
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromMinutes(3);
 
     public static async Task<int> RunAsync(
-        string clusterId, Func<LocalClusterOptions, LocalClusterOptions> configure, Conditions conditions, CancellationToken interrupted)
+        string clusterId,
+        Func<LocalClusterOptions, LocalClusterOptions> configure,
+        Conditions conditions,
+        ThrowawayOptions options,
+        CancellationToken interrupted)
     {
         var pipeClosed = ParentProcess.WatchPipe();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(interrupted, pipeClosed);
@@ -27,14 +32,7 @@ internal static class ThrowawayCommand
         Environment.SetEnvironmentVariable("DOTNET_EnableDiagnostics", "0");
         try
         {
-            using var folder = ThrowawayFolder.Create();
-            var root = folder.Data.Root;
-            await using var machine = await LocalMachine.StartAsync(root, [clusterId], keepData: false, conditions.Storage, stop.Token);
-            var cluster = await machine.StartClusterAsync(
-                clusterId, o => conditions.Apply(machine, configure(o)) with { IsThrowaway = true }, stop.Token);
-            await WaitForMetadataAsync(cluster, stop.Token);
-            Console.WriteLine(ReadyLine(cluster, folder.Data));
-            return await ServeAsync(cluster, machine.Azurite.Process, stop.Token);
+            return await StartAndServeAsync(clusterId, configure, conditions, options, stop.Token);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -54,6 +52,48 @@ internal static class ThrowawayCommand
         }
     }
 
+    private static async Task<int> StartAndServeAsync(
+        string clusterId,
+        Func<LocalClusterOptions, LocalClusterOptions> configure,
+        Conditions conditions,
+        ThrowawayOptions options,
+        CancellationToken stop)
+    {
+        var secondaryId = clusterId == "b" ? "a" : "b";
+        string[] ids = options.IsPair ? [clusterId, secondaryId] : [clusterId];
+        using var folder = ThrowawayFolder.Create();
+        await using var link = new RegionLink();
+        await using var machine = await LocalMachine.StartAsync(folder.Data.Root, ids, keepData: false, conditions.Storage, stop);
+        var clusters = await Task.WhenAll(ids.Select(id => machine.StartClusterAsync(id, Configure, stop)));
+        await Task.WhenAll(clusters.Select(cluster => WaitForMetadataAsync(cluster, stop)));
+
+        ThrowawayPair? pair = null;
+        if (options.IsPair)
+        {
+            pair = new ThrowawayPair(clusters[0], clusters[1], link);
+            await pair.AttachAsync(options.IsRpoZero, stop);
+        }
+
+        await using var control = options.HasControl ? new ControlServer(clusters[0], pair) : null;
+        var controlAddress = control is null ? null : await control.StartAsync(stop);
+        Console.WriteLine(ReadyLine.Of(clusters[0], pair?.Secondary, controlAddress, folder.Data));
+        var controlPlaneExit = pair?.WaitForControlPlaneExitAsync(stop) ?? clusters[0].WaitForControlPlaneExitAsync(stop);
+        return await ServeAsync(controlPlaneExit, machine.Azurite.Process, stop);
+
+        LocalClusterOptions Configure(LocalClusterOptions defaults)
+        {
+            var cluster = conditions.Apply(machine, configure(defaults)) with { IsThrowaway = true, StartTimeout = ReadyTimeout };
+            if (cluster.ClusterId == secondaryId)
+            {
+                // The ports on the command line are the primary's.
+                cluster = cluster with { ControlPlanePort = 0, FirstNodePort = 0, GatewayPort = 0, KafkaPort = 0 };
+            }
+
+            // A pair's configuration travels on a channel.
+            return options.IsPair ? link.RelayNodes(cluster with { Channels = Math.Max(cluster.Channels, 1) }) : cluster;
+        }
+    }
+
     private static async Task WaitForMetadataAsync(LocalCluster cluster, CancellationToken ct)
     {
         await cluster.Client.WaitUntilServingAsync([MetadataChannel.Name], ReadyTimeout, ct);
@@ -67,23 +107,10 @@ internal static class ThrowawayCommand
             ct);
     }
 
-    // The default encoder writes only ASCII, which reads the same in every code page.
-    private static string ReadyLine(LocalCluster cluster, DataFolder data) => JsonSerializer.Serialize(new
-    {
-        bootstrapServers = cluster.Kafka.ToString(),
-        gateway = cluster.Gateway.GetLeftPart(UriPartial.Authority),
-        controlPlane = cluster.ControlPlane.GetLeftPart(UriPartial.Authority),
-        nodes = Enumerable.Range(0, cluster.NodeCount)
-            .ToDictionary(cluster.NodeId, i => new { pid = cluster.NodeProcessId(i) }, StringComparer.Ordinal),
-        secretsFile = data.SecretsFile(cluster.ClusterId),
-        caFile = cluster.Tls?.CaFile,
-        logs = data.Logs,
-    });
-
     // Tests kill nodes, so the end of a node is no failure.
-    private static async Task<int> ServeAsync(LocalCluster cluster, ChildProcess emulator, CancellationToken stop)
+    private static async Task<int> ServeAsync(Task controlPlaneExit, ChildProcess emulator, CancellationToken stop)
     {
-        await Task.WhenAny(cluster.WaitForControlPlaneExitAsync(stop), emulator.WaitForExitAsync(stop));
+        await Task.WhenAny(controlPlaneExit, emulator.WaitForExitAsync(stop));
 
         // Ctrl-C may reach the emulator first, which then exits with 0.
         return stop.IsCancellationRequested || emulator is { HasExited: true, ExitCode: 0 }

@@ -76,7 +76,7 @@ internal static class UpCommand
         Option[] all =
         [
             Throwaway, Data, ClusterId, Port, NodePort, GatewayPort, KafkaPort, Nodes, Channels, Copies, Tls, Profile,
-            ConditionsOption.AsDeployed,
+            ConditionsOption.AsDeployed, .. ThrowawayOptions.All,
         ];
         foreach (var option in all)
         {
@@ -94,6 +94,7 @@ internal static class UpCommand
             throw new WrongOptionException(Data.Name, $"{parsed.GetValue(Data)}", $"{Throwaway.Name} keeps no data. Give one of the two.");
         }
 
+        var throwaway = ThrowawayOptions.Of(parsed, isThrowaway, ConditionsOf(parsed));
         List<WantedPort> ports =
         [
             new(ValueOf(Port), $"control plane of cluster {id}", Port.Name),
@@ -107,7 +108,8 @@ internal static class UpCommand
         WantedPort.EnsureFree(ports);
         WarnOfIgnoredOidc();
         return isThrowaway
-            ? ThrowawayCommand.RunAsync(id, o => Configure(o) with { KafkaPort = kafkaPort ?? 0 }, ConditionsOf(parsed), cancellationToken)
+            ? ThrowawayCommand.RunAsync(
+                id, o => Configure(o) with { KafkaPort = kafkaPort ?? 0 }, ConditionsOf(parsed), throwaway, cancellationToken)
             : RunAsync(parsed.GetValue(Data)!, id, Configure, ports, kafkaPort, ConditionsOf(parsed), cancellationToken);
 
         bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };

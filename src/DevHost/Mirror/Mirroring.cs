@@ -83,7 +83,7 @@ public static class Mirroring
     public static Task EqualAsync(LocalCluster primary, CancellationToken cancellationToken) =>
         UntilAsync(primary, "has mirrored everything", s => s.Links is [{ IsEqual: true }], cancellationToken);
 
-    private static Task UntilAsync(
+    internal static Task UntilAsync(
         LocalCluster cluster, string what, Func<MirrorStatus, bool> holds, CancellationToken cancellationToken) =>
         ClusterClient.UntilAsync(
             $"cluster {cluster.ClusterId} {what}",

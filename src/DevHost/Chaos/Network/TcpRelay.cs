@@ -33,7 +33,7 @@ public sealed class TcpRelay : IAsyncDisposable
     private readonly TaskCompletionSource _hasTarget = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _accepting;
     private long _delayTicks;
-    private volatile Func<int, Uri>? _targetOf;
+    private volatile Func<Socket, CancellationToken, Task<Uri>>? _targetOf;
     private volatile TaskCompletionSource? _restored;
     private volatile bool _isCut;
     private int _connections;
@@ -67,7 +67,10 @@ public sealed class TcpRelay : IAsyncDisposable
     public void Aim(Uri target) => Aim(_ => target);
 
     /// <summary>The same, with a target for each new connection, chosen by the caller's port.</summary>
-    public void Aim(Func<int, Uri> targetOf)
+    public void Aim(Func<int, Uri> targetOf) => Aim((caller, _) => Task.FromResult(targetOf(((IPEndPoint)caller.RemoteEndPoint!).Port)));
+
+    /// <summary>The same, chosen by a function that may peek at what the caller sends.</summary>
+    public void Aim(Func<Socket, CancellationToken, Task<Uri>> targetOf)
     {
         _targetOf = targetOf;
         _hasTarget.TrySetResult();
@@ -158,7 +161,8 @@ public sealed class TcpRelay : IAsyncDisposable
                 await _hasTarget.Task.WaitAsync(ended.Token);
                 await ForwardingAsync(ended.Token);
                 (caller.NoDelay, node.NoDelay) = (true, true);
-                await node.ConnectAsync(IPAddress.Loopback, _targetOf!(((IPEndPoint)caller.RemoteEndPoint!).Port).Port, ended.Token);
+                var target = await _targetOf!(caller, ended.Token);
+                await node.ConnectAsync(IPAddress.Loopback, target.Port, ended.Token);
                 await Task.WhenAll(PumpAsync(caller, node, ended), PumpAsync(node, caller, ended));
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
