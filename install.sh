@@ -1,16 +1,30 @@
 #!/bin/sh
-# Installs the command `baton` for this user, from a git repository or from a folder that has one.
+# Installs the command `baton` for this user, from a git repository or from a folder that has one. Or builds the packages for a feed.
 set -eu
 
 # Releases have no tags.
 releases='0.1.0=b6cc148 0.2.0=cdb49c6 0.3.0=bea6c7c 0.4.0=799176bb 0.5.0=28618c5a 0.6.0=8e89aab5'
 
 case "${1-}" in -h | --help)
-  echo "usage: install.sh [GIT-URL-OR-FOLDER] [VERSION]"
+  echo "usage: install.sh [--output FOLDER] [GIT-URL-OR-FOLDER] [VERSION]"
   echo "Without arguments it installs from the folder that this script is in. VERSION is a release, a commit, a branch or a tag."
+  echo "With --output it installs nothing, and builds the three packages for a NuGet feed into FOLDER."
   echo "Earlier releases and their commits: $releases"
   exit ;;
 esac
+
+output=
+if [ "${1-}" = --output ] && [ -n "${2-}" ]; then
+  mkdir -p "$2"
+  output=$(cd "$2" && pwd)
+  shift 2
+fi
+for argument in "$@"; do
+  case "$argument" in -*)
+    echo "'$argument' is not expected here. Usage: install.sh [--output FOLDER] [GIT-URL-OR-FOLDER] [VERSION]" >&2
+    exit 2 ;;
+  esac
+done
 
 from=${1:-$(dirname "$0")}
 for program in git dotnet; do
@@ -23,6 +37,8 @@ done
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 1' HUP INT TERM
+
+echo "Fetching the source…"
 
 # Only from a URL does git take the last commit alone.
 [ ! -d "$from" ] || from=file://$(cd "$from" && pwd)
@@ -47,8 +63,18 @@ fi
 
 # In there no settings of the folder that the user is in apply.
 cd "$work/source"
-echo "Building baton. This takes a few minutes…"
-dotnet pack src/Cli -p:ForThisMachine=true --output "$work/package" --verbosity quiet -consoleLoggerParameters:ErrorsOnly
+if [ -n "$output" ]; then
+  if [ ! -f src/Package.props ]; then
+    echo "This version has no packages for a feed. Give 0.7.0 or later, or leave --output out." >&2
+    exit 1
+  fi
+  echo "Building the packages. This takes a few minutes, and names each project when it is done…"
+  dotnet pack --output "$output" --verbosity minimal
+  exit
+fi
+
+echo "Building baton. This takes a few minutes, and names each project when it is done…"
+dotnet pack src/Cli -p:ForThisMachine=true --output "$work/package" --verbosity minimal
 
 # One of the same version would stay as it is.
 dotnet tool uninstall --global Baton.Cli >/dev/null 2>&1 || true

@@ -1,8 +1,8 @@
 using Confluent.Kafka;
 
-namespace Baton.Orders;
+namespace Orders;
 
-internal sealed class OrderConsumer(string servers, Action<string> ship, ILogger log) : BackgroundService
+public sealed class OrderConsumer(string servers, Action<string> ship, ILogger log) : BackgroundService
 {
     // Consume blocks, so it gets its own thread.
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>

@@ -1,8 +1,8 @@
 using Confluent.Kafka;
 
-namespace Baton.Orders;
+namespace Orders;
 
-internal sealed class OrderProducer(string servers) : IDisposable
+public sealed class OrderProducer(string servers) : IDisposable
 {
     private readonly IProducer<string, string> _producer = new ProducerBuilder<string, string>(
         new ProducerConfig { BootstrapServers = servers, EnableIdempotence = true }).Build();

@@ -1,7 +1,7 @@
-using Baton.Orders;
+using Orders;
 
 var builder = WebApplication.CreateBuilder(args);
-var servers = builder.Configuration["KAFKA_BOOTSTRAP_SERVERS"] ?? "127.0.0.1:9092";
+var servers = builder.Configuration.GetConnectionString("kafka") ?? builder.Configuration["KAFKA_BOOTSTRAP_SERVERS"] ?? "127.0.0.1:9092";
 builder.Services.AddSingleton(_ => new OrderProducer(servers));
 builder.Services.AddHostedService(services => new OrderConsumer(
     servers, item => Console.WriteLine($"Shipping {item}"), services.GetRequiredService<ILogger<OrderConsumer>>()));

@@ -6,7 +6,7 @@ public sealed class InstallScriptTests : IAsyncLifetime
     private const string Setup = """
         set -e
         mkdir ../programs
-        printf '#!/bin/sh\n[ "$1" != pack ] || echo "packed $(cat content)"\n' > ../programs/dotnet
+        printf '#!/bin/sh\necho "$@"\n[ "$1" != pack ] || echo "packed $(cat content)"\n' > ../programs/dotnet
         chmod +x ../programs/dotnet
         export GIT_CONFIG_GLOBAL=/dev/null
         commit() { echo "$1" > content; git add content; git -c user.name=t -c user.email=t@example.com commit --quiet -m "$1"; }
@@ -18,7 +18,8 @@ public sealed class InstallScriptTests : IAsyncLifetime
         commit fixed
         git checkout --quiet main
         echo '<Version>9.1.0</Version>' > Directory.Build.props
-        git add Directory.Build.props
+        mkdir src && touch src/Package.props
+        git add Directory.Build.props src
         commit newest
         """;
 
@@ -60,6 +61,20 @@ public sealed class InstallScriptTests : IAsyncLifetime
         Assert.Equal(1, exitCode);
         Assert.Contains("'0.0.9' is not a commit", output, StringComparison.Ordinal);
         Assert.DoesNotContain("packed", output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--output feed .", 0, "packed newest")]
+    [InlineData("--output feed . v1", 1, "This version has no packages for a feed")]
+    [InlineData("--output", 2, "'--output' is not expected here")]
+    [InlineData(". --output feed", 2, "'--output' is not expected here")]
+    public async Task With_an_output_folder_it_installs_nothing(string arguments, int expectedCode, string expected)
+    {
+        var (exitCode, output) = await _user.RunAsync(["sh", Path.Combine(DocsPage.Root, "install.sh"), .. arguments.Split(' ')]);
+
+        Assert.Equal(expectedCode, exitCode);
+        Assert.Contains(expected, output, StringComparison.Ordinal);
+        Assert.DoesNotContain("tool install", output, StringComparison.Ordinal);
     }
 
     [Fact]

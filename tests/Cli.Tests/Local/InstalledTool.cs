@@ -3,7 +3,11 @@ using Baton.DevHost.Processes;
 
 namespace Baton.Cli.Tests.Local;
 
-/// <summary><c>baton</c>, packed from what the build made, and installed.</summary>
+/// <summary>The tests that share one pack. They start whole clusters.</summary>
+[CollectionDefinition(nameof(InstalledTool), DisableParallelization = true)]
+public sealed class InstalledToolUsers : ICollectionFixture<InstalledTool>;
+
+/// <summary>The packages, packed from what the build made, and <c>baton</c> installed from them.</summary>
 public sealed class InstalledTool : IAsyncLifetime
 {
     private static readonly string Configuration =
@@ -17,6 +21,12 @@ public sealed class InstalledTool : IAsyncLifetime
     /// <summary>The same, with an <c>npm</c> that comes to no end.</summary>
     public string SearchPathWithSlowNpm { get; private set; } = string.Empty;
 
+    /// <summary>The same without this program.</summary>
+    public string SearchPathWithoutTool { get; private set; } = string.Empty;
+
+    /// <summary>The folder with the packages.</summary>
+    public string Feed => Path.Combine(_root, "feed");
+
     /// <summary>The folder that has this program and no other.</summary>
     public string Programs => Path.Combine(_root, "programs");
 
@@ -25,16 +35,16 @@ public sealed class InstalledTool : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var (package, path) = (Path.Combine(_root, "package"), Environment.GetEnvironmentVariable("PATH")!);
-        var project = Path.Combine(DocsPage.Root, "src", "Cli");
+        var path = Environment.GetEnvironmentVariable("PATH")!;
         var developer = new Newcomer(_root, path);
         await developer.DoAsync(
-            "dotnet", "pack", project, "--no-build", "--configuration", Configuration, "--output", package, "-nodeReuse:false");
-        await developer.DoAsync("dotnet", "tool", "install", "Baton.Cli", "--source", package, "--tool-path", Programs);
+            "dotnet", "pack", DocsPage.Root, "--no-build", "--configuration", Configuration, "--output", Feed, "-nodeReuse:false");
+        await developer.DoAsync("dotnet", "tool", "install", "Baton.Cli", "--source", Feed, "--tool-path", Programs);
 
         // The build has restored the same packages by the same command: half a minute that need not be spent again.
         var restored = Path.Combine(Newcomer.Metadata(typeof(ChildProcess).Assembly, "AzuriteFolder"), "node_modules");
-        SearchPath = $"{Npm($"ln -s '{restored}' node_modules")}:{Programs}:{path}";
+        SearchPathWithoutTool = $"{Npm($"ln -s '{restored}' node_modules")}:{path}";
+        SearchPath = $"{Programs}:{SearchPathWithoutTool}";
         SearchPathWithSlowNpm = $"{Npm("mkdir node_modules && exec cat")}:{Programs}:{path}";
     }
 

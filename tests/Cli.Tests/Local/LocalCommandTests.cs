@@ -3,7 +3,8 @@ using Baton.DevHost.Clusters;
 namespace Baton.Cli.Tests.Local;
 
 /// <summary><c>baton local</c>, installed and used where no checkout is.</summary>
-public sealed class LocalCommandTests(InstalledTool tool) : IClassFixture<InstalledTool>
+[Collection(nameof(InstalledTool))]
+public sealed class LocalCommandTests(InstalledTool tool)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
@@ -38,7 +39,7 @@ public sealed class LocalCommandTests(InstalledTool tool) : IClassFixture<Instal
         Assert.Contains("observations were as expected", output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Without_Node_it_says_in_a_sentence_what_to_install()
     {
         var (exitCode, output) = await new Newcomer(tool.NewFolder(), tool.Programs).RunAsync("baton", "local", "demo");
@@ -47,7 +48,7 @@ public sealed class LocalCommandTests(InstalledTool tool) : IClassFixture<Instal
         Assert.Contains("needs 'node', which is not on the PATH: install Node.js 20", output.Split('\n')[^1], StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Its_help_has_the_options_of_the_cluster_and_its_other_commands()
     {
         var output = await new Newcomer(tool.NewFolder(), tool.Programs).DoAsync("baton", "local", "--help");
