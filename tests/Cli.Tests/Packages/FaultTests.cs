@@ -27,7 +27,7 @@ public sealed class FaultTests : IDisposable
         Directory.Delete(_temp, recursive: true);
     }
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Under_RPO_0_nothing_is_lost_through_three_killed_leaders_and_a_lost_region()
     {
         await using var pair = await BatonPair.StartAsync(Options with { RpoZero = true }, Ct);
