@@ -26,7 +26,7 @@ internal sealed record AgedOutage(LeaderFault Fault, DateTimeOffset Began, bool 
 internal sealed class AgedCluster : IAsyncDisposable
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
-    private const int MessagesPerSecond = 1_000;
+    public const int MessagesPerSecond = 1_000;
 
     /// <summary>As after a day in which a producer connected every 15 minutes.</summary>
     private const int PastProducers = 96;
@@ -46,12 +46,15 @@ internal sealed class AgedCluster : IAsyncDisposable
     public AgedCluster(ReplicatedTopic topic, FlakyStorage? proxy, FailoverRun run)
     {
         (_topic, _proxy, _run, _lagging, Committer) = (topic, proxy, run, new LaggingConsumer(topic), new OffsetCommitter(topic));
-        (Producer, Consumers) = (new PacedProducer(topic, idempotent: true, KafkaBench.MessageBytes), new TailingGroup(topic));
+        Producer = new PacedProducer(topic, idempotent: true, KafkaBench.MessageBytes) { OnAcknowledged = Plot.Add };
+        Consumers = new TailingGroup(topic);
         _load = Task.WhenAll(Producer.RunAsync(MessagesPerSecond, _stop.Token), Committer.RunAsync(_stop.Token));
         _consuming = Consumers.RunAsync(_stopConsumers.Token);
     }
 
     public PacedProducer Producer { get; }
+
+    public LatencyPlot Plot { get; } = new();
 
     public TailingGroup Consumers { get; }
 

@@ -43,7 +43,15 @@ internal sealed class AgedPart(LocalMachine machine, FailoverRun run, Budgets bu
             await cluster.Committer.AddIdleGroupsAsync(ct);
             var ofPastProducers = await cluster.AddPastProducersAsync(ct);
             await FailLeadersAsync(cluster);
+
+            // The plot may be of the last fault, and needs the messages after it.
+            await Task.Delay(LatencyPlot.Margin, ct);
             await cluster.StopLoadAsync();
+            if (run.PlotFile is { } file)
+            {
+                await PlotMedianKillAsync(cluster.Plot, file);
+            }
+
             var stored = cluster.Producer.Stored();
             await cluster.Consumers.WaitUntilReadAsync(stored, ct);
             var difference = (int)Math.Abs(stored - cluster.Producer.Acknowledged - ofPastProducers);
@@ -102,6 +110,17 @@ internal sealed class AgedPart(LocalMachine machine, FailoverRun run, Budgets bu
             run.Say($"Ageing the logs under load, {left.TotalSeconds:0} s more …");
             await Task.Delay(left < ProgressInterval ? left : ProgressInterval, ct);
         }
+    }
+
+    private async Task PlotMedianKillAsync(LatencyPlot plot, string file)
+    {
+        var kills = _outages.Where(o => o.Fault == LeaderFault.Kill).OrderBy(o => o.Write.Ms).ToList();
+        var median = kills[(kills.Count - 1) / 2];
+        var title = $"{AgedCluster.MessagesPerSecond:N0} messages a second to {run.AgedPartitions:N0} partitions, "
+            + $"on {Environment.ProcessorCount} cores with Azurite"
+            + (kills.Count > 1 ? $"; the median of {kills.Count} kills" : "");
+        await File.WriteAllTextAsync(file, plot.Draw(median, title), ct);
+        run.Say($"{file} shows the kill after which writes took {median.Write}.");
     }
 
     private void Report()

@@ -34,6 +34,11 @@ internal static class FailoverBench
             "--first-age", "Seconds of load before the first fault, 1 to 3600. Default: --age.", least: 1, most: 3_600);
         var history = WholeNumber.Option(
             "--history-days", $"Days of made-up history at 10 MB/s; needs --only {FailoverRun.OnlyAged}", 0, 3_650, () => 0);
+        var plot = new Option<string>("--plot")
+        {
+            Description = "Writes an SVG of the acknowledgement latency through the median SIGKILL with aged logs.",
+            HelpName = "file",
+        };
         var conditions = new ConditionsOptions("with aged logs or --as-deployed");
         var seed = WholeNumber.Option("--seed", "Random seed that picks each round's target", 0, int.MaxValue, () => 1121);
         var seconds = WholeNumber.Option("--seconds", "Seconds after which a part starts no further round", 1, 100_000, () => 1_200);
@@ -59,10 +64,11 @@ internal static class FailoverBench
         var command = new Command("failover", "Failover times, compared with etcd.")
         {
             kills, freezes, stops, secondKills, blackHoles, partitions, seed, seconds, routine, pause, delay, only, etcd, age, firstAge,
-            history, conditions.Pace, conditions.Policy, conditions.Profile, conditions.AsDeployed,
+            history, plot, conditions.Pace, conditions.Policy, conditions.Profile, conditions.AsDeployed,
         };
-        command.Validators.Add(given => RefuseUnused(given, only, age, [firstAge, stops, secondKills], conditions));
+        command.Validators.Add(given => RefuseUnused(given, only, age, [firstAge, stops, secondKills, plot], conditions));
         command.Validators.Add(given => RefuseNoKills(given, only, kills));
+        command.Validators.Add(given => CheckPlot(given, plot, kills, age));
         command.Validators.Add(given =>
         {
             if (IsGiven(given, history) && Text(given, only) != FailoverRun.OnlyAged)
@@ -92,6 +98,7 @@ internal static class FailoverBench
                 Age = TimeSpan.FromSeconds(parsed.GetValue(age)),
                 FirstAge = TimeSpan.FromSeconds(parsed.GetValue(firstAge) ?? parsed.GetValue(age)),
                 History = TimeSpan.FromDays(parsed.GetValue(history)),
+                PlotFile = parsed.GetValue(plot),
                 Conditions = conditions.Read(parsed),
                 Seed = parsed.GetValue(seed),
                 Time = TimeSpan.FromSeconds(parsed.GetValue(seconds)),
@@ -121,6 +128,24 @@ internal static class FailoverBench
             given.AddError(
                 "--kills 0 leaves a part of this run without rounds: "
                 + $"give at least 1, or use --only {FailoverRun.OnlyAged} or --only {FailoverRun.OnlyPartitions}.");
+        }
+    }
+
+    private static void CheckPlot(CommandResult given, Option plot, Option kills, Option age)
+    {
+        if (Text(given, plot) is not { } file)
+        {
+            return;
+        }
+
+        if (IsZero(given, kills) || IsZero(given, age))
+        {
+            given.AddError("--plot draws a kill with aged logs: give at least 1 for --kills and --age.");
+        }
+
+        if (file.Length == 0 || Directory.Exists(file) || !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(file))))
+        {
+            given.AddError($"--plot '{file}' cannot be written: name a file in a folder that exists.");
         }
     }
 

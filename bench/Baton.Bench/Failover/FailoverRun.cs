@@ -56,6 +56,9 @@ internal sealed record FailoverRun
     /// <summary>The made-up past with which aged logs begin; zero for none.</summary>
     public required TimeSpan History { get; init; }
 
+    /// <summary>Where to write the plot of the median kill with aged logs; null for no plot.</summary>
+    public required string? PlotFile { get; init; }
+
     /// <summary>The storage of every part, and pacing and TLS of those with Kafka clients.</summary>
     public required Conditions Conditions { get; init; }
 

@@ -20,6 +20,9 @@ internal sealed class PacedProducer(ReplicatedTopic topic, bool idempotent, int 
 
     public int Failed => Volatile.Read(ref _failed);
 
+    /// <summary>Gets the latency of each message of <see cref="RunAsync"/> when it is acknowledged.</summary>
+    public Action<TimeSpan>? OnAcknowledged { get; init; }
+
     /// <summary>Writes until <paramref name="stop"/> is cancelled, and then waits for what is in flight.</summary>
     /// <returns>The milliseconds from the send of each message to its acknowledgement.</returns>
     public async Task<Samples> RunAsync(int messagesPerSecond, CancellationToken stop)
@@ -34,15 +37,21 @@ internal sealed class PacedProducer(ReplicatedTopic topic, bool idempotent, int 
                 _producer.Produce(ReplicatedTopic.Locate((int)(sent % topic.Partitions)), Message(), report =>
                 {
                     Count(report.Error.IsError);
+                    var latency = Stopwatch.GetElapsedTime(sentAt);
+                    if (!report.Error.IsError)
+                    {
+                        OnAcknowledged?.Invoke(latency);
+                    }
+
                     lock (latencies)
                     {
-                        latencies.Add(Stopwatch.GetElapsedTime(sentAt).TotalMilliseconds);
+                        latencies.Add(latency.TotalMilliseconds);
                     }
                 });
             }
         }
 
-        return _producer.Flush(Timeout) is > 0 and var left
+        return await ClientThread.RunAsync(() => _producer.Flush(Timeout)) is > 0 and var left
             ? throw new TimeoutException($"{left} messages were not acknowledged within {Timeout.TotalSeconds} s.")
             : latencies;
     }

@@ -15,19 +15,21 @@ internal static class TransactionsBench
     private static readonly int[] Spans = [1, 10, 100, 1_000];
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
-    /// <summary>Azurite responds so fast that writes which were begun together would look sequential.</summary>
-    private static readonly TimeSpan StorageLatency = TimeSpan.FromMilliseconds(20);
-
     public static Command Command()
     {
-        var command = new Command("transactions", "Storage writes and latency of a Kafka transaction's commit, by partition count.");
+        // Plain Azurite responds so fast that writes which were begun together would look sequential.
+        var delay = WholeNumber.Option("--storage-delay", "Latency in ms added to each storage call, beyond a profile's", 0, 100, () => 20);
+        var command = new Command("transactions", "Storage writes and latency of a Kafka transaction's commit, by partition count.")
+        {
+            delay,
+        };
         var conditions = ConditionsOptions.AddTo(command);
         command.SetAction(async (parsed, ct) =>
         {
             var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
             try
             {
-                return await RunAsync(folder, conditions.Read(parsed), ct) ? 1 : 0;
+                return await RunAsync(folder, conditions.Read(parsed), TimeSpan.FromMilliseconds(parsed.GetValue(delay)), ct) ? 1 : 0;
             }
             finally
             {
@@ -38,18 +40,16 @@ internal static class TransactionsBench
     }
 
     /// <returns>Whether a goal was missed.</returns>
-    private static async Task<bool> RunAsync(string folder, Conditions conditions, CancellationToken ct)
+    private static async Task<bool> RunAsync(string folder, Conditions conditions, TimeSpan delay, CancellationToken ct)
     {
         await using var machine = await LocalMachine.StartAsync(folder, [ClusterId], keepData: false, conditions.Storage, ct);
         var account = machine.StorageConnectionString(ClusterId);
-        await using var far = await FarAccount.StartAsync(account, ReplicatedTopic.Nodes, StorageLatency, ct);
+        await using var far = await FarAccount.StartAsync(account, ReplicatedTopic.Nodes, delay, ct);
         var cluster = await machine.StartClusterAsync(
-            ClusterId,
-            o => far.Before(conditions.Apply(machine, o) with { Nodes = ReplicatedTopic.Nodes, Channels = 1, KafkaPort = 0 }),
-            ct);
+            ClusterId, o => far.Before(conditions.Apply(machine, ReplicatedTopic.Options(o))), ct);
         try
         {
-            Console.WriteLine($"{Commits} commits of each size, with {StorageLatency.TotalMilliseconds} ms of added storage latency …");
+            Console.WriteLine($"{Commits} commits of each size, with {delay.TotalMilliseconds} ms of added storage latency …");
             var topic = await ReplicatedTopic.CreateAsync(cluster, Spans[^1], ct);
             await topic.InSyncAsync(ct);
             using var producer = new ProducerBuilder<Null, byte[]>(
@@ -81,7 +81,7 @@ internal static class TransactionsBench
             await Task.WhenAll(Enumerable.Range(0, partitions).Select(p => producer.ProduceAsync(
                 new TopicPartition(ReplicatedTopic.Name, p), new() { Value = new byte[KafkaBench.MessageBytes] }, ct)));
             var began = DateTimeOffset.UtcNow;
-            producer.CommitTransaction(Timeout);
+            await ClientThread.RunAsync(() => producer.CommitTransaction(Timeout));
             latency.Add((DateTimeOffset.UtcNow - began).TotalMilliseconds);
 
             // The response waits for the markers, not for the completion. A node's other writes in that time are counted too.

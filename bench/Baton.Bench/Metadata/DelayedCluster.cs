@@ -1,6 +1,7 @@
 using Baton.DevHost.Chaos.Network;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.Chaos.Metadata;
+using Baton.Edge.Tls;
 
 namespace Baton.Bench.Metadata;
 
@@ -11,6 +12,7 @@ internal sealed class DelayedCluster : IAsyncDisposable
     private const int MostAttempts = 3;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private readonly TcpRelay[] _links;
+    private readonly TlsTrust? _trust;
 
     private DelayedCluster(LocalCluster cluster, TcpRelay[] links, int storageProcessId)
     {
@@ -18,6 +20,7 @@ internal sealed class DelayedCluster : IAsyncDisposable
         StorageProcessId = storageProcessId;
         Catalogue = new Catalogue(cluster);
         _links = links;
+        _trust = cluster.Tls?.LoadTrust();
     }
 
     public LocalCluster Cluster { get; }
@@ -26,7 +29,8 @@ internal sealed class DelayedCluster : IAsyncDisposable
 
     public int StorageProcessId { get; }
 
-    public static async Task<DelayedCluster> StartAsync(LocalMachine machine, string clusterId, string commit, CancellationToken cancellationToken)
+    public static async Task<DelayedCluster> StartAsync(
+        LocalMachine machine, Conditions conditions, string clusterId, string commit, CancellationToken cancellationToken)
     {
         var links = Enumerable.Range(0, Nodes).Select(_ => new TcpRelay()).ToArray();
         try
@@ -34,7 +38,7 @@ internal sealed class DelayedCluster : IAsyncDisposable
             // A node is called as soon as it has joined, which it may before its own port is known here.
             var cluster = await machine.StartClusterAsync(
                 clusterId,
-                o => o with
+                o => conditions.Apply(machine, o) with
                 {
                     Gateway = false,
                     Nodes = Nodes,
@@ -43,7 +47,10 @@ internal sealed class DelayedCluster : IAsyncDisposable
                     // A machine that stands still for seconds is no reason here for another leader; one that was killed is reported by its peers at once.
                     AppSettings = new Dictionary<string, string>(StringComparer.Ordinal) { ["Failover__HeartbeatTimeoutMs"] = "60000" },
                     NodeSettings = new Dictionary<string, string>(StringComparer.Ordinal) { ["Metadata__Commit"] = commit },
-                    NodeSettingsOf = i => new Dictionary<string, string>(StringComparer.Ordinal) { ["Node__Endpoint"] = links[i].Address.ToString() },
+                    NodeSettingsOf = i => new Dictionary<string, string>(StringComparer.Ordinal)
+                    {
+                        ["Node__Endpoint"] = $"{(conditions.UsesTls ? "https" : "http")}://{links[i].Address.Authority}/",
+                    },
                     NodeStarted = (i, address) => links[i].Aim(address),
                 },
                 cancellationToken);
@@ -90,11 +97,12 @@ internal sealed class DelayedCluster : IAsyncDisposable
     /// <summary>SIGKILL to a node that is not started again.</summary>
     public Task LoseAsync(int node) => Task.WhenAll(Cluster.KillNodeAsync(node), _links[node].CloseAsync());
 
-    public LeanClient Client(int node) => new(Cluster.NodeAddress(node), Cluster.Secrets.ClientSecret);
+    public LeanClient Client(int node) => new(Cluster.NodeAddress(node), Cluster.Secrets.ClientSecret, _trust);
 
     public async ValueTask DisposeAsync()
     {
         await Cluster.KillEverythingAsync();
+        _trust?.Dispose();
         await Task.WhenAll(_links.Select(l => l.DisposeAsync().AsTask()));
     }
 }

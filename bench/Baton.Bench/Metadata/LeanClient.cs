@@ -1,7 +1,9 @@
 using System.Buffers.Text;
 using System.Globalization;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
+using Baton.Edge.Tls;
 
 namespace Baton.Bench.Metadata;
 
@@ -9,10 +11,11 @@ namespace Baton.Bench.Metadata;
 /// One kept connection to a node and one request on it at a time, as little work as HTTP allows: clients, nodes and storage share the machine, and what a client takes is missing in the figures of the others. It trusts the
 /// node to answer as Baton does.
 /// </summary>
-internal sealed class LeanClient(Uri node, string secret) : IDisposable
+internal sealed class LeanClient(Uri node, string secret, TlsTrust? trust) : IDisposable
 {
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private byte[] _buffer = new byte[64 * 1024];
+    private Stream? _stream;
 
     /// <summary>A request's bytes, its body at the end.</summary>
     public byte[] Request(string method, string path, ReadOnlySpan<byte> body) =>
@@ -27,15 +30,8 @@ internal sealed class LeanClient(Uri node, string secret) : IDisposable
     /// <exception cref="InvalidDataException">It is no success.</exception>
     public async ValueTask<ReadOnlyMemory<byte>> SendAsync(ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
-        if (!_socket.Connected)
-        {
-            await _socket.ConnectAsync(node.Host, node.Port, cancellationToken);
-        }
-
-        for (var sent = 0; sent < request.Length;)
-        {
-            sent += await _socket.SendAsync(request[sent..], cancellationToken);
-        }
+        _stream ??= await ConnectAsync(cancellationToken);
+        await _stream.WriteAsync(request, cancellationToken);
 
         for (var length = 0; ;)
         {
@@ -44,7 +40,7 @@ internal sealed class LeanClient(Uri node, string secret) : IDisposable
                 Array.Resize(ref _buffer, _buffer.Length * 2);
             }
 
-            var received = await _socket.ReceiveAsync(_buffer.AsMemory(length), cancellationToken);
+            var received = await _stream.ReadAsync(_buffer.AsMemory(length), cancellationToken);
             if (received == 0)
             {
                 throw new InvalidDataException($"{node} closed the connection in the middle of a response");
@@ -67,7 +63,27 @@ internal sealed class LeanClient(Uri node, string secret) : IDisposable
         return at >= 0 && Utf8Parser.TryParse(body[(at + member.Length)..], out long value, out _) ? value : throw new InvalidDataException($"no {Encoding.UTF8.GetString(member)} in {Encoding.UTF8.GetString(body)}");
     }
 
-    public void Dispose() => _socket.Dispose();
+    public void Dispose()
+    {
+        _stream?.Dispose();
+        _socket.Dispose();
+    }
+
+    private async Task<Stream> ConnectAsync(CancellationToken cancellationToken)
+    {
+        await _socket.ConnectAsync(node.Host, node.Port, cancellationToken);
+        var plain = new NetworkStream(_socket);
+        if (trust is null)
+        {
+            return plain;
+        }
+
+        var options = trust.ClientOptions();
+        options.TargetHost = node.Host;
+        var tls = new SslStream(plain);
+        await tls.AuthenticateAsClientAsync(options, cancellationToken);
+        return tls;
+    }
 
     // Null where there is more to come.
     private ReadOnlyMemory<byte>? Body(int length)
@@ -85,7 +101,7 @@ internal sealed class LeanClient(Uri node, string secret) : IDisposable
         if (declared >= 0)
         {
             var size = (int)Number(headers, "Content-Length: "u8);
-            return length < at + size ? null : _buffer.AsMemory(at, size);
+            return length < at + size ? default(ReadOnlyMemory<byte>?) : _buffer.AsMemory(at, size);
         }
 
         return Unchunk(at, length);

@@ -33,14 +33,16 @@ internal static class ManyClients
 
         async Task<ManyClientsFigures> RunAsync(TimeSpan time)
         {
-            var (atLeader, atOthers, atStorage, here) = (
-                new ProcessorTime(cluster.Cluster.NodeProcessId(leader)),
-                new ProcessorTime([.. Enumerable.Range(0, DelayedCluster.Nodes).Where(i => i != leader).Select(cluster.Cluster.NodeProcessId)]),
-                new ProcessorTime(cluster.StorageProcessId),
-                new ProcessorTime(Environment.ProcessId));
             var clients = Enumerable.Range(0, CatalogueContent.Clients).Select(_ => cluster.Client(leader)).ToList();
             try
             {
+                // TLS handshakes would take much of a short run.
+                await Task.WhenAll(clients.Select(c => c.SendAsync(c.Request("GET", "/health", []), cancellationToken).AsTask()));
+                var followers = Enumerable.Range(0, DelayedCluster.Nodes).Where(i => i != leader);
+                var atLeader = new ProcessorTime(cluster.Cluster.NodeProcessId(leader));
+                var atOthers = new ProcessorTime([.. followers.Select(cluster.Cluster.NodeProcessId)]);
+                var atStorage = new ProcessorTime(cluster.StorageProcessId);
+                var here = new ProcessorTime(Environment.ProcessId);
                 var clock = Stopwatch.StartNew();
                 var each = await Task.WhenAll(clients.Select((client, i) => Task.Run(
                     async () =>

@@ -35,13 +35,15 @@ internal sealed class MeasuredMode : IAsyncDisposable
     public CopyRecoveryFigures? Recovery { get; private set; }
 
     /// <param name="machine">Where the cluster runs.</param>
+    /// <param name="conditions">Its pacing and TLS.</param>
     /// <param name="clusterId">Its id.</param>
     /// <param name="commit">Setting <c>Metadata:Commit</c>.</param>
     /// <param name="warmUp">How long many clients write before anything is measured: what is compiled at first use is not what is measured.</param>
     /// <param name="cancellationToken">Ends it.</param>
-    public static async Task<MeasuredMode> StartAsync(LocalMachine machine, string clusterId, string commit, TimeSpan warmUp, CancellationToken cancellationToken)
+    public static async Task<MeasuredMode> StartAsync(
+        LocalMachine machine, Conditions conditions, string clusterId, string commit, TimeSpan warmUp, CancellationToken cancellationToken)
     {
-        var cluster = await DelayedCluster.StartAsync(machine, clusterId, commit, cancellationToken);
+        var cluster = await DelayedCluster.StartAsync(machine, conditions, clusterId, commit, cancellationToken);
         try
         {
             var leader = await cluster.LeaderAsync(cancellationToken);

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
-using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Metadata;
@@ -14,30 +13,37 @@ internal static class MetadataBench
         var seconds = WholeNumber.Option("--seconds", "How long each row runs", 1, 600, () => 3);
         var commands = WholeNumber.Option(
             "--commands", "Metadata commands to recover; rounded up to thousands", 1_000, 100_000, () => 100_000);
+        var noDelays = new Option<bool>("--no-delays") { Description = "Leaves out the rows with added latency between the nodes." };
         var command = new Command(
             "metadata",
             "Metadata latency, throughput, follower lag, forwarding and recovery, compared with raw appends and quorum commit.")
         {
-            seconds, commands,
+            seconds, commands, noDelays,
         };
-        var profile = ConditionsOptions.AddProfile(command);
+        var conditions = ConditionsOptions.AddTo(command);
         command.SetAction((parsed, cancellationToken) => RunAsync(
-            TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(commands), parsed.GetValue(profile), cancellationToken));
+            TimeSpan.FromSeconds(parsed.GetValue(seconds)),
+            parsed.GetValue(commands),
+            parsed.GetValue(noDelays) ? [0] : MeasuredMode.DelaysMs,
+            conditions.Read(parsed),
+            cancellationToken));
         return command;
     }
 
-    private static async Task<int> RunAsync(TimeSpan duration, int commands, StorageProfile? profile, CancellationToken cancellationToken)
+    private static async Task<int> RunAsync(
+        TimeSpan duration, int commands, int[] delaysMs, Conditions conditions, CancellationToken cancellationToken)
     {
         var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
         var clock = Stopwatch.StartNew();
         void Say(string text) => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{clock.Elapsed.TotalSeconds,6:0} s  {text}"));
         bool missed;
-        await using (var machine = await LocalMachine.StartAsync(folder, ["wal", "quorum"], keepData: false, profile, cancellationToken))
-        await using (var wal = await MeasuredMode.StartAsync(machine, "wal", "Wal", 3 * duration, cancellationToken))
-        await using (var quorum = await MeasuredMode.StartAsync(machine, "quorum", "Quorum", 3 * duration, cancellationToken))
+        await using (var machine = await LocalMachine.StartAsync(
+            folder, ["wal", "quorum"], keepData: false, conditions.Storage, cancellationToken))
+        await using (var wal = await MeasuredMode.StartAsync(machine, conditions, "wal", "Wal", 3 * duration, cancellationToken))
+        await using (var quorum = await MeasuredMode.StartAsync(machine, conditions, "quorum", "Quorum", 3 * duration, cancellationToken))
         {
             Say("two clusters of three nodes are up; one is measured at a time");
-            foreach (var delay in MeasuredMode.DelaysMs)
+            foreach (var delay in delaysMs)
             {
                 await wal.DelayAsync(delay, duration, Say, cancellationToken);
                 await quorum.DelayAsync(delay, duration, Say, cancellationToken);
@@ -50,7 +56,7 @@ internal static class MetadataBench
             missed = MetadataReport.Print(wal, quorum);
         }
 
-        Console.WriteLine($"{new Conditions(profile)}, {clock.Elapsed.TotalSeconds:0} s, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
+        Console.WriteLine($"{conditions}, {clock.Elapsed.TotalSeconds:0} s, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
         Directory.Delete(folder, recursive: true);
         return missed ? 1 : 0;
     }

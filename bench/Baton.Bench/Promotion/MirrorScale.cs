@@ -26,8 +26,9 @@ internal sealed class MirrorScale(LocalCluster a, LocalCluster b, string storage
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
 
-    /// <summary>Prints the figures. Returns whether a budget was missed.</summary>
-    public static async Task<bool> RunAsync(string folder, int partitions, Conditions conditions, CancellationToken ct)
+    /// <summary>Prints the throughput, and the calls if <paramref name="partitions"/> is set.</summary>
+    /// <returns>Whether a budget was missed.</returns>
+    public static async Task<bool> RunAsync(string folder, int? partitions, Conditions conditions, CancellationToken ct)
     {
         var storageLog = Path.Combine(folder, "requests");
         Environment.SetEnvironmentVariable(Idle.IdleBench.StorageLogVariable, storageLog);
@@ -40,8 +41,18 @@ internal sealed class MirrorScale(LocalCluster a, LocalCluster b, string storage
             var b = await machine.StartClusterAsync("b", o => Options(conditions.Apply(machine, o)), ct);
             var scale = new MirrorScale(a, b, storageLog);
             var (rate, calls) = await scale.ThroughputAsync(links, ct);
-            var few = await scale.CountAsync("few", Few, ct);
-            return Print(partitions, few, await scale.CountAsync("many", partitions - Few - 1, ct), rate, calls);
+            Console.WriteLine(string.Create(
+                CultureInfo.InvariantCulture,
+                $"One partition, {RoundTripMs} ms between the clusters: {rate / 1e6:0.0} MB/s (budget {LeastMegabytesPerSecond}), "
+                    + $"{calls.MirrorRequests} requests for {BacklogBytes / 1_000_000} MB."));
+            var missed = rate < LeastMegabytesPerSecond * 1e6;
+            if (partitions is { } many)
+            {
+                var few = await scale.CountAsync("few", Few, ct);
+                missed |= Print(many, few, await scale.CountAsync("many", many - Few - 1, ct));
+            }
+
+            return missed;
         }
         finally
         {
@@ -55,6 +66,7 @@ internal sealed class MirrorScale(LocalCluster a, LocalCluster b, string storage
         Nodes = Nodes,
         Channels = 1,
         KafkaPort = 0,
+        IsThrowaway = true,
         AppSettings = new Dictionary<string, string>(StringComparer.Ordinal) { ["Failover__HeartbeatTimeoutMs"] = "60000" },
     };
 
@@ -67,7 +79,7 @@ internal sealed class MirrorScale(LocalCluster a, LocalCluster b, string storage
         NodeStarted = (i, address) => links[i].Aim(address),
     };
 
-    private static bool Print(int partitions, Counts few, Counts many, double rate, Calls shipping)
+    private static bool Print(int partitions, Counts few, Counts many)
     {
         var missed = false;
         var table = new Table().Border(TableBorder.Markdown)
@@ -79,11 +91,6 @@ internal sealed class MirrorScale(LocalCluster a, LocalCluster b, string storage
         None("a new topic: writes to other partitions", c => c.OtherWrites);
         Level($"idle: requests between the clusters in {IdleTime.TotalSeconds} s", c => c.Idle.MirrorRequests);
         AnsiConsole.Write(table);
-        missed |= rate < LeastMegabytesPerSecond * 1e6;
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"One partition, {RoundTripMs} ms between the clusters: {rate / 1e6:0.0} MB/s (budget {LeastMegabytesPerSecond}), "
-                + $"{shipping.MirrorRequests} requests for {BacklogBytes / 1_000_000} MB."));
         return missed;
 
         static string Elapsed(Counts counts) => Samples.Ms(counts.Promotion.Elapsed.TotalMilliseconds);

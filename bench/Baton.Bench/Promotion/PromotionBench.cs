@@ -21,9 +21,10 @@ internal static class PromotionBench
         var rounds = WholeNumber.Option("--rounds", "Promotions", 1, 1_000, () => 20);
         var channels = WholeNumber.Option("--channels", "Channels of the cluster", 1, 256, () => 2);
         var partitions = WholeNumber.Option("--partitions", "Mirrored partitions whose calls are counted", 20, 1_011, () => 1_000);
+        var onlyThroughput = new Option<bool>("--only-throughput") { Description = "Measures only how fast a backlog is mirrored." };
         const string about = "Forced promotions: times against empty orchestrations, calls with many partitions, and mirroring throughput. "
             + "Fails when a budget is missed.";
-        var command = new Command("promotion", about) { rounds, channels, partitions };
+        var command = new Command("promotion", about) { rounds, channels, partitions, onlyThroughput };
         var options = ConditionsOptions.AddTo(command);
         command.SetAction(async (parsed, cancellationToken) =>
         {
@@ -31,8 +32,14 @@ internal static class PromotionBench
             try
             {
                 var conditions = options.Read(parsed);
-                await TimeAsync(folder, parsed.GetValue(rounds), parsed.GetValue(channels), conditions, cancellationToken);
-                var missed = await MirrorScale.RunAsync(folder, parsed.GetValue(partitions), conditions, cancellationToken);
+                int? counted = null;
+                if (!parsed.GetValue(onlyThroughput))
+                {
+                    await TimeAsync(folder, parsed.GetValue(rounds), parsed.GetValue(channels), conditions, cancellationToken);
+                    counted = parsed.GetValue(partitions);
+                }
+
+                var missed = await MirrorScale.RunAsync(folder, counted, conditions, cancellationToken);
                 var date = DateTimeOffset.UtcNow.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
                 Console.WriteLine($"{conditions}, {date}");
                 return missed ? 1 : 0;

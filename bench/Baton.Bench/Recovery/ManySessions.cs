@@ -38,17 +38,23 @@ internal static class ManySessions
         await ClusterClient.UntilAsync("all replicas are ready", () => SessionLog.AreReadyAsync(client, _ => true, 1, cancellationToken), Patience, cancellationToken);
         say($"{replicas} channels with a replica each");
 
-        await cluster.KillNodeAsync(1);
+        // A leader, so that terms change. The replicas of a follower that restarts at once would still look ready.
+        var killed = cluster.NodeIndex((await client.TopologyAsync(cancellationToken)).PChannels[0].Leader!);
+        var survivor = cluster.NodeId(1 - killed);
+        await cluster.KillNodeAsync(killed);
         await ClusterClient.UntilAsync(
-            "the other node leads all", async () => (await client.TopologyAsync(cancellationToken)).PChannels.All(c => c.Leader == cluster.NodeId(0)), Patience, cancellationToken);
+            "the other node leads all",
+            async () => (await client.TopologyAsync(cancellationToken)).PChannels.All(c => c.Leader == survivor),
+            Patience,
+            cancellationToken);
         await client.WaitUntilServingAsync(cluster.Channels, Patience, cancellationToken);
         var request = new AppendRequest([.. Enumerable.Repeat(new MessageBody(new byte[RecordBytes]), RecordsBehind)]);
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(cluster.Channels, parallel, async (channel, ct) => _ = (await client.AppendAsync(channel, request, ct)).Value);
-        say($"{cluster.NodeId(1)} is dead and its {replicas} replicas are {RecordsBehind} records behind");
+        say($"{cluster.NodeId(killed)} is dead and its {replicas} replicas are {RecordsBehind} records behind");
 
         var since = DateTimeOffset.UtcNow;
-        await cluster.StartNodeAsync(1, cancellationToken);
+        await cluster.StartNodeAsync(killed, cancellationToken);
         await ClusterClient.UntilAsync("all replicas are ready again", () => SessionLog.AreReadyAsync(client, _ => true, 1, cancellationToken), Patience, cancellationToken);
         var ready = DateTimeOffset.UtcNow;
 

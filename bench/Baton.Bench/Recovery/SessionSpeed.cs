@@ -48,28 +48,35 @@ internal static class SessionSpeed
             var clock = Stopwatch.StartNew();
             var bytes = await DownloadAsync(storage.Blobs.GetBlobContainerClient("wal"), (await store.ReadManifestAsync(channel, cancellationToken))!, share, Path.Combine(folder, "raw"), cancellationToken);
             var raw = clock.Elapsed;
-            say(string.Create(
-                CultureInfo.InvariantCulture,
-                $"{(round == 0 ? "warming up: " : "")}{bytes / 1e6:0} MB: session {transfer.TotalMilliseconds:0} ms ({bytes / 1e6 / transfer.TotalSeconds:0} MB/s), raw {raw.TotalMilliseconds:0} ms ({bytes / 1e6 / raw.TotalSeconds:0} MB/s)"));
+
+            // The channel's own blobs lack what is not yet flushed from the journal, so each rate has its own bytes.
+            var fetched = share * Requests(mib) * RecordsPerRequest * RecordBytes;
+            say($"{(round == 0 ? "warming up: " : "")}session {Describe(fetched, transfer)}, raw {Describe(bytes, raw)}");
             if (round > 0)
             {
                 transfers.Add(transfer.TotalMilliseconds);
                 raws.Add(raw.TotalMilliseconds);
-                ratios.Add(raw / transfer);
+                ratios.Add(fetched / bytes * (raw / transfer));
             }
         }
 
         budgets.Add("catch-up by a session: catchup_started → completed", transfers);
-        budgets.Add("  raw ranged download of as many bytes into a file, with fsync", raws);
+        budgets.Add("  raw ranged download of the flushed records into a file, with fsync", raws);
         budgets.AddRatio("  session throughput relative to raw (median, minimum)", ratios);
     }
+
+    private static int Requests(int mib) => Math.Max(1, mib * 1024 / RecordsPerRequest);
+
+    private static string Describe(double bytes, TimeSpan time) =>
+        $"{bytes / 1e6:0} MB in {time.TotalMilliseconds:0} ms ({bytes / 1e6 / time.TotalSeconds:0} MB/s)";
 
     private static async Task FillAsync(ClusterClient client, string channel, int mib, CancellationToken cancellationToken)
     {
         var payload = new byte[RecordBytes];
         new Random(1).NextBytes(payload);
         await Parallel.ForEachAsync(
-            Enumerable.Repeat(new AppendRequest([.. Enumerable.Repeat(new MessageBody(payload), RecordsPerRequest)]), Math.Max(1, mib * 1024 / RecordsPerRequest)),
+            Enumerable.Repeat(
+                new AppendRequest([.. Enumerable.Repeat(new MessageBody(payload), RecordsPerRequest)]), Requests(mib)),
             new ParallelOptions { MaxDegreeOfParallelism = RequestsAtOnce, CancellationToken = cancellationToken },
             async (request, ct) => _ = (await client.AppendAsync(channel, request, ct)).Value);
     }
