@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Globalization;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
 using Confluent.Kafka;
@@ -15,6 +16,7 @@ namespace Baton.DevHost.Tests.Kafka;
 internal sealed class Bank : IAsyncDisposable
 {
     public const int Partitions = 3;
+    public const string Restarted = "has failed, and is started again";
 
     private const int Accounts = 10;
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
@@ -61,13 +63,19 @@ internal sealed class Bank : IAsyncDisposable
     /// <summary>The errors that the applications got.</summary>
     public ConcurrentQueue<(string Application, string Error)> Errors { get; } = new();
 
-    public static async Task<Bank> StartAsync(string name, ClientConfig connection, ITestOutputHelper output, int callTimeoutSeconds = 10)
+    public static async Task<Bank> StartAsync(
+        string name, ClientConfig connection, ITestOutputHelper output, int callTimeoutSeconds = 10, bool onlyConfluent = false)
     {
         var bank = new Bank(name, connection, output) { CallTimeout = TimeSpan.FromSeconds(callTimeoutSeconds) };
         using var admin = new DependentAdminClientBuilder(bank._feeder.Handle).Build();
         await admin.CreateTopicsAsync(
             new[] { bank.Transfers, bank.Entries }.Select(t => new TopicSpecification { Name = t, NumPartitions = Partitions }));
         bank.Start();
+        if (!onlyConfluent)
+        {
+            bank.StartOtherClients();
+        }
+
         return bank;
     }
 
@@ -110,7 +118,7 @@ internal sealed class Bank : IAsyncDisposable
         var findings = ledgers.SelectMany(l => applications.SelectMany(a => l.Findings(a, inputs))).ToList();
         Log($"{inputs.Count} transfers");
         Assert.True(findings.Count == 0, $"{findings.Count} findings:\n{string.Join('\n', findings.Take(20))}");
-        if (isLossless)
+        if (isLossless && _running.ContainsKey(StreamizTeller.Name))
         {
             await UntilAsync("Streamiz's store counts each entry once", () =>
                 _streamiz.Counted is var counted && counted == 2 * inputs.Count ? null : $"It has {counted} of {2 * inputs.Count}.");
@@ -123,6 +131,25 @@ internal sealed class Bank : IAsyncDisposable
             Read(Entries, toEnd: true).ToList().ForEach(r => stored.Add(r.Message.Value));
             return Missing(stored, inputs, applications);
         }
+    }
+
+    /// <summary>
+    /// After the audit: the application has credited every amount that was sent, once, and each partition of its output follows the order
+    /// of each partition of the input.
+    /// </summary>
+    public async Task AssertCompleteAndOrderedAsync(string application)
+    {
+        var stored = await Task.Run(() => Read(Entries, toEnd: true).ToList());
+        var entries = (
+            from entry in stored
+            let words = entry.Message.Value.Split(' ', '@')
+            where words[0] == application
+            select (Input: words[1], Output: entry.Partition, Offset: Number(words[2]), Delta: Number(words[4]))).ToList();
+
+        Assert.Equal(Enumerable.Range(1, _transfers), entries.Select(e => e.Delta).Where(delta => delta > 0).Order());
+        Assert.All(entries.GroupBy(e => (e.Input, e.Output), e => e.Offset), offsets => Assert.Equal(offsets.Order(), offsets));
+
+        static int Number(string word) => int.Parse(word, CultureInfo.InvariantCulture);
     }
 
     public async ValueTask DisposeAsync()
@@ -155,17 +182,20 @@ internal sealed class Bank : IAsyncDisposable
     private static Task UntilAsync(string what, Func<string?> missing) =>
         ClusterClient.UntilAsync(what, () => Task.FromResult(missing()), Timeout, CancellationToken.None);
 
-    private void Start()
+    private void StartOtherClients()
     {
         string[] arguments = [Connection.BootstrapServers, Name];
-        Keep(ConfluentTeller.Name, kill => OnThread(() => ConfluentTeller.Run(this, kill)));
         Keep(StreamizTeller.Name, _streamiz.RunAsync);
         Keep("kafkajs", kill => RunAsync("kafkajs", "node", Scripts.Kafkajs("kafkajs-teller.cjs", arguments), kill));
         if (Tools.Has(Tool.Java))
         {
             Keep("java", kill => RunAsync("java", JavaClient.Program, JavaClient.Arguments("JavaTeller.java", arguments), kill));
         }
+    }
 
+    private void Start()
+    {
+        Keep(ConfluentTeller.Name, kill => OnThread(() => ConfluentTeller.Run(this, kill)));
         _feeding = FeedAsync();
         _tasks.Add(OnThread(() =>
         {
@@ -188,7 +218,7 @@ internal sealed class Bank : IAsyncDisposable
                 await runAsync(kill.Token);
                 if (!kill.IsCancellationRequested)
                 {
-                    Report(application, "has failed, and is started again");
+                    Report(application, Restarted);
                     await Task.Delay(TimeSpan.FromSeconds(1));
                 }
             }

@@ -11,12 +11,13 @@ namespace Baton.DevHost.Tests.Mirror;
 /// </summary>
 public class MirroredPair : IAsyncLifetime
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("baton-mirror-").FullName;
     private TwoClusters? _clusters;
 
     public LocalCluster Primary { get; private set; } = null!;
 
     public LocalCluster Secondary { get; private set; } = null!;
+
+    protected string Folder { get; } = Directory.CreateTempSubdirectory("baton-mirror-").FullName;
 
     protected virtual Conditions Conditions => Conditions.Plain;
 
@@ -26,9 +27,9 @@ public class MirroredPair : IAsyncLifetime
     {
         var clientSecret = ClusterSecrets.Create("clients").ClientSecret;
         _clusters = await TwoClusters.StartAsync(
-            _folder,
+            Folder,
             Conditions,
-            o => o with
+            o => Options(o with
             {
                 Nodes = 1,
                 Channels = 1,
@@ -40,7 +41,7 @@ public class MirroredPair : IAsyncLifetime
                 // A starved node must not count as a dead one.
                 AppSettings = Settings(("Failover__HeartbeatTimeoutMs", "15000")),
                 StartTimeout = TwoClusters.Patience,
-            },
+            }),
             CancellationToken.None);
         (Primary, Secondary) = (_clusters.A, _clusters.B);
         await Mirroring.AttachAsync(Primary, Secondary, CancellationToken.None);
@@ -85,8 +86,11 @@ public class MirroredPair : IAsyncLifetime
             await _clusters.DisposeAsync();
         }
 
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(Folder, recursive: true);
     }
+
+    /// <summary>Changes the options of each cluster.</summary>
+    protected virtual LocalClusterOptions Options(LocalClusterOptions options) => options;
 
     private static Dictionary<string, string> Settings(params (string Name, string Value)[] settings) =>
         settings.ToDictionary(s => s.Name, s => s.Value, StringComparer.Ordinal);
