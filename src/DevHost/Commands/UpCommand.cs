@@ -106,7 +106,8 @@ internal static class UpCommand
         ports.RemoveAll(p => p.Number == 0);
         CheckDifferent(ports);
         WantedPort.EnsureFree(ports);
-        WarnOfIgnoredOidc();
+        var fromFile = isThrowaway ? null : SettingsFile.Read(Environment.CurrentDirectory, Terminal.Warn);
+        WarnOfIgnoredOidc(fromFile);
         return isThrowaway
             ? ThrowawayCommand.RunAsync(
                 id, o => Configure(o) with { KafkaPort = kafkaPort ?? 0 }, ConditionsOf(parsed), throwaway, cancellationToken)
@@ -125,14 +126,15 @@ internal static class UpCommand
             Nodes = parsed.GetValue(Nodes),
             Channels = ValueOf(Channels),
             ReplicationFactor = parsed.GetValue(Copies),
+            FileSettings = fromFile,
         };
     }
 
-    private static void WarnOfIgnoredOidc()
+    private static void WarnOfIgnoredOidc(Dictionary<string, string>? fromFile)
     {
-        if (ServerEnvironment.Current.OidcProblem() is { } problem)
+        if (ServerEnvironment.Current.OidcProblem(fromFile) is { } problem)
         {
-            Console.Error.WriteLine($"Ignoring the Oidc__ variables, so access tokens are off. If they are meant for Baton: {problem}");
+            Console.Error.WriteLine($"Ignoring the Oidc settings, so access tokens are off. If they are meant for Baton: {problem}");
         }
     }
 
@@ -193,14 +195,11 @@ internal static class UpCommand
                 Terminal.Console.MarkupLine($"[grey]Storage profile: {profile.Name}[/]");
             }
 
-            var fromFile = SettingsFile.Read(Environment.CurrentDirectory, Terminal.Warn);
             await using var machine = await LocalMachine.StartAsync(
                 data, [clusterId], keepData: true, conditions.Storage, cancellationToken);
             machine.PublishAddresses(clusterId, started: null);
             var cluster = await machine.StartClusterAsync(
-                clusterId,
-                o => conditions.Apply(machine, configure(o)) with { KafkaPort = kafkaPort, FileSettings = fromFile },
-                cancellationToken);
+                clusterId, o => conditions.Apply(machine, configure(o)) with { KafkaPort = kafkaPort }, cancellationToken);
             machine.PublishAddresses(clusterId, cluster);
             await ClusterSummary.PrintAsync(cluster, new DataFolder(data), cancellationToken);
             try

@@ -14,15 +14,15 @@ internal static class InheritanceRule
     /// <summary>The settings of nodes and gateways. The servers ignore an application's own keys in these sections.</summary>
     private static readonly string[] Settings =
     [
-        "Cdc:*", "Cluster:*", "Follow:*", "Gateway:*", "Kafka:*", "Metadata:*", "Mirror:*", "Node:*", "Replicas:*", "Wal:*",
-        "Storage:MaxConnections", "AzureMonitor:PerChannelMetrics",
+        "Cdc:*", "Cluster:*", "Follow:*", "Gateway:*", "Kafka:*", "Metadata:*", "Mirror:*", "Node:*", "Oidc:*", "Replicas:*", "Tls:*",
+        "Wal:*", "Storage:MaxConnections", "AzureMonitor:PerChannelMetrics",
     ];
 
-    /// <summary>The control plane's settings, and those that an application's file has under the same names.</summary>
+    /// <summary>The control plane's settings, and the log levels, which every application's file has.</summary>
     private static readonly string[] SettingsOnlyInVariables =
     [
         "Broadcasts:*", "Failover:*", "ForceUpdate:*", "History:*", "Hooks:*", "Placement:*", "Reconcile:*", "Recovery:*", "Replication:*",
-        "Route:*", "Oidc:*", "Tls:*", "Kafka:Certificate*", "Kafka:KeyFile", $"{LogLevels}*",
+        "Route:*", $"{LogLevels}*",
     ];
 
     /// <summary>Names without a section that configure or instrument an application. Most are also read behind <c>DOTNET_</c>.</summary>
@@ -64,7 +64,7 @@ internal static class InheritanceRule
 
     /// <summary>Whether nodes and gateways get a value of the current folder's <c>appsettings.json</c>.</summary>
     public static bool TakesFromFile(string key, string value) =>
-        Matches(Settings, key) && !Matches(SettingsOnlyInVariables, key) && !KeyVaultReferences.IsReference(value)
+        Matches(Settings, key) && !KeyVaultReferences.IsReference(value)
         && key.Split(':') is [_, var name] && name.All(char.IsAsciiLetterOrDigit);
 
     private static bool HidesReadiness(string key, string value) =>

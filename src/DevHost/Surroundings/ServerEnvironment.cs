@@ -18,9 +18,10 @@ internal sealed class ServerEnvironment(IReadOnlyDictionary<string, string> vari
     /// <summary>
     /// Why the section <c>Oidc</c> is left out; null if it is not. Applications configure their own sign-in under the same keys.
     /// </summary>
-    public string? OidcProblem()
+    /// <param name="fromFile">What <see cref="SettingsFile"/> has.</param>
+    public string? OidcProblem(IReadOnlyDictionary<string, string>? fromFile = null)
     {
-        var section = variables.Where(v => IsOidc(v.Key))
+        var section = variables.Concat(fromFile?.ToList() ?? []).Where(v => IsOidc(v.Key))
             .Select(v => KeyValuePair.Create(InheritanceRule.KeyOf(v.Key), (string?)v.Value.Trim()))
             .DistinctBy(v => v.Key, StringComparer.OrdinalIgnoreCase);
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(section).Build();
@@ -33,12 +34,12 @@ internal sealed class ServerEnvironment(IReadOnlyDictionary<string, string> vari
     /// <param name="fromFile">What <see cref="SettingsFile"/> has. The user's variables win over it.</param>
     public Dictionary<string, string> With(IReadOnlyDictionary<string, string> own, IReadOnlyDictionary<string, string>? fromFile = null)
     {
-        var takesOidc = OidcProblem() is null;
+        var takesOidc = OidcProblem(fromFile) is null;
         var environment = new Dictionary<string, string>(own, StringComparer.Ordinal);
         AddMissing(environment, variables.Where(v => InheritanceRule.TakesVariable(v.Key, v.Value) && (takesOidc || !IsOidc(v.Key))));
         if (fromFile is not null)
         {
-            AddMissing(environment, fromFile);
+            AddMissing(environment, fromFile.Where(v => takesOidc || !IsOidc(v.Key)));
         }
 
         return environment;

@@ -39,7 +39,7 @@ public sealed class ApplicationFolderTests : IDisposable
         await using var local = DevHostProcess.StartProgram([BuiltApps.Dotnet, BatonProgram.Program, .. options], project, Variables());
         await local.WaitForLineAsync(l => l.Contains("Ctrl-C stops", StringComparison.Ordinal), Timeout, CancellationToken.None);
 
-        Assert.Contains("Ignoring the Oidc__ variables", local.LastLines(), StringComparison.Ordinal);
+        Assert.Contains("Ignoring the Oidc settings", local.LastLines(), StringComparison.Ordinal);
         Assert.Contains("Connected a", await TypeAsync("baton connect ."), StringComparison.Ordinal);
         var created = await TypeAsync("baton topics create orders");
         Assert.Contains("retention 3 d, 5 GiB", created, StringComparison.Ordinal);

@@ -40,6 +40,12 @@ public sealed class InheritanceTests : IDisposable
         Assert.Equal(Parse("Cluster__Id=own wal__pacems=user Wal__RetainMs=file"), environment);
     }
 
+    [Theory]
+    [InlineData("Oidc__Audience=baton", 2)]
+    [InlineData("", 0)]
+    public void The_file_and_the_variables_together_decide_whether_the_Oidc_settings_are_Batons(string variables, int taken) =>
+        Assert.Equal(taken, new ServerEnvironment(Parse(variables)).With(Parse(""), Parse("Oidc__Issuer=https://issuer.example")).Count);
+
     [Fact]
     public async Task Every_setting_of_the_manual_is_inherited_except_the_clusters_own_connections()
     {
@@ -53,7 +59,8 @@ public sealed class InheritanceTests : IDisposable
 
     [Theory]
     [InlineData("""{ /* ours */ "Wal": {"PaceMs": 5}, "AllowedHosts": "x", }""", "Wal__PaceMs=5", "Using")]
-    [InlineData("""{"Kafka": {"CertificateFile": "x", "Consumer": {"a": 1}, "group.id": "x"}, "Oidc": {"Issuer": "x"}}""", "", "")]
+    [InlineData("""{"Kafka": {"Consumer": {"a": 1}, "group.id": "x"}}""", "", "")]
+    [InlineData("""{"Kafka": {"CertificateFile": "x"}, "Oidc": {"Issuer": "x"}}""", "Kafka__CertificateFile=x Oidc__Issuer=x", "Using")]
     [InlineData("""{"Logging": {"LogLevel": {"Default": "Trace"}}, "APPLICATIONINSIGHTS_CONNECTION_STRING": "x"}""", "", "")]
     [InlineData("""{"a": 1, "A": 2}""", "", "Ignoring")]
     [InlineData("not JSON, with a password", "", "Ignoring")]
