@@ -67,6 +67,11 @@ internal static class InheritanceRule
         Matches(Settings, key) && !KeyVaultReferences.IsReference(value)
         && key.Split(':') is [_, var name] && name.All(char.IsAsciiLetterOrDigit);
 
+    /// <summary>Beside a setting that only clients have, a certificate is the client's and not the listener's.</summary>
+    public static bool IsClientCertificate(string key, IEnumerable<string> keysOfFile) =>
+        Matches(["Kafka:Certificate*", "Kafka:KeyFile"], key)
+        && keysOfFile.Any(other => Matches(["Kafka:BootstrapServers", "Kafka:GroupId"], other));
+
     private static bool HidesReadiness(string key, string value) =>
         key.StartsWith(LogLevels, StringComparison.OrdinalIgnoreCase)
         && Enum.TryParse<LogLevel>(value, ignoreCase: true, out var level) && level > LogLevel.Information

@@ -11,7 +11,11 @@ internal static class SettingsFile
     public static Dictionary<string, string> Read(string folder, Action<string> tell)
     {
         var path = Path.Combine(folder, "appsettings.json");
-        var taken = Parse(path, tell).Where(s => s.Value is not null && InheritanceRule.TakesFromFile(s.Key, s.Value)).ToList();
+        var settings = Parse(path, tell).ToList();
+        var taken = settings
+            .Where(s => s.Value is not null && InheritanceRule.TakesFromFile(s.Key, s.Value))
+            .Where(s => !InheritanceRule.IsClientCertificate(s.Key, settings.Select(other => other.Key)))
+            .ToList();
         if (taken.Count > 0)
         {
             var sections = taken.Select(s => s.Key.Split(':')[0]).Distinct(StringComparer.OrdinalIgnoreCase);

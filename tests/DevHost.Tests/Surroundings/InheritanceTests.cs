@@ -61,6 +61,7 @@ public sealed class InheritanceTests : IDisposable
     [InlineData("""{ /* ours */ "Wal": {"PaceMs": 5}, "AllowedHosts": "x", }""", "Wal__PaceMs=5", "Using")]
     [InlineData("""{"Kafka": {"Consumer": {"a": 1}, "group.id": "x"}}""", "", "")]
     [InlineData("""{"Kafka": {"CertificateFile": "x"}, "Oidc": {"Issuer": "x"}}""", "Kafka__CertificateFile=x Oidc__Issuer=x", "Using")]
+    [InlineData("""{"Kafka": {"BootstrapServers": "x", "CertificateFile": "x", "KeyFile": "x"}}""", "Kafka__BootstrapServers=x", "Using")]
     [InlineData("""{"Logging": {"LogLevel": {"Default": "Trace"}}, "APPLICATIONINSIGHTS_CONNECTION_STRING": "x"}""", "", "")]
     [InlineData("""{"a": 1, "A": 2}""", "", "Ignoring")]
     [InlineData("not JSON, with a password", "", "Ignoring")]
