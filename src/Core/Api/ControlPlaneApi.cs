@@ -348,7 +348,7 @@ public enum FollowState
     /// <summary>It waits for a leader, or cannot reach it.</summary>
     Disconnected,
 
-    /// <summary>It fetches what it lacks from the blobs.</summary>
+    /// <summary>It fetches what it lacks from the leader.</summary>
     CatchingUp,
 
     /// <summary>It has what the leader has pushed.</summary>

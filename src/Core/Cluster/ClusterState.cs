@@ -160,13 +160,13 @@ public sealed record ReplicaState(
     long FlushedLsn,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Leaving = false);
 
-/// <summary>When a replica gets a batch.</summary>
+/// <summary>How soon a replica gets a durable batch. No write waits for a replica in either mode.</summary>
 public enum ReplicaMode
 {
-    /// <summary>While the batch is being written to the blob.</summary>
+    /// <summary>It polls its leader every 10 ms, and is preferred in an election.</summary>
     Sync,
 
-    /// <summary>Afterwards.</summary>
+    /// <summary>It polls every <c>Follow:ProgressIntervalMs</c>, unless it shares its polls with a sync replica.</summary>
     Async,
 }
 
