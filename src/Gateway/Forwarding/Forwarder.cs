@@ -1,3 +1,4 @@
+using System.Net;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
@@ -38,9 +39,27 @@ internal sealed class Forwarder(
         using var hold = new Hold(held, demand, request.Wait, most, stopping, time, aborted);
         RouteEntry? previous = null;
         var isSlow = false;
+        var mayBeWritten = false;
         try
         {
-            return (await RetryAsync(request.Channel, request, hold, SendAsync, result => result.Setback)).Answer!;
+            var response = (await RetryAsync(request.Channel, request, hold, SendAsync, result => result.Setback)).Answer!;
+            if (mayBeWritten && response.Status == HttpStatusCode.TooManyRequests)
+            {
+                using (response)
+                {
+                    response.ThrowIfRefused();
+                }
+            }
+
+            return response;
+        }
+        catch (ApiException e) when (e.Error.Code == ApiErrorCode.Overloaded && mayBeWritten)
+        {
+            // A 429 tells an HTTP client that nothing was written.
+            throw new ApiException(ApiErrorCode.Unavailable, $"{e.Message}; an earlier attempt may have taken effect")
+            {
+                RetryAfterSeconds = 1,
+            };
         }
         catch (ApiException e) when (e.Error.Code == ApiErrorCode.Unavailable && !isSlow)
         {
@@ -62,6 +81,7 @@ internal sealed class Forwarder(
 
             // A retry at the same leader may have had only a moment, so the failure before it counts.
             isSlow = result.Setback?.Reason == RetryReason.Slow && to != previous;
+            mayBeWritten |= request.IsOfHttpClient && request.Method != HttpMethod.Get && result.Setback?.Reason.MayBeDone() == true;
             previous = to;
             return result;
         }

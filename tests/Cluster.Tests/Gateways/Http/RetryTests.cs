@@ -2,7 +2,9 @@ using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Gateway.Forwarding;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using static Baton.Cluster.Tests.Gateways.Http.HttpScenario;
 using static Baton.Cluster.Tests.Interception.ResponseFaults;
 
@@ -28,6 +30,34 @@ public sealed class RetryTests
         Assert.Equal(2, (await s.Client.ReadAsync("ch")).Count);
         await s.AssertRetriedAsync("reset");
     });
+
+    [Fact]
+    public Task An_append_that_may_be_written_gets_503_and_not_429_if_its_retry_finds_the_leader_overloaded() =>
+        RunAsync(nodes: 1, async s =>
+        {
+            var attempts = 0;
+            Tap.Intercept(s.Leader, Appends, (http, next) =>
+                attempts++ == 0 ? ResetBeforeResponseAsync(http, next) : RejectAsync(http, ApiErrorCode.Overloaded));
+
+            await s.FailAppendAsync(ApiErrorCode.Unavailable, text: "written");
+            await s.FailAppendAsync(ApiErrorCode.Overloaded, text: "rejected");
+
+            Assert.Equal("written", Assert.Single(await s.Client.ReadAsync("ch")).Text);
+        });
+
+    [Fact]
+    public Task An_append_that_may_be_written_gets_503_and_not_429_if_it_cannot_be_held() =>
+        RunAsync(nodes: 1, ["Gateway:MaxHeldRequests=1"], async s =>
+        {
+            await s.AppendAsync("first");
+            s.Gateway.Services.GetRequiredService<HeldRequests>().Enter();
+            Tap.Intercept(s.Leader, Appends, ResetBeforeResponseAsync);
+
+            var problem = await s.FailAppendAsync(ApiErrorCode.Unavailable);
+
+            Assert.Contains("Gateway:MaxHeldRequests", problem.Detail, StringComparison.Ordinal);
+            Assert.Equal(2, (await s.Client.ReadAsync("ch")).Count);
+        });
 
     [Fact]
     public Task A_read_that_breaks_off_is_retried_and_the_client_sees_none_of_the_first_response() => RunAsync(nodes: 1, async s =>
