@@ -59,6 +59,12 @@ internal static class DetachCommand
                 : await AllowWritesAsync(asked, former, cancellationToken);
         }
 
+        if (left is not null && asked.Parsed.GetValue(Gone) && view.Configuration?.Find(left) is null
+            && await RetainsLogAsync(asked, left, cancellationToken))
+        {
+            return await ReleaseLogAsync(asked, id, left, cancellationToken);
+        }
+
         if (view.Configuration?.Find(id) is null || (left is not null && (left == id || view.Configuration.Find(left) is null)))
         {
             throw new RefusedException(
@@ -91,7 +97,7 @@ internal static class DetachCommand
             asked, new(kept) { ReadOnly = readOnly, IgnoreWitness = asked.Parsed.GetValue(WitnessCommand.Ignore) }, cancellationToken);
         foreach (var gone in asked.Parsed.GetValue(Gone) ? detached : [])
         {
-            await asked.Cluster.AdminAsync<CdcTasksGivenUp>(HttpMethod.Delete, $"api/cdc-tasks/{gone}", null, cancellationToken);
+            await EndTasksAsync(asked, gone, cancellationToken);
         }
 
         if (view.Configuration.MaxLagMs == 0 && !asked.Json
@@ -105,6 +111,28 @@ internal static class DetachCommand
 
         return Report(asked, answer, readOnly ? $"Read-only: {InWords.Few(detached)}. `baton detach` there allows writes." : warning);
     }
+
+    private static async Task<bool> RetainsLogAsync(Asked asked, string secondary, CancellationToken cancellationToken)
+    {
+        var view = await asked.Cluster.GetAsync<CdcTasksView>("api/cdc-tasks", cancellationToken);
+        return view.Tasks.Any(task => task.TargetCluster == secondary && task.State != CdcTaskState.Ended);
+    }
+
+    // It is detached already: without --gone, or by a command that was interrupted.
+    private static async Task<int> ReleaseLogAsync(Asked asked, string id, string secondary, CancellationToken cancellationToken)
+    {
+        if (!await Confirmation.AskAsync(asked, id, $"{id} will stop retaining its log for {secondary}.", cancellationToken))
+        {
+            return ExitCode.Wrong;
+        }
+
+        var ended = await EndTasksAsync(asked, secondary, cancellationToken);
+        asked.Print(ended, () => asked.Output.Line(Printable.Plain($"{id} no longer retains its log for {secondary}.")));
+        return ExitCode.Clean;
+    }
+
+    private static Task<CdcTasksGivenUp> EndTasksAsync(Asked asked, string secondary, CancellationToken cancellationToken) =>
+        asked.Cluster.AdminAsync<CdcTasksGivenUp>(HttpMethod.Delete, $"api/cdc-tasks/{secondary}", null, cancellationToken);
 
     // The configuration that detached it does not name it. Any configuration of its own ends the read-only state.
     private static async Task<int> AllowWritesAsync(Asked asked, string former, CancellationToken cancellationToken)

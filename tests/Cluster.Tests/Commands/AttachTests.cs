@@ -122,6 +122,22 @@ public sealed class AttachTests
         });
 
     [Fact]
+    public Task A_secondary_that_is_detached_already_can_still_be_declared_gone() => RunAsync(async () =>
+    {
+        await SucceedAsync("attach b");
+        _cluster.B.Lose(ForGood, isSilent: false);
+        await SucceedAsync("detach b");
+        Assert.Contains(await TasksAsync(), task => task.State != CdcTaskState.Ended);
+
+        await SucceedAsync("detach b --gone");
+
+        Assert.DoesNotContain(await TasksAsync(), task => task.State != CdcTaskState.Ended);
+        await _cluster.ExpectAsync("detach unknown --gone --yes -c a", 1, "unknown");
+
+        async Task<IReadOnlyList<CdcTaskView>> TasksAsync() => (await _cluster.A.Client.GetAsync<CdcTasksView>("api/cdc-tasks")).Tasks;
+    });
+
+    [Fact]
     public Task Rpo_changes_only_the_bound() => RunAsync(async () =>
     {
         await SucceedAsync("attach b");
