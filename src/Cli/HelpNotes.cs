@@ -11,8 +11,8 @@ internal static class HelpNotes
             An unknown option is an error, so put `--` before a name or a message that begins with a dash.
 
             Durations are written as `500ms`, `1h30m`, `7d` or `PT30M`. A bare number is milliseconds for `rpo`
-            and configs, minutes for `--minutes`, and otherwise seconds. Sizes are bytes, or `1GB` (1000³) and
-            `1GiB` (1024³).
+            and configs, minutes for `--minutes`, and otherwise seconds. `pause --for` and `witness set --delay`
+            need a unit. Sizes are bytes, or `1GB` (1000³) and `1GiB` (1024³).
 
             Ctrl-C leaves a long operation running, and prints how to follow it. Redirected output has one line
             per item and no colours. `NO_COLOR` is supported.
