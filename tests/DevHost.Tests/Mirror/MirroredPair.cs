@@ -78,7 +78,7 @@ public class MirroredPair : IAsyncLifetime
         Assert.Equal(maxLagMs, status.Value.MaxLagMs);
     }
 
-    public async Task DisposeAsync()
+    public virtual async Task DisposeAsync()
     {
         if (_clusters is not null)
         {

@@ -10,33 +10,100 @@ namespace Baton.DevHost.Tests.ReleasedPrograms;
 
 /// <summary>
 /// A pair with RPO 0 changes its version as docs/operate/upgrade.md says, under a transactional consume-transform-produce application.
-/// Its logs stay too small to be paged, which would rule the rollback out. The output has each step, and the application's errors.
+/// Each input must be processed once and in order. The output has each step, and the application's errors.
 /// </summary>
 [Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
-public sealed class PairRollbackTests(UpgradablePair pair, ITestOutputHelper output) : IClassFixture<UpgradablePair>
+public sealed class PairRollbackTests(ITestOutputHelper output)
 {
+    /// <summary>Twice what makes a partition due to be paged.</summary>
+    private const int ManyBlobs = 24;
+
     private static readonly TimeSpan Patience = TwoClusters.Patience;
 
+    private UpgradablePair _pair = null!;
+
     [Fact]
-    public async Task Each_input_is_processed_once_and_in_order_through_an_upgrade_a_rollback_another_upgrade_and_two_lost_regions()
-    {
-        await pair.SetMaxLagAsync(0);
-        var connection = new ClientConfig { BootstrapServers = $"{pair.Primary.Kafka},{pair.Secondary.Kafka}" };
-        await using var bank = await Bank.StartAsync("bank", connection, output, callTimeoutSeconds: 30, onlyConfluent: true);
-        try
+    public Task An_old_pair_rolls_back_while_a_node_is_held_back_and_after_its_upgrade_loses_each_region() =>
+        RunAsync(hasManyBlobs: true, async bank =>
         {
-            await ContinuesAsync(bank, pair.Primary);
-            await UpgradeAsync(bank);
-            await RollBackAsync(bank);
-            await UpgradeAsync(bank);
+            await UpgradeAsync(bank, nodes: 1);
+            var channel = await _pair.Primary.ChannelAsync(bank.Entries);
+            await UntilBlobsAsync($"{ManyBlobs} blobs", names => names.Count(name => IsSegmentOf(channel, name)) >= ManyBlobs);
+
+            // The held node restarts. So the upgraded one leads, and must keep to the formats of a node that is down.
+            _pair.StartsReleased = true;
+            await ReplaceNodeAsync(bank, _pair.Secondary, node: 1);
+            await ReplaceNodeAsync(bank, _pair.Primary, node: 1);
+
+            await RollBackAsync(bank, nodes: 1);
+            Assert.DoesNotContain(await UpgradablePair.BlobsAsync(_pair.Primary), IsPage);
+            Assert.DoesNotContain(await UpgradablePair.BlobsAsync(_pair.Secondary), IsPage);
+
+            await UpgradeAsync(bank, nodes: 2);
+            await UntilBlobsAsync("a page", names => names.Exists(IsPage));
 
             await KillLeaderAsync(bank);
             await LosePrimaryAsync(bank);
-            await pair.ReattachAsync();
-            await pair.SetMaxLagAsync(0);
-            await bank.ProgressAsync($"the return of cluster {pair.Secondary.ClusterId}");
+            await _pair.ReattachAsync();
+            await _pair.GatewaysOf(_pair.Secondary).StartSecondAsync(_pair.Secondary);
+            await _pair.SetMaxLagAsync(0);
+            await bank.ProgressAsync($"the return of cluster {_pair.Secondary.ClusterId}");
             await KillLeaderAsync(bank);
             await LosePrimaryAsync(bank);
+        });
+
+    [Fact]
+    public Task A_pair_whose_logs_are_too_small_to_be_paged_rolls_back_after_a_whole_upgrade() =>
+        RunAsync(hasManyBlobs: false, async bank =>
+        {
+            await UpgradeAsync(bank, nodes: 2);
+            await RollBackAsync(bank, nodes: 2);
+        });
+
+    private static bool IsPage(string blob) => blob.EndsWith(".page", StringComparison.Ordinal);
+
+    private static bool IsSegmentOf(string channel, string blob) =>
+        blob.StartsWith($"{channel}/", StringComparison.Ordinal) && blob.EndsWith(".seg", StringComparison.Ordinal);
+
+    private static async Task ReplaceControlPlaneAsync(LocalCluster cluster)
+    {
+        await cluster.KillControlPlaneAsync();
+        await cluster.StartControlPlaneAsync(null, default);
+    }
+
+    private static async Task ReplaceNodesAsync(Bank bank, LocalCluster cluster, int nodes)
+    {
+        for (var node = 0; node < nodes; node++)
+        {
+            await ReplaceNodeAsync(bank, cluster, node);
+        }
+    }
+
+    private static async Task ReplaceNodeAsync(Bank bank, LocalCluster cluster, int node)
+    {
+        Assert.Equal(0, await cluster.StopNodeAsync(node, default).WaitAsync(Patience));
+        await StartNodeAsync(cluster, node);
+        await bank.ProgressAsync($"the replacement of {cluster.NodeId(node)}");
+    }
+
+    private static async Task StartNodeAsync(LocalCluster cluster, int node)
+    {
+        await cluster.StartNodeAsync(node, default);
+        await cluster.Client.WaitForNodesAsync(cluster.NodeCount, Patience, default);
+    }
+
+    private async Task RunAsync(bool hasManyBlobs, Func<Bank, Task> stepsAsync)
+    {
+        _pair = new UpgradablePair(hasManyBlobs);
+        try
+        {
+            await _pair.InitializeAsync();
+            await _pair.SetMaxLagAsync(0);
+            var connection = new ClientConfig { BootstrapServers = _pair.BootstrapServers };
+            await using var bank = await Bank.StartAsync("bank", connection, output, callTimeoutSeconds: 30, onlyConfluent: true);
+            await ContinuesAsync(bank, _pair.Primary, _pair.Primary.NodeCount);
+
+            await stepsAsync(bank);
 
             await bank.AuditAsync(isLossless: true);
             await bank.AssertCompleteAndOrderedAsync(ConfluentTeller.Name);
@@ -46,103 +113,98 @@ public sealed class PairRollbackTests(UpgradablePair pair, ITestOutputHelper out
         }
         catch
         {
-            output.WriteLine(string.Join('\n', pair.LogTails()));
+            output.WriteLine(string.Join('\n', _pair.LogTails()));
             throw;
         }
-    }
-
-    private static async Task ReplaceControlPlaneAsync(LocalCluster cluster)
-    {
-        await cluster.KillControlPlaneAsync();
-        await cluster.StartControlPlaneAsync(null, default);
-    }
-
-    private static async Task ReplaceNodesAsync(Bank bank, LocalCluster cluster)
-    {
-        for (var node = 0; node < cluster.NodeCount; node++)
+        finally
         {
-            Assert.Equal(0, await cluster.StopNodeAsync(node, default).WaitAsync(Patience));
-            await StartNodeAsync(cluster, node);
-            await bank.ProgressAsync($"the replacement of {cluster.NodeId(node)}");
+            await _pair.DisposeAsync();
         }
     }
 
-    private static async Task ReplaceGatewayAsync(LocalCluster cluster)
+    private async Task ReplaceGatewaysAsync(Bank bank, LocalCluster cluster)
     {
         await cluster.KillGatewayAsync();
         await cluster.StartGatewayAsync(default);
+        await bank.ProgressAsync($"the replacement of one gateway of cluster {cluster.ClusterId}");
+        await _pair.GatewaysOf(cluster).KillSecondAsync();
+        await _pair.GatewaysOf(cluster).StartSecondAsync(cluster);
     }
 
-    private static async Task StartNodeAsync(LocalCluster cluster, int node)
+    private async Task UpgradeAsync(Bank bank, int nodes)
     {
-        await cluster.StartNodeAsync(node, default);
-        await cluster.Client.WaitForNodesAsync(cluster.NodeCount, Patience, default);
-    }
-
-    private async Task UpgradeAsync(Bank bank)
-    {
-        pair.StartsReleased = false;
-        foreach (var cluster in new[] { pair.Secondary, pair.Primary })
+        _pair.StartsReleased = false;
+        foreach (var cluster in new[] { _pair.Secondary, _pair.Primary })
         {
             await ReplaceControlPlaneAsync(cluster);
-            await ReplaceNodesAsync(bank, cluster);
-            await ReplaceGatewayAsync(cluster);
-            await ContinuesAsync(bank, cluster);
+            await ReplaceNodesAsync(bank, cluster, nodes);
+            await ReplaceGatewaysAsync(bank, cluster);
+            await ContinuesAsync(bank, cluster, nodes);
         }
     }
 
     // The primary goes back in the reverse order of an upgrade, and the secondary in the order of `azd up`.
-    private async Task RollBackAsync(Bank bank)
+    private async Task RollBackAsync(Bank bank, int nodes)
     {
-        pair.StartsReleased = true;
-        await ReplaceGatewayAsync(pair.Primary);
-        await ReplaceNodesAsync(bank, pair.Primary);
-        await ReplaceControlPlaneAsync(pair.Primary);
-        await ContinuesAsync(bank, pair.Primary);
+        _pair.StartsReleased = true;
+        await ReplaceGatewaysAsync(bank, _pair.Primary);
+        await ReplaceNodesAsync(bank, _pair.Primary, nodes);
+        await ReplaceControlPlaneAsync(_pair.Primary);
+        await ContinuesAsync(bank, _pair.Primary, nodes);
 
-        await ReplaceControlPlaneAsync(pair.Secondary);
-        await ReplaceGatewayAsync(pair.Secondary);
-        await ReplaceNodesAsync(bank, pair.Secondary);
-        await ContinuesAsync(bank, pair.Secondary);
+        await ReplaceControlPlaneAsync(_pair.Secondary);
+        await ReplaceGatewaysAsync(bank, _pair.Secondary);
+        await ReplaceNodesAsync(bank, _pair.Secondary, nodes);
+        await ContinuesAsync(bank, _pair.Secondary, nodes);
     }
 
     private async Task KillLeaderAsync(Bank bank)
     {
-        var channel = await pair.Primary.ChannelAsync(bank.Entries);
-        var leader = (await pair.Primary.Client.TopologyAsync(default)).Channels.Single(c => c.Name == channel).Leader!;
-        var node = pair.Primary.NodeIndex(leader);
-        await pair.Primary.KillNodeAsync(node);
+        var channel = await _pair.Primary.ChannelAsync(bank.Entries);
+        var leader = (await _pair.Primary.Client.TopologyAsync(default)).Channels.Single(c => c.Name == channel).Leader!;
+        var node = _pair.Primary.NodeIndex(leader);
+        await _pair.Primary.KillNodeAsync(node);
         await bank.ProgressAsync($"the kill of {leader}");
-        await StartNodeAsync(pair.Primary, node);
+        await StartNodeAsync(_pair.Primary, node);
     }
 
     private async Task LosePrimaryAsync(Bank bank)
     {
         await UntilLosslessAsync();
-        await pair.Primary.KillEverythingAsync();
-        await pair.PromoteAsync();
-        await bank.ProgressAsync($"the promotion of cluster {pair.Primary.ClusterId}");
+        await Task.WhenAll(_pair.Primary.KillEverythingAsync(), _pair.GatewaysOf(_pair.Primary).KillSecondAsync());
+        await _pair.PromoteAsync();
+        await bank.ProgressAsync($"the promotion of cluster {_pair.Primary.ClusterId}");
     }
 
-    /// <summary>The cluster reports the expected version, RPO 0 still holds, and the application commits.</summary>
-    private async Task ContinuesAsync(Bank bank, LocalCluster cluster)
+    /// <summary>The control plane and the first nodes have the expected version, RPO 0 holds, and the application commits.</summary>
+    private async Task ContinuesAsync(Bank bank, LocalCluster cluster, int nodes)
     {
-        await ClusterClient.UntilAsync($"cluster {cluster.ClusterId} runs {pair.Version}", OtherVersionAsync, Patience, default);
+        await ClusterClient.UntilAsync($"cluster {cluster.ClusterId} runs {_pair.Version}", OtherVersionAsync, Patience, default);
         await UntilLosslessAsync();
-        await bank.ProgressAsync($"cluster {cluster.ClusterId} has reached {pair.Version}");
+        await bank.ProgressAsync($"cluster {cluster.ClusterId} has reached {_pair.Version}");
 
         async Task<string?> OtherVersionAsync()
         {
             var topology = await cluster.Client.TopologyAsync(default);
-            return topology.Nodes.Select(n => n.ProgramVersion).Append(topology.ProgramVersion)
+            return topology.Nodes.Where(n => cluster.NodeIndex(n.NodeId) < nodes).Select(n => n.ProgramVersion)
+                .Append(topology.ProgramVersion)
                 .Select(version => version ?? "unknown")
-                .FirstOrDefault(version => !version.StartsWith(pair.Version, StringComparison.Ordinal));
+                .FirstOrDefault(version => !version.StartsWith(_pair.Version, StringComparison.Ordinal));
+        }
+    }
+
+    private async Task UntilBlobsAsync(string what, Func<List<string>, bool> holds)
+    {
+        foreach (var cluster in new[] { _pair.Primary, _pair.Secondary })
+        {
+            await ClusterClient.UntilAsync(
+                $"cluster {cluster.ClusterId} has {what}", async () => holds(await UpgradablePair.BlobsAsync(cluster)), Patience, default);
         }
     }
 
     private Task UntilLosslessAsync() => ClusterClient.UntilAsync(
-        $"a promotion of cluster {pair.Secondary.ClusterId} would lose nothing",
-        async () => await pair.Secondary.MirrorAsync() is var status && status.Cut?.Mode == PromotionMode.Lossless
+        $"a promotion of cluster {_pair.Secondary.ClusterId} would lose nothing",
+        async () => await _pair.Secondary.MirrorAsync() is var status && status.Cut?.Mode == PromotionMode.Lossless
             ? null
             : $"{status.Cut} {string.Join(' ', status.Problems)}",
         Patience,

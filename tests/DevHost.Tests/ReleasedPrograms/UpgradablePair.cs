@@ -1,14 +1,21 @@
+using Azure.Storage.Blobs;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.Mirror;
 
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 
-/// <summary>A pair of two nodes each, paced as deployed, which starts with the programs of the last release.</summary>
-public sealed class UpgradablePair : MirroredPair
+/// <summary>A pair of two nodes and two gateways each, paced as deployed, which starts with the programs of the last release.</summary>
+/// <param name="hasManyBlobs">Each partition closes a blob every few seconds, and so is soon due to be paged, as an old one is.</param>
+internal sealed class UpgradablePair(bool hasManyBlobs) : MirroredPair
 {
     private const string Release = "8e89aab5";
 
     private readonly Dictionary<string, string> _released = new(StringComparer.Ordinal);
+
+    private readonly Dictionary<string, BalancedGateways> _gateways = new(StringComparer.Ordinal) { ["a"] = new(), ["b"] = new() };
+
+    /// <summary>The balancers of both clusters.</summary>
+    public string BootstrapServers => string.Join(',', _gateways.Values.Select(gateways => gateways.Address.Authority));
 
     /// <summary>Whether programs that start from now on are the release's, or today's.</summary>
     public bool StartsReleased { get; set; } = true;
@@ -29,7 +36,20 @@ public sealed class UpgradablePair : MirroredPair
         }
 
         await base.InitializeAsync();
+        await Task.WhenAll(GatewaysOf(Primary).StartSecondAsync(Primary), GatewaysOf(Secondary).StartSecondAsync(Secondary));
     }
+
+    public override async Task DisposeAsync()
+    {
+        await Task.WhenAll(_gateways.Values.Select(gateways => gateways.DisposeAsync().AsTask()));
+        await base.DisposeAsync();
+    }
+
+    public BalancedGateways GatewaysOf(LocalCluster cluster) => _gateways[cluster.ClusterId];
+
+    /// <summary>The names of the blobs of a cluster's logs.</summary>
+    public static async Task<List<string>> BlobsAsync(LocalCluster cluster) =>
+        await new BlobContainerClient(cluster.StorageConnectionString, "wal").GetBlobsAsync().Select(blob => blob.Name).ToListAsync();
 
     /// <summary>The last lines of each program's log, which is deleted with the pair.</summary>
     public IEnumerable<string> LogTails()
@@ -41,14 +61,28 @@ public sealed class UpgradablePair : MirroredPair
         }
     }
 
-    protected override LocalClusterOptions Options(LocalClusterOptions options) => options with
+    protected override LocalClusterOptions Options(LocalClusterOptions options)
     {
-        Nodes = 2,
-        ProgramOf = built => StartsReleased ? _released[built] : built,
-        NodeSettings = new Dictionary<string, string>(options.NodeSettings, StringComparer.Ordinal)
+        var nodeSettings = new Dictionary<string, string>(options.NodeSettings, StringComparer.Ordinal)
         {
             ["Metadata__DefaultReplicationFactor"] = "2",
             ["Node__DrainTimeoutMs"] = "10000",
-        },
-    };
+        };
+        if (hasManyBlobs)
+        {
+            nodeSettings["Wal__FlushAfterMs"] = "2000";
+            nodeSettings["Wal__MaxSegmentBlocks"] = "2";
+        }
+
+        return options with
+        {
+            Nodes = 2,
+            ProgramOf = built => StartsReleased ? _released[built] : built,
+            NodeSettings = nodeSettings,
+            GatewaySettings = new Dictionary<string, string>(options.GatewaySettings, StringComparer.Ordinal)
+            {
+                ["Kafka__AdvertisedPort"] = $"{_gateways[options.ClusterId].Address.Port}",
+            },
+        };
+    }
 }
