@@ -1,5 +1,5 @@
 using Confluent.Kafka;
-using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging;
 using Streamiz.Kafka.Net;
 using Streamiz.Kafka.Net.Errors;
 using Streamiz.Kafka.Net.SerDes;
@@ -15,6 +15,7 @@ internal sealed class StreamCounter : IAsyncDisposable
 {
     private const string Store = "counts";
 
+    private readonly LogLines _warnings = new();
     private readonly KafkaStream _processor;
     private int _changes;
 
@@ -30,7 +31,7 @@ internal sealed class StreamCounter : IAsyncDisposable
             SslCaLocation = caFile,
             AutoOffsetReset = AutoOffsetReset.Earliest,
             CommitIntervalMs = 1_000,
-            Logger = NullLoggerFactory.Instance,
+            Logger = new LoggerFactory([_warnings], new LoggerFilterOptions { MinLevel = LogLevel.Warning }),
         });
         _processor.StateChanged += (_, _) => Interlocked.Increment(ref _changes);
     }
@@ -58,7 +59,15 @@ internal sealed class StreamCounter : IAsyncDisposable
         {
             return -1;
         }
+        catch (IllegalStateException e)
+        {
+            throw new InvalidOperationException($"Streamiz has stopped:\n{string.Join('\n', _warnings.All)}", e);
+        }
     }
 
-    public async ValueTask DisposeAsync() => await Task.Run(_processor.Dispose);
+    public async ValueTask DisposeAsync()
+    {
+        await Task.Run(_processor.Dispose);
+        _warnings.Dispose();
+    }
 }

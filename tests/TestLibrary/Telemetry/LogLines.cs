@@ -6,7 +6,10 @@ namespace Baton.TestLibrary;
 /// <summary>What a program logs.</summary>
 internal sealed class LogLines : ILoggerProvider
 {
-    private readonly ConcurrentQueue<(string Category, string Line)> _lines = new();
+    private readonly ConcurrentQueue<(string Category, string Line, Exception? Exception)> _lines = new();
+
+    /// <summary>Every line, followed by its exception.</summary>
+    public IEnumerable<string> All => _lines.Select(l => $"{l.Line} {l.Exception}");
 
     /// <summary>What one of its classes has logged.</summary>
     public IReadOnlyList<string> Of<T>() => [.. _lines.Where(l => l.Category == typeof(T).FullName).Select(l => l.Line)];
@@ -17,7 +20,7 @@ internal sealed class LogLines : ILoggerProvider
     {
     }
 
-    private sealed class Logger(string category, ConcurrentQueue<(string Category, string Line)> lines) : ILogger
+    private sealed class Logger(string category, ConcurrentQueue<(string Category, string Line, Exception? Exception)> lines) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;
@@ -26,6 +29,6 @@ internal sealed class LogLines : ILoggerProvider
 
         public void Log<TState>(
             LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            lines.Enqueue((category, formatter(state, exception)));
+            lines.Enqueue((category, formatter(state, exception), exception));
     }
 }
