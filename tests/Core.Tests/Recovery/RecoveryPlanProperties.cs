@@ -181,7 +181,10 @@ public sealed class RecoveryPlanProperties
         var room = c.AtOnce - after.Values.Sum(k => k.Senders.Count(s => s.HasActiveSession));
         var again = c.Intents(after);
         Assert.True(room > 0 || again.Count == 0, "only what there is room for now is asked for again");
-        Assert.All(again.SelectMany(i => i.RecoveryTargets.Select(t => after[i.Channel].Find(t.Key))), s => Assert.False(s?.HasActiveSession));
+
+        // A replica for which there was no room may have no sender yet.
+        var senders = again.SelectMany(i => i.RecoveryTargets.Select(t => after.GetValueOrDefault(i.Channel)?.Find(t.Key)));
+        Assert.DoesNotContain(senders, sender => sender is { HasActiveSession: true });
 
         // With room for all, once is enough.
         var roomy = c with { AtOnce = 100 };

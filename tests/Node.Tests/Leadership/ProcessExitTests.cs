@@ -21,8 +21,15 @@ public sealed class ProcessExitTests(AzureNodeFixture fixture) : IClassFixture<A
         await process.LeadsAsync(channel);
         await plane.StateTable.DeleteAsync();
         await fixture.FenceAsync(channel, 2);
-        var append = process.SendAsync(HttpMethod.Post, $"channels/{channel}/messages", new AppendRequest([new MessageBody([1])]));
-        await TestNode.ProblemAsync(append, ApiErrorCode.NotLeader);
+        try
+        {
+            var append = process.SendAsync(HttpMethod.Post, $"channels/{channel}/messages", new AppendRequest([new MessageBody([1])]));
+            await TestNode.ProblemAsync(append, ApiErrorCode.NotLeader);
+        }
+        catch (HttpRequestException)
+        {
+            // The append only shows it the fence. A write of its own may have done that first, which the exit code confirms.
+        }
 
         Assert.Equal(Membership.LostExitCode, await process.ExitCodeAsync());
         Assert.Contains(

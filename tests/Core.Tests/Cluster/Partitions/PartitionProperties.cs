@@ -100,6 +100,13 @@ public sealed class PartitionProperties
 
         var last = outage == Trouble.ReadsOnly ? began + WatchedCluster.Timeout + Grace : TimeSpan.Zero;
         Assert.All(cluster.Silences.Skip(reported), s => Assert.True(s.At < last, $"{outage} since {began}, and {s}"));
+
+        // Two nodes may have been reported, and missed heartbeats have no cooldown. So a channel may leave each of them, once.
+        var silent = cluster.Silences.Skip(reported).Select(s => s.NodeId).ToHashSet(StringComparer.Ordinal);
+        var moves = cluster.Changes.FindAll(c => c.At >= began);
+        Assert.All(moves, move => Assert.True(move.From is null || silent.Contains(move.From), $"{outage} since {began}, and {move}"));
+        Assert.Distinct(moves.Select(move => (move.Channel, move.From)));
+        cluster.Changes.RemoveAll(moves.Contains);
     }
 
     // Late messages come too, and the next trouble is not within this one's cooldown.

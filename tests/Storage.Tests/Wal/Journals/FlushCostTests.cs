@@ -77,7 +77,8 @@ public sealed class FlushCostTests(ITestOutputHelper output)
                     && logs.All(log => log.Unflushed.Bytes < options.MaxBatchBytes));
             }
 
-            await node.WaitAsync(() => logs.All(log => log.Unflushed.FlushedLsn > 0));
+            // Flushes that fall due together are metered, so the last ones need time.
+            await node.WaitAsync(() => logs.All(log => log.Unflushed.FlushedLsn > 0), Interval);
         }
     }
 

@@ -68,12 +68,14 @@ internal sealed class KilledWriterRun(string connectionString, int seed, KillTal
         var last = await (isDirect
             ? CountedLog.OpenDirectAsync(NewStore(), channel, kills + 1)
             : CountedLog.OpenAsync(journal, channel, kills + 1));
-        await last.Writer.DisposeAsync();
+        await using var lastWriter = last.Writer;
         verdict = verdict.Problems.Count == 0 ? await ledger.CheckAsync(NewStore(), channel) : verdict;
-        if (last.Writer is JournalledWriter journalled && verdict.Problems.Count == 0)
+        if (lastWriter is JournalledWriter journalled && verdict.Problems.Count == 0)
         {
-            // The channel's own segments must have the same records when the journals are deleted.
+            // The channel's own segments must have the same records when the journals are deleted. It is closed only after the flush,
+            // because the journal releases a closed channel by itself.
             await journalled.FlushAsync(cancellationToken);
+            await journalled.DisposeAsync();
             await journal.Current!.TrimAsync(checkpoint: null);
             verdict = await ledger.CheckAsync(NewStore(), channel);
         }
