@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Baton.DevHost.Clusters;
+using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Xunit.Abstractions;
 
@@ -51,13 +52,21 @@ public abstract class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutp
     {
         var reader = load.NewReader("Confluent");
         var members = Enumerable.Range(0, Members)
-            .Select(i => load.Add(new ConfluentMember(load, reader, gateways[i % 2], c => c.EnableAutoCommit = false)))
+            .Select(i => load.Add(new ConfluentMember(load, reader, gateways[i % 2], Configure)))
             .ToArray();
 
         // Before the first message: a rebalance has some read twice, with any broker.
         await load.UntilAsync("all members have their shares", () => members.All(m => m.HasShare));
         load.Add(new ConfluentWriter(load, gateways[0], isIdempotent: true));
         load.Add(new ConfluentWriter(load, gateways[1], isIdempotent: false));
+    }
+
+    private static void Configure(ConsumerConfig member)
+    {
+        member.EnableAutoCommit = false;
+
+        // Most members have no partition. As deployed, a gateway closes their idle connection after 200 s, which librdkafka reports.
+        member.TopicMetadataRefreshIntervalMs = 180_000;
     }
 
     private static void AddPrograms(KafkaLoad load, string[] gateways)
