@@ -49,14 +49,15 @@ public sealed class RetryTests
     public Task An_append_that_may_be_written_gets_503_and_not_429_if_it_cannot_be_held() =>
         RunAsync(nodes: 1, ["Gateway:MaxHeldRequests=1"], async s =>
         {
-            await s.AppendAsync("first");
-            s.Gateway.Services.GetRequiredService<HeldRequests>().Enter();
+            var held = s.Gateway.Services.GetRequiredService<HeldRequests>();
+            held.Enter();
             Tap.Intercept(s.Leader, Appends, ResetBeforeResponseAsync);
 
             var problem = await s.FailAppendAsync(ApiErrorCode.Unavailable);
 
             Assert.Contains("Gateway:MaxHeldRequests", problem.Detail, StringComparison.Ordinal);
-            Assert.Equal(2, (await s.Client.ReadAsync("ch")).Count);
+            held.Leave();
+            Assert.Single(await s.Client.ReadAsync("ch"));
         });
 
     [Fact]
