@@ -107,6 +107,9 @@ public sealed partial class ChannelMachine
     /// <summary>How many there are of them.</summary>
     public int OpenTransactionCount => _transactions.OpenCount;
 
+    /// <inheritdoc cref="TransactionTable.HttpCountAt"/>
+    public int HttpTransactionCount => _transactions.HttpCountAt(LastTimeTick);
+
     /// <summary>
     /// The time from <paramref name="now"/> until the first open transaction expires, rounded up to the millisecond; null where none does
     /// by itself. Look again then: see <see cref="PrepareTimeTick"/>. Ask when the channel is opened, too: what was left open counts from

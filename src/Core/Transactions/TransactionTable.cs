@@ -61,6 +61,9 @@ public sealed class TransactionTable(TransactionLimits limits)
     /// <summary>Whether an open session ever expires.</summary>
     public bool CanExpire => _open.Count > 0 && _open.Values.Any(s => s.ExpiresAtTick is not null);
 
+    /// <summary>The open transactions that count towards <see cref="Caps.HttpTransactions"/>.</summary>
+    public int HttpCountAt(long tick) => _open.Values.Count(s => !s.Replicated && s.ProducerId is null && !s.IsExpiredAt(tick));
+
     /// <summary>
     /// The keepalive that a begin at <paramref name="tick"/> gets, or the error: 0 asks for the default; negative, and above the maximum,
     /// is refused.
@@ -73,7 +76,7 @@ public sealed class TransactionTable(TransactionLimits limits)
             return ApiError.InvalidArgument($"keepaliveMs must be 1 to {limits.MaxKeepaliveMs}, or 0 for the default of {limits.DefaultKeepaliveMs}");
         }
 
-        return _open.Values.Count(s => !s.Replicated && s.ProducerId is null && !s.IsExpiredAt(tick)) < limits.MaxOpen
+        return HttpCountAt(tick) < limits.MaxOpen
             ? null
             : (Caps.HttpTransactions with { Max = limits.MaxOpen }).Exceeded(
                 ApiErrorCode.Overloaded, $"{limits.MaxOpen} transactions are open on this channel; end one first");

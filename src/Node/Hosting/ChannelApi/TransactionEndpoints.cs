@@ -24,7 +24,8 @@ internal static class TransactionEndpoints
         var begin = await JsonBody.ReadAsync<BeginTransactionRequest>(request);
         var led = await paths.LedAsync(request.HttpContext, channel);
         var begun = await led.BeginAsync(begin);
-        limits.Observe(Caps.HttpTransactions, led.Partition.Log.OpenTransactions);
+        var log = led.Partition.Log;
+        limits.Observe(Caps.HttpTransactions, await log.LockedAsync(() => log.Machine.HttpTransactionCount, ifEnded: () => 0));
         return Results.Json(begun, BatonJson.Options, statusCode: StatusCodes.Status201Created);
     }
 
