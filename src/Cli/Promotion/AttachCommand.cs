@@ -266,6 +266,9 @@ internal static class AttachCommand
         + "reject client writes to them."
         + (theirs.View.Role != ClusterRole.Secondary || theirs.ListsPartitions
             ? $" Records of those topics that only {theirs.Id} has are set aside for `baton salvage`."
+                + (theirs.View.Role == ClusterRole.Primary
+                    ? " Salvage them first: retention may erase those older than Mirror:RetainRetiredMs, a week by default."
+                    : "")
                 + $" Users and ACLs of {mine.Id}, once it has any, replace those of {theirs.Id}."
             : "")
         + (mine.View.Configuration?.MaxLagMs is null ? ""

@@ -35,6 +35,17 @@ public sealed class AttachTests
             }
         });
 
+    [Fact, Tier(Tier.Gate)]
+    public Task Attach_warns_that_retention_may_erase_the_lost_messages_of_a_former_primary() => RunAsync(async () =>
+    {
+        const string Warning = "Salvage them first";
+        Assert.DoesNotContain(Warning, await _cluster.ExpectAsync("attach b -c a", 1, "Type b to go on"), StringComparison.Ordinal);
+        await _cluster.Pair.AttachAsync();
+        await _cluster.Pair.SupersedeAsync();
+
+        Assert.Contains(Warning, await _cluster.ExpectAsync("attach a -c b", 1, "Type a to go on"), StringComparison.Ordinal);
+    });
+
     [Fact]
     public Task Attach_changes_nothing_where_its_options_are_wrong() => RunAsync(async () =>
     {
