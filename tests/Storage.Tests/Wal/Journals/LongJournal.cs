@@ -50,6 +50,9 @@ internal sealed class LongJournal : InterceptedStorage, ICheckpointRows
 
     public long ReadBytes => Volatile.Read(ref _readBytes);
 
+    /// <summary><see cref="ReadBytes"/> when a takeover last replayed something. It leaves out the flushes that follow.</summary>
+    public long ReadBytesAtReplay { get; private set; }
+
     /// <summary>The most bytes that were read since the last <see cref="Reset"/>, and neither taken nor freed.</summary>
     public long MostHeldBytes { get; private set; }
 
@@ -82,7 +85,7 @@ internal sealed class LongJournal : InterceptedStorage, ICheckpointRows
         var opening = Task.WhenAll(Channels.Select(async channel =>
         {
             var replayedLsn = 0L;
-            var log = await node.Journal.OpenAsync(channel, term, Replay(lsn => replayedLsn = lsn));
+            var log = await node.Journal.OpenAsync(channel, term, Replay(lsn => (replayedLsn, ReadBytesAtReplay) = (lsn, ReadBytes)));
             Assert.Equal(log.LastDurableLsn, replayedLsn);
             return log;
         }));
