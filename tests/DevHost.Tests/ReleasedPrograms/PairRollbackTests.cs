@@ -18,7 +18,7 @@ public sealed class PairRollbackTests(ITestOutputHelper output)
     /// <summary>Twice what makes a partition due to be paged.</summary>
     private const int ManyBlobs = 24;
 
-    private static readonly TimeSpan Patience = TwoClusters.Patience;
+    private static readonly TimeSpan Timeout = TwoClusters.Patience;
 
     private UpgradablePair _pair = null!;
 
@@ -81,7 +81,7 @@ public sealed class PairRollbackTests(ITestOutputHelper output)
 
     private static async Task ReplaceNodeAsync(Bank bank, LocalCluster cluster, int node)
     {
-        Assert.Equal(0, await cluster.StopNodeAsync(node, default).WaitAsync(Patience));
+        Assert.Equal(0, await cluster.StopNodeAsync(node, default).WaitAsync(Timeout));
         await StartNodeAsync(cluster, node);
         await bank.ProgressAsync($"the replacement of {cluster.NodeId(node)}");
     }
@@ -89,7 +89,7 @@ public sealed class PairRollbackTests(ITestOutputHelper output)
     private static async Task StartNodeAsync(LocalCluster cluster, int node)
     {
         await cluster.StartNodeAsync(node, default);
-        await cluster.Client.WaitForNodesAsync(cluster.NodeCount, Patience, default);
+        await cluster.Client.WaitForNodesAsync(cluster.NodeCount, Timeout, default);
     }
 
     private async Task RunAsync(bool hasManyBlobs, Func<Bank, Task> stepsAsync)
@@ -179,7 +179,7 @@ public sealed class PairRollbackTests(ITestOutputHelper output)
     /// <summary>The control plane and the first nodes have the expected version, RPO 0 holds, and the application commits.</summary>
     private async Task ContinuesAsync(Bank bank, LocalCluster cluster, int nodes)
     {
-        await ClusterClient.UntilAsync($"cluster {cluster.ClusterId} runs {_pair.Version}", OtherVersionAsync, Patience, default);
+        await ClusterClient.UntilAsync($"cluster {cluster.ClusterId} runs {_pair.Version}", OtherVersionAsync, Timeout, default);
         await UntilLosslessAsync();
         await bank.ProgressAsync($"cluster {cluster.ClusterId} has reached {_pair.Version}");
 
@@ -198,7 +198,7 @@ public sealed class PairRollbackTests(ITestOutputHelper output)
         foreach (var cluster in new[] { _pair.Primary, _pair.Secondary })
         {
             await ClusterClient.UntilAsync(
-                $"cluster {cluster.ClusterId} has {what}", async () => holds(await UpgradablePair.BlobsAsync(cluster)), Patience, default);
+                $"cluster {cluster.ClusterId} has {what}", async () => holds(await UpgradablePair.BlobsAsync(cluster)), Timeout, default);
         }
     }
 
@@ -207,6 +207,6 @@ public sealed class PairRollbackTests(ITestOutputHelper output)
         async () => await _pair.Secondary.MirrorAsync() is var status && status.Cut?.Mode == PromotionMode.Lossless
             ? null
             : $"{status.Cut} {string.Join(' ', status.Problems)}",
-        Patience,
+        Timeout,
         default);
 }
