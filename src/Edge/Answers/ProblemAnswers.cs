@@ -2,6 +2,7 @@ using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Edge.Bodies;
+using Baton.Edge.Connections;
 using Baton.Edge.Limits;
 using Baton.Edge.Naming;
 using Microsoft.AspNetCore.Builder;
@@ -34,7 +35,7 @@ public static partial class ProblemAnswers
                     await WriteAsync(context, new ApiException(error), context.Response.StatusCode);
                 }
             }
-            catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
+            catch (OperationCanceledException) when (context.IsAbandoned())
             {
                 // The caller has gone: nobody is there to answer.
             }

@@ -5,6 +5,7 @@ using Baton.Core.Api;
 using Baton.Core.Channels;
 using Baton.Core.Limits;
 using Baton.Edge.Limits;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.DependencyInjection;
@@ -35,6 +36,7 @@ public sealed class RequestBody : IDisposable
     /// <exception cref="ApiException">
     /// 413 above <paramref name="maxBytes"/>; 429 where the budget has no room; 400 where it cannot be unpacked, or is no text.
     /// </exception>
+    /// <exception cref="OperationCanceledException">The client has disconnected.</exception>
     public static async Task<ReadOnlyMemory<byte>> ReadAsync(HttpRequest request, bool urgent = false, int maxBytes = BodyLimits.BodyBytes)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -42,11 +44,6 @@ public sealed class RequestBody : IDisposable
             && request.HttpContext.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate)
         {
             rate.MinDataRate = BodyLimits.LeastRate;
-        }
-
-        if (request.ContentLength > maxBytes)
-        {
-            throw await TooLargeAsync(request, maxBytes);
         }
 
         var body = new RequestBody(request.HttpContext.RequestServices.GetRequiredService<BodyBudget>());
@@ -61,6 +58,13 @@ public sealed class RequestBody : IDisposable
         {
             body.Dispose();
             throw JsonText.NotPacked();
+        }
+        catch (IOException e) when (e is not BadHttpRequestException)
+        {
+            // A reset, or half a TLS record. Without the abort, Kestrel would try to read the rest, and log an error.
+            body.Dispose();
+            request.HttpContext.Abort();
+            throw new ConnectionAbortedException("The connection broke during the request body.", e);
         }
         catch
         {
@@ -82,6 +86,11 @@ public sealed class RequestBody : IDisposable
 
     private async Task<ReadOnlyMemory<byte>> FillAsync(HttpRequest request, bool urgent, int maxBytes)
     {
+        if (request.ContentLength > maxBytes)
+        {
+            throw await TooLargeAsync(request, maxBytes);
+        }
+
         var ct = request.HttpContext.RequestAborted;
         var source = JsonText.Unpacked(request);
         await using var unpacking = source == request.Body ? null : source;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Baton.Edge.Connections;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Edge.Metrics;
@@ -12,7 +13,7 @@ public static class CodeLabel
     public static string Of(HttpContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
-        return Of(context.Response.StatusCode, context.RequestAborted.IsCancellationRequested);
+        return Of(context.Response.StatusCode, context.IsAbandoned());
     }
 
     /// <summary>The same without a request.</summary>

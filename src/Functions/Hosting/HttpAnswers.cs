@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Edge.Connections;
 using Baton.Edge.Limits;
 using Baton.Functions.Requests;
 using Microsoft.Azure.Functions.Worker.Middleware;
@@ -27,7 +28,7 @@ internal sealed class HttpAnswers(IHostApplicationLifetime lifetime, ILogger<Htt
             await next(context);
             await TakeResult(context).ExecuteAsync(http);
         }
-        catch (Exception) when (http.RequestAborted.IsCancellationRequested)
+        catch (Exception) when (http.IsAbandoned())
         {
             logger.LogDebug("The caller of {Function} disconnected", context.FunctionDefinition.Name);
         }

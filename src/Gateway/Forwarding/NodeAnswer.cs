@@ -5,6 +5,7 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Time;
 using Baton.Edge.Answers;
+using Baton.Edge.Connections;
 
 namespace Baton.Gateway.Forwarding;
 
@@ -115,12 +116,14 @@ internal sealed class NodeAnswer : IDisposable
         // nothing.
         for (var sent = 0; sent < _length; sent += PieceBytes)
         {
-            if ((await response.BodyWriter.WriteAsync(_buffer.AsMemory(sent, Math.Min(PieceBytes, _length - sent)), ct)).IsCompleted)
+            if (response.HttpContext.IsAbandoned())
             {
-                // Kestrel discards writes before it signals an abort, and never signals one after the last write.
+                // Kestrel would discard the rest, and take the response for complete at its last write.
                 response.HttpContext.Abort();
                 return;
             }
+
+            await response.Body.WriteAsync(_buffer.AsMemory(sent, Math.Min(PieceBytes, _length - sent)), ct);
         }
 
         if (_rest is null)
