@@ -108,7 +108,7 @@ public sealed partial class ChannelMachine
     public int OpenTransactionCount => _transactions.OpenCount;
 
     /// <inheritdoc cref="TransactionTable.HttpCountAt"/>
-    public int HttpTransactionCount => _transactions.HttpCountAt(LastTimeTick);
+    public int HttpTransactionCountAt(long tick) => _transactions.HttpCountAt(tick);
 
     /// <summary>
     /// The time from <paramref name="now"/> until the first open transaction expires, rounded up to the millisecond; null where none does

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Baton.Core.Api;
 using Baton.Core.Channels;
+using Baton.Core.Limits;
 using Baton.Core.Replication;
 using Baton.Core.Time;
 using Baton.Edge.Limits;
@@ -74,8 +75,17 @@ internal sealed class PChannel : IChannelObserver
     public Task<AppendResponse> AppendAsync(AppendRequest request) => WriteAsync(now => _log.Machine.PrepareAppend(request, now));
 
     /// <summary>Begins a transaction.</summary>
-    public Task<BeginTransactionResponse> BeginAsync(BeginTransactionRequest request) =>
-        _writes.WriteAsync(WriteKind.Client, now => _log.Machine.PrepareBegin(request, now));
+    public Task<BeginTransactionResponse> BeginAsync(BeginTransactionRequest request, LimitMonitor limits) =>
+        _writes.WriteAsync(WriteKind.Client, now =>
+        {
+            var prepared = _log.Machine.PrepareBegin(request, now);
+            if (prepared.Error is null)
+            {
+                limits.Observe(Caps.HttpTransactions, _log.Machine.HttpTransactionCountAt(prepared.Records[0].TimeTick) + 1);
+            }
+
+            return prepared;
+        });
 
     /// <summary>Appends messages to a transaction.</summary>
     public Task<AppendResponse> AppendToTransactionAsync(long txnId, AppendRequest request, LimitMonitor limits) => WriteAsync(now =>

@@ -26,14 +26,6 @@ public sealed class PartitionTransactionTests
     }
 
     [Fact]
-    public void Kafka_transactions_do_not_count_towards_the_limit_of_HTTP_transactions()
-    {
-        Assert.Null(Produce(7, 1));
-
-        Assert.Equal((1, 0), (_log.Machine.OpenTransactionCount, _log.Machine.HttpTransactionCount));
-    }
-
-    [Fact]
     public void A_producer_with_an_open_transaction_cannot_write_outside_it_and_no_other_can_join_it()
     {
         Produce(7, 1);

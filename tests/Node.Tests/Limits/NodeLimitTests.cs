@@ -14,6 +14,7 @@ using Baton.Node.Runtime;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Retention;
+using Baton.Node.Tests.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -83,6 +84,20 @@ public sealed class NodeLimitTests(NodeFixture fixture) : IClassFixture<NodeFixt
         Assert.Equal(limit.Name, problem.Limit);
         Assert.Contains($"limit {limit.Name} of {limit.Max}:", Assert.Single(log.Of<LimitMonitor>()), StringComparison.Ordinal);
         Assert.Equal(1, await MetricAsync(node, "baton_limit_rejections_total", limit));
+    }
+
+    [Fact]
+    public async Task Kafka_transactions_do_not_count_towards_the_usage_of_HTTP_transactions()
+    {
+        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1);
+        var partition = (await TestProducer.CreateTopicAsync(scene, partitions: 1))[0];
+        var producer = await new TestProducer(() => scene.Leader).InitAsync();
+        await partition.WriteAsync(await producer.BeginAsync(0), "a=1");
+
+        await TestNode.OkAsync<BeginTransactionResponse>(
+            scene.Leader.PostAsync($"channels/{TestProducer.Topic}-0/transactions", new BeginTransactionRequest(60_000)));
+
+        Assert.Equal(1.0 / Caps.HttpTransactions.Max, await MetricAsync(scene.Leader, "baton_limit_usage_ratio", Caps.HttpTransactions));
     }
 
     [Fact]

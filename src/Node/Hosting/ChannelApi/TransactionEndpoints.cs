@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Limits;
 using Baton.Edge.Limits;
 using Baton.Node.Hosting.Access;
 using Baton.Node.Hosting.Requests;
@@ -23,10 +22,7 @@ internal static class TransactionEndpoints
         ChannelNames.Check(channel);
         var begin = await JsonBody.ReadAsync<BeginTransactionRequest>(request);
         var led = await paths.LedAsync(request.HttpContext, channel);
-        var begun = await led.BeginAsync(begin);
-        var log = led.Partition.Log;
-        limits.Observe(Caps.HttpTransactions, await log.LockedAsync(() => log.Machine.HttpTransactionCount, ifEnded: () => 0));
-        return Results.Json(begun, BatonJson.Options, statusCode: StatusCodes.Status201Created);
+        return Results.Json(await led.BeginAsync(begin, limits), BatonJson.Options, statusCode: StatusCodes.Status201Created);
     }
 
     private static async Task<IResult> AppendAsync(string channel, long id, HttpRequest request, PartitionPaths paths, LimitMonitor limits)
