@@ -118,7 +118,7 @@ public sealed class AbandonedRequestTests
     private static async Task<string?> StatusLineAsync(TcpClient client)
     {
         using var reader = new StreamReader(client.GetStream(), leaveOpen: true);
-        return await reader.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(2));
+        return await reader.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(2), TestMachine.Time);
     }
 
     private static async Task<string?> CountedRequestAsync(WebApplication gateway)
