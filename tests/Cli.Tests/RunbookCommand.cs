@@ -54,6 +54,6 @@ internal sealed partial record RunbookCommand(int Step, string Command, string O
     private static string Plain(string text) =>
         string.Join(' ', Differing().Replace(text, "#").Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
 
-    [GeneratedRegex(@"https?://[^\s,]+|\b[0-9a-f]{12}\b|[0-9]+(\.[0-9]+)?( (ms|s|min|h|d)\b)?", RegexOptions.ExplicitCapture, 1_000)]
+    [GeneratedRegex(@"https?://[^\s,]+|\b[0-9a-f]{12}\b|[0-9]+(\.[0-9]+)?( (ms|s|min|h|d)\b)?", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Differing();
 }

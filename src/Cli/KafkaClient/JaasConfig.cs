@@ -77,6 +77,7 @@ internal static partial class JaasConfig
         var other => other,
     };
 
+    // Comments that never close take quadratic time.
     [GeneratedRegex(
         """(?<comment>//[^\n]*|/\*.*?\*/)|"(?<quoted>(\\.|[^"\\])*)"|'(?<quoted>(\\.|[^'\\])*)'|(?<word>[^\s=;"'“”„‘’]+)|\S""",
         RegexOptions.ExplicitCapture | RegexOptions.Singleline,
@@ -84,6 +85,6 @@ internal static partial class JaasConfig
     private static partial Regex Token();
 
     [GeneratedRegex(
-        @"\\([0-3][0-7]{2}|[0-7]{1,2}|.)", RegexOptions.ExplicitCapture | RegexOptions.Singleline, matchTimeoutMilliseconds: 5_000)]
+        @"\\([0-3][0-7]{2}|[0-7]{1,2}|.)", RegexOptions.ExplicitCapture | RegexOptions.Singleline, Timeout.Infinite)]
     private static partial Regex Escape();
 }

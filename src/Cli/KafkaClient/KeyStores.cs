@@ -182,6 +182,6 @@ internal static partial class KeyStores
     // Continuation lines join a PEM block into one line, which .NET does not read.
     private static string Normalized(string pem) => Boundary().Replace(pem, "\n$0\n");
 
-    [GeneratedRegex("-----(BEGIN|END) [A-Z0-9 ]+-----", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 5_000)]
+    [GeneratedRegex("-----(BEGIN|END) [A-Z0-9 ]+-----", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Boundary();
 }

@@ -140,6 +140,6 @@ internal sealed partial class PartitionNames
     }
 
     // A full stop at the end belongs to the sentence.
-    [GeneratedRegex("[A-Za-z0-9._/-]*[A-Za-z0-9_/-]", RegexOptions.NonBacktracking, 1_000)]
+    [GeneratedRegex("[A-Za-z0-9._/-]*[A-Za-z0-9_/-]", RegexOptions.NonBacktracking, Timeout.Infinite)]
     private static partial Regex Word();
 }

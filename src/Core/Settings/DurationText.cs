@@ -87,12 +87,12 @@ public static partial class DurationText
         _ => null,
     };
 
-    [GeneratedRegex(@"^(?>(?<number>[0-9]*\.?[0-9]+)\s*(?<unit>[A-Za-z]*)\s*)+\z", RegexOptions.ExplicitCapture, 1_000)]
+    [GeneratedRegex(@"^(?>(?<number>[0-9]*\.?[0-9]+)\s*(?<unit>[A-Za-z]*)\s*)+\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Terms();
 
     [GeneratedRegex(
         @"^P([0-9]+W)?([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9.]+S)?)?\z",
         RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant,
-        1_000)]
+        Timeout.Infinite)]
     private static partial Regex Iso8601();
 }

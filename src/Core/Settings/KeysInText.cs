@@ -11,6 +11,6 @@ public static partial class KeysInText
     [GeneratedRegex(
         """(?<name>AccountKey|SharedAccessSignature|SharedAccessKey|sig|(?<=[?&])code)=[^;&'"\s]*""",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant,
-        matchTimeoutMilliseconds: 1_000)]
+        Timeout.Infinite)]
     private static partial Regex Key();
 }

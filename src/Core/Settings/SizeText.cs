@@ -46,6 +46,8 @@ public static partial class SizeText
     }
 
     [GeneratedRegex(
-        @"^(?<number>(?>[0-9]*\.?[0-9]+))\s*(BYTES?|B|(?<prefix>[KMGTPE])(?<binary>I)?B?)?\z", RegexOptions.ExplicitCapture, 1_000)]
+        @"^(?<number>(?>[0-9]*\.?[0-9]+))\s*(BYTES?|B|(?<prefix>[KMGTPE])(?<binary>I)?B?)?\z",
+        RegexOptions.ExplicitCapture,
+        Timeout.Infinite)]
     private static partial Regex Size();
 }

@@ -132,10 +132,10 @@ public static partial class TopicConfigTable
         },
     };
 
-    [GeneratedRegex(@"^[0-9]+:[0-9]+\z", RegexOptions.None, 1_000)]
+    [GeneratedRegex(@"^[0-9]+:[0-9]+\z", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex ReplicaPair();
 
-    [GeneratedRegex(@"^\s*[0-9]+(\.[0-9]+){1,3}(-IV[0-9]+)?\s*\z", RegexOptions.ExplicitCapture, 1_000)]
+    [GeneratedRegex(@"^\s*[0-9]+(\.[0-9]+){1,3}(-IV[0-9]+)?\s*\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex KafkaVersion();
 
     private static Func<IReadOnlyDictionary<string, string>, string?> SameAs(string name) => config => Find(name)!.Own(config);

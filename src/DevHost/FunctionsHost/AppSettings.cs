@@ -19,6 +19,6 @@ internal sealed partial class AppSettings(IReadOnlyDictionary<string, string> se
             ?? throw new InvalidFunctionAppException(
                 $"The setting '{match.Groups["name"].Value}' of \"{text}\" is not set. Set it in the app settings."));
 
-    [GeneratedRegex("%(?<name>[^%]+)%", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("%(?<name>[^%]+)%", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Reference();
 }

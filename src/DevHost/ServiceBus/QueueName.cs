@@ -16,6 +16,7 @@ internal static partial class QueueName
     public static string Checked(string name) =>
         IsValid(name) ? name : throw new ArgumentException($"'{name}' is not a valid queue name: {Rule}.", nameof(name));
 
-    [GeneratedRegex(@"\A(?=.{3,63}\z)[a-z0-9]+(-[a-z0-9]+)*\z", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(
+        @"\A(?=.{3,63}\z)[a-z0-9]+(-[a-z0-9]+)*\z", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Form();
 }

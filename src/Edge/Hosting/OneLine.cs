@@ -11,6 +11,6 @@ public static partial class OneLine
     /// </summary>
     public static string Of(string text) => Breaks().Replace(text, " ");
 
-    [GeneratedRegex(@"[\p{Cc}\u2028\u2029]+", RegexOptions.None, 1_000)]
+    [GeneratedRegex(@"[\p{Cc}\u2028\u2029]+", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex Breaks();
 }

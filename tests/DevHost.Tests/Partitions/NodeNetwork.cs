@@ -197,6 +197,6 @@ public sealed partial class NodeNetwork : IAsyncDisposable
         }
     }
 
-    [GeneratedRegex(@"^User-Agent: *baton-node/(?<id>\S+)", RegexOptions.Multiline | RegexOptions.IgnoreCase, 1_000)]
+    [GeneratedRegex(@"^User-Agent: *baton-node/(?<id>\S+)", RegexOptions.Multiline | RegexOptions.IgnoreCase, 60_000)]
     private static partial Regex CallingNode();
 }

@@ -230,6 +230,6 @@ internal sealed partial class AzdEnvironment
     }
 
     [GeneratedRegex(
-        @"\{\{\.Env\.(?<name>[A-Z_]+)\}\}|\$\{(?<name>[A-Z_]+)(:\?[^}]*|(:-|=)(?<default>[^}]*))?\}", RegexOptions.ExplicitCapture, 1000)]
+        @"\{\{\.Env\.(?<name>[A-Z_]+)\}\}|\$\{(?<name>[A-Z_]+)(:\?[^}]*|(:-|=)(?<default>[^}]*))?\}", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Placeholder();
 }

@@ -57,6 +57,6 @@ public sealed partial class AzdProjectTests
     }
 
     // Not one with a default: ${NAME:-x} or ${NAME-x}.
-    [GeneratedRegex(@"\$\{?(?<name>(BATON|AZURE|SERVICE)_[A-Z_]+)\b(?!:?-)", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\$\{?(?<name>(BATON|AZURE|SERVICE)_[A-Z_]+)\b(?!:?-)", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex RequiredVariable();
 }

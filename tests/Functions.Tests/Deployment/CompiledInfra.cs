@@ -106,7 +106,7 @@ internal sealed partial class CompiledInfra
         return await output;
     }
 
-    [GeneratedRegex("userAssignedIdentities/id-baton-((?<program>[a-z]+)-)?", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("userAssignedIdentities/id-baton-((?<program>[a-z]+)-)?", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex IdentityName();
 
     private static string? Metadata(string name) =>

@@ -153,7 +153,7 @@ internal sealed partial class HookHost : IAsyncDisposable
     // As azd's parser, godotenv: in double quotes, a backslash escapes and $NAME is expanded, here to nothing.
     private static string Unquote(string value) => EscapeOrVariable().Replace(value[1..^1], "${escaped}");
 
-    [GeneratedRegex(@"\\(?<escaped>.)|\$[A-Z0-9_]+", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\\(?<escaped>.)|\$[A-Z0-9_]+", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex EscapeOrVariable();
 
     private async Task<(int ExitCode, string Output)> RunCommandAsync(string command, string folder)

@@ -480,6 +480,6 @@ public sealed partial class InfraTests
             StringComparer.Ordinal);
     }
 
-    [GeneratedRegex(@"(?<=@Microsoft\.KeyVault\(.*(SecretName=|/secrets/))[a-z-]+", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(?<=@Microsoft\.KeyVault\(.*(SecretName=|/secrets/))[a-z-]+", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex SecretName();
 }

@@ -34,6 +34,6 @@ public sealed partial class FunctionsTests
         Assert.All(messages, message => Assert.Equal((typeof(byte[]), false), message));
     }
 
-    [GeneratedRegex(@"\{[^}]*\}", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"\{[^}]*\}", RegexOptions.None, 60_000)]
     private static partial Regex Parameter();
 }

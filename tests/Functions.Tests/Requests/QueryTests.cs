@@ -98,6 +98,6 @@ public sealed partial class QueryTests(ModelAccounts storage) : IClassFixture<Mo
     [GeneratedRegex(
         @"^\| `GET /api/(?<path>[^`?]+)(\?(?<name>\w+)=)?`[^|]*\|( `(?<name>\w+)[^`]*`[^`|]*)*",
         RegexOptions.ExplicitCapture,
-        1000)]
+        60_000)]
     private static partial Regex ReadRow();
 }

@@ -238,7 +238,7 @@ public sealed partial class RequestBodyTests
         }
     }
 
-    [GeneratedRegex("^'(?<member>.+)' is missing\\.$", RegexOptions.ExplicitCapture, 1_000)]
+    [GeneratedRegex("^'(?<member>.+)' is missing\\.$", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex LackOf();
 
     [Fact]

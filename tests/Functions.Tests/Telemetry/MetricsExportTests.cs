@@ -97,6 +97,9 @@ public sealed partial class MetricsExportTests
     }
 
     // | type | `name` | …
-    [GeneratedRegex(@"^\| (?<type>counter|gauge|histogram) \| `(?<name>[a-z_]+)` \|", RegexOptions.Multiline | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(
+        @"^\| (?<type>counter|gauge|histogram) \| `(?<name>[a-z_]+)` \|",
+        RegexOptions.Multiline | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
+        60_000)]
     private static partial Regex Row();
 }

@@ -47,6 +47,6 @@ public sealed partial class GatewayMetricsTests
     [GeneratedRegex(
         @"^\| `(?<name>baton_(gateway|tls|job|limit|budget)_[a-z_]+)`(,| \|) (?<type>counter|gauge|histogram) \|",
         RegexOptions.Multiline | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
-        1000)]
+        60_000)]
     private static partial Regex Row();
 }

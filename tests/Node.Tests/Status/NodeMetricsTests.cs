@@ -171,6 +171,9 @@ public sealed partial class NodeMetricsTests(NodeFixture fixture) : IClassFixtur
     private static async Task<double> ValueAsync(TestNode node, string name, params (string, string)[] labels) => (await ReadAsync(node)).Value(name, labels);
 
     // | `name` | type | …
-    [GeneratedRegex(@"^\| `(?<name>[a-z_]+)` \| (?<type>counter|gauge|histogram) \|", RegexOptions.Multiline | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(
+        @"^\| `(?<name>[a-z_]+)` \| (?<type>counter|gauge|histogram) \|",
+        RegexOptions.Multiline | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
+        60_000)]
     private static partial Regex Row();
 }

@@ -29,22 +29,22 @@ internal sealed partial record PromQl(IReadOnlyList<(string Metric, string[] Lab
     [GeneratedRegex(
         @"\b(by|without|on|ignoring|group_left|group_right)\s*\((?<labels>[^)]*)\)",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
-        1000)]
+        60_000)]
     private static partial Regex Clause();
 
-    [GeneratedRegex(@"\[[^\]]*\]", RegexOptions.CultureInvariant, 1000)]
+    [GeneratedRegex(@"\[[^\]]*\]", RegexOptions.CultureInvariant, 60_000)]
     private static partial Regex Range();
 
     // No function: those have a parenthesis behind them.
     [GeneratedRegex(
         @"(?<![\w""])(?<metric>[a-zA-Z_:][\w:]*)\b(?!\s*\()(\{(?<matchers>[^}]*)\})?",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
-        1000)]
+        60_000)]
     private static partial Regex Selector();
 
-    [GeneratedRegex(@"(?<label>\w+)\s*(=~|!~|!=|=)", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(?<label>\w+)\s*(=~|!~|!=|=)", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Matcher();
 
-    [GeneratedRegex(@"\w+", RegexOptions.CultureInvariant, 1000)]
+    [GeneratedRegex(@"\w+", RegexOptions.CultureInvariant, 60_000)]
     private static partial Regex Name();
 }

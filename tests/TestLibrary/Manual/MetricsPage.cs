@@ -40,9 +40,9 @@ internal static partial class MetricsPage
         @"^\| (`(?<name>[a-z_]+)`( \||,) (?<type>counter|gauge|histogram)|(?<type>counter|gauge|histogram) \| `(?<name>[a-z_]+)`) "
         + @"\|(?<labels>[^|]*)\|[^|]*\|(?<alert>[^|]*)\|$",
         RegexOptions.Multiline | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
-        1000)]
+        60_000)]
     private static partial Regex Row();
 
-    [GeneratedRegex("`(?<label>[a-z_]+)`", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("`(?<label>[a-z_]+)`", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Label();
 }

@@ -11,7 +11,7 @@ internal sealed partial class ReleasedReplicas(string root, string owner, ILogge
 {
     private const string LockName = "lock";
 
-    [GeneratedRegex(@"^(lock|\d{10}-\d{20}\.(seg|idx|new))$", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
+    [GeneratedRegex(@"^(lock|\d{10}-\d{20}\.(seg|idx|new))$", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex FileName { get; }
 
     /// <summary>
