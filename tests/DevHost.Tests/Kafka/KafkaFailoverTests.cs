@@ -24,10 +24,13 @@ public abstract class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutp
         using var admin = new Clients(gateways[0], Cluster.Tls?.CaFile).Admin();
         await admin.CreateTopicsAsync([new TopicSpecification { Name = Topic, NumPartitions = Partitions }]);
         await using var load = new KafkaLoad(Topic, Cluster.Tls?.CaFile);
+
+        // One client starts after the other. All at once, they can starve two cores for longer than a TLS handshake may take, or than
+        // the 5 s that Streamiz waits for its changelog's offsets.
         await AddConfluentAsync(load, gateways);
-        AddPrograms(load, gateways);
         var counter = load.Add(await StreamCounter.StartAsync(gateways[1], Topic, load.CaFile));
         await load.UntilAsync("the processor counts", () => counter.CountOf("plain") > 0);
+        await AddProgramsAsync(load, gateways);
         await load.MoreAsync();
         var settled = Joins();
 
@@ -69,17 +72,17 @@ public abstract class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutp
         member.TopicMetadataRefreshIntervalMs = 180_000;
     }
 
-    private static void AddPrograms(KafkaLoad load, string[] gateways)
+    private static async Task AddProgramsAsync(KafkaLoad load, string[] gateways)
     {
-        Add("kafkajs", "node", Scripts.Kafkajs("kafkajs-load.cjs", gateways[0], Topic));
+        await AddAsync("kafkajs", "node", Scripts.Kafkajs("kafkajs-load.cjs", gateways[0], Topic));
         if (Tools.Has(Tool.KafkaPython))
         {
-            Add("python", Tools.Python, [Scripts.PathOf("python-load.py"), gateways[1], Topic]);
+            await AddAsync("python", Tools.Python, [Scripts.PathOf("python-load.py"), gateways[1], Topic]);
         }
 
         if (Tools.Has(Tool.Java))
         {
-            Add("java", JavaClient.Program, JavaClient.Arguments("JavaLoad.java", gateways[0], Topic));
+            await AddAsync("java", JavaClient.Program, JavaClient.Arguments("JavaLoad.java", gateways[0], Topic));
         }
 
         if (Tools.Has(Tool.Kcat))
@@ -93,11 +96,12 @@ public abstract class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutp
         }
 
         // With a group a script is a consumer.
-        void Add(string name, string program, string[] arguments)
+        async Task AddAsync(string name, string program, string[] arguments)
         {
             load.Add(new ProgramWriter(load, name, program, arguments));
             var reader = load.NewReader(name);
             load.Add(new RunningClient(load, reader, program, [.. arguments, reader.Group]));
+            await load.MoreAsync();
         }
     }
 
