@@ -1,4 +1,5 @@
 using System.Globalization;
+using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.DevHost.Clusters;
 
@@ -69,6 +70,7 @@ public sealed class LeadershipRounds(LocalCluster cluster, IReadOnlyList<string>
 
         await cluster.StartNodeAsync(cluster.NodeIndex(victim), cancellationToken);
         await cluster.Client.WaitForNodesAsync(cluster.RunningNodes.Count, patience, cancellationToken);
+        await WaitForMetadataAsync(victim, cancellationToken);
         await Topics.InSyncAsync(cluster, channels, copies - 1, patience, cancellationToken);
         await load.MoreAsync(1, patience, cancellationToken);
     }
@@ -85,6 +87,19 @@ public sealed class LeadershipRounds(LocalCluster cluster, IReadOnlyList<string>
         ("leader-unavailable responses to clients", load.Counts.Unavailable),
         ("other error responses to clients", load.Counts.Others),
     ];
+
+    // A node that has joined responds 503 to appends until it has loaded the metadata. The next kill can send writers to it.
+    private Task WaitForMetadataAsync(string nodeId, CancellationToken cancellationToken) => ClusterClient.UntilAsync(
+        $"node {nodeId} has loaded the metadata",
+        async () =>
+        {
+            var node = cluster.NodeAddress(cluster.NodeIndex(nodeId));
+            var response = await cluster.Client.NodeAsync<MetadataAnswer>(
+                node, HttpMethod.Get, "metadata/nodes?local=true&minLsn=1", content: null, asControlPlane: false, cancellationToken);
+            return response.Status == 200;
+        },
+        patience,
+        cancellationToken);
 
     private async Task<int> LoggedAsync(CancellationToken cancellationToken)
     {
