@@ -23,4 +23,7 @@ public enum FeatureLevel
 
     /// <summary>0.7.0.</summary>
     Version07 = 7,
+
+    /// <summary>0.8.0.</summary>
+    Version08 = 8,
 }
