@@ -827,7 +827,8 @@ paths:
     post:
       operationId: changeSyncTopics
       summary: Chooses topics for RPO 0, or ends that. From 0.7.0 on.
-      description: '`syncTopics` in `GET /api/mirror` tells when they are safe.'
+      description: '`syncTopics` in `GET /api/mirror` tells when they are safe. Before the first attach, first store a
+        configuration with only this cluster, and `"topics": "all"`.'
       tags: [replication]
       security: [adminKey: []]
       requestBody:
@@ -2238,11 +2239,12 @@ paths:
     post:
       operationId: deleteMessages
       summary: Advances the start of a topic's partition for readers.
-      description: 404 for a channel without a topic, 416 past its end.
+      description: 404 for a channel without a topic, 416 past its end. Under RPO 0, 503 until every secondary has the new start.
       tags: [messages]
       security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/channel'}
+        - {name: X-Baton-No-Wait, in: header, description: Does not wait for an asynchronous secondary., schema: {type: string}}
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/DeleteMessagesRequest'}}}
@@ -3472,6 +3474,7 @@ components:
         hasCut: {type: boolean}
         timeoutAgeMs: {type: integer, format: int64}
         isPartial: {type: boolean, description: The secondary was attached without older records.}
+        lacksRemoval: {type: boolean, description: The secondary has not confirmed a removal.}
     ChannelMirrorStatus:
       type: object
       required: [channel, term, mirroredLsn, openTransactions, links]
@@ -3658,6 +3661,13 @@ components:
       properties:
         keptLsn: {type: integer, format: int64}
         stableLsn: {type: integer, format: int64}
+    CutScope:
+      description: The topics of a cut that does not cover all.
+      type: object
+      required: [topics, lastTopicId]
+      properties:
+        topics: {$ref: '#/components/schemas/TopicFilter'}
+        lastTopicId: {type: integer, format: int64}
     CutStatus:
       type: object
       required: [mode]
@@ -3665,6 +3675,7 @@ components:
         mode: {type: string, enum: [lossless, cut, keepAll]}
         at: {type: string, format: date-time}
         ageMs: {type: integer, format: int64}
+        incompleteTopics: {type: array, items: {type: string}, description: Topics that the secondary's cut does not cover yet.}
     DeadLetterView:
       type: object
       required: [at, reason]
@@ -3752,6 +3763,7 @@ components:
       required: [firstLsn]
       properties:
         firstLsn: {type: integer, format: int64}
+        unaware: {type: array, items: {type: string}, description: The secondaries whose promotion would undo this removal.}
     DeletedTopicChannels:
       type: object
       required: [version, deleted]
@@ -4315,6 +4327,7 @@ components:
         nodeId: {type: string, description: The leader that wrote them.}
         topics: {type: array, items: {$ref: '#/components/schemas/TopicView'}, description: 'The topics that they created; absent if
             there are none.'}
+        unaware: {type: array, items: {type: string}, description: The secondaries whose promotion would undo this removal.}
     MetadataNodeView:
       description: A node.
       type: object
@@ -4436,6 +4449,7 @@ components:
         at: {type: string, format: date-time}
         isSynchronous: {type: boolean}
         isOnlySecondary: {type: boolean}
+        scope: {$ref: '#/components/schemas/CutScope'}
     MirrorFetchRequest:
       type: object
       required: [clusterId, epoch, topics]
@@ -4494,6 +4508,7 @@ components:
         cutAgeMs: {type: integer, format: int64}
         timeoutAgeMs: {type: integer, format: int64, description: The time since the secondary was last too slow for a write.}
         partialPartitions: {type: integer, format: int32, description: Partitions whose older records the secondary was attached without.}
+        incompleteTopics: {type: array, items: {type: string}, description: Topics that the secondary's cut does not cover yet.}
     MirrorMetadataRequest:
       type: object
       required: [clusterId, topics, sinceLsn]
@@ -4507,6 +4522,7 @@ components:
         readsConvertedGroups: {type: boolean, description: The secondary reads the fields of groups that change their protocol.}
         cutLsn: {type: integer, format: int64}
         cut: {$ref: '#/components/schemas/MirrorCut'}
+        incompleteTopics: {type: array, items: {type: string}, description: Topics that the secondary's cut does not cover yet.}
         witnessUri: {type: string, description: The witness in the secondary's configuration.}
         highestEpoch: {type: integer, format: int64, description: The epoch from which the secondary's promotion would count.}
     MirrorPeer:

@@ -1,4 +1,5 @@
 using Baton.Cli.Clusters;
+using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 
@@ -34,10 +35,21 @@ internal static class MetadataClient
     public static async Task<T> AskAsync<T>(ClusterApi cluster, string path, CancellationToken cancellationToken) =>
         (await FirstResponseAsync<T>(cluster, $"metadata/{path}", cancellationToken)).Response;
 
-    /// <summary>Writes commands, all or none.</summary>
-    public static Task<MetadataCommandsResponse> WriteAsync(
-        ClusterApi cluster, IReadOnlyList<MetadataCommand> commands, CancellationToken cancellationToken) =>
-        PostAsync<MetadataCommandsResponse>(cluster, "commands", new MetadataCommandsRequest(commands), cancellationToken);
+    /// <summary>Writes commands, all or none. It warns on standard error of a removal that a secondary lacks.</summary>
+    public static async Task<MetadataCommandsResponse> WriteAsync(
+        ClusterApi cluster, IReadOnlyList<MetadataCommand> commands, CancellationToken cancellationToken)
+    {
+        var written = await PostAsync<MetadataCommandsResponse>(
+            cluster, "commands", new MetadataCommandsRequest(commands), cancellationToken);
+        foreach (var secondary in written.Unaware ?? [])
+        {
+            await Machine.Error.WriteLineAsync(Printable.Plain(
+                $"Warning: the secondary {secondary} has not heard of this change, or has not confirmed it yet. "
+                + "If it is promoted before it has caught up, repeat the command there."));
+        }
+
+        return written;
+    }
 
     /// <summary>Sends a change once, to a server that has just responded.</summary>
     public static async Task<T> PostAsync<T>(ClusterApi cluster, string path, object body, CancellationToken cancellationToken)

@@ -50,6 +50,9 @@ internal static class SyncTopicsText
             What, Verdict.Note, $"not safe without a secondary: {topics}.", "Their writes go on, and wait again after `baton attach`."),
         TopicProtection.NotMirrored => new(
             What, Verdict.Wrong, $"not safe, because not mirrored: {topics}.", "Run `baton attach` with a wider --include."),
+        TopicProtection.Asynchronous => new(
+            What, Verdict.Wrong, $"not safe while the primary continues alone: {topics}.",
+            "Their writes go on, and wait again once the secondary has caught up."),
         TopicProtection.PartialHistory => new(
             What, Verdict.Wrong, $"older records are not safe: {topics}.",
             "The secondary was attached with --since. This ends when the primary has deleted those records too."),

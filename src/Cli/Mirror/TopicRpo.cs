@@ -1,5 +1,6 @@
 using Baton.Cli.Clusters;
 using Baton.Cli.Operations;
+using Baton.Cli.Promotion;
 using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
@@ -18,21 +19,31 @@ internal static class TopicRpo
             throw new RefusedException(Printable.Plain(invalid.Detail));
         }
 
-        // A promoted cluster may give up its choice before it has a secondary again.
-        if (change.IsChosen || view.Role == ClusterRole.Secondary)
+        var isAlone = view.Role == ClusterRole.Standalone;
+        if (!isAlone && (change.IsChosen || view.Role == ClusterRole.Secondary))
         {
             RpoCommand.CheckIsPrimary(view);
         }
 
         var names = InWords.Few(change.Patterns);
         var what = $"Writes to {names} will wait for every secondary. While one is down, they stop until you run `baton rpo off --topic`.";
+        if (view.Configuration?.Edges.Any(edge => edge?.Since is not null) == true)
+        {
+            what += " If `attach --since` has shortened such a topic, the secondary retires it and copies it anew. Writes wait for that.";
+        }
+
         if (change.IsChosen && !await Confirmation.AskAsync(asked, view.ClusterId, what, ct))
         {
             return ExitCode.Wrong;
         }
 
+        if (change.IsChosen && isAlone)
+        {
+            await PrepareForMirroringAsync(asked, ct);
+        }
+
         var changed = await SendAsync(asked.Cluster, change, ct);
-        var status = change.IsChosen
+        var status = change.IsChosen && !isAlone
             ? await MirrorWait.UntilSafeAsync(asked, change.Patterns, ct)
             : (await asked.Cluster.GetAsync<MirrorStatus>("api/mirror", ct)).SyncTopics;
         string[] warnings = change.IsChosen ? [] : [.. WarningsOfRemoval(view, changed)];
@@ -45,6 +56,22 @@ internal static class TopicRpo
             }
         });
         return ExitCode.Clean;
+    }
+
+    // The choice is part of the mirror state, which a cluster has once a configuration names its topics.
+    private static async Task PrepareForMirroringAsync(Asked asked, CancellationToken ct)
+    {
+        if ((await asked.Cluster.GetAsync<MirrorStatus>("api/mirror", ct)).Topics is not null)
+        {
+            return;
+        }
+
+        var cluster = await (await AttachedCluster.ReadAsync(asked.Cluster, ct)).WithPlainChannelsAsync(1, ct);
+        var entry = cluster.Entry([.. cluster.Plain.Select(channel => channel.Name)], withKafka: true);
+        await ConfigurationChange.ApplyAsync(asked, new(new ReplicateConfiguration([entry]) { Topics = TopicFilter.All }), ct);
+
+        // This returns when the metadata leader has written the state.
+        await asked.Cluster.GetAsync<MirrorStatus>("api/mirror", ct);
     }
 
     private static IEnumerable<string> WarningsOfRemoval(ReplicateConfigurationView view, SyncTopicsChanged changed)

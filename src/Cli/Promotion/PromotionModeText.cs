@@ -1,3 +1,4 @@
+using Baton.Cli.Mirror;
 using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
@@ -16,6 +17,11 @@ internal static class PromotionModeText
         if (Mode(loss, keepsAll) is { } mode)
         {
             yield return mode;
+        }
+
+        if (loss.Cut?.IncompleteTopics is { } incomplete)
+        {
+            yield return IncompleteTopicsWarning.Of(incomplete);
         }
 
         if (loss.Cut?.Mode == PromotionMode.Lossless)
@@ -43,6 +49,11 @@ internal static class PromotionModeText
         if (SetAside(loss) is { } offsets)
         {
             yield return $"The cut set aside {offsets}. `baton salvage` on this cluster lists their messages.";
+        }
+
+        if (loss.Cut?.Mode != PromotionMode.Lossless)
+        {
+            yield return $"Removals that {source} had not mirrored are undone. Repeat the last ones of users, ACLs, topics and records.";
         }
 
         yield return loss.Cut?.Mode == PromotionMode.Lossless

@@ -95,7 +95,8 @@ internal static class MirrorTable
         return $"Consistent cut on {secondary}: " + (
             hasNone ? "none. A promotion would keep all that arrived, and may tear transactions."
             : ageMs is { } age ? $"{Lines.Span(age)} old."
-            : "unknown.");
+            : "unknown.")
+            + ((mirror.Cut?.IncompleteTopics ?? link.IncompleteTopics) is { } topics ? $" {IncompleteTopicsWarning.Of(topics)}" : "");
     }
 
     private static string Direction(ClusterSight sight, MirrorLink link) =>

@@ -23,6 +23,9 @@ public static class BatonHeaders
     /// </summary>
     public const string Barrier = "X-Baton-Barrier";
 
+    /// <summary>On a deletion of messages: the leader waits for no secondary, unless the partition has RPO 0.</summary>
+    public const string NoWait = "X-Baton-No-Wait";
+
     /// <summary>The node that has sent a request on to the one that it takes for the leader. Whoever gets it answers it or says that it does not lead: one hop, never more.</summary>
     public const string Forwarded = "X-Baton-Forwarded";
 

@@ -123,4 +123,8 @@ public sealed record DeleteMessagesRequest([property: JsonRequired] long BeforeL
 
 /// <summary>Its 200.</summary>
 /// <param name="FirstLsn">Where the channel begins for its readers now.</param>
-public sealed record DeletedMessages(long FirstLsn);
+public sealed record DeletedMessages(long FirstLsn)
+{
+    /// <inheritdoc cref="MetadataCommandsResponse.Unaware"/>
+    public IReadOnlyList<string>? Unaware { get; init; }
+}

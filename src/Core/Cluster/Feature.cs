@@ -72,6 +72,9 @@ public sealed record Feature(string Name, FeatureLevel Level)
     /// <summary>Chosen topics in the mirror state. An older leader would acknowledge their writes without the secondaries.</summary>
     public static Feature SyncTopics { get; } = new("RPO 0 for chosen topics", FeatureLevel.Version07);
 
+    /// <summary>A cut for only some topics. An older node drops its scope, so its metadata would differ from its leader's.</summary>
+    public static Feature ScopedCuts { get; } = new("cuts for some topics", FeatureLevel.Version08);
+
     /// <summary>The ids of the members below <see cref="Level"/>, running ones first.</summary>
     public IReadOnlyList<string> FindOlderNodes(ClusterState state)
     {

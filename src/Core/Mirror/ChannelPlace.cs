@@ -30,4 +30,7 @@ public readonly record struct ChannelPlace(ChannelKind Kind, MirrorState? State 
 {
     /// <summary>The epoch of its next record.</summary>
     public long Epoch => Topic is null ? 0 : MirrorAccess.EpochOf(Topic, State);
+
+    /// <summary>How far a leader has reported it as readable; 0 if none has.</summary>
+    public long HighWatermark => Topic?.Partitions.GetValueOrDefault(Partition)?.HighWatermark ?? 0;
 }

@@ -33,6 +33,9 @@ public sealed class MetadataSync(MetadataState own, PortableMetadata primary, st
     /// <summary>See <see cref="MirrorCut.IsOnlySecondary"/>.</summary>
     public bool IsOnlySecondary { get; init; }
 
+    /// <summary>The cut of the secondary's metadata, if that may outlast these commands: see <see cref="KeptCut"/>.</summary>
+    public MirrorCut? CutToKeep { get; init; }
+
     /// <summary>
     /// Deleted topics that stay until the next cut, which has the results of their records. The caller adds them to the next response's
     /// deletions. They cannot stay once the primary adds partitions: those may need their name or their room, and the cut waits for them.
@@ -92,6 +95,11 @@ public sealed class MetadataSync(MetadataState own, PortableMetadata primary, st
     // A secondary without a cut takes the groups of a complete response, so that it has some during its first fill.
     private IEnumerable<MetadataCommand> Staged(MetadataState state)
     {
+        if (state.Cut is null && KeptCut.Across(CutToKeep, own, state) is { } kept)
+        {
+            return [kept];
+        }
+
         if ((primary.Cut?.Changes ?? (primary.IsComplete && state.Cut is null ? primary : null)) is not { IsEmpty: false } changes)
         {
             return [];

@@ -72,26 +72,34 @@ public static class MirrorAccess
     /// <summary>Whether <paramref name="command"/> changes something that is mirrored under <paramref name="topics"/>.</summary>
     public static bool ChangesMirrored(MetadataCommand command, MetadataState state, TopicFilter topics)
     {
-        ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(topics);
         return command switch
         {
-            CreateTopic c => topics.Matches(c.Config is null ? c.Name : KafkaNames.Of(c.Name, c.Config)),
-            GrowTopic c => IsMirrored(c.Name),
-            SetReplicationFactor c => IsMirrored(c.Name),
-            DeleteTopic c => IsMirrored(c.Name),
-            SoftDeleteTopic c => ChangesMirrored(c.Removal(), state, topics),
-            RestoreTopic c => topics.Matches(c.NewName ?? state.Restorable.Find(c.TopicId)?.KafkaName() ?? c.Name),
-            UpdateTopicConfig c => IsMirrored(c.Name),
+            CommitOffset c => topics.Matches(KafkaNameOf(c.Topic, state)),
+            _ when TopicChangedBy(command, state) is { } topic => topics.Matches(topic),
             UpdateGroupConfig => true,
-            CommitOffset c => IsMirrored(c.Topic),
             CreateConsumerGroup or UpdateConsumerGroup or DeleteConsumerGroup or SetGroupMembership or UpdateModernGroup => true,
             _ => command is { ChangesUsers: true } or { ChangesTransactions: true },
         };
-
-        // A topic that is not here may be on its way from the primary.
-        bool IsMirrored(string name) => state.Topics.TryGetValue(name, out var topic) ? topics.Matches(topic) : topics.Matches(name);
     }
+
+    /// <summary>The Kafka name of the topic that <paramref name="command"/> creates, changes or deletes; null if there is none.</summary>
+    public static string? TopicChangedBy(MetadataCommand command, MetadataState state) => command switch
+    {
+        CreateTopic c => c.Config is null ? c.Name : KafkaNames.Of(c.Name, c.Config),
+        GrowTopic c => KafkaNameOf(c.Name, state),
+        SetReplicationFactor c => KafkaNameOf(c.Name, state),
+        DeleteTopic c => KafkaNameOf(c.Name, state),
+        SoftDeleteTopic c => TopicChangedBy(c.Removal(), state),
+        RestoreTopic c => c.NewName ?? state.Restorable.Find(c.TopicId)?.KafkaName() ?? c.Name,
+        UpdateTopicConfig c => KafkaNameOf(c.Name, state),
+        _ => null,
+    };
+
+    /// <summary>Whether a promotion that lacks <paramref name="command"/> brings back data, a password or a right.</summary>
+    public static bool IsRemoval(MetadataCommand command) =>
+        command is DeleteTopic or DeleteConsumerGroup or DeleteUser or DeleteAcls or PutUser { MustBeNew: false }
+        || (command is CreateAcls created && created.Acls.Any(acl => acl is { Deny: true }));
 
     /// <summary>Whether it is a client's change of something mirrored, which RPO 0 and the lag limit cover.</summary>
     public static bool IsClientChange(MetadataCommand command, MetadataState state, TopicFilter topics)
@@ -109,4 +117,8 @@ public static class MirrorAccess
         ArgumentNullException.ThrowIfNull(topic);
         return (state?.Epoch ?? 0) - topic.BaseEpoch;
     }
+
+    // A topic that is not here may be on its way from the primary.
+    internal static string KafkaNameOf(string name, MetadataState state) =>
+        state.Topics.TryGetValue(name, out var topic) ? KafkaNames.Of(topic.Name, topic.Config) : name;
 }

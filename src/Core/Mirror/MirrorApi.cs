@@ -128,6 +128,18 @@ public sealed record MirrorMetadataRequest(string ClusterId, TopicFilter Topics,
 
     /// <summary>The cut that it has.</summary>
     public MirrorCut? Cut { get; init; }
+
+    /// <summary>See <see cref="CutStatus.IncompleteTopics"/>.</summary>
+    public IReadOnlyList<string>? IncompleteTopics { get; init; }
+
+    /// <summary>The topics of its cut.</summary>
+    [JsonIgnore]
+    public CutCoverage Coverage => Cut switch
+    {
+        null => CutCoverage.None,
+        { Scope: null } => CutCoverage.AllTopics,
+        _ => CutCoverage.SomeTopics,
+    };
 }
 
 /// <summary>Has the primary create a topic that a Kafka client has asked a secondary for.</summary>

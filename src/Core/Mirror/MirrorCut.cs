@@ -1,3 +1,5 @@
+using Baton.Core.Metadata;
+
 namespace Baton.Core.Mirror;
 
 /// <summary>What a forced promotion is to applications. Each mode guarantees less than the one before.</summary>
@@ -20,7 +22,33 @@ public enum PromotionMode
 /// <param name="At">The state was the primary's latest at this time or later, by the secondary's clock.</param>
 /// <param name="IsSynchronous">The primary has promised to acknowledge nothing that this secondary lacks.</param>
 /// <param name="IsOnlySecondary">No other cluster can be promoted from the same logs.</param>
-public sealed record MirrorCut(DateTimeOffset At, bool IsSynchronous, bool IsOnlySecondary);
+public sealed record MirrorCut(DateTimeOffset At, bool IsSynchronous, bool IsOnlySecondary)
+{
+    /// <summary>Null if it holds for every mirrored topic. Versions before 0.8.0 ignore it.</summary>
+    public CutScope? Scope { get; init; }
+}
+
+/// <summary>The topics of a cut beside which others have been restored, added or copied anew. The next cut has those too.</summary>
+/// <param name="Topics">The patterns under which the cut was made.</param>
+/// <param name="LastTopicId">No topic with a higher id on this cluster existed then.</param>
+public sealed record CutScope(TopicFilter Topics, long LastTopicId)
+{
+    /// <summary>Whether the cut holds for <paramref name="topic"/>.</summary>
+    public bool Covers(TopicState topic) => Topics.Matches(topic) && topic.TopicId <= LastTopicId;
+}
+
+/// <summary>The topics for which a secondary has a cut.</summary>
+public enum CutCoverage
+{
+    /// <summary>It has no cut.</summary>
+    None,
+
+    /// <summary>Those of a <see cref="CutScope"/>.</summary>
+    SomeTopics,
+
+    /// <summary>All that are mirrored.</summary>
+    AllTopics,
+}
 
 /// <summary>How a cluster's epoch began.</summary>
 /// <param name="Mode">The promotion's mode.</param>
@@ -28,13 +56,24 @@ public sealed record MirrorCut(DateTimeOffset At, bool IsSynchronous, bool IsOnl
 /// <param name="SmallGapAfter">Logs in this cluster epoch get a <see cref="SmallGap"/>; null if none does.</param>
 public sealed record EpochPromotion(PromotionMode Mode, DateTimeOffset? CutAt = null, long? SmallGapAfter = null);
 
-/// <summary>How far a secondary's partition is sure to survive a promotion, while it has commits that the cut may lack.</summary>
+/// <summary>How far a secondary's log is sure to survive a promotion.</summary>
 /// <param name="KeptLsn">No record through here is voided.</param>
 /// <param name="StableLsn">No transaction with a record through here changes its outcome.</param>
-public sealed record CutBounds(long KeptLsn, long StableLsn);
+public sealed record CutBounds(long KeptLsn, long StableLsn)
+{
+    /// <summary>All that has arrived survives: the cut has decided every commit in it.</summary>
+    public static CutBounds All { get; } = new(long.MaxValue, long.MaxValue);
+
+    /// <summary>Nothing is known to survive.</summary>
+    public static CutBounds Nothing { get; } = new(0, 0);
+}
 
 /// <summary>On a secondary, what a promotion would be now. On a promoted cluster, what it was.</summary>
 /// <param name="Mode">The mode. A secondary has <see cref="PromotionMode.KeepAll"/> only while it has no cut.</param>
 /// <param name="At">When the cut last had all of the primary's commits; null without a cut.</param>
 /// <param name="AgeMs">On a secondary, how long ago that was. An idle cut is confirmed once a second.</param>
-public sealed record CutStatus(PromotionMode Mode, DateTimeOffset? At = null, long? AgeMs = null);
+public sealed record CutStatus(PromotionMode Mode, DateTimeOffset? At = null, long? AgeMs = null)
+{
+    /// <summary>On a secondary, the topics that the cut does not cover yet; null if there is none.</summary>
+    public IReadOnlyList<string>? IncompleteTopics { get; init; }
+}

@@ -76,6 +76,9 @@ public sealed record MirrorLink(string ClusterId, bool IsConnected, bool IsEqual
     /// <summary>The age of the secondary's cut; null if it has none, or that is not known.</summary>
     public long? CutAgeMs { get; init; }
 
+    /// <summary>See <see cref="CutStatus.IncompleteTopics"/>.</summary>
+    public IReadOnlyList<string>? IncompleteTopics { get; init; }
+
     /// <summary>The lowest <see cref="ChannelLink.TimeoutAgeMs"/> of all channels.</summary>
     public long? TimeoutAgeMs { get; init; }
 }
@@ -139,6 +142,10 @@ public sealed record ChannelLink(string ClusterId, bool IsEqual, long LagMs, str
     /// <summary>The secondary was attached without the partition's older records.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPartial { get; init; }
+
+    /// <summary>The secondary has not confirmed a removal that this leader has made.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool LacksRemoval { get; init; }
 
     /// <summary>Only for the metadata on a primary: the secondary has a cut, and the lag is its age.</summary>
     public bool? HasCut { get; init; }

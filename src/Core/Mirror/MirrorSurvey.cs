@@ -25,8 +25,10 @@ public sealed class MirrorSurvey(
         where cluster.Channels.TryGetValue(channel.Channel, out var led) && (led.Leader, led.Term) == (node.Key, channel.Term)
         select channel).ToDictionary(c => c.Channel, StringComparer.Ordinal);
 
-    /// <summary>On a primary: every secondary has the metadata's mirror state.</summary>
-    public bool IsStateMirrored { get; init; }
+    /// <summary>On a primary: the last requests of the secondaries that have the metadata's mirror state.</summary>
+    public IReadOnlyList<MirrorMetadataRequest> Requests { get; init; } = [];
+
+    private RoleSnapshot Snapshot => new(cluster.ClusterId, HasJoined: true, standing, Check: null, metadata, cluster);
 
     private bool HasSecondaries => standing.Role?.Secondaries.Count > 0;
 
@@ -72,7 +74,7 @@ public sealed class MirrorSurvey(
         {
             MaxLagMs = mirror.MaxLagMs,
             Sync = metadata.Mirror?.Sync?.Phase,
-            SyncTopics = SyncTopicsOf(mirror, links),
+            SyncTopics = SyncTopicsOf(mirror),
             SchemasRisk = SyncTopicsStatus.SchemasRisk(mirror, metadata),
             SupersededBy = standing.Superseded?.By,
             Transactions = metadata.Mirror is not { IsCopy: false, Epoch: > 0 and var epoch } ? null
@@ -85,29 +87,38 @@ public sealed class MirrorSurvey(
         };
     }
 
-    // A secondary has no cut while it copies a topic anew, and then lacks records that were confirmed before. One that is attached
-    // again may still have the state from before its detach.
-    private SyncTopicsStatus? SyncTopicsOf(PairRole role, List<MirrorLink> links)
+    private SyncTopicsStatus? SyncTopicsOf(PairRole role)
     {
         if (metadata.Mirror?.SyncTopics is not { } chosen)
         {
             return null;
         }
 
-        var holding = role switch
-        {
-            PairRole.Secondary when metadata.Cut is not null && metadata.Mirror.Version == standing.Version => chosen,
-            PairRole.Primary or PairRole.HandingOver when IsStateMirrored && links.TrueForAll(l => l.CutAgeMs is not null) =>
-                chosen.Under(standing.Version),
-            _ => chosen.Unconfirmed(),
-        };
-        return SyncTopicsStatus.Of(holding, role, metadata, channel => _said.GetValueOrDefault(channel)?.Links);
+        var haveCuts = role is PairRole.Secondary ? metadata.Cut is not null : Requests.Count(r => r.Cut is not null) == role.Peers.Count;
+        HashSet<string> incomplete = [.. metadata.IncompleteTopics() ?? Requests.SelectMany(r => r.IncompleteTopics ?? [])];
+        var topics = from topic in metadata.Topics.Values
+                     let name = KafkaNames.Of(topic.Name, topic.Config)
+                     where chosen.Matches(name)
+                     select new ProtectedTopic(name, Snapshot.ProtectionOf(name, CopiesOf(topic, haveCuts && !incomplete.Contains(name))));
+        return new(chosen.Patterns, haveCuts && Snapshot.ConfirmedPatterns().Count == chosen.Patterns.Count, [.. topics]);
+    }
+
+    private TopicCopies CopiesOf(TopicState topic, bool isInCuts)
+    {
+        var links = Enumerable.Range(0, topic.PartitionCount).Select(p => _said.GetValueOrDefault(topic.ChannelOf(p))?.Links).ToList();
+        return links.SelectMany(l => l ?? []).Any(l => l.IsPartial) ? TopicCopies.Shortened
+            : links.Contains(null) ? TopicCopies.Unknown
+            : isInCuts ? TopicCopies.Complete
+            : TopicCopies.Incomplete;
     }
 
     private CutStatus CutOfSecondary(DateTimeOffset now)
     {
         var at = metadata.Cut is { } cut ? new[] { cut.At, _said.GetValueOrDefault(MetadataChannel.Name)?.CompleteAt }.Max() : null;
-        return new(metadata.BestMode(), at, at is null ? null : Math.Max(0, (long)(now - at.Value).TotalMilliseconds));
+        return new(metadata.BestMode(), at, at is null ? null : Math.Max(0, (long)(now - at.Value).TotalMilliseconds))
+        {
+            IncompleteTopics = metadata.IncompleteTopics(),
+        };
     }
 
     // The recovery may have found that the primary had stopped waiting.
@@ -146,15 +157,21 @@ public sealed class MirrorSurvey(
                 : "If that cluster is gone, run `baton rpo off`.";
             problems.Add($"Writes wait for cluster {peer}, because maxLagMs is {bound}. {next}");
         }
-        else if (acceptsWrites && broken.Count > 0 && metadata.Mirror?.SyncTopics is { } chosen)
+        else if (acceptsWrites && broken.Count > 0 && Snapshot.SyncPatterns is { } chosen)
         {
             problems.Add(
-                $"Writes to {InWords.Few(chosen.Patterns)} have RPO 0, and wait for cluster {peer}. "
+                $"Writes to {InWords.Few(chosen)} have RPO 0, and wait for cluster {peer}. "
                 + "If that cluster is gone, run `baton rpo off --topic '*'`.");
         }
         else if (broken.Count == 0 && Slowness(peer) is { } slowness)
         {
             problems.Add(slowness);
+        }
+
+        if (acceptsWrites && broken.Count > 0 && mirrored.FindAll(c => c.Link is { LacksRemoval: true }) is { Count: > 0 } removals)
+        {
+            var places = removals.ConvertAll(c => MetadataChannel.Is(c.Channel) ? "topics, groups or users" : NameOf(c.Channel));
+            problems.Add($"Cluster {peer} has not heard of removals in {InWords.Few(places)}. If it is promoted now, repeat them there.");
         }
 
         var isConnected = everyNodeSaid && broken.Count == 0;
@@ -164,6 +181,7 @@ public sealed class MirrorSurvey(
         {
             CutAgeMs = LinkOf(MetadataChannel.Name, peer) is { HasCut: true } link ? link.LagMs : null,
             TimeoutAgeMs = _said.Keys.Min(c => LinkOf(c, peer)?.TimeoutAgeMs),
+            IncompleteTopics = Requests.FirstOrDefault(r => r.ClusterId == peer)?.IncompleteTopics,
             PartialPartitions = mirrored.Count(c => c.Link is { IsPartial: true }),
         };
     }

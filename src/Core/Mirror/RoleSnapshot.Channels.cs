@@ -1,10 +1,9 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Transactions;
 
 namespace Baton.Core.Mirror;
 
-// What the role means for one channel and its readers.
+// What the role means for one channel.
 public readonly partial record struct RoleSnapshot
 {
     /// <summary>What <paramref name="channel"/> is.</summary>
@@ -29,37 +28,6 @@ public readonly partial record struct RoleSnapshot
 
         // A topic is excluded only once the metadata has the narrower filter too.
         return new ChannelPlace(Metadata.Mirror?.Topics.Matches(topic) == true ? ChannelKind.Unknown : ChannelKind.Excluded);
-    }
-
-    /// <summary>
-    /// Whether <paramref name="channel"/> has RPO 0 as one of the <see cref="SyncTopics"/>. A primary's node that cannot tell assumes so.
-    /// </summary>
-    public bool IsSyncPartition(string channel)
-    {
-        if (Mirror is not { Peers.Count: > 0 } mirror)
-        {
-            return false;
-        }
-
-        var chosen = Metadata.Mirror?.SyncTopics;
-        var cannotTell = mirror is not PairRole.Secondary && (MayHaveMissedMetadata || Metadata.LastLsn == 0);
-        return (cannotTell || chosen is not null) && PlaceOf(channel) switch
-        {
-            { Kind: ChannelKind.Mirrored, Topic: { } topic } => cannotTell || chosen!.Matches(topic),
-            var place => place.Kind == ChannelKind.Unknown,
-        };
-    }
-
-    /// <summary>Whether readers may have to stop before the durable end of <paramref name="channel"/>.</summary>
-    public bool LimitsReads(string channel, Isolation isolation)
-    {
-        var stopsAtCut = isolation == Isolation.Committed && Metadata is { Mirror.IsCopy: true, Cut: not null };
-        if (!IsSynchronous && !stopsAtCut && !Metadata.IsCutting())
-        {
-            return IsSyncPartition(channel);
-        }
-
-        return PlaceOf(channel).Kind is ChannelKind.Mirrored or ChannelKind.Unknown;
     }
 
     /// <summary>See <see cref="TransactionCompletion.OutcomeOfOrphan"/>.</summary>

@@ -40,7 +40,7 @@ public readonly partial record struct RoleSnapshot
             KnownEpoch = Math.Max(state?.HighestEpoch ?? 0, mirror.Basis.SuccessorEpoch),
             Secondaries = [.. mirror.Secondaries.Select(s => s.ClusterId)],
             Lineage = state?.Lineage,
-            SyncPatterns = mirror is PairRole.Primary { MaxLagMs: null } ? state?.SyncTopics?.Patterns : null,
+            SyncPatterns = mirror is PairRole.Primary { MaxLagMs: null } ? SyncPatterns : null,
             ServesConsumerProtocol = servesConsumerProtocol,
             IsPaced = isPaced,
         };

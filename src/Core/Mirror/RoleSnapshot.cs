@@ -48,10 +48,6 @@ public readonly partial record struct RoleSnapshot(
     /// <summary>Whether the topics and groups here are copies, or were until a moment ago.</summary>
     public bool IsCopy => Mirror is { } mirror && (mirror is PairRole.Secondary || Metadata.Mirror?.IsCopy == true);
 
-    /// <summary>Whether acknowledgements and reads wait for the secondaries.</summary>
-    public bool IsSynchronous =>
-        Mirror is { Secondaries.Count: > 0 } mirror && (mirror.MaxLagMs == 0 || Metadata.Mirror?.Sync is { Waits: true });
-
     /// <summary>The <see cref="Mirror"/> under <paramref name="standing"/>, which needs no other input.</summary>
     public static PairRole? MirrorOf(ReplicateStanding? standing) => standing?.Role is { Topics: not null } mirror ? mirror : null;
 

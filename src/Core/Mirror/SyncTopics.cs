@@ -11,6 +11,7 @@ namespace Baton.Core.Mirror;
 /// chosen         wait, on each node that has this state   what has waited          confirmed, when the secondaries have the rest
 /// confirmed      wait                                     all that clients saw     chosen, under a new configuration
 /// </code>
+/// Nothing waits, and nothing is confirmed, while the primary has no secondary or the witness lets it go on alone.
 /// </summary>
 /// <param name="Patterns">The names and patterns that the operator has chosen; at least one.</param>
 public sealed record SyncTopics(IReadOnlyList<string> Patterns)
@@ -30,11 +31,6 @@ public sealed record SyncTopics(IReadOnlyList<string> Patterns)
         ArgumentNullException.ThrowIfNull(topic);
         return Matches(KafkaNames.Of(topic.Name, topic.Config));
     }
-
-    /// <summary>Whether <paramref name="command"/> creates, changes or deletes a chosen topic.</summary>
-    public bool IsChangedBy(MetadataCommand command, MetadataState state) =>
-        command is CreateTopic or GrowTopic or SetReplicationFactor or UpdateTopicConfig or DeleteTopic or SoftDeleteTopic or RestoreTopic
-        && MirrorAccess.ChangesMirrored(command, state, new TopicFilter(Patterns, []));
 
     /// <summary>The same choice, with nothing confirmed.</summary>
     public SyncTopics Unconfirmed() => new(Patterns);

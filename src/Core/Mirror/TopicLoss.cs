@@ -42,6 +42,9 @@ public sealed record TopicLoss(IReadOnlyList<PartitionMirror> Partitions, long? 
         {
             Cut = new CutStatus(PromotionMode.KeepAll),
             Partitions = [.. Partitions.Select(p => p with { SetAside = 0 })],
+
+            // A witness may have let the primary go on alone.
+            SyncTopics = MaxLagMs == 0 ? null : SyncTopics,
         },
 
         // The operator says that the lag limit had ended.

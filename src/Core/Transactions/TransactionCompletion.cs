@@ -9,10 +9,9 @@ public static class TransactionCompletion
     public static IReadOnlyList<MetadataCommand> Complete(MetadataState state, long txnId) =>
         state.Transactions.ById.GetValueOrDefault(txnId) is { Phase: not TransactionPhase.Ongoing } ? [new DeleteTransaction(txnId)] : [];
 
-    /// <summary>Whether a transaction has a mirrored partition of a topic that is <paramref name="chosen"/> for RPO 0.</summary>
-    public static bool WritesTo(this MetadataState state, KafkaTransaction transaction, Mirror.SyncTopics chosen) =>
-        transaction.Partitions.Any(
-            p => state.Topics.TryGetValue(p.Topic, out var topic) && chosen.Matches(topic) && state.Mirror!.Topics.Matches(topic));
+    /// <summary>The Kafka names of the topics that a transaction writes to.</summary>
+    public static IEnumerable<string> TopicsOf(this MetadataState state, KafkaTransaction transaction) =>
+        transaction.Partitions.Select(p => Mirror.MirrorAccess.KafkaNameOf(p.Topic, state));
 
     /// <summary>Whether the transactions of the last forced promotion, if there was one, have been dealt with.</summary>
     public static bool IsRecovered(this MetadataState state) =>

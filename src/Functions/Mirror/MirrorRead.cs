@@ -16,6 +16,8 @@ internal sealed class MirrorRead(MirrorNodes nodes, WitnessHealth witness)
         var mirroring = nodes.StatusAsync(request.QueryBoolean("partitions") == true, cancellationToken);
         var checking = witness.CheckAsync(mirroring, cancellationToken);
         await Task.WhenAll(mirroring, checking);
-        return Results.Json(await mirroring with { Witness = await checking }, BatonJson.Options);
+        var status = await mirroring with { Witness = await checking };
+        var isUnlisted = status is { MaxLagMs: 0, Witness: { Phase: null, Record.InSync.Count: 0 } };
+        return Results.Json(isUnlisted ? status with { SyncTopics = status.SyncTopics?.Unlisted() } : status, BatonJson.Options);
     }
 }

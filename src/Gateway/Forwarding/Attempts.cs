@@ -171,6 +171,11 @@ internal sealed class Attempts(
             message.Headers.TryAddWithoutValidation(BatonHeaders.TopicId, string.Join(',', topicIds));
         }
 
+        if (request.SkipsSecondaries)
+        {
+            message.Headers.TryAddWithoutValidation(BatonHeaders.NoWait, "true");
+        }
+
         if (request.IsBarrier)
         {
             message.Headers.TryAddWithoutValidation(BatonHeaders.Barrier, "true");

@@ -53,6 +53,9 @@ internal sealed record ForwardedRequest(HttpMethod Method, string? Channel, stri
     /// <summary>See <see cref="Core.Api.BatonHeaders.Barrier"/>.</summary>
     public bool IsBarrier { get; init; }
 
+    /// <summary>See <see cref="Core.Api.BatonHeaders.NoWait"/>.</summary>
+    public bool SkipsSecondaries { get; init; }
+
     /// <summary>It is an append, which takes a stamp, so that it may be sent again when nobody knows whether it arrived.</summary>
     public bool IsAppend { get; init; }
 

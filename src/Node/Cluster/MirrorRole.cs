@@ -63,6 +63,9 @@ internal sealed class MirrorRole(
     /// <summary>Moves when a partition led here has something new for the secondaries.</summary>
     public Signal News { get; } = new();
 
+    /// <summary>Moves when a secondary has broken off a fetch.</summary>
+    public Signal Disconnected { get; } = new();
+
     /// <summary>Whether <c>PromotionWatch</c> has checked since this node started or resumed.</summary>
     public bool IsChecked
     {
@@ -76,8 +79,8 @@ internal sealed class MirrorRole(
     /// <summary>What <paramref name="channel"/> is.</summary>
     public ChannelPlace PlaceOf(string channel) => Snapshot().PlaceOf(channel);
 
-    /// <inheritdoc cref="RoleSnapshot.IsSyncPartition"/>
-    public bool IsSyncPartition(string channel) => Snapshot().IsSyncPartition(channel);
+    /// <inheritdoc cref="RoleSnapshot.HasRpoZero(string)"/>
+    public bool HasRpoZero(string channel) => Snapshot().HasRpoZero(channel);
 
     /// <summary>Whether readers may have to stop before the durable end of a channel: see <c>VisibleLog</c>.</summary>
     public bool LimitsReads(string channel, Isolation isolation) => Snapshot().LimitsReads(channel, isolation);
@@ -195,7 +198,7 @@ internal sealed class MirrorRole(
     /// The inputs are read in this order. A join sets the configuration before HasJoined, so the reverse order could take a secondary for
     /// a standalone cluster. The metadata comes after the check, since its epoch tells whether a reported promotion is old news.
     /// </summary>
-    private RoleSnapshot Snapshot()
+    public RoleSnapshot Snapshot()
     {
         var mayHaveMissed = copy.MayHaveMissed;
         return new(ClusterId, heard.HasJoined, heard.Now, _check, copy.State, cluster.Known) { MayHaveMissedMetadata = mayHaveMissed };

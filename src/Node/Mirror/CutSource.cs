@@ -58,7 +58,8 @@ internal sealed class CutSource(Barriers barriers, string clusterId, TimeProvide
             if (_candidate.Round is not { IsCompleted: false })
             {
                 var (barrier, metadataLsn) = (_candidate.Barrier, isSynchronous ? _candidate.State.LastLsn : 0);
-                _candidate.Round = Task.Run(() => barriers.TryPassAsync(barrier, request.ClusterId, metadataLsn, request.Cut is null));
+                var needsNewAcks = request.Coverage != CutCoverage.AllTopics;
+                _candidate.Round = Task.Run(() => barriers.TryPassAsync(barrier, request.ClusterId, metadataLsn, needsNewAcks));
             }
 
             return (null, _candidate.Round);

@@ -34,7 +34,7 @@ internal sealed class Fetcher(
     /// <summary>A partition that is assigned while a request waits joins the next one, so the wait is short.</summary>
     private const int WaitMs = 500;
 
-    /// <summary>A lag limit and a topic's RPO 0 count from the cut, so the primary must soon hear that it has moved.</summary>
+    /// <summary>A lag limit and RPO 0 count from the cut, so the primary must soon hear that it has moved.</summary>
     private const int CutWaitMs = 50;
 
     /// <summary>How long a partition that failed is left out, so that it does not end every wait at once.</summary>
@@ -140,7 +140,7 @@ internal sealed class Fetcher(
 
         var isWriting = topics.Any(t => t.Partitions.Any(p => p.DurableLsn < p.End.Lsn));
         var isUrgent = topics.SelectMany(t => t.Partitions).Zip(asked)
-            .Any(p => p.First.Cut is not null && (role.Mirror?.MaxLagMs > 0 || role.IsSyncPartition(p.Second.Led.Name)));
+            .Any(p => p.First.Cut is not null && (role.Mirror?.MaxLagMs > 0 || role.HasRpoZero(p.Second.Led.Name)));
         var request = new MirrorFetchRequest(role.ClusterId, assigned.Epoch, topics, isWriting ? 0 : isUrgent ? CutWaitMs : WaitMs)
         {
             HasCut = role.Sync is not null,

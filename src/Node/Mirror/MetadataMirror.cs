@@ -6,6 +6,8 @@ using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Retries;
+using Baton.Core.Time;
+using Baton.Core.Transactions;
 using Baton.Edge.Jobs;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination;
@@ -183,7 +185,7 @@ internal sealed class MetadataMirror(
             // A topic that has diverged was retired meanwhile. Only the complete metadata has it again.
             var own = copy.State;
             request = request with { SinceLsn = ReferenceEquals(retired, own.Retired) ? request.SinceLsn : 0, Cut = own.Cut };
-            request = request with { ReadsSyncTopics = features.Supports(Feature.SyncTopics) };
+            request = request with { ReadsSyncTopics = features.Supports(Feature.SyncTopics), IncompleteTopics = own.IncompleteTopics() };
             retired = own.Retired;
             var askedAt = time.GetUtcNow();
             var isLarge = request.SinceLsn == 0 || (request.CutLsn == 0 && own.Mirror?.Sync is not null);
@@ -202,14 +204,25 @@ internal sealed class MetadataMirror(
                 news.IsEmpty ? ([], false) : await ApplyAsync(coordinator, news, standing, (askedAt, retired.Count), ct);
             lacksFactors |= skippedFactors;
             var cutLsn = news.IsComplete || copy.State.Cut is null ? 0 : news.Cut?.Changes.Lsn ?? request.CutLsn;
-            request = request with { SinceLsn = news.Lsn, CutLsn = request.CutLsn is null ? null : cutLsn };
-            var isWaiting = news is { State.Sync: not null, Cut: null };
+
+            // The cut that the primary is preparing may be older than a restored topic. A complete sync begins another.
+            var startsOver = !news.IsComplete && news.Topics.Any(t => t.RestoredFrom is not null && IsNew(t.Name, own));
+            request = request with { SinceLsn = startsOver ? 0 : news.Lsn, CutLsn = request.CutLsn is null ? null : cutLsn };
+            var isWaiting = news is { State.Sync: not null, Cut: null } || copy.State.Cut?.Scope is not null;
             coordinator.Log.Mirror.Copy.Heard(
                 primary.ClusterId, askedAt.AddMilliseconds(news.Cut?.TakenAfterMs ?? 0), behind: isWaiting ? 1 : 0);
             succeeded();
             await DropOldAsync(coordinator);
         }
     }
+
+    private bool IsNew(string topic, MetadataState before) => copy.State.Topics.GetValueOrDefault(topic)?.TopicId > before.LastLsn;
+
+    // A primary that has handed over has every record of its own last state, and its successor has begun with that state.
+    private static MirrorCut? CutOf(MetadataState own, PairRole.Secondary secondary, long lastTimeTick) =>
+        secondary.Basis.Origin is RoleOrigin.Switchover && own.Mirror is { IsCopy: false, Sync: not null } && own.IsRecovered()
+            ? new MirrorCut(TimeTicks.ToInstant(lastTimeTick), IsSynchronous: false, secondary.Peers.Count == 1)
+            : own.Cut;
 
     private async Task<bool> SupportsCutsAsync(TimeSpan after, CancellationToken ct)
     {
@@ -249,6 +262,7 @@ internal sealed class MetadataMirror(
         {
             AskedAt = asked.At,
             IsOnlySecondary = secondary.Peers.Count == 1,
+            CutToKeep = features.Supports(Feature.ScopedCuts) ? CutOf(own, secondary, coordinator.Log.Log.Machine.LastTimeTick) : null,
         };
         var commands = sync.Commands(primary, version, await EmptyAsync([.. sync.Namesakes], version, ct));
         var skipsFactors = commands.Any(c => c is SetReplicationFactor)

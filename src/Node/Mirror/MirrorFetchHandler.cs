@@ -58,6 +58,7 @@ internal sealed class MirrorFetchHandler(
         }
 
         _heardAt[request.ClusterId] = began;
+        await using var onDisconnect = ct.Register(role.Disconnected.Pulse);
         Part[] parts =
             [.. request.Topics.SelectMany(t => t.Partitions.Select(p => Find(metadata, t, p))).Select((p, i) => p with { Index = i })];
         var options = new ParallelOptions { MaxDegreeOfParallelism = ReadsAtOnce, CancellationToken = ct };
@@ -142,6 +143,7 @@ internal sealed class MirrorFetchHandler(
         var hasTail = plan.KeptLsn < target.End.Lsn;
         var removedLsn = led.Mirror.RemovedTombstoneLsn;
         if (plan.Step != ShipmentStep.Send || target.IsLostToCompaction(plan.KeptLsn, led.Log.StartLsn, removedLsn)
+            || (target.IsPartial && target.StartLsn > led.Log.StartLsn && role.Snapshot().NeedsWholeCopy(led.Name))
             || (!hasTail && !await HoldsAsync(led, secondary, target.End, ct)))
         {
             await led.Log.ConfirmTermAsync(ct);
@@ -162,7 +164,7 @@ internal sealed class MirrorFetchHandler(
             problem,
             target.Cut,
             target.IsPartial);
-        var mayOmit = target.End.Lsn == 0 && policies.Find(led.Name) is { Compacts: false } && !role.IsSyncPartition(led.Name);
+        var mayOmit = target.End.Lsn == 0 && policies.Find(led.Name) is { Compacts: false } && role.Snapshot().MayShorten(led.Name);
         part.SkipsToLsn = await led.PartialHistory.SkipsToAsync(plan.FromLsn, mayOmit ? standing.Role!.Peer(secondary)?.Since : null, ct);
     }
 

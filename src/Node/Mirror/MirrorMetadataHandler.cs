@@ -32,6 +32,11 @@ internal sealed class MirrorMetadataHandler(
     public MirrorMetadataRequest? RequestUnder(MetadataLog led, string secondary, MirrorState state) =>
         Has(led, secondary, state) ? _sources.GetOrCreateValue(led)[secondary].Request : null;
 
+    /// <summary><see cref="RequestUnder"/> of all secondaries that have one.</summary>
+    public IReadOnlyList<MirrorMetadataRequest> RequestsUnder(MetadataLog led, MirrorState? state) => state is null
+        ? []
+        : [.. (role.Mirror?.Secondaries ?? []).Select(s => RequestUnder(led, s.ClusterId, state)).OfType<MirrorMetadataRequest>()];
+
     /// <summary>The secondaries that are not known to have <paramref name="state"/>.</summary>
     public IReadOnlyList<string> Unaware(MetadataLog led, MirrorState? state) =>
         [.. (role.Mirror?.Secondaries ?? []).Select(s => s.ClusterId).Where(id => state is null || !Has(led, id, state))];
@@ -168,6 +173,9 @@ internal sealed class MirrorMetadataHandler(
             version = 0;
         }
 
-        led.Mirror.Secondaries.Acked(request.ClusterId, lsn, version, cut: request.Cut is null ? null : new(lsn, lsn));
+        // Metadata that has arrived without a cut may rest on records that have not. Only a pair with a node before 0.4.0 never has one.
+        var awaitsCut = request is { CutLsn: not null, Cut: null } && source.Known is not { Sync: null, SyncTopics: null };
+        led.Mirror.Secondaries.Acked(
+            request.ClusterId, lsn, version, cut: awaitsCut ? CutBounds.Nothing : CutBounds.All, coverage: request.Coverage);
     }
 }

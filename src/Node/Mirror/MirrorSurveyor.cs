@@ -56,7 +56,7 @@ internal sealed class MirrorSurveyor(
         var metadata = copy.State;
         var survey = new MirrorSurvey(standing, state, metadata, said.ToDictionary(StringComparer.Ordinal))
         {
-            IsStateMirrored = secondaries.Unaware(led.Metadata!, metadata.Mirror).Count == 0,
+            Requests = secondaries.RequestsUnder(led.Metadata!, metadata.Mirror),
         };
         var status = survey.Status(withPartitions, time.GetUtcNow());
         status = await tokens.CheckAsync(status, role.ClusterId, standing, ct);

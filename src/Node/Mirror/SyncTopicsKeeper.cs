@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
+using Baton.Core.Witness;
 using Baton.Edge.Jobs;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination;
@@ -97,7 +98,8 @@ internal sealed class SyncTopicsKeeper(
             await WriteAsync(coordinator, head => head.Mirror!.SyncTopics?.Under(version));
             run.NextAfter = TimeSpan.Zero;
         }
-        else if (primary.Secondaries.Count > 0 && await ProveAsync(state, version, run))
+        else if (primary is { Secondaries.Count: > 0, Witness: not { Phase: WitnessPhase.Alone } }
+            && await ProveAsync(state, version, run))
         {
             // By reference: a pattern that was removed and added again has had writes that did not wait.
             var confirmed = chosen with { Confirmed = chosen.Patterns, ConfirmedUnder = version };
@@ -127,7 +129,8 @@ internal sealed class SyncTopicsKeeper(
             while (!run.Token.IsCancellationRequested && IsUnchanged(role.Metadata, state.Mirror!.SyncTopics, version)
                 && CutBarrier.CanPass(state, role.Metadata))
             {
-                if (await barriers.TryPassAsync(barrier, secondary, state.LastLsn))
+                // An earlier acknowledgement may be of a shortened copy, which the secondary is about to give up.
+                if (await barriers.TryPassAsync(barrier, secondary, state.LastLsn, needsNewAcks: links.Any(l => l.PartialPartitions > 0)))
                 {
                     return true;
                 }
@@ -143,7 +146,8 @@ internal sealed class SyncTopicsKeeper(
     {
         if (role.Mirror is not { } mirror)
         {
-            return ApiError.Conflict($"No secondary mirrors the topics of {role.ClusterId}. `baton attach` one first.");
+            return ApiError.Conflict(
+                $"No replicate configuration of {role.ClusterId} has named topics yet. Use `baton rpo 0 --topic`, which stores one.");
         }
 
         // MetadataMirror is about to replace a state that the role has outdated, and would overwrite a change.

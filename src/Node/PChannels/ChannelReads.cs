@@ -29,7 +29,7 @@ internal sealed class ChannelReads(Partition partition, TimeProvider time)
         var limit = new TimeLimit(wait, time);
         if (!salvage)
         {
-            await WaitForLimitsAsync(limit, ct);
+            await WaitForLimitsAsync(from, limit, ct);
         }
 
         return await _polls.ReadAsync(_log.Progress, from, limit.Left, PollAsync, ct);
@@ -43,7 +43,7 @@ internal sealed class ChannelReads(Partition partition, TimeProvider time)
                 return ReadOnceAsync(_log.AllRecordsAsync, _log.FirstLsn, read with { Salvage = partition.Salvage.NewOutcomes() }, ct);
             }
 
-            var limits = partition.Visible.RequireLimits();
+            var limits = partition.Visible.RequireLimits(from);
             var through = isolation == Isolation.All ? limits.Lsn : limits.CommittedLsn;
             read = read with { Through = through, StableLsn = limits.StableLsn, Outcomes = partition.Transactions.Outcomes };
             return ReadOnceAsync(_log.RecordsAsync, _log.StartLsn, read, ct);
@@ -149,12 +149,12 @@ internal sealed class ChannelReads(Partition partition, TimeProvider time)
 
     private TransactionOutcomes NewOutcomes(ReadLog records) => new(records, _log.LastDurableLsn, partition.Transactions.Outcomes);
 
-    private async Task WaitForLimitsAsync(TimeLimit limit, CancellationToken ct)
+    private async Task WaitForLimitsAsync(long from, TimeLimit limit, CancellationToken ct)
     {
         while (true)
         {
             var (moved, left) = (_log.Progress.Moved, limit.Left);
-            if (_log.Ended || partition.Visible.Limits() is not null || !partition.Visible.HoldsBack || left == TimeSpan.Zero)
+            if (_log.Ended || partition.Visible.Limits(from) is not null || !partition.Visible.HoldsBack || left == TimeSpan.Zero)
             {
                 return;
             }

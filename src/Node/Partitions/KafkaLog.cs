@@ -74,7 +74,7 @@ internal sealed class KafkaLog(
     public Task<KafkaRead> FetchAsync(long from, int maxBytes, Isolation isolation, CancellationToken ct) => ReadAsync(from, async () =>
     {
         var start = Start;
-        var ends = await VisibleEndsAsync(start.Lsn, ct);
+        var ends = await VisibleEndsAsync(start.Lsn, from, ct);
         if (start.HasMissed(from, isolation) || await IsBeyondEndAsync(from, ct))
         {
             return new KafkaRead(ends with { Error = ApiErrorCode.RangeNotSatisfiable }, from, []);
@@ -93,7 +93,7 @@ internal sealed class KafkaLog(
     public async Task<KafkaRead> RefreshAsync(KafkaRead earlier, long from, Isolation isolation, CancellationToken ct)
     {
         var start = Start;
-        var ends = await EndsAsync(ct);
+        var ends = await ReadAsync(from, () => VisibleEndsAsync(log.StartLsn, from, ct).AsTask());
         var hasMore = earlier.NextLsn < (isolation == Isolation.All ? ends.EndLsn : ends.StableLsn);
         return start.HasMissed(from, isolation) || (earlier.Found.Error is not null && from > log.LastDurableLsn + 1)
             ? new KafkaRead(ends with { Error = ApiErrorCode.RangeNotSatisfiable }, from, [])
@@ -103,7 +103,7 @@ internal sealed class KafkaLog(
     /// <summary>The start and end offsets that clients see.</summary>
     /// <exception cref="ApiException">As <see cref="FetchAsync"/> has it.</exception>
     public Task<FetchedChannel> EndsAsync(CancellationToken ct) =>
-        ReadAsync(log.LastDurableLsn, () => VisibleEndsAsync(log.StartLsn, ct).AsTask());
+        ReadAsync(log.LastDurableLsn, () => VisibleEndsAsync(log.StartLsn, fromLsn: long.MaxValue, ct).AsTask());
 
     /// <summary>The start and end offsets, including the records that clients do not see yet.</summary>
     /// <exception cref="ApiException">As <see cref="FetchAsync"/> has it.</exception>
@@ -319,12 +319,12 @@ internal sealed class KafkaLog(
     }
 
     // A limit need not be a message. A control batch then takes the consumer to that end.
-    private async ValueTask<FetchedChannel> VisibleEndsAsync(long storedFirst, CancellationToken ct)
+    private async ValueTask<FetchedChannel> VisibleEndsAsync(long storedFirst, long fromLsn, CancellationToken ct)
     {
         // The limits are also required before the search. The search could otherwise find the end of a tail just before its gap arrives.
-        visible.RequireLimits();
+        visible.RequireLimits(fromLsn);
         var ends = await FindEndsAsync(storedFirst, ct);
-        var (limits, first) = (visible.RequireLimits(), visible.StartLsn(storedFirst));
+        var (limits, first) = (visible.RequireLimits(fromLsn), visible.StartLsn(storedFirst));
         return ends with
         {
             FirstLsn = first,

@@ -91,7 +91,7 @@ internal sealed class Partition
     /// <param name="deadline">See <see cref="WritePolicy.WriteAsync"/>.</param>
     public async Task<AppendResponse> AppendAsync(AppendRequest request, Action? deciding = null, CancellationToken? deadline = null)
     {
-        var (batch, before) = (request.Kafka!, _role.Mirror);
+        var (batch, before) = (request.Kafka!, _role.Snapshot());
         WriteAnswer written;
         try
         {

@@ -17,8 +17,5 @@ internal static class LocalReads
 
     /// <summary>How far a replica may be read. It knows its leader's limits only from the high watermark in the metadata.</summary>
     public static long VisibleLsn(MirrorRole role, string channel, Isolation isolation) =>
-        !role.LimitsReads(channel, isolation) ? long.MaxValue
-        : role.PlaceOf(channel) is { Topic: { } topic } place && topic.Partitions.TryGetValue(place.Partition, out var known)
-            ? known.HighWatermark
-        : 0;
+        role.LimitsReads(channel, isolation) ? role.PlaceOf(channel).HighWatermark : long.MaxValue;
 }

@@ -19,12 +19,16 @@ internal sealed class ChannelMirror : IChannelObserver
     {
         (_log, _role) = (log, role);
         Secondaries = new SecondaryProgress(log, role, peers, time);
+        Removals = new RemovalProgress(log, Secondaries, role, time);
         Copy = new CopyProgress(time);
         Cut = new PartitionCut(log, pending, role);
     }
 
     /// <summary>On a primary: how far the secondaries have the log.</summary>
     public SecondaryProgress Secondaries { get; }
+
+    /// <summary>On a primary: whether they have its removals.</summary>
+    public RemovalProgress Removals { get; }
 
     /// <summary>On a secondary: how far it has the primary's log.</summary>
     public CopyProgress Copy { get; }
@@ -68,7 +72,7 @@ internal sealed class ChannelMirror : IChannelObserver
     {
         (ChannelKind.Unknown or ChannelKind.Retired, _) => null,
         (ChannelKind.Mirrored, not PairRole.Secondary and { Peers: var peers }) =>
-            peers.Select(p => Secondaries.Of(p.ClusterId) is { } ack ? Math.Min(ack.Lsn, ack.Cut?.StableLsn ?? ack.Lsn) + 1 : 1)
+            peers.Select(p => Secondaries.Of(p.ClusterId) is { } ack ? Math.Min(ack.Lsn, ack.Cut.StableLsn) + 1 : 1)
                 .Append(NeededByCut).Min(),
         _ => NeededByCut,
     };
@@ -82,7 +86,7 @@ internal sealed class ChannelMirror : IChannelObserver
         var (machine, mirror) = (_log.Machine, standing.Role!);
         ChannelLink[] links = mirror is PairRole.Secondary secondary
             ? [Copy.LinkTo(secondary.Source.ClusterId) with { IsPartial = _log.Storage.Manifest.Start.IsPartial }]
-            : [.. mirror.Peers.Select(p => LinkTo(p.ClusterId, standing.Version))];
+            : [.. mirror.Peers.Select(p => LinkTo(p.ClusterId, standing.Version) with { LacksRemoval = Removals.IsUnaware(p.ClusterId) })];
         var hasGap = mirror is not PairRole.Secondary && place.Epoch > 0 && machine.Epoch == place.Epoch;
         return new ChannelMirrorStatus(
             _log.Name,
@@ -188,6 +192,6 @@ internal sealed class ChannelMirror : IChannelObserver
         }
 
         var link = Secondaries.LinkTo(secondary, version, startLsn: 1, _log.Machine.LastLsn);
-        return link with { HasCut = Secondaries.Of(secondary)?.Cut is not null };
+        return link with { HasCut = Secondaries.Of(secondary) is { Coverage: not CutCoverage.None } };
     }
 }

@@ -22,7 +22,7 @@ internal sealed class RoundTripCheck(SecondaryProgress secondaries, MirrorRole r
     public Task ConfirmPrimaryAsync(TimeSpan maxAge)
     {
         var since = time.GetElapsedTime(0) - maxAge;
-        if (role.Mirror is not { } standing || FindSilent(standing) is null)
+        if (FindSilent(role.Snapshot()) is null)
         {
             return Task.CompletedTask;
         }
@@ -31,7 +31,7 @@ internal sealed class RoundTripCheck(SecondaryProgress secondaries, MirrorRole r
         Wanted.Pulse();
         return secondaries.WaitAsync(FindSilent, "has not confirmed that this cluster is still the primary");
 
-        MirrorPeer? FindSilent(PairRole mirror) =>
-            role.IsSynchronous ? mirror.Secondaries.FirstOrDefault(s => !Trips.HasFollowed(s.ClusterId, since)) : null;
+        MirrorPeer? FindSilent(RoleSnapshot now) =>
+            now.IsSynchronous ? now.Mirror!.Secondaries.FirstOrDefault(s => !Trips.HasFollowed(s.ClusterId, since)) : null;
     }
 }

@@ -14,18 +14,21 @@ namespace Baton.Node.Replication;
 /// <param name="HeardAt">When, as a timestamp of the node's clock.</param>
 /// <param name="StartLsn">Where a partition begins for its readers.</param>
 /// <param name="Problem">Why its log does not continue yet.</param>
-/// <param name="Cut">See <see cref="PartitionPosition.Cut"/>.</param>
-internal sealed record SecondaryAck(long Lsn, long Version, long HeardAt, long StartLsn = 1, string? Problem = null, CutBounds? Cut = null)
+/// <param name="Cut">How much of it a promotion would keep.</param>
+internal sealed record SecondaryAck(long Lsn, long Version, long HeardAt, long StartLsn, string? Problem, CutBounds Cut)
 {
+    /// <summary>Only for the metadata: the topics of its cut.</summary>
+    public CutCoverage Coverage { get; init; }
+
     /// <summary>See <see cref="PartitionPosition.IsPartial"/>.</summary>
     public bool IsPartial { get; init; }
 
     /// <summary>No promotion of it voids a record through here.</summary>
-    public long KeptLsn => Math.Min(Lsn, Cut?.KeptLsn ?? Lsn);
+    public long KeptLsn => Math.Min(Lsn, Cut.KeptLsn);
 }
 
 /// <summary>
-/// How far the secondaries have one led channel, and the waits that <c>maxLagMs</c> asks for. It is kept in memory only: a new leader knows
+/// How far the secondaries have one led channel, and the waits that the RPO asks for. It is kept in memory only: a new leader knows
 /// nothing until each secondary has asked it once, and until then deletes nothing.
 /// </summary>
 internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRoles peers, TimeProvider time)
@@ -67,7 +70,14 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
 
     /// <summary>A secondary has the log through <paramref name="lsn"/>.</summary>
     public void Acked(
-        string secondary, long lsn, long version, long startLsn = 1, string? problem = null, CutBounds? cut = null, bool isPartial = false)
+        string secondary,
+        long lsn,
+        long version,
+        long startLsn = 1,
+        string? problem = null,
+        CutBounds? cut = null,
+        bool isPartial = false,
+        CutCoverage coverage = CutCoverage.None)
     {
         lock (_gate)
         {
@@ -78,7 +88,11 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
                 _timedOut = new TimedOut(secondary, time.GetElapsedTime(0));
             }
 
-            _acks[secondary] = new SecondaryAck(lsn, version, time.GetTimestamp(), startLsn, problem, cut) { IsPartial = isPartial };
+            _acks[secondary] = new SecondaryAck(lsn, version, time.GetTimestamp(), startLsn, problem, cut ?? CutBounds.All)
+            {
+                IsPartial = isPartial,
+                Coverage = coverage,
+            };
         }
 
         _moved.Pulse();
@@ -134,52 +148,30 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
     }
 
     /// <summary>
-    /// Waits until no secondary is further behind than the bound. With a bound of 0 it waits only for a secondary that seems to be away, so
+    /// Waits until no secondary is further behind than the lag limit. Under RPO 0 it waits only for a secondary that seems to be away, so
     /// that writes which cannot be acknowledged do not pile up in the log.
     /// </summary>
     /// <param name="isAwaited">While this holds, the write goes on waiting for a secondary that is heard, and so only slow.</param>
     /// <exception cref="ApiException">Unavailable: one still is. Nothing was written.</exception>
     public Task AdmitAsync(Func<bool>? isAwaited = null) => WaitAsync(
-        mirror => mirror.MaxLagMs is { } bound ? mirror.Secondaries.FirstOrDefault(s => IsBehind(Of(s.ClusterId), bound)) : null,
+        now => now.Mirror!.Secondaries.FirstOrDefault(s => ExceedsLimit(s.ClusterId, now.Mirror.MaxLagMs) || IsAway(s.ClusterId, now)),
         "is too far behind or silent, so nothing was written",
         late => isAwaited?.Invoke() == true && ProblemOf(late.ClusterId) is null);
 
-    /// <summary>Waits until every secondary has <paramref name="lsn"/>, or RPO 0 has ended. Call it when that is durable.</summary>
-    /// <param name="lsn">The write's last LSN.</param>
-    /// <param name="before">The standing before the write. A cluster that has stopped being primary since still owes the wait.</param>
-    /// <param name="isAwaited">While this holds, the write goes on waiting. It is in the log, so a retry would gain nothing.</param>
-    /// <exception cref="ApiException">Unavailable: one does not have it yet.</exception>
-    public Task ConfirmAsync(long lsn, PairRole before, Func<bool>? isAwaited = null) => WaitAsync(
-        now => Synchronous(now, before).FirstOrDefault(s => !(Of(s.ClusterId)?.Lsn >= lsn)),
-        "has not confirmed the write, which may still take effect",
-        _ => isAwaited?.Invoke() == true);
-
-    /// <summary>As <see cref="AdmitAsync"/> with a bound of 0, for a partition of the <see cref="SyncTopics"/>.</summary>
-    /// <exception cref="ApiException">Unavailable: a secondary is away. Nothing was written.</exception>
-    public Task AdmitChosenAsync(Func<bool> isAwaited) => WaitAsync(
-        mirror => role.IsSyncPartition(log.Name)
-            ? mirror.Secondaries.FirstOrDefault(s => ProblemOf(s.ClusterId) is not null || LagOf(s.ClusterId) > AwayAfter)
-            : null,
-        "is too far behind or silent, so nothing was written",
-        late => isAwaited() && ProblemOf(late.ClusterId) is null,
-        isOfTopic: true);
-
-    /// <summary>
-    /// For the <see cref="SyncTopics"/>: waits until every promotion would keep <paramref name="lsn"/>. It gives up on a secondary that is
-    /// away, so that a gateway can respond to the requests for other topics behind this one.
-    /// </summary>
-    /// <param name="lsn">The write's last LSN.</param>
-    /// <param name="before">As for <see cref="ConfirmAsync"/>.</param>
-    /// <param name="isChosen">The wait ends when this no longer holds, unless the cluster has stopped being the primary.</param>
-    /// <param name="isAwaited">While this holds, the write goes on waiting for a secondary that is only slow.</param>
+    /// <summary>Waits until every secondary has confirmed a durable change, or that no longer has RPO 0.</summary>
+    /// <param name="before">The role before the change. A cluster that has become a secondary since still owes the wait.</param>
+    /// <param name="hasRpoZero">Whether the change has RPO 0 in a role.</param>
+    /// <param name="confirms">Whether a secondary's acknowledgement covers the change.</param>
+    /// <param name="isAwaited">
+    /// While this holds, the wait goes on: a retry would gain nothing. But if other topics need no secondary, it ends when one is away, so
+    /// that a gateway can respond to their requests behind this one.
+    /// </param>
     /// <exception cref="ApiException">Unavailable: a promotion may still lose it.</exception>
-    public Task ConfirmKeptAsync(long lsn, PairRole before, Func<bool> isChosen, Func<bool> isAwaited) => WaitAsync(
-        now => isChosen() || role.IsCopy
-            ? (now is PairRole.Secondary ? before : now).Secondaries.FirstOrDefault(s => !(Of(s.ClusterId)?.KeptLsn >= lsn))
-            : null,
+    public Task ConfirmAsync(
+        RoleSnapshot before, Func<RoleSnapshot, bool> hasRpoZero, Func<SecondaryAck, bool> confirms, Func<bool>? isAwaited) => WaitAsync(
+        now => Awaited(before, now, hasRpoZero).FirstOrDefault(s => Of(s.ClusterId) is not { } ack || !confirms(ack)),
         "has not confirmed the write, which may still take effect",
-        late => isAwaited() && ProblemOf(late.ClusterId) is null,
-        isOfTopic: true);
+        late => isAwaited?.Invoke() == true && (role.IsSynchronous || ProblemOf(late.ClusterId) is null));
 
     /// <summary>
     /// Under RPO 0, asks every secondary whether it still follows. Its next fetch would show nothing: that may have waited in a socket
@@ -187,14 +179,9 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
     /// </summary>
     /// <param name="before">As for <see cref="ConfirmAsync"/>.</param>
     /// <exception cref="ApiException">Unavailable: one does not follow, or does not respond.</exception>
-    public async Task ConfirmPrimaryAsync(PairRole before)
+    public async Task ConfirmPrimaryAsync(RoleSnapshot before)
     {
-        if (!IsFetched || role.Mirror is not { } now)
-        {
-            return;
-        }
-
-        foreach (var secondary in role.IsSyncPartition(log.Name) ? before.Secondaries : Synchronous(now, before))
+        foreach (var secondary in IsFetched ? Awaited(before, role.Snapshot(), r => r.HasRpoZero(log.Name)) : [])
         {
             MirrorRoleView view;
             try
@@ -225,16 +212,14 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
     /// <param name="findLate">Finds a secondary to wait for.</param>
     /// <param name="what">What the error says of it.</param>
     /// <param name="waitsAgain">Is asked after each <see cref="TimeoutStreak.Wait"/>. The secondary counts as slow either way.</param>
-    /// <param name="isOfTopic">The <see cref="SyncTopics"/> ask for the wait, and not the lag limit.</param>
     /// <exception cref="ApiException">Unavailable: it still finds one.</exception>
-    public async Task WaitAsync(
-        Func<PairRole, MirrorPeer?> findLate, string what, Func<MirrorPeer, bool>? waitsAgain = null, bool isOfTopic = false)
+    public async Task WaitAsync(Func<RoleSnapshot, MirrorPeer?> findLate, string what, Func<MirrorPeer, bool>? waitsAgain = null)
     {
         var began = time.GetTimestamp();
         while (true)
         {
             var (moved, changed, metadata) = (_moved.Moved, role.Changed, role.MetadataMoved);
-            if (role.Mirror is not { } mirror || findLate(mirror) is not { } late)
+            if (role.Snapshot() is not { Mirror: { } mirror } now || findLate(now) is not { } late)
             {
                 return;
             }
@@ -248,6 +233,7 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
                     continue;
                 }
 
+                var isOfTopic = now.SyncPatterns is not null && !ExceedsLimit(late.ClusterId, mirror.MaxLagMs);
                 var rule = isOfTopic ? "the topic has RPO 0" : $"maxLagMs is {mirror.MaxLagMs ?? 0}";
                 throw new ApiException(
                     ApiErrorCode.Unavailable,
@@ -259,16 +245,15 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
             }
 
             // While the configuration has RPO 0, no change of the metadata ends a wait.
-            Task[] signals = mirror.MaxLagMs == 0 && !isOfTopic ? [moved, changed] : [moved, changed, metadata];
+            Task[] signals = mirror.MaxLagMs == 0 ? [moved, changed] : [moved, changed, metadata];
             await Waits.ForAnyAsync(signals, left, time, default);
         }
     }
 
-    /// <summary>The secondaries that a write waits for.</summary>
-    private IEnumerable<MirrorPeer> Synchronous(PairRole now, PairRole before) =>
-        (now is PairRole.Secondary ? before : now) is var mirror
-        && (mirror.MaxLagMs == 0 || (role.Sync is { Waits: true } && IsFetched))
-            ? mirror.Secondaries
+    /// <summary>The secondaries that a change waits for.</summary>
+    private static IReadOnlyList<MirrorPeer> Awaited(RoleSnapshot before, RoleSnapshot now, Func<RoleSnapshot, bool> hasRpoZero) =>
+        hasRpoZero(now) || (now.IsCopy && hasRpoZero(before))
+            ? (now.Mirror is PairRole.Secondary ? before : now).Mirror?.Secondaries ?? []
             : [];
 
     private TimeSpan AgeAfter(long lsn)
@@ -279,12 +264,21 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
         }
     }
 
-    private bool IsBehind(SecondaryAck? ack, long boundMs)
+    // If the whole pair waits, a witness acts on the writes that time out, so silence alone refuses none.
+    private bool IsAway(string secondary, RoleSnapshot now) =>
+        now.HasRpoZero(log.Name) && (LagOf(secondary) > AwayAfter || (!now.IsSynchronous && ProblemOf(secondary) is not null));
+
+    private bool ExceedsLimit(string secondary, long? maxLagMs)
     {
-        var (bound, lsn) = (TimeSpan.FromMilliseconds(boundMs), ack?.Lsn ?? 0);
-        if (boundMs == 0 || !IsFetched)
+        if (maxLagMs is not > 0)
         {
-            return AgeAfter(lsn) > (boundMs == 0 ? AwayAfter : bound);
+            return false;
+        }
+
+        var (bound, ack) = (TimeSpan.FromMilliseconds(maxLagMs.Value), Of(secondary));
+        if (!IsFetched)
+        {
+            return LagOf(secondary) > bound;
         }
 
         // A new leader knows neither the silence nor the age of its log. A new partition gives the secondary time to create its own.

@@ -10,14 +10,18 @@ namespace Baton.Node.Replication;
 /// <param name="Lsn">The last LSN for readers of everything.</param>
 /// <param name="CommittedLsn">The last LSN for committed HTTP readers, who pass open transactions of the HTTP API.</param>
 /// <param name="StableLsn">Every transaction with a record through here has an outcome that no promotion changes.</param>
-internal sealed record ReadLimits(long Lsn, long CommittedLsn, long StableLsn);
+internal sealed record ReadLimits(long Lsn, long CommittedLsn, long StableLsn)
+{
+    /// <summary>The previous leader may have shown more, so a reader that has got this far waits, and is told no end.</summary>
+    public bool IsLowerBound { get; init; }
+}
 
 /// <summary>
-/// The part of a led channel that clients may read. Nothing is stored.
+/// The part of a led channel that clients may read.
 /// <code>
 /// a mirrored partition             readers stop at                        which moves with
-/// on a primary under RPO 0         what every secondary has               their fetches, and the end of RPO 0
-/// of a topic chosen for RPO 0      what every promotion keeps             the fetches, and the metadata
+/// with RPO 0                       what every promotion would keep        the secondaries' fetches, and the metadata
+/// the same, under a new leader     the high watermark in the metadata     a fetch that confirms the whole log
 /// on a secondary that has a cut    committed ones: the cut's stable LSN   the metadata
 /// on a secondary, with a tail      nothing: they wait                     the gap, or a fetch that finds no tail
 /// promoted, before its gap         that, and all at what the cut keeps    the gap
@@ -51,7 +55,8 @@ internal sealed class VisibleLog(ChannelLog log, ChannelMirror mirror, MirrorRol
     }
 
     /// <summary>Null while nothing may be read. <see cref="ChannelLog.Progress"/> is pulsed when they change.</summary>
-    public ReadLimits? Limits()
+    /// <param name="fromLsn">Where the reader is; by default it wants the end.</param>
+    public ReadLimits? Limits(long fromLsn = long.MaxValue)
     {
         lock (_gate)
         {
@@ -62,22 +67,22 @@ internal sealed class VisibleLog(ChannelLog log, ChannelMirror mirror, MirrorRol
                 _ = WatchAsync(limits);
             }
 
-            return limits;
+            return limits is { IsLowerBound: true } && Math.Max(fromLsn, 1) > limits.StableLsn ? null : limits;
         }
     }
 
     /// <summary>The limits, for a reader that cannot wait.</summary>
     /// <exception cref="ApiException">Unavailable: there are none yet. NotFound: the topic is retired.</exception>
-    public ReadLimits RequireLimits()
+    public ReadLimits RequireLimits(long fromLsn = long.MaxValue)
     {
-        if (Limits() is { } limits)
+        if (Limits(fromLsn) is { } limits)
         {
             return limits;
         }
 
         var refusal = mirror.CheckRead() ?? new ApiError(
             ApiErrorCode.Unavailable,
-            $"channel {log.Name} has a new leader, which serves reads under RPO 0 once every secondary has confirmed its log. "
+            $"channel {log.Name} has a new leader, which serves its newest records under RPO 0 once every secondary has confirmed them. "
             + $"If a secondary is gone, an operator runs `baton rpo off{(role.IsSynchronous ? "" : " --topic '*'")}`");
         throw refusal.ToExceptionWithRetryAfter();
     }
@@ -102,16 +107,13 @@ internal sealed class VisibleLog(ChannelLog log, ChannelMirror mirror, MirrorRol
         return Math.Max(storedLsn, end.LeadingGapLsn(nextEpoch) + 1);
     }
 
+    // A leader reports to the metadata only what it shows to readers, so that outlasts it.
     private long SafeLsn()
     {
-        var durableLsn = log.LastDurableLsn;
-        if (role.IsSyncPartition(log.Name))
-        {
-            return Math.Min(durableLsn, mirror.Secondaries.KeptLsn);
-        }
-
-        var waits = role.IsSynchronous && role.LimitsReads(log.Name, Isolation.All);
-        return waits ? Math.Min(durableLsn, mirror.Secondaries.AckedLsn) : durableLsn;
+        var (durableLsn, now) = (log.LastDurableLsn, role.Snapshot());
+        return now.HasRpoZero(log.Name) && now.PlaceOf(log.Name) is { Kind: not ChannelKind.Plain } place
+            ? Math.Min(durableLsn, Math.Max(mirror.Secondaries.KeptLsn, place.HighWatermark))
+            : durableLsn;
     }
 
     private (ReadLimits? Limits, bool IsHeld) Evaluate()
@@ -124,26 +126,25 @@ internal sealed class VisibleLog(ChannelLog log, ChannelMirror mirror, MirrorRol
     private (ReadLimits? Limits, bool IsHeld) FindLimits()
     {
         var (confirmedLsn, durableLsn) = (log.ConfirmedLsn, log.LastDurableLsn);
-        if (_watermark.Advance(SafeLsn()) is not var (lsn, stableLsn))
-        {
-            return (null, true);
-        }
-
+        var watermark = _watermark.Advance(SafeLsn());
         if (!role.LimitsReads(log.Name, Isolation.Committed))
         {
             return (new(durableLsn, durableLsn, confirmedLsn), false);
         }
 
+        var reportedLsn = watermark is null ? Math.Min(durableLsn, role.PlaceOf(log.Name).HighWatermark) : 0;
+        var (lsn, stableLsn) = watermark ?? (reportedLsn, reportedLsn);
+
         // A promotion's gap lowers the confirmed LSN before it lifts the cut, so they are read in the other order.
         var cut = mirror.Cut.Bounds();
-        if (cut is not null && (role.Metadata.IsCutting() || role.IsSyncPartition(log.Name)))
+        if (cut is not null && role.LimitsReads(log.Name, Isolation.All))
         {
             lsn = Math.Min(lsn, cut.KeptLsn);
         }
 
         var committedLsn = Math.Min(lsn, cut?.StableLsn ?? lsn);
         stableLsn = Math.Min(Math.Min(stableLsn, committedLsn), log.ConfirmedLsn);
-        return (new(lsn, committedLsn, stableLsn), committedLsn < durableLsn);
+        return (new(lsn, committedLsn, stableLsn) { IsLowerBound = watermark is null }, watermark is null || committedLsn < durableLsn);
     }
 
     // Runs only while durable records are held back, so that a change of the metadata does not wake the readers of every partition.

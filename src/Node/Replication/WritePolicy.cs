@@ -40,10 +40,10 @@ internal enum WriteKind
 /// the topic must be importing                                 no       yes               no
 /// stay within the small gap of a promotion under RPO 0        yes               yes      yes         yes
 /// append, and wait for storage                                yes      yes      yes      yes         yes
-/// under RPO 0, wait for the secondaries                       yes      yes      yes
-/// in a chosen topic, wait until every promotion keeps it      yes      yes
+/// under RPO 0, wait until every promotion would keep it       yes      yes
+/// under RPO 0 for the whole pair, wait until it has arrived                     yes
 /// </code>
-/// A chosen topic's marker does not wait: the coordinator waits for the cut that has the decision, from which a promotion commits.
+/// A marker need not be kept: the coordinator waits for the cut that has the decision, from which a promotion commits.
 /// An import may skip more offsets at once than the small gap has. It needs no bound, because a promotion ends it.
 /// A retry that writes nothing is checked and waits as well, so that no client is told too early that its write is safe.
 /// </remarks>
@@ -67,45 +67,52 @@ internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, 
         WriteKind kind, Func<Moment, Prepared<TAnswer>> prepare, CancellationToken? deadline = null)
         where TAnswer : class
     {
-        var before = role.Mirror;
         if (kind != WriteKind.Configuration)
         {
             await imports.RefreshAsync(log.Name, isEmpty: log.LastDurableLsn == 0);
         }
 
         // A client that belongs elsewhere is told so, not kept waiting.
-        if (kind is WriteKind.Client or WriteKind.Import && before is { MaxLagMs: not null } && !IsExcluded && TakesWrites)
+        var (before, hasRecords) = (role.Snapshot(), kind is WriteKind.Client or WriteKind.Import);
+        if (hasRecords && (before.Mirror?.MaxLagMs > 0 || HasRpoZero(before)) && !IsExcluded && TakesWrites)
         {
             await mirror.Secondaries.AdmitAsync(IsAwaited);
         }
 
-        if (IsChosen() && TakesWrites)
-        {
-            await mirror.Secondaries.AdmitChosenAsync(IsAwaited);
-        }
-
-        var (prepared, durable) = await log.WriteLockedAsync(() => QueueAsync(kind, before, prepare), deadline.GetValueOrDefault());
-        var wasChosen = IsChosen();
+        var (prepared, durable) = await log.WriteLockedAsync(
+            () => QueueAsync(kind, (before = role.Snapshot()).Mirror, prepare), deadline.GetValueOrDefault());
         await log.SettledAsync(durable);
-        var waits = kind is WriteKind.Client or WriteKind.Import || (kind == WriteKind.Marker && before is not null);
-        if (waits && (before ?? role.Mirror) is { } standing && !IsExcluded)
-        {
-            await mirror.Secondaries.ConfirmAsync(prepared.DurableLsn, standing, IsAwaited);
-        }
 
-        // Asked again now that the write is durable: the barrier that confirms a choice covers only what was durable before it.
-        if (wasChosen || IsChosen())
+        // The role is read again now that the write is durable: the barrier that confirms RPO 0 covers only what was durable before it.
+        if (hasRecords && role.Mirror is not null)
         {
-            await mirror.Secondaries.ConfirmKeptAsync(prepared.DurableLsn, PrimaryRole(), IsChosen, IsAwaited);
+            await mirror.Secondaries.ConfirmAsync(before, HasRpoZero, ack => ack.KeptLsn >= prepared.DurableLsn, IsAwaited);
+        }
+        else if (kind == WriteKind.Marker && before.Mirror is not null && !IsExcluded)
+        {
+            await mirror.Secondaries.ConfirmAsync(before, now => now.IsSynchronous, ack => ack.Lsn >= prepared.DurableLsn, IsAwaited);
         }
 
         return prepared.Answer!;
 
-        PairRole PrimaryRole() => before is { Secondaries.Count: > 0 } ? before : role.Mirror!;
-
-        bool IsChosen() => kind is WriteKind.Client or WriteKind.Import && role.IsSyncPartition(log.Name);
-
         bool IsAwaited() => deadline is { IsCancellationRequested: false } && !log.Ended && TakesWrites;
+    }
+
+    /// <summary>After a client has moved the start: the secondaries that lack that; null if none does.</summary>
+    /// <param name="startLsn">The start.</param>
+    /// <param name="before">The role before the move.</param>
+    /// <param name="waits">See <see cref="RemovalProgress.FindUnawareAsync"/>. Under RPO 0 it always waits.</param>
+    /// <param name="ct">Gives up.</param>
+    /// <exception cref="ApiException">Unavailable: the partition has RPO 0, and a secondary lacks it.</exception>
+    public async Task<IReadOnlyList<string>?> ConfirmStartAsync(long startLsn, RoleSnapshot before, bool waits, CancellationToken ct)
+    {
+        if (startLsn <= 1 || before.PlaceOf(log.Name).Kind != ChannelKind.Mirrored)
+        {
+            return null;
+        }
+
+        await mirror.Secondaries.ConfirmAsync(before, HasRpoZero, ack => ack.StartLsn >= startLsn, isAwaited: null);
+        return await mirror.Removals.FindUnawareAsync(startLsn, waits, ct);
     }
 
     /// <summary>Writes the gap of the cluster's epoch, if the log lacks it.</summary>
@@ -142,20 +149,10 @@ internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, 
     /// <summary>Returns if neither another leader nor, under RPO 0, a promoted secondary has records that this log lacks.</summary>
     /// <param name="before">The role when the request began.</param>
     /// <exception cref="ApiException">NotLeader; Unavailable.</exception>
-    public async Task ConfirmCurrentAsync(PairRole? before)
+    public async Task ConfirmCurrentAsync(RoleSnapshot before)
     {
         await log.SettledAsync(log.ConfirmTermAsync(CancellationToken.None));
-        await ConfirmPrimaryAsync(before);
-    }
-
-    /// <summary>The part of <see cref="ConfirmCurrentAsync"/> that concerns the secondaries.</summary>
-    /// <exception cref="ApiException">Unavailable.</exception>
-    public async Task ConfirmPrimaryAsync(PairRole? before)
-    {
-        if (before is not null && !IsExcluded)
-        {
-            await mirror.Secondaries.ConfirmPrimaryAsync(before);
-        }
+        await mirror.Secondaries.ConfirmPrimaryAsync(before);
     }
 
     /// <summary>Rejects a batch that a secondary lacks, and without which that secondary would let its transaction commit.</summary>
@@ -167,6 +164,8 @@ internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, 
             throw UnconfirmedSync.Fenced(txnId, role.ClusterId).ToException();
         }
     }
+
+    private bool HasRpoZero(RoleSnapshot snapshot) => snapshot.HasRpoZero(log.Name);
 
     private async Task<(Prepared<TAnswer> Prepared, Task Durable)> QueueAsync<TAnswer>(
         WriteKind kind, PairRole? before, Func<Moment, Prepared<TAnswer>> prepare)

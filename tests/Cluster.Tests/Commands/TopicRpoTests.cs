@@ -78,21 +78,43 @@ public sealed class TopicRpoTests
     });
 
     [Fact]
-    public Task Attach_since_copies_a_chosen_topic_whole_and_one_that_it_has_shortened_is_not_safe() =>
-        TestCluster.RunAsync(Pair.Plan, async cluster =>
-        {
-            var a = cluster.A.Client;
-            await cluster.Pair.AttachAsync("--include other");
-            await cluster.ExpectAsync(Choose, 0, "no topic matches pay* yet");
-            await a.RunAsync(new CreateTopic("pay", 1), new CreateTopic("logs", 1));
-            await a.AppendAsync("pay-0", "old");
-            await a.AppendAsync("logs-0", "old");
-            await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+    public Task A_topic_that_is_chosen_before_the_first_attach_is_copied_whole() => ShortenedAsync(async (cluster, b) =>
+    {
+        Assert.Equal(("old", ""), (await b.TextsAsync("pay-0"), await b.TextsAsync("logs-0")));
+        await cluster.ExpectEventuallyAsync("promote --force --dry-run -c b", 0, $"{Safe}.");
+    });
 
-            await cluster.Pair.AttachAndVerifyAsync("--include * --since 10s");
+    [Fact]
+    public Task A_shortened_topic_is_copied_anew_when_it_is_chosen() => ShortenedAsync(async (cluster, b) =>
+    {
+        await cluster.ExpectAsync("rpo 0 --topic logs --yes -c a", 0, "safe in every promotion: logs, pay.");
 
-            Assert.Equal(("old", ""), (await cluster.B.Client.TextsAsync("pay-0"), await cluster.B.Client.TextsAsync("logs-0")));
-            await cluster.ExpectAsync("rpo 0 --topic logs --yes -c a", 1, "older records are not safe: logs.");
-            await cluster.ExpectAsync("promote --force --dry-run -c b", 0, $"{Safe}.");
-        });
+        cluster.A.KillForNow();
+        await cluster.Pair.PromoteAsync();
+        Assert.Equal("old", await b.TextsAsync(await b.ChannelOfAsync("logs")));
+    });
+
+    [Fact]
+    public Task A_pair_with_RPO_0_does_not_give_up_its_copy_of_a_shortened_topic() => ShortenedAsync(async (cluster, _) =>
+    {
+        await cluster.ExpectAsync("rpo 0 --yes -c a");
+
+        await cluster.ExpectAsync("rpo 0 --topic logs --yes -c a", 1, "older records are not safe: logs.");
+    });
+
+    /// <summary>Chooses <c>pay</c>, and then attaches the secondary without the old record of each topic.</summary>
+    private static Task ShortenedAsync(Func<TestCluster, RegionClient, Task> test) => TestCluster.RunAsync(Pair.Plan, async cluster =>
+    {
+        var a = cluster.A.Client;
+        await a.RunAsync(new CreateTopic("pay", 1), new CreateTopic("logs", 1));
+        await cluster.ExpectAsync(Choose, 0, "not safe without a secondary: pay.");
+        await a.AppendAsync("pay-0", "old");
+        await a.AppendAsync("logs-0", "old");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+        await cluster.ExpectAsync("status -c a", 0, "but RPO 0 needs a secondary.");
+        await cluster.ExpectAsync("attach a --yes -c b", 1, "would retire acknowledged records");
+
+        await cluster.Pair.AttachAndVerifyAsync("--since 10s");
+        await test(cluster, cluster.B.Client);
+    });
 }

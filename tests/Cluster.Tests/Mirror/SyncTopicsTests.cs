@@ -110,10 +110,7 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
     public Task A_commit_and_the_records_behind_it_wait_for_the_cut_although_they_have_arrived(bool restartsSecondary) =>
         RunAsync(async (cluster, a, b) =>
         {
-            var transaction = await TransactionalProducer.InitAsync(ClientAt(cluster.A, "transactional"), "transfers");
-            await transaction.AddPartitionsAsync(new TopicPartitions("pay", [0]), new TopicPartitions("logs", [0]));
-            await transaction.SendAsync("pay", 0, Text("paid"));
-            await transaction.SendAsync("logs", 0, Text("logged"));
+            var transaction = await BeginTransferAsync(cluster.A);
             await cluster.ExpectAsync(Choose, 0, Safe);
             var resume = await StallAsync(cluster.A, Metadata);
 
@@ -161,9 +158,9 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
 
             await joined;
 
-            Assert.True(role.IsSyncPartition("pay-0") && role.IsSyncPartition("logs-0"));
-            await cluster.UntilAsync("it has caught up", () => !role.IsSyncPartition("logs-0"));
-            Assert.True(role.IsSyncPartition("pay-0"));
+            Assert.True(role.HasRpoZero("pay-0") && role.HasRpoZero("logs-0"));
+            await cluster.UntilAsync("it has caught up", () => !role.HasRpoZero("logs-0"));
+            Assert.True(role.HasRpoZero("pay-0"));
         });
 
     [Fact]
@@ -193,17 +190,57 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
         });
 
     [Fact]
-    public Task A_witness_lets_only_the_other_topics_go_on_alone() => RunAsync(async (cluster, a, _) =>
+    public Task A_chosen_topic_goes_on_while_the_primary_is_alone_and_is_safe_again_afterwards() => RunAsync(async (cluster, a, b) =>
     {
         await cluster.ExpectAsync(Choose);
         await cluster.Pair.SetWitnessAsync(AWhile);
 
         var bringBack = cluster.B.LoseUntilReleased();
-        await a.AppendAsync("logs-0", "alone");
+        await a.AppendAsync("pay-0", "alone");
+        await a.RunAsync(new CreateTopic("pay2", 1));
+        await (await BeginTransferAsync(cluster.A)).EndAsync(commits: true);
 
-        await AssertWaitsAsync(cluster, a.AppendAsync("pay-0", "waited"), bringBack);
+        Assert.Equal("alone paid", await a.TextsAsync("pay-0"));
+        var status = await cluster.ExpectAsync("status -c a", 1, "not safe while the primary continues alone: pay");
+        Assert.DoesNotContain("rpo off", status, StringComparison.Ordinal);
+        bringBack();
         await cluster.ExpectEventuallyAsync("status -c a", 0, Safe);
+        Assert.Equal("alone paid", await b.TextsAsync("pay-0"));
     });
+
+    [Fact]
+    public Task A_chosen_topic_takes_writes_after_an_automatic_promotion() => RunAsync(async (cluster, a, b) =>
+    {
+        await cluster.ExpectAsync(Choose);
+        await cluster.Pair.SetWitnessAsync(AWhile);
+        await a.AppendAsync("pay-0", "first");
+
+        cluster.A.KillForNow();
+        await cluster.EventuallyAsync("b has attached a", async () => await b.MirrorAsync() is { TakesWrites: true, Links: [_] });
+        await b.AppendAsync("pay-0", "second");
+
+        Assert.Equal("first second", await FetchAsync(cluster.B));
+    });
+
+    [Theory]
+    [InlineData(Choose)]
+    [InlineData("rpo 0 --yes -c a")]
+    public Task A_new_leader_serves_the_confirmed_records_without_the_secondary(string rpo) =>
+        RunAsync(Pair.Plan with { Nodes = 2 }, async (cluster, a, _) =>
+        {
+            await cluster.ExpectAsync(rpo);
+            await a.AppendAsync("pay-0", "confirmed");
+            var leader = await a.LeaderAsync("pay-0");
+            cluster.B.KillForNow();
+            Assert.Equal(503, (await a.AppendOnceAsync("pay-0", "unconfirmed", leader.Host)).Status);
+
+            var next = cluster.A.Nodes.Single(node => node != leader);
+            await a.MoveAsync("pay-0", next);
+
+            var page = await a.CallAsync<ReadResponse>(next.Host, "channels/pay-0/messages?from=1");
+            Assert.Equal(["confirmed"], Entry.Of(page.Value).Select(entry => entry.Text));
+            Assert.Equal(503, (await a.CallAsync<ReadResponse>(next.Host, "channels/pay-0/messages?from=2")).Status);
+        });
 
     [Fact]
     public Task With_70_ms_between_the_regions_another_topic_is_as_fast_as_before() => RunAsync(async (cluster, _, _) =>
@@ -235,6 +272,16 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
         var tap = Tap.Reject(primary.Nodes[0], route, new ApiError(ApiErrorCode.Unavailable, "stalled"));
         await primary.Client.Cluster.UntilAsync("the request in flight has ended", () => tap.Count > 0);
         return tap.Remove;
+    }
+
+    /// <summary>Opens a transaction that writes "paid" to <c>pay</c>, and "logged" to <paramref name="other"/>.</summary>
+    internal static async Task<TransactionalProducer> BeginTransferAsync(Region primary, string other = "logs")
+    {
+        var transaction = await TransactionalProducer.InitAsync(ClientAt(primary, "transactional"), "transfers");
+        await transaction.AddPartitionsAsync(new TopicPartitions("pay", [0]), new TopicPartitions(other, [0]));
+        await transaction.SendAsync("pay", 0, Text("paid"));
+        await transaction.SendAsync(other, 0, Text("logged"));
+        return transaction;
     }
 
     internal static async Task AssertWaitsAsync(TestCluster cluster, Task request, Action resume)

@@ -148,6 +148,22 @@ public sealed class RoleSnapshotTests
         Assert.False(role.LimitsReads("local-0", Isolation.Committed));
     }
 
+    [Fact]
+    public void A_chosen_topic_stays_limited_between_the_promoted_role_and_its_epoch()
+    {
+        var role = Named("secondary with a cut");
+        var chosen = new SetMirrorState(role.Metadata.Mirror! with { SyncTopics = new(["orders"]) });
+        var promoted = PairTransitions.Apply(role.Mirror, new PairEvent.Forced(null, 1, null, null, SkippedWitness: false), version: 9);
+
+        role = role with
+        {
+            Metadata = role.Metadata.Apply(role.Metadata.LastLsn + 1, DateTimeOffset.UnixEpoch, chosen),
+            Standing = role.Standing! with { Mirror = StoredRole.Of(promoted!) },
+        };
+
+        Assert.True(role.LimitsReads("orders-0", Isolation.All));
+    }
+
     [Theory]
     [InlineData("standalone", "a", "", false)]
     [InlineData("primary", "a", "b", false)]

@@ -30,6 +30,9 @@ internal sealed class RecordDeletions(
     /// <summary>For each leader. A partition takes a storage write: one at a time, a thousand would outlast the client's timeout.</summary>
     private const int MaxRunning = 32;
 
+    /// <summary>Partitions that begin later do not wait for an asynchronous secondary, so that a slow one fails no request.</summary>
+    private static readonly TimeSpan WaitsForSecondaries = TimeSpan.FromSeconds(1);
+
     public async Task<DeleteRecordsResponse> AnswerAsync(DeleteRecordsRequest request, CancellationToken ct)
     {
         var began = time.GetTimestamp();
@@ -62,7 +65,7 @@ internal sealed class RecordDeletions(
                 var isUnavailable = IsUnavailable(topic, partition.Index);
                 deleted[i] = isUnavailable || hasTimedOut
                     ? new DeletedRecordsPartition(partition.Index, -1, KafkaError.RequestTimedOut)
-                    : await DeleteAsync(topic, lookups[topic].Value, partition, timeout - time.GetElapsedTime(began), end);
+                    : await DeleteAsync(topic, lookups[topic].Value, partition, timeout, time.GetElapsedTime(began), end);
                 if (!isUnavailable && deleted[i].Error == KafkaError.RequestTimedOut)
                 {
                     hasTimedOut = true;
@@ -95,7 +98,7 @@ internal sealed class RecordDeletions(
         OutageKind.Deletions, NameOf(partition.Topic, index), ct => forwarder.IsAvailableAsync(RequestOf(partition, 0), ct));
 
     private async Task<DeletedRecordsPartition> DeleteAsync(
-        string topic, Task<KnownTopic?> lookup, DeleteRecordsPartition asked, TimeSpan timeout, CancellationToken ct)
+        string topic, Task<KnownTopic?> lookup, DeleteRecordsPartition asked, TimeSpan timeout, TimeSpan elapsed, CancellationToken ct)
     {
         DeletedRecordsPartition Refused(KafkaError error) => new(asked.Index, -1, error);
         if (asked.Offset != End && !ExactNumbers.IsPosition(asked.Offset + 1))
@@ -127,7 +130,8 @@ internal sealed class RecordDeletions(
             var request = RequestOf(partition, before.Offset) with
             {
                 Author = RequestAuthor.Current,
-                Timeout = timeout,
+                Timeout = timeout - elapsed,
+                SkipsSecondaries = elapsed > WaitsForSecondaries,
                 OnOutage = () => BeginOutage(partition, asked.Index),
             };
             using var response = await forwarder.AnswerAsync(request, TimeSpan.FromMilliseconds(settings.Value.HoldMs), ct);

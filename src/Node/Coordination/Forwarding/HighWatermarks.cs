@@ -13,7 +13,7 @@ namespace Baton.Node.Coordination.Forwarding;
 /// repeats a lost report. A late report changes nothing, because the metadata keeps the highest value.
 /// </summary>
 internal sealed class HighWatermarks(
-    ChannelTable channels, MetadataCopy copy, MetadataForwarder forwarder, IOptions<MetadataSettings> settings)
+    ChannelTable channels, MetadataCopy copy, MirrorRole role, MetadataForwarder forwarder, IOptions<MetadataSettings> settings)
     : IJobSource
 {
     public IEnumerable<Job> Jobs() =>
@@ -22,6 +22,9 @@ internal sealed class HighWatermarks(
         {
             Interval = TimeSpan.FromMilliseconds(settings.Value.HighWatermarkIntervalMs),
             DelaysFirstRun = true,
+
+            // Without a secondary, a new leader of a partition with RPO 0 serves only what was reported.
+            Signals = () => [role.Disconnected.Moved],
         },
     ];
 

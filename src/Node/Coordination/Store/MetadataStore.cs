@@ -91,8 +91,8 @@ internal sealed class MetadataStore
     public async Task<MetadataState> ReadConfirmedAsync(Confirmation proof, CancellationToken ct)
     {
         // The cluster has stopped being the primary since the request was admitted. It has no secondary that could confirm anything.
-        var mirror = _role.Mirror;
-        if (proof.HasFlag(Confirmation.Replicated) && mirror is PairRole.Secondary)
+        var role = _role.Snapshot();
+        if (proof.HasFlag(Confirmation.Replicated) && role.Mirror is PairRole.Secondary)
         {
             throw MirrorAccess.Changing.ToExceptionWithRetryAfter();
         }
@@ -105,7 +105,7 @@ internal sealed class MetadataStore
 
         if (proof.HasFlag(Confirmation.Replicated))
         {
-            checks.Add(WaitForSecondariesAsync(state.LastLsn, mirror, WhileOnlySlow(ct)));
+            checks.Add(WaitUntilKeptAsync(state.LastLsn, role, topics: [], ct));
         }
 
         if (proof.HasFlag(Confirmation.Primary) || proof.HasFlag(Confirmation.RecentlyPrimary))
@@ -134,18 +134,17 @@ internal sealed class MetadataStore
         }
 
         // A decision tells its client of the whole state, so it waits for the secondaries whatever it writes.
-        var awaitedBy = write.Commands is null || IsMirrored(write.Commands) ? _role.Mirror : null;
+        RoleSnapshot? awaitedBy = write.Commands is null || IsMirrored(write.Commands) ? _role.Snapshot() : null;
 
         // Groups and transactions would retry or rebalance, and wait as long again. An operator is told the reason instead.
         var isAwaited = write.Commands is null or [.., CommitOffset or SetGroupMembership] ? WhileOnlySlow(ct) : null;
 
         // Under RPO 0 the wait comes after the write. A client that belongs elsewhere is told so, not kept waiting.
-        if (write.WaitsForLag && awaitedBy is { MaxLagMs: > 0 } && CheckRole() is null)
+        if (write.WaitsForLag && awaitedBy?.Mirror?.MaxLagMs > 0 && CheckRole() is null)
         {
             await _log.Mirror.Secondaries.AdmitAsync(isAwaited);
         }
 
-        var before = Cached;
         var append = await Eviction.WithRoomAsync(write.RoomFor, () => AppendAsync(write, awaitedBy, ct), ct);
         _metrics.Written(append.Commands);
         if (write.WhenDurable is { } whenDurable)
@@ -158,25 +157,22 @@ internal sealed class MetadataStore
             await WaitForQuorumAsync(append.LastLsn, ct);
         }
 
-        await WaitForSecondariesAsync(append.LastLsn, awaitedBy, isAwaited);
-        await WaitUntilKeptAsync(append.LastLsn, awaitedBy, chosen => Changes(write, chosen, before), ct);
+        await ConfirmAsync(write, append.LastLsn, awaitedBy, isAwaited, ct);
         return append;
     }
 
-    /// <summary>Waits until every promotion would keep the metadata through <paramref name="lsn"/>, if a chosen topic needs that.</summary>
+    /// <summary>Under RPO 0, waits until every promotion would keep the metadata through <paramref name="lsn"/>.</summary>
     /// <param name="lsn">The LSN.</param>
     /// <param name="before">The role before the write.</param>
-    /// <param name="isNeeded">Whether the write concerns these topics. It is asked again when the choice changes.</param>
+    /// <param name="topics">The topics that the write concerns. Without any, only RPO 0 for the whole pair counts.</param>
     /// <param name="ct">Ends the wait for a slow secondary.</param>
     /// <exception cref="ApiException">Unavailable: a secondary's cut lacks it.</exception>
-    public Task WaitUntilKeptAsync(long lsn, PairRole? before, Func<SyncTopics, bool> isNeeded, CancellationToken ct)
-    {
-        return before is not null && IsChosen()
-            ? _log.Mirror.Secondaries.ConfirmKeptAsync(lsn, before, IsChosen, WhileOnlySlow(ct))
-            : Task.CompletedTask;
+    public Task WaitUntilKeptAsync(long lsn, RoleSnapshot before, IEnumerable<string> topics, CancellationToken ct) =>
+        WaitUntilKeptAsync(lsn, before, topics, WhileOnlySlow(ct));
 
-        bool IsChosen() => Cached.Mirror?.SyncTopics is { } chosen && isNeeded(chosen);
-    }
+    /// <summary>The secondaries that do not soon confirm the removal at <paramref name="lsn"/>; null if all do.</summary>
+    public Task<IReadOnlyList<string>?> ConfirmRemovalAsync(long lsn, CancellationToken ct) =>
+        _log.Mirror.Removals.FindUnawareAsync(lsn, waits: true, ct);
 
     /// <summary>Waits for a write of <see cref="WriteLevel.Queued"/>.</summary>
     /// <exception cref="ApiException">NotLeader; Unavailable.</exception>
@@ -189,10 +185,7 @@ internal sealed class MetadataStore
     public Task<(long ProducerId, Task Durable)> QueueProducerIdAsync() =>
         _log.AppendProducerIdAsync(hasPeers: () => _role.Standing is { Replicates: true }, _ids);
 
-    private static bool Changes(MetadataWrite write, SyncTopics chosen, MetadataState state) =>
-        write.Commands?.Any(command => chosen.IsChangedBy(command, state)) == true;
-
-    private async Task<MetadataAppend> AppendAsync(MetadataWrite write, PairRole? awaitedBy, CancellationToken ct)
+    private async Task<MetadataAppend> AppendAsync(MetadataWrite write, RoleSnapshot? awaitedBy, CancellationToken ct)
     {
         var encoded = write.Commands is { } known ? new EncodedCommands(known, write.Producer, write.IsRepeatable) : null;
         MetadataAppend append;
@@ -200,13 +193,11 @@ internal sealed class MetadataStore
         {
             append = await _log.AppendAsync(Decide, ct);
         }
-        catch (ApiException e) when (awaitedBy is not null
+        catch (ApiException e) when (awaitedBy?.Mirror is not null
             && e.Error is { Code: ApiErrorCode.Conflict or ApiErrorCode.NotFound, Limit: null })
         {
             // To a client that retries, "exists" and "not found" say that its first attempt has succeeded.
-            var queued = await ReadQueuedAsync();
-            await WaitForSecondariesAsync(queued.LastLsn, awaitedBy);
-            await WaitUntilKeptAsync(queued.LastLsn, awaitedBy, chosen => Changes(write, chosen, queued), ct);
+            await ConfirmAsync(write, (await ReadQueuedAsync()).LastLsn, awaitedBy, isAwaited: null, ct);
             throw;
         }
 
@@ -245,8 +236,21 @@ internal sealed class MetadataStore
         return _role.CheckCommands(commands, head);
     }
 
-    private Task WaitForSecondariesAsync(long lsn, PairRole? mirror, Func<bool>? isAwaited = null) =>
-        mirror is null ? Task.CompletedTask : _log.Mirror.Secondaries.ConfirmAsync(lsn, mirror, isAwaited);
+    private Task ConfirmAsync(MetadataWrite write, long lsn, RoleSnapshot? awaitedBy, Func<bool>? isAwaited, CancellationToken ct)
+    {
+        if (awaitedBy is not { } before)
+        {
+            return Task.CompletedTask;
+        }
+
+        // The cut of an asynchronous pair waits for every topic, so it may well take longer than a round trip.
+        var topics = (write.Commands ?? []).Select(c => MirrorAccess.TopicChangedBy(c, before.Metadata)).OfType<string>();
+        return WaitUntilKeptAsync(lsn, before, topics, before.IsSynchronous ? isAwaited : WhileOnlySlow(ct));
+    }
+
+    private Task WaitUntilKeptAsync(long lsn, RoleSnapshot before, IEnumerable<string> topics, Func<bool>? isAwaited) =>
+        before.Mirror is null ? Task.CompletedTask
+        : _log.Mirror.Secondaries.ConfirmAsync(before, now => now.HasRpoZero(topics), ack => ack.KeptLsn >= lsn, isAwaited);
 
     /// <summary>Holds while every secondary still fetches, and the caller still waits for this coordinator.</summary>
     private Func<bool> WhileOnlySlow(CancellationToken ct)

@@ -3,6 +3,7 @@ using Baton.Core.Audit;
 using Baton.Core.Cluster;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
+using Baton.Core.Mirror;
 using Baton.Core.Topics;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination.Groups;
@@ -46,10 +47,16 @@ internal sealed class CommandWriter(
         await PrepareAsync(commands, placesTopics: toPlace.Count > 0, ct);
         commands = features.Supports(Feature.SessionIds) ? commands : PutUser.WithoutSessionIds(commands);
         var toWrite = await deletedTopics.MakeRestorableAsync(commands, ct);
-        var write = MetadataWrite.Of(toWrite) with { Producer = producer, Check = CheckDeletedGroups, WhenDurable = CompleteAsync };
-        var written = await store.WriteAsync(write, ct);
+        var write = commands is [RetireTopic] && features.Supports(Feature.ScopedCuts)
+            ? MetadataWrite.Decided(head => KeepingCut(toWrite[0], head))
+            : MetadataWrite.Of(toWrite) with { Producer = producer, Check = CheckDeletedGroups };
+        var removes = store.IsMirrored([.. commands.Where(MirrorAccess.IsRemoval)]);
+        var written = await store.WriteAsync(write with { WhenDurable = CompleteAsync }, ct);
         var created = MetadataViews.Created(store.Cached, commands, written.FirstLsn, written.LastLsn);
-        return new MetadataCommandsResponse(written.FirstLsn, written.LastLsn, store.Term, node.Value.Id, created);
+        return new MetadataCommandsResponse(written.FirstLsn, written.LastLsn, store.Term, node.Value.Id, created)
+        {
+            Unaware = removes ? await store.ConfirmRemovalAsync(written.LastLsn, ct) : null,
+        };
 
         ApiError? CheckDeletedGroups(MetadataState head) =>
             commands.OfType<DeleteConsumerGroup>().Select(c => groups.CheckDeletion(head, c.GroupId)).FirstOrDefault(e => e is not null);
@@ -68,6 +75,13 @@ internal sealed class CommandWriter(
             await deletedChannels.RemovePredecessorsAsync(store.Term, commands.SelectMany(NamesTakenBy), ct);
         }
     }
+
+    // A retirement names its topic's id, so a retry is rejected without a producer id.
+    private static IReadOnlyList<MetadataCommand> KeepingCut(MetadataCommand retirement, MetadataState head) =>
+        MetadataRules.Check(head, retirement) is null
+        && KeptCut.Across(head.Cut, head, head.Apply(head.LastLsn + 1, DateTimeOffset.UnixEpoch, retirement)) is { } kept
+            ? [retirement, kept]
+            : [retirement];
 
     private static string? TopicToPlace(MetadataCommand command) => command switch
     {

@@ -154,8 +154,8 @@ internal sealed class ImportCutover(
             .ToDictionary(StringComparer.Ordinal);
         var barrier = new CutBarrier(names.Keys, unplaced: []);
 
-        // A secondary without a cut may have given up a log that it had acknowledged.
-        if (!await tryPassAsync(barrier, secondary, needsNewAcks: log.Mirror.Secondaries.Of(secondary)?.Cut is null))
+        // A secondary without a whole cut may have given up a log that it had acknowledged.
+        if (!await tryPassAsync(barrier, secondary, needsNewAcks: log.Mirror.Secondaries.Of(secondary)?.Coverage != CutCoverage.AllTopics))
         {
             throw Behind(secondary, $"the imported records of {InWords.Few([.. barrier.Left.Keys.Select(channel => names[channel])])}");
         }

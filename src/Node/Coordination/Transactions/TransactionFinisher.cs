@@ -69,10 +69,11 @@ internal sealed partial class TransactionFinisher(
             return false;
         }
 
-        // A cluster that has become a secondary has its successor's transactions.
-        return (IsChosenIn(store.Cached) && !decisions.IsComplete(commit.TxnId)) || (IsChosenIn(decidedOn) && role.IsCopy);
-
-        bool IsChosenIn(MetadataState state) => state.Mirror?.SyncTopics is { } chosen && decidedOn.WritesTo(commit, chosen);
+        // A cluster that has become a secondary has its successor's transactions. If the whole pair has RPO 0, the decision has waited.
+        var now = role.Snapshot();
+        var judged = now.IsCopy ? now with { Metadata = decidedOn } : now;
+        var hasWaited = decidedOn.Mirror?.Sync is { Waits: true } && judged.HasRpoZero(topics: []);
+        return !hasWaited && judged.HasRpoZero(decidedOn.TopicsOf(commit)) && (now.IsCopy || !decisions.IsComplete(commit.TxnId));
     }
 
     /// <summary>Writes a decided transaction's markers, or aborts one that has timed out. It never fails; the sweep tries again.</summary>
@@ -176,8 +177,8 @@ internal sealed partial class TransactionFinisher(
         await partitions.CallAsync(decided.NeedsMarkers ? Keys(decided) : [], request, RetryFor, default);
 
         // After the markers, so that readers of the transaction's other topics go on without the secondary.
-        await store.WaitUntilKeptAsync(
-            state.LastLsn, role.Mirror, chosen => request.Commit == true && state.WritesTo(decided, chosen), CancellationToken.None);
+        var topics = request.Commit == true ? state.TopicsOf(decided) : [];
+        await store.WaitUntilKeptAsync(state.LastLsn, role.Snapshot(), topics, CancellationToken.None);
 
         // It shares a write with the producer's next transaction. If it is lost, so is that, and the next leader repeats the markers.
         var completion = MetadataWrite.Decided(head => TransactionCompletion.Complete(head, txnId));

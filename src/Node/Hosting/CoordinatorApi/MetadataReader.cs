@@ -122,9 +122,9 @@ internal sealed class MetadataReader(
         var term = led?.Log.Term ?? leader.Known?.Term ?? 0;
         var response = look(state, new MetadataAnswer(state.LastLsn, term, node.Value.Id, led is not null, age)
         {
-            MirroredLsn = led is not null && role.IsSynchronous ? Math.Min(led.Mirror.Secondaries.AckedLsn, state.LastLsn) : null,
-            SyncTopics = led is not null && !role.IsSynchronous && state.Mirror is { IsCopy: false, SyncTopics: { } chosen }
-                ? new(chosen.Patterns, Math.Min(led.Mirror.Secondaries.AckedLsn, state.LastLsn))
+            MirroredLsn = led is not null && role.IsSynchronous ? Math.Min(led.Mirror.Secondaries.KeptLsn, state.LastLsn) : null,
+            SyncTopics = led is not null && role.Snapshot().SyncPatterns is { } chosen
+                ? new(chosen, Math.Min(led.Mirror.Secondaries.KeptLsn, state.LastLsn))
                 : null,
         });
         var hasTopics = response.Topic is not null || response.Topics is not null;

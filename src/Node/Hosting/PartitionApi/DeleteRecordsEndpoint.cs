@@ -24,6 +24,7 @@ internal static class DeleteRecordsEndpoint
         HttpRequest request,
         PartitionPaths paths,
         MetadataCopy copy,
+        MirrorRole role,
         SecondaryTopicGuard secondary,
         ImportGuard imports,
         SlowReads slowReads,
@@ -51,13 +52,16 @@ internal static class DeleteRecordsEndpoint
             }
 
             // The search for the last deleted message may outlast this request.
+            var (roleBefore, waits) = (role.Snapshot(), !request.Headers.ContainsKey(BatonHeaders.NoWait));
             while (true)
             {
                 var (deleted, pending) = await slowReads.RunAsync<DeletedMessages>(
                     (led, before), bytes: 0, (_, stop) => led.Kafka.DeleteMessagesAsync(before, stop), ct);
                 if (pending is null)
                 {
-                    return Results.Json(deleted, BatonJson.Options);
+                    var startLsn = before == DeleteMessagesRequest.All ? led.Log.StartLsn : Math.Min(before, led.Log.StartLsn);
+                    var unaware = await led.Writes.ConfirmStartAsync(startLsn, roleBefore, waits, ct);
+                    return Results.Json(deleted! with { Unaware = unaware }, BatonJson.Options);
                 }
 
                 await pending.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -100,7 +100,7 @@ internal sealed class FetchReader(FetchRequest request, int roomBytes, TopicGuar
             return Failed(led is null ? ApiErrorCode.NotLeader : ApiErrorCode.Unavailable);
         }
 
-        if (led.Visible.Limits() is null)
+        if (led.Visible.Limits(from) is null)
         {
             part.Pending = led.Log.Progress.Moved;
             return Failed(ApiErrorCode.Unavailable);

@@ -37,7 +37,7 @@ internal sealed class OffsetBarrier(ChannelTable channels, ICluster cluster, Mir
             return ApiErrorCode.NotLeader;
         }
 
-        var before = role.Mirror;
+        var before = role.Snapshot();
         if (led.Mirror.CheckRole() is { } refusal)
         {
             return refusal.Primary is null ? ApiErrorCode.Unavailable : ApiErrorCode.ReplicateViolation;
@@ -45,7 +45,7 @@ internal sealed class OffsetBarrier(ChannelTable channels, ICluster cluster, Mir
 
         try
         {
-            await Task.WhenAll(state.Value, led.Writes.ConfirmPrimaryAsync(before));
+            await Task.WhenAll(state.Value, led.Mirror.Secondaries.ConfirmPrimaryAsync(before));
         }
         catch (ApiException e)
         {

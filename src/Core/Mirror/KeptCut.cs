@@ -1,0 +1,40 @@
+using Baton.Core.Metadata;
+
+namespace Baton.Core.Mirror;
+
+/// <summary>
+/// Keeps a secondary's cut for the other topics when one is restored, added or copied anew. Those commands drop the cut, as stored logs
+/// must replay as they did, and a <see cref="SetCut"/> behind them puts it back. A crash between the two leaves a secondary without a cut.
+/// The kept cut stands still until the new topics have caught up, so that a transaction which writes to them stays whole.
+/// </summary>
+public static class KeptCut
+{
+    /// <summary>The command that carries <paramref name="cut"/> over; null if the logs are now those of another history.</summary>
+    /// <param name="cut">The cut of <paramref name="before"/>.</param>
+    /// <param name="before">The metadata before the commands.</param>
+    /// <param name="after">The metadata after them.</param>
+    public static SetCut? Across(MirrorCut? cut, MetadataState before, MetadataState after)
+    {
+        if (cut is null || before.Mirror is not { } was || after.Mirror is not { IsCopy: true, Sync: not null } now
+            || (was.Source ?? now.Source, was.Lineage, was.Epoch) != (now.Source, now.Lineage, now.Epoch))
+        {
+            return null;
+        }
+
+        // A synchronous cut would be continued without a barrier.
+        var kept = cut with { IsSynchronous = false, Scope = cut.Scope ?? new CutScope(was.Topics, before.LastLsn) };
+        return new SetCut(Staged: 0, after.Retired.Count, kept);
+    }
+
+    /// <summary>The Kafka names of the topics that a secondary's cut does not cover; null for none, or without a cut.</summary>
+    public static IReadOnlyList<string>? IncompleteTopics(this MetadataState state)
+    {
+        if (state.Cut?.Scope is not { } scope)
+        {
+            return null;
+        }
+
+        var incomplete = state.Topics.Values.Where(t => state.Mirror!.Topics.Matches(t) && !scope.Covers(t));
+        return incomplete.Select(t => KafkaNames.Of(t.Name, t.Config)).ToList() is { Count: > 0 } names ? names : null;
+    }
+}

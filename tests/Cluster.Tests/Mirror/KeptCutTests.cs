@@ -1,0 +1,112 @@
+using System.Text;
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Kafka;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using static Baton.Cluster.Tests.Mirror.SyncTopicsTests;
+
+namespace Baton.Cluster.Tests.Mirror;
+
+/// <summary>The cut of a pair while one of its topics does not arrive.</summary>
+public sealed class KeptCutTests
+{
+    private const string DryRun = "promote --force --dry-run -c b";
+
+    [Theory]
+    [InlineData("topics delete extra --yes -c a", "topics restore extra -c a")]
+    [InlineData("attach b --exclude extra --yes -c a", "attach b --include * --yes -c a")]
+    public Task A_restored_or_added_topic_leaves_the_others_their_cut(string remove, string add) => RunAsync(async (cluster, a, b) =>
+    {
+        await a.RunAsync(new CreateTopic("extra", 1));
+        await a.AppendAsync("extra-0", "old");
+        await cluster.ExpectAsync(remove);
+        await cluster.Pair.UntilEqualAsync();
+        await StallTopicAsync(cluster.A, "extra");
+
+        await cluster.ExpectAsync(add);
+        await (await BeginTransferAsync(cluster.A, "extra")).EndAsync(commits: true);
+        await a.AppendAsync("logs-0", "plain");
+        await cluster.B.Nodes[0].RestartAsync();
+
+        await cluster.ExpectEventuallyAsync("status -c a", 1, "Incomplete topics: extra.");
+        await cluster.ExpectEventuallyAsync(DryRun, 0, "The cut would set aside");
+        await cluster.ExpectAsync(DryRun, 0, "Incomplete topics: extra.");
+        cluster.A.KillForNow();
+        await cluster.Pair.PromoteAsync();
+        Assert.Equal(("", "plain"), (await b.TextsAsync("pay-0"), await b.TextsAsync("logs-0")));
+    });
+
+    [Fact]
+    public Task Only_the_restored_one_of_the_chosen_topics_is_not_safe_until_it_has_caught_up() => RunAsync(async (cluster, a, _) =>
+    {
+        await a.RunAsync(new CreateTopic("pay2", 1));
+        await a.AppendAsync("pay2-0", "old");
+        await cluster.ExpectAsync(Choose);
+        await cluster.ExpectAsync("topics delete pay2 --yes -c a");
+        var resume = await StallTopicAsync(cluster.A, "pay2");
+
+        var restore = cluster.Operator.RunAsync("topics restore pay2 -c a");
+
+        await cluster.EventuallyAsync("pay2 is incomplete", async () => (await a.MirrorAsync()).Links[0].IncompleteTopics is ["pay2"]);
+        Assert.Equal(["pay Safe", "pay2 Unconfirmed"], (await a.MirrorAsync()).SyncTopics!.Topics.Select(t => $"{t.Name} {t.Protection}"));
+        resume();
+        await restore;
+        await cluster.ExpectEventuallyAsync(DryRun, 0, $"{Safe}, pay2.");
+    });
+
+    [Fact]
+    public Task A_former_primary_has_a_cut_from_the_switchover_on() => RunAsync(async (cluster, a, _) =>
+    {
+        await a.AppendAsync("logs-0", "earlier");
+        await StallTopicAsync(cluster.B, "logs");
+        await cluster.ExpectAsync("switchover b --yes -c a");
+
+        await (await BeginTransferAsync(cluster.B)).EndAsync(commits: true);
+
+        await cluster.ExpectEventuallyAsync("promote --force --dry-run -c a", 0, "The cut would set aside");
+        cluster.B.KillForNow();
+        await cluster.Operator.InsistAsync("promote --primary-timeout 1 --yes -c a");
+        Assert.Equal(("", "earlier"), (await a.TextsAsync("pay-0"), await a.TextsAsync("logs-0")));
+    });
+
+    [Theory]
+    [InlineData(FeatureLevel.Version07, "there is no consistent cut")]
+    [InlineData(FeatureLevel.Version08, "Incomplete topics: extra.")]
+    public Task A_complete_sync_acknowledges_no_commit_whose_records_have_not_arrived(FeatureLevel ofSecondary, string cut) =>
+        RunAsync(async (cluster, a, b) =>
+        {
+            await GroupConfigTests.SetLevelAsync(b, (int)ofSecondary);
+            await a.RunAsync(new CreateTopic("extra", 1));
+            await cluster.ExpectAsync(Choose);
+            await cluster.ExpectAsync("topics delete extra --yes -c a");
+            var resume = await StallTopicAsync(cluster.A, "logs");
+            var transaction = await BeginTransferAsync(cluster.A);
+            await cluster.ExpectAsync("topics restore extra -c a");
+            await cluster.ExpectEventuallyAsync(DryRun, 0, cut);
+
+            var commit = transaction.EndAsync(commits: true);
+            await cluster.EventuallyAsync("it is decided", async () => await a.TextsAsync("logs-0") == "logged");
+            (await StallAsync(cluster.A, SyncTopicsTests.Metadata))();
+
+            await AssertWaitsAsync(cluster, commit, resume);
+        });
+
+    /// <summary>Has a primary take the fetches of one topic for those of an unknown one. Returns what ends that.</summary>
+    internal static async Task<Action> StallTopicAsync(Region primary, string topic)
+    {
+        var tap = Tap.Intercept(primary.Nodes[0], Records, async (http, next) =>
+        {
+            using var reader = new StreamReader(http.Request.Body);
+            var body = await reader.ReadToEndAsync();
+            http.Request.Body = new MemoryStream(
+                Encoding.UTF8.GetBytes(body.Replace($"\"{topic}\"", $"\"{new string('x', topic.Length)}\"", StringComparison.Ordinal)));
+            await next(http);
+        });
+
+        // A fetch waits half a second at most.
+        await primary.Client.Cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
+        return tap.Remove;
+    }
+}
