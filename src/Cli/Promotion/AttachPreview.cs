@@ -31,6 +31,9 @@ internal sealed record AttachPreview(int Leaders, DateTimeOffset? Since)
     /// <summary>The groups that have yet to read omitted records.</summary>
     public IReadOnlyList<string> GroupsBehind { get; private set; } = [];
 
+    /// <summary>The topics that the secondary retires and copies again.</summary>
+    public IReadOnlyList<string> DivergedTopics { get; private init; } = [];
+
     /// <summary>Without the writes that arrive meanwhile.</summary>
     public long DurationMs => Bytes / (Leaders * LeaderBytesPerSecond / 1_000);
 
@@ -44,8 +47,10 @@ internal sealed record AttachPreview(int Leaders, DateTimeOffset? Since)
         var recent = since is { } time ? await PartitionLogs.ReadSinceAsync(mine.Api, shortened, time, ct) : null;
         var copied = await ReadCopiedAsync(theirs, ct);
         var leaders = theirs.Channels.Select(c => c.Leader).OfType<string>().Distinct(StringComparer.Ordinal).Count();
-        var preview = new AttachPreview(Math.Max(1, leaders), since);
-        var starts = new Dictionary<(string Topic, int Partition), long>();
+        var diverged = topics.Where(t => HasDiverged(t, whole, copied.GetValueOrDefault(OriginOf(t, mine), []))).ToList();
+        diverged.ForEach(t => copied.Remove(OriginOf(t, mine)));
+        var preview = new AttachPreview(Math.Max(1, leaders), since) { DivergedTopics = [.. diverged.Select(KafkaNames.Of)] };
+        var lastOmitted = new Dictionary<(string Topic, int Partition), long>();
         foreach (var (topic, partition) in topics.SelectMany(t => t.Partitions.Select(p => (t, p))))
         {
             if (whole.Find(partition) is not { SizeBytes: { } bytes } all)
@@ -54,11 +59,11 @@ internal sealed record AttachPreview(int Leaders, DateTimeOffset? Since)
                 continue;
             }
 
-            var copy = copied.GetValueOrDefault((OriginOf(topic, mine), partition.Partition));
+            var copy = copied.GetValueOrDefault(OriginOf(topic, mine))?.ElementAtOrDefault(partition.Partition);
             var mayOmit = copy is null or { SizeBytes: 0 } || copy.Lsn > all.Lsn;
             if (mayOmit && recent?.Find(partition) is { SizeBytes: { } recentBytes } found && found.Lsn > all.Lsn)
             {
-                starts[(topic.Name, partition.Partition)] = found.Lsn;
+                lastOmitted[(topic.Name, partition.Partition)] = found.PreviousMessageLsn ?? found.Lsn - 1;
                 preview.OmittedBytes += Math.Max(0, bytes - recentBytes);
                 bytes = recentBytes;
             }
@@ -66,7 +71,7 @@ internal sealed record AttachPreview(int Leaders, DateTimeOffset? Since)
             preview.Bytes += Math.Max(0, bytes - (copy?.SizeBytes ?? 0));
         }
 
-        preview.GroupsBehind = starts.Count > 0 ? await FindGroupsBehindAsync(new(mine.Api, mine.View), starts, ct) : [];
+        preview.GroupsBehind = lastOmitted.Count > 0 ? await FindGroupsBehindAsync(new(mine.Api, mine.View), lastOmitted, ct) : [];
         return preview;
     }
 
@@ -76,6 +81,11 @@ internal sealed record AttachPreview(int Leaders, DateTimeOffset? Since)
             + $"with {Lines.Count(Leaders, "leader")} on {secondary} at {LeaderBytesPerSecond / 1_000_000} MB/s each."
             + (UnknownPartitions > 0 ? $" The size of {Lines.Count(UnknownPartitions, "partition")} is unknown." : "")
             + (Since is null && DurationMs > LongCopyMs ? " New writes add to that. --since leaves out older records." : "");
+        if (DivergedTopics.Count > 0)
+        {
+            yield return $"These topics have diverged on {secondary}, and are copied again: {InWords.Few(DivergedTopics)}.";
+        }
+
         if (Since is { } since)
         {
             yield return $"Left out: about {Lines.Bytes(OmittedBytes)} from before {InWords.Time(since)}. "
@@ -92,16 +102,27 @@ internal sealed record AttachPreview(int Leaders, DateTimeOffset? Since)
     private static TopicOrigin OriginOf(TopicView topic, AttachedCluster cluster) =>
         topic.Origin ?? new TopicOrigin(cluster.Id, topic.TopicId, topic.CreatedAt);
 
-    private static async Task<Dictionary<(TopicOrigin Topic, int Partition), FoundOffset?>> ReadCopiedAsync(
-        AttachedCluster cluster, CancellationToken ct)
+    private static bool HasDiverged(TopicView topic, PartitionLogs logs, List<FoundOffset?> copies) =>
+        copies.Count > topic.Partitions.Count || topic.Partitions.Zip(copies).Any(
+            pair => logs.Find(pair.First)?.Position is { } source && pair.Second?.Position is { } copy && HasDiverged(source, copy));
+
+    // A copy that is only longer was read later than its source, or has a tail that the source's next gap will void.
+    private static bool HasDiverged(PartitionPosition source, PartitionPosition copy)
+    {
+        var isInSameEpoch = copy.End.Epoch == source.End.Epoch;
+        var plan = ShipmentPlan.Of(source.End, source.End.Epoch + (isInSameEpoch ? 1 : 0), copy.End);
+        return plan.Step == ShipmentStep.Diverged || copy.IsLostToCompaction(plan.KeptLsn, source.StartLsn, source.RemovedTombstoneLsn);
+    }
+
+    private static async Task<Dictionary<TopicOrigin, List<FoundOffset?>>> ReadCopiedAsync(AttachedCluster cluster, CancellationToken ct)
     {
         var topics = cluster.Channels.Any(c => c.TopicId is not null) ? (await TopicListing.ReadAsync(cluster.Api, ct)).Topics : [];
         var logs = await PartitionLogs.ReadAsync(cluster.Api, topics, ct);
-        return topics.SelectMany(t => t.Partitions.Select(p => ((OriginOf(t, cluster), p.Partition), logs.Find(p)))).ToDictionary();
+        return topics.ToDictionary(t => OriginOf(t, cluster), t => t.Partitions.Select(logs.Find).ToList());
     }
 
     private static async Task<List<string>> FindGroupsBehindAsync(
-        VerifiedCluster cluster, Dictionary<(string Topic, int Partition), long> starts, CancellationToken ct)
+        VerifiedCluster cluster, Dictionary<(string Topic, int Partition), long> lastOmitted, CancellationToken ct)
     {
         var behind = new ConcurrentBag<string>();
         await VerifyRun.EachAsync(
@@ -109,7 +130,7 @@ internal sealed record AttachPreview(int Leaders, DateTimeOffset? Since)
             async (id, token) =>
             {
                 var offsets = (await cluster.GroupAsync(id, token))?.Offsets ?? [];
-                if (offsets.Any(o => o.Offset > 0 && o.Offset < starts.GetValueOrDefault((o.Topic, o.Partition))))
+                if (offsets.Any(o => o.Offset > 0 && o.Offset <= lastOmitted.GetValueOrDefault((o.Topic, o.Partition))))
                 {
                     behind.Add(id);
                 }

@@ -105,6 +105,12 @@ public sealed record FoundOffset(string Channel, ApiErrorCode? Error, long Lsn =
     /// <summary>With timestamp −2: see <see cref="Lag.LogTail.GapsOf"/>. A leader up to 0.7.0 omits it, and cannot shift a read.</summary>
     public IReadOnlyList<Replication.LsnRange>? Gaps { get; init; }
 
+    /// <summary>With timestamp −2: how far the log is, to compare it with another cluster's. A leader up to 0.7.0 omits it.</summary>
+    public Mirror.PartitionPosition? Position { get; init; }
+
+    /// <summary>By append time: the last message below <see cref="Lsn"/> that is not aborted. Null if it was not found in time.</summary>
+    public long? PreviousMessageLsn { get; init; }
+
     /// <summary>With Unavailable: the lookup is only slow. The leader keeps it running, and a retry gets its result.</summary>
     public bool? IsSlow { get; init; }
 

@@ -31,10 +31,10 @@ public sealed class Shipment(long targetLsn, long keptLsn, int maxBytes)
     /// <summary>Puts a gap in place of records that the primary has deleted.</summary>
     /// <param name="firstLsn">The first LSN that the primary retains.</param>
     /// <param name="epochs">The primary's epochs.</param>
-    /// <param name="omitsHistory">See <see cref="LogGap.OmitsHistory"/>.</param>
-    public void SkipTo(long firstLsn, IReadOnlyList<EpochStart> epochs, bool omitsHistory = false)
+    /// <param name="start">Set if the primary still has those records: see <see cref="LogGap.Start"/>.</param>
+    public void SkipTo(long firstLsn, IReadOnlyList<EpochStart> epochs, Topics.LogStart? start = null)
     {
-        var gap = new LogGap(_keptLsn, [.. epochs.Where(e => e.Lsn < firstLsn)]) { OmitsHistory = omitsHistory };
+        var gap = new LogGap(_keptLsn, [.. epochs.Where(e => e.Lsn < firstLsn)]) { OmitsHistory = start is not null, Start = start };
         Add(firstLsn - 1, gap.ToRecord(LastLsn, firstLsn - 1, timeTick: 0));
     }
 

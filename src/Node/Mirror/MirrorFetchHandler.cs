@@ -165,7 +165,7 @@ internal sealed class MirrorFetchHandler(
             target.Cut,
             target.IsPartial);
         var mayOmit = target.End.Lsn == 0 && policies.Find(led.Name) is { Compacts: false } && role.Snapshot().MayShorten(led.Name);
-        part.SkipsToLsn = await led.PartialHistory.SkipsToAsync(plan.FromLsn, mayOmit ? standing.Role!.Peer(secondary)?.Since : null, ct);
+        part.SkipsTo = await led.PartialHistory.SkipsToAsync(plan.FromLsn, mayOmit ? standing.Role!.Peer(secondary)?.Since : null, ct);
     }
 
     /// <summary>
@@ -202,9 +202,9 @@ internal sealed class MirrorFetchHandler(
         led.Log.ThrowIfEnded();
         var (end, firstLsn) = (led.Mirror.DurableEnd, led.Log.FirstLsn);
         var shipment = new Shipment(part.Position.End.Lsn, plan.KeptLsn, maxBytes);
-        if (part.SkipsToLsn is { } startLsn)
+        if (part.SkipsTo is { } start)
         {
-            shipment.SkipTo(startLsn, end.Epochs, omitsHistory: true);
+            shipment.SkipTo(start.Lsn, end.Epochs, start);
         }
         else if (maxBytes > 0 && plan.FromLsn <= end.Lsn)
         {
@@ -262,7 +262,7 @@ internal sealed class MirrorFetchHandler(
 
         public ShipmentPlan? Plan { get; set; }
 
-        public long? SkipsToLsn { get; set; }
+        public LogStart? SkipsTo { get; set; }
 
         public IReadOnlyList<byte[]> Batches { get; set; } = [];
 

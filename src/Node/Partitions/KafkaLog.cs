@@ -230,7 +230,11 @@ internal sealed class KafkaLog(
     /// </summary>
     /// <exception cref="WalFencedException">Another leader has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not respond. The start may or may not have moved.</exception>
-    public async Task MoveStartAsync(long lsn, CancellationToken ct)
+    public async Task MoveStartAsync(long lsn, CancellationToken ct) => await SetStartAsync(await FindStartAsync(lsn, ct));
+
+    /// <summary>The start at a later LSN, with the last messages below it. It changes nothing.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task<LogStart> FindStartAsync(long lsn, CancellationToken ct)
     {
         var (old, start) = (Start, LogStart.At(lsn));
         try
@@ -245,7 +249,7 @@ internal sealed class KafkaLog(
             log.ReportReadFailure(e, old.Lsn);
         }
 
-        await SetStartAsync(start);
+        return start;
 
         Task<long?> LastMessageAsync(Isolation isolation, long lastLsn)
         {

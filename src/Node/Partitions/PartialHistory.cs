@@ -17,9 +17,10 @@ namespace Baton.Node.Partitions;
 /// after the start     a partial start                 keeps it until the primary's start passes it
 /// </code>
 /// </summary>
-internal sealed class PartialHistory(ChannelLog log, ChannelMirror mirror)
+internal sealed class PartialHistory(ChannelLog log, ChannelMirror mirror, KafkaLog kafka)
 {
     private long _checkedLsn;
+    private Search? _search;
 
     /// <summary>
     /// An LSN below which every record was appended before <paramref name="sinceMs"/> and is in no open transaction. It is as exact as the
@@ -46,20 +47,20 @@ internal sealed class PartialHistory(ChannelLog log, ChannelMirror mirror)
         return Math.Max(startLsn, gap is null ? lsn : gap.PreviousLsn + 1);
     }
 
-    /// <summary>On a primary: the LSN to which a secondary skips instead of getting <paramref name="fromLsn"/>; null if none.</summary>
+    /// <summary>On a primary: the start to which a secondary skips instead of getting <paramref name="fromLsn"/>; null if none.</summary>
     /// <param name="fromLsn">The LSN that the secondary would get next.</param>
     /// <param name="since">Null if it is to get all that this log has.</param>
     /// <param name="ct">Gives up.</param>
-    public async Task<long?> SkipsToAsync(long fromLsn, DateTimeOffset? since, CancellationToken ct)
+    public async Task<LogStart?> SkipsToAsync(long fromLsn, DateTimeOffset? since, CancellationToken ct)
     {
         var manifest = log.Storage.Manifest;
         if (since is { } time && manifest.Compacted is null
             && await FirstLsnSinceAsync(time.ToUnixTimeMilliseconds(), ct) is var lsn && lsn > manifest.Start.Lsn)
         {
-            return lsn;
+            return await FindStartAsync(lsn).WaitAsync(ct);
         }
 
-        return manifest.Start is { IsPartial: true } start && fromLsn < start.Lsn ? start.Lsn : null;
+        return manifest.Start is { IsPartial: true } start && fromLsn < start.Lsn ? start : null;
     }
 
     /// <summary>On a secondary: moves the start if the log ends with a gap that omits history.</summary>
@@ -69,16 +70,29 @@ internal sealed class PartialHistory(ChannelLog log, ChannelMirror mirror)
             ? log.SettledAsync(CheckEndAsync(lsn, ct))
             : Task.CompletedTask;
 
+    // The search outlasts its request. A fetch that times out over many partitions, or a long aborted tail, would otherwise never succeed.
+    private Task<LogStart> FindStartAsync(long lsn)
+    {
+        if (_search is not { Start: { IsFaulted: false, IsCanceled: false } } search || search.Lsn != lsn)
+        {
+            _search = search = new Search(lsn, kafka.FindStartAsync(lsn, CancellationToken.None));
+        }
+
+        return search.Start;
+    }
+
     private async Task CheckEndAsync(long lsn, CancellationToken ct)
     {
         await log.Tail;
         var last = await log.AllRecordsAsync(lsn, lsn, ct).Select(entry => entry.Record).ToListAsync(ct);
-        if (last is [{ Type: WalRecordType.Gap } record] && LogGap.Of(record).OmitsHistory)
+        if (last is [{ Type: WalRecordType.Gap } record] && LogGap.Of(record) is { OmitsHistory: true } gap)
         {
-            await log.Storage.GiveUpBelowAsync(LogStart.At(lsn + 1) with { IsPartial = true }, CancellationToken.None);
+            await log.Storage.GiveUpBelowAsync((gap.Start ?? LogStart.At(lsn + 1)) with { IsPartial = true }, CancellationToken.None);
             log.Progress.Pulse();
         }
 
         _checkedLsn = lsn;
     }
+
+    private sealed record Search(long Lsn, Task<LogStart> Start);
 }

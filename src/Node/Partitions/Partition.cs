@@ -41,7 +41,7 @@ internal sealed class Partition
         Import = new PartitionImport(log, writes, Kafka, dependencies.Time);
         OpenTransactions = new OpenTransactionTracker(log, dependencies.Time);
         RecentWrites = new PartitionWrites(log, dependencies.Time);
-        PartialHistory = new PartialHistory(log, mirror);
+        PartialHistory = new PartialHistory(log, mirror, Kafka);
     }
 
     /// <summary>The name of its channel.</summary>
@@ -143,6 +143,10 @@ internal sealed class Partition
         Cut = Mirror.Cut.Bounds(),
         IsPartial = Kafka.Start.IsPartial,
     });
+
+    /// <summary>The same for what is durable, without the log's lock and the partition's number.</summary>
+    public PartitionPosition DurablePosition() =>
+        new(0, Mirror.DurableEnd, Log.LastDurableLsn, Log.StartLsn, Cleanup.Compaction.ThroughLsn, Mirror.RemovedTombstoneLsn);
 
     private Prepared<WriteAnswer> Prepare(AppendRequest request, Moment now)
     {

@@ -3,6 +3,7 @@ using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Gateways;
 using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Kafka;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Scenarios;
@@ -114,6 +115,61 @@ public sealed class PartialHistoryTests
 
         Assert.Equal(200, await b.CommitAsync("events-0", txnId));
         Assert.Equal(("open", "open next"), (await b.TextsAsync("events-0"), await b.TextsAsync("paid-0")));
+    });
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    public Task A_group_that_has_missed_no_message_goes_on_at_the_start(bool hasAbortedTail, bool isForced) =>
+        RunAsync(async (cluster, a, b) =>
+        {
+            await a.RunAsync(new CreateTopic("paid", 1));
+            var payer = await TransactionalProducer.InitAsync(new KafkaClient(cluster, "payer", new() { PinnedTo = cluster.A }), "payer");
+            foreach (var commits in hasAbortedTail ? [true, false] : new[] { true })
+            {
+                await payer.AddPartitionsAsync(new TopicPartitions("paid", [0]));
+                await payer.SendAsync("paid", 0, new Message(-1, "k", "old"));
+                await payer.EndAsync(commits);
+            }
+
+            await a.RunAsync(new CreateConsumerGroup("slow"), new CommitOffset("slow", "paid", 0, 1));
+            await a.RunAsync(new CreateConsumerGroup("current"), new CommitOffset("current", "paid", 0, 2));
+            await cluster.AdvanceAsync(Age);
+            await cluster.ExpectAsync($"attach b -c a --dry-run {Since}", 0, "records that are left out: slow.");
+
+            await cluster.Pair.AttachAndVerifyAsync(Since);
+            await (isForced ? cluster.Pair.SupersedeAsync() : cluster.Pair.SwitchOverAsync());
+            await b.AppendAsync("paid-0", "new");
+            await cluster.AdvanceAsync(Age);
+
+            using var reader = await cluster.ConnectAsync(cluster.B);
+            foreach (var (offset, error) in new[] { (0, KafkaError.OffsetOutOfRange), (1, KafkaError.None) })
+            {
+                var fetch = RecordCalls.FetchOf("paid", 0, RecordCalls.At(0, offset)) with { IsolationLevel = 1 };
+                Assert.Equal(error, (await reader.ReadAsync(fetch))[0].Error);
+            }
+        });
+
+    [Fact]
+    public Task The_preview_after_a_take_back_counts_a_diverged_topic_in_full() => RunAsync(async (cluster, a, b) =>
+    {
+        await a.AppendAsync("events-0", new string('x', 50_000));
+        await a.AppendAsync("idle-0", new string('x', 200_000));
+        await cluster.Pair.AttachAndVerifyAsync();
+        var resume = await SyncTopicsTests.StallAsync(cluster.A, SyncTopicsTests.Records);
+        await a.AppendAsync("events-0", "only on a");
+        cluster.A.KillForNow();
+        resume();
+        await cluster.Pair.PromoteAsync();
+        await b.AppendAsync("events-0", "only on b");
+        cluster.B.KillForNow();
+        await cluster.A.StartAsync();
+        await cluster.ExpectAsync("promote --take-back --yes -c a");
+        await cluster.B.StartAsync();
+
+        await cluster.ExpectEventuallyAsync("attach b -c a --dry-run", 0, "are copied again: events.");
+
+        Assert.InRange((long)JsonNode.Parse(await cluster.ExpectAsync("attach b -c a --dry-run --json"))!["bytes"]!, 50_000, 52_000);
     });
 
     [Fact]

@@ -56,6 +56,7 @@ internal sealed class ListOffsetsHandler(
                     SizeBytes = led.Cleanup.SizeBytes,
                     UpgradedAt = led.Cleanup.UpgradedAt,
                     Gaps = TailReader.GapsOf(led),
+                    Position = led.DurablePosition(),
                 };
             }
 
@@ -83,14 +84,16 @@ internal sealed class ListOffsetsHandler(
 
     private static async Task<FoundOffset> FindAppendsAsync(Partition led, long sinceMs, CancellationToken giveUp)
     {
+        var found = FoundOffset.Slow(led.Name);
         try
         {
             var lsn = await led.PartialHistory.FirstLsnSinceAsync(sinceMs, giveUp);
-            return new FoundOffset(led.Name, null, lsn) { SizeBytes = led.Log.Index.Read(index => index.From(lsn).Sum(r => r.Bytes)) };
+            found = new FoundOffset(led.Name, null, lsn) { SizeBytes = led.Log.Index.Read(index => index.From(lsn).Sum(r => r.Bytes)) };
+            return found with { PreviousMessageLsn = (await led.Kafka.FindStartAsync(lsn, giveUp)).LastDeletedCommittedLsn };
         }
         catch (OperationCanceledException) when (giveUp.IsCancellationRequested)
         {
-            return FoundOffset.Slow(led.Name);
+            return found;
         }
         catch (Exception e) when (e is WalFaultedException or WalDamagedException or WalTrimmedException)
         {
