@@ -160,7 +160,7 @@ internal sealed class CutoverCommand(ImportSession session)
             new ParallelOptions { MaxDegreeOfParallelism = MaxRunning, CancellationToken = ct },
             async (i, end) =>
             {
-                var group = now.Groups.All[i];
+                var group = await now.Groups.All[i].WithinStartsAsync(session, now.Bounds, end);
                 groups[i] = GroupCopy.Of(group, await session.Target.GroupAsync(group.State.Id, end), topics, ends);
             });
 

@@ -6,7 +6,35 @@ using Baton.Kafka.Messages;
 namespace Baton.Cli.Import;
 
 /// <summary>A group of the source, with its offsets in the selected topics.</summary>
-internal sealed record ImportedGroup(SourceGroup State, IReadOnlyDictionary<SourcePartition, FetchedOffset> Offsets);
+internal sealed record ImportedGroup(SourceGroup State, IReadOnlyDictionary<SourcePartition, FetchedOffset> Offsets)
+{
+    /// <summary>
+    /// Moves each offset below the source's start to that start, if the source still serves it. A Baton source does so for a group that has
+    /// missed no message. The imported partition cannot, because it does not know what lay below its start.
+    /// </summary>
+    public async Task<ImportedGroup> WithinStartsAsync(
+        ImportSession session, IReadOnlyDictionary<SourcePartition, SourceBounds> bounds, CancellationToken ct)
+    {
+        FetchPosition[] below =
+        [
+            .. Offsets.Where(o => o.Value.Offset < bounds.GetValueOrDefault(o.Key)?.Start)
+                .Select(o => new FetchPosition(o.Key, o.Value.Offset, Guid.Empty)),
+        ];
+        if (below.Length == 0)
+        {
+            return this;
+        }
+
+        var offsets = Offsets.ToDictionary();
+        var fetched = await session.ReadAsync((source, end) => source.FetchAsync(below, maxBytes: 1, TimeSpan.Zero, end), ct);
+        foreach (var partition in fetched.Where(f => f.Error == KafkaError.None).Select(f => f.Partition))
+        {
+            offsets[partition] = offsets[partition] with { Offset = bounds[partition].Start };
+        }
+
+        return this with { Offsets = offsets };
+    }
+}
 
 /// <summary>The source's groups that have offsets in the selected topics.</summary>
 /// <param name="All">By name.</param>

@@ -135,6 +135,23 @@ public sealed class CutoverTests
         }
     });
 
+    [Fact]
+    public Task A_group_that_the_source_still_serves_below_its_start_goes_on_at_the_start() => RunAsync(async move =>
+    {
+        var endAsync = await move.BeginAsync(Topic, 0);
+        await endAsync(true);
+        await move.Cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+        await move.WriteAsync(Topic, 0, 1);
+        var start = (await move.ReadAsync(move.Source, Topic))[0].Messages[^1].Offset;
+        await move.CommitAsync(move.Source, "on-the-marker", Topic, start - 1);
+        await move.DeleteRecordsAsync(Topic, 0, start);
+
+        await move.ExpectAsync(Cutover);
+
+        Assert.Equal(start, (await move.CommittedAsync("on-the-marker", Topic)).Offset);
+        Assert.Equal(4, (await move.CommittedAsync(Group, Topic)).Offset);
+    });
+
     private static Task RunAsync(Func<Move, Task> test) => Move.RunAsync(async move =>
     {
         await move.Admin.CreateTopicAsync(Topic, 1);
