@@ -1,7 +1,5 @@
 using Baton.Core.Api;
-using Baton.Core.Groups;
 using Baton.Core.Metadata;
-using Baton.Core.ModernGroups;
 using Baton.Core.Transactions;
 
 namespace Baton.Core.Lag;
@@ -59,7 +57,7 @@ public sealed class LagSurvey
     /// <summary>The topics that a group reads: those that its members subscribe to, or else those on which it has a position.</summary>
     public static IEnumerable<TopicState> TopicsOf(MetadataState state, ConsumerGroup group)
     {
-        var names = SubscriptionOf(group)?.Select(KafkaNames.TopicOf)
+        var names = Subscribers.SubscriptionOf(group)?.Select(KafkaNames.TopicOf)
             ?? group.Offsets.Where(t => t.Value.Values.Any(IsPosition)).Select(t => t.Key);
         return names.Select(name => state.Topics.GetValueOrDefault(name)).OfType<TopicState>();
     }
@@ -78,34 +76,6 @@ public sealed class LagSurvey
             .ToDictionary(p => p.Key, p => TransactionSummary.Of(p.Value));
         var topics = _rows.Select(r => LagOf(r.Group, r.Topic, found, logs, pending.GetValueOrDefault((r.Group.GroupId, r.Topic.Name))));
         return new([.. topics.OrderBy(t => t.Group, StringComparer.Ordinal).ThenBy(t => t.Topic, StringComparer.Ordinal)], _omitted);
-    }
-
-    /// <summary>Kafka names, by the stored members. Null without members, or if they do not say what they read.</summary>
-    private static IEnumerable<string>? SubscriptionOf(ConsumerGroup group)
-    {
-        if (group.Modern is { Members.IsEmpty: false } modern)
-        {
-            return modern.Topics.Values.Union(modern.Subscriptions.Values.SelectMany(s => s.Names), StringComparer.Ordinal);
-        }
-
-        if (group.Membership is not { ProtocolType: ModernGroup.Type, Members.Count: > 0 } classic)
-        {
-            return null;
-        }
-
-        var all = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var member in classic.Expand().Members)
-        {
-            var metadata = member.Protocols.FirstOrDefault(p => p.Name == classic.Protocol)?.Metadata;
-            if (ConsumerProtocol.ReadTopics(metadata) is not { } topics)
-            {
-                return null;
-            }
-
-            all.UnionWith(topics);
-        }
-
-        return all;
     }
 
     // A deleted offset stays as LSN 0. So does a reset to the earliest offset, after which the group has everything to read.

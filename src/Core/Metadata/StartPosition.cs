@@ -3,12 +3,19 @@ using System.Globalization;
 namespace Baton.Core.Metadata;
 
 /// <summary>
-/// Where a group began to read a partition on which it has not committed. Only lag uses it. It is the note of an offset with LSN 0, which
-/// every version stores, mirrors and returns to clients as "no offset". The first commit replaces it.
+/// Where a group began to read a partition on which it has not committed. It is the note of an offset with LSN 0, which every version
+/// stores, mirrors and returns to clients as "no offset". The first commit replaces it. Lag counts from it, and a lossy promotion
+/// commits it.
 /// </summary>
 public static class StartPosition
 {
+    /// <summary>On a secondary: the group has committed at the primary, and nobody knows where it began.</summary>
+    public const long Unknown = 0;
+
     private const string Mark = "\0start=";
+
+    /// <summary>What a promotion commits for <see cref="Unknown"/>: Kafka's "earliest". OffsetFetch returns the log's start.</summary>
+    public static CommittedOffset LogStart { get; } = new(-2, "its first commit was lost in a promotion", -1);
 
     /// <summary>The note for a start at <paramref name="lsn"/>.</summary>
     public static string Note(long lsn) => string.Create(CultureInfo.InvariantCulture, $"{Mark}{lsn}");

@@ -29,11 +29,11 @@ internal sealed class Coordinator
         Factors = Create<ReplicationFactorSync>(Store);
         ClassicGroups = Create<ClassicGroups>(Store, Sessions);
         ConsumerGroups = Create<ConsumerGroups>(Store, Sessions, ClassicGroups);
-        GroupAdmin = Create<GroupAdmin>(Store, Sessions, ClassicGroups, ConsumerGroups);
-        _cutover = Create<ImportCutover>(Store, log);
-        Commands = Create<CommandWriter>(Store, initializer, GroupAdmin, _cutover, Factors);
-        Commits = Create<UnchangedCommits>();
         Starts = Create<GroupStarts>(Store);
+        GroupAdmin = Create<GroupAdmin>(Store, Sessions, ClassicGroups, ConsumerGroups, Starts);
+        _cutover = Create<ImportCutover>(Store, log);
+        Commands = Create<CommandWriter>(Store, initializer, GroupAdmin, Create<RestoreFence>(Store, ClassicGroups), _cutover, Factors);
+        Commits = Create<UnchangedCommits>();
         Transactions = Create<TransactionDecisions>(Store);
         Finisher = Create<TransactionFinisher>(Store, Transactions);
         TransactionAdmin = Create<TransactionAdmin>(Store, Transactions, Finisher);

@@ -63,6 +63,13 @@ internal sealed partial class GroupMember(KafkaClient client, string group, stri
         ? CallAsync<ConsumerGroupHeartbeatResponse>(new ConsumerGroupHeartbeatRequest(group, Id, MemberHeartbeat.Leave))
         : CallAsync<LeaveGroupResponse>(new LeaveGroupRequest(group, "", [new(Id, null)]));
 
+    /// <summary>One attempt to commit an offset.</summary>
+    public async Task<KafkaError> CommitAsync(int partition, long offset)
+    {
+        var request = new OffsetCommitRequest(group, Generation, Id, InstanceId, -1, [new(topic, [new(partition, offset)])]);
+        return KafkaException.FirstOf((await CallAsync<OffsetCommitResponse>(request)).Topics);
+    }
+
     /// <summary>The stable committed offsets; -1 where there is none.</summary>
     public async Task<Dictionary<int, long>> FetchOffsetsAsync(IEnumerable<Partition> partitions) =>
         (await FetchCommitsAsync(partitions.Select(p => p.Index))).ToDictionary(offset => offset.Index, offset => offset.Offset);

@@ -115,8 +115,8 @@ public sealed class CutTests
     [InlineData(SyncPhase.On, PromotionMode.Cut, 0, false)]
     [InlineData(SyncPhase.Ending, null, 0, false)]
     [InlineData(SyncPhase.Off, PromotionMode.Lossless, 0, false)]
-    [InlineData(SyncPhase.Off, PromotionMode.KeepAll, 1, false)]
-    public void Groups_rewind_at_a_cut_and_only_RPO_0_gives_a_small_gap(SyncPhase phase, PromotionMode? asked, int members, bool isSmall)
+    [InlineData(SyncPhase.Off, PromotionMode.KeepAll, 0, false)]
+    public void Groups_rewind_at_a_loss_and_only_RPO_0_gives_a_small_gap(SyncPhase phase, PromotionMode? asked, int members, bool isSmall)
     {
         _a.SetSync(phase);
         _a.Write(new SetGroupMembership("g", "g", new(1, "consumer", "range", "m", [new KeptMember("m", null, "c", "h", 1, 1, [], [])])));

@@ -15,7 +15,13 @@ namespace Baton.Node.Coordination.Groups;
 /// partitions only when its membership is in the log, so it either makes the change fail, or starts from its result.
 /// </summary>
 internal sealed class GroupAdmin(
-    MetadataStore store, GroupSessions sessions, ClassicGroups classic, ConsumerGroups consumers, TopicCatalogs catalogs, AuditTrail audit)
+    MetadataStore store,
+    GroupSessions sessions,
+    ClassicGroups classic,
+    ConsumerGroups consumers,
+    GroupStarts starts,
+    TopicCatalogs catalogs,
+    AuditTrail audit)
 {
     /// <summary>Makes the checks of <see cref="ResetAsync"/>, and returns the group as it would be.</summary>
     /// <exception cref="ApiException">As <see cref="ResetAsync"/>.</exception>
@@ -34,10 +40,22 @@ internal sealed class GroupAdmin(
         {
             Producer = producer,
             IsRepeatable = true,
-            Check = head => CheckReset(head, plan),
+            Check = Admit,
             WhenDurable = RecordAsync,
         };
         return store.WriteAsync(write, ct);
+
+        // Under the log's lock, so the starts are known before a secondary can fetch the offsets.
+        ApiError? Admit(MetadataState head)
+        {
+            var refusal = CheckReset(head, plan);
+            if (refusal is null)
+            {
+                starts.Reset(head, plan.Commands.OfType<CommitOffset>());
+            }
+
+            return refusal;
+        }
 
         Task RecordAsync(MetadataAppend append)
         {

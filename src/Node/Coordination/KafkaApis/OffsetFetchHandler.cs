@@ -7,12 +7,16 @@ using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination.Store;
+using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
 
 namespace Baton.Node.Coordination.KafkaApis;
 
 /// <summary>OffsetFetch. With RequireStable, an offset that an open transaction may change is UNSTABLE_OFFSET_COMMIT.</summary>
-internal sealed class OffsetFetchHandler(MirrorRole role) : IKafkaHandler<OffsetFetchRequest>
+internal sealed class OffsetFetchHandler(MirrorRole role, WalStore logs) : IKafkaHandler<OffsetFetchRequest>
 {
+    private const int ReadsInFlight = 32;
+
     public ValueTask<ApiError?> CheckRoleAsync(Coordinator coordinator, OffsetFetchRequest request, CancellationToken ct) =>
         new(MirrorAccess.ServesOffsets(role.Mirror, role.Metadata.Mirror) ? null : coordinator.Store.CheckRole());
 
@@ -44,8 +48,46 @@ internal sealed class OffsetFetchHandler(MirrorRole role) : IKafkaHandler<Offset
             }
         }
 
-        var groups = request.Groups.Select(g => Fetch(state, g, [.. pending[KafkaNames.GroupOf(g.GroupId)]]));
-        return new OffsetFetchResponse(0, [], KafkaError.None, [.. groups]);
+        var groups = new List<FetchedGroup>();
+        foreach (var asked in request.Groups)
+        {
+            var (group, topics) = (Fetch(state, asked, [.. pending[KafkaNames.GroupOf(asked.GroupId)]]), new List<FetchedOffsets>());
+            foreach (var topic in group.Topics)
+            {
+                topics.Add(topic.Partitions.Any(IsLogStart) ? await WithLogStartsAsync(state, topic, ct) : topic);
+            }
+
+            groups.Add(group with { Topics = topics });
+        }
+
+        return new OffsetFetchResponse(0, [], KafkaError.None, groups);
+    }
+
+    private static bool IsLogStart(FetchedOffset offset) =>
+        new CommittedOffset(offset.Offset, offset.Metadata, -1) == StartPosition.LogStart;
+
+    // The start is read now and not at the promotion: retention moves it, and a consumer below it would be reset to the end.
+    private async Task<FetchedOffsets> WithLogStartsAsync(MetadataState state, FetchedOffsets fetched, CancellationToken ct)
+    {
+        var (topic, offsets) = (state.Topics[KafkaNames.TopicOf(fetched.Name)], fetched.Partitions.ToArray());
+        var options = new ParallelOptions { MaxDegreeOfParallelism = ReadsInFlight, CancellationToken = ct };
+        try
+        {
+            await Parallel.ForAsync(0, offsets.Length, options, async (i, token) =>
+            {
+                if (IsLogStart(offsets[i]))
+                {
+                    var manifest = await logs.ReadManifestAsync(topic.ChannelOf(offsets[i].Index), token);
+                    offsets[i] = offsets[i] with { Offset = (manifest?.FirstWantedLsn ?? 1) - 1, Metadata = "" };
+                }
+            });
+        }
+        catch (WalFaultedException e)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, $"the start of topic {fetched.Name} cannot be read: {e.Message}");
+        }
+
+        return fetched with { Partitions = offsets };
     }
 
     private static FetchedGroup Fetch(MetadataState state, OffsetFetchGroup asked, HashSet<PartitionKey> pending)

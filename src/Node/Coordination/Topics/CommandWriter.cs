@@ -19,6 +19,7 @@ internal sealed class CommandWriter(
     MetadataStore store,
     TopicInitializer initializer,
     GroupAdmin groups,
+    RestoreFence fence,
     ImportCutover cutover,
     NewChannelCheck newChannels,
     ReplicationFactorSync factors,
@@ -49,8 +50,9 @@ internal sealed class CommandWriter(
         var toWrite = await deletedTopics.MakeRestorableAsync(commands, ct);
         var write = commands is [RetireTopic] && features.Supports(Feature.ScopedCuts)
             ? MetadataWrite.Decided(head => KeepingCut(toWrite[0], head))
-            : MetadataWrite.Of(toWrite) with { Producer = producer, Check = CheckDeletedGroups };
+            : MetadataWrite.Of(toWrite) with { Producer = producer, Check = CheckGroups };
         var removes = store.IsMirrored([.. commands.Where(MirrorAccess.IsRemoval)]);
+        await fence.RemoveMembersAsync(toWrite, ct);
         var written = await store.WriteAsync(write with { WhenDurable = CompleteAsync }, ct);
         var created = MetadataViews.Created(store.Cached, commands, written.FirstLsn, written.LastLsn);
         return new MetadataCommandsResponse(written.FirstLsn, written.LastLsn, store.Term, node.Value.Id, created)
@@ -58,8 +60,8 @@ internal sealed class CommandWriter(
             Unaware = removes ? await store.ConfirmRemovalAsync(written.LastLsn, ct) : null,
         };
 
-        ApiError? CheckDeletedGroups(MetadataState head) =>
-            commands.OfType<DeleteConsumerGroup>().Select(c => groups.CheckDeletion(head, c.GroupId)).FirstOrDefault(e => e is not null);
+        ApiError? CheckGroups(MetadataState head) => fence.Check(head, toWrite)
+            ?? commands.OfType<DeleteConsumerGroup>().Select(c => groups.CheckDeletion(head, c.GroupId)).FirstOrDefault(e => e is not null);
 
         async Task CompleteAsync(MetadataAppend append)
         {
