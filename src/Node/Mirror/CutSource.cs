@@ -22,6 +22,9 @@ internal sealed class CutSource(Barriers barriers, string clusterId, TimeProvide
     /// <summary>The LSN of the complete sync that it began with. A secondary without a cut takes that one's groups.</summary>
     public long CompleteLsn { get; init; }
 
+    /// <summary>The state of the last cut that it has chosen.</summary>
+    public MetadataState? Sent => _sent;
+
     /// <summary>The cut to send; or else a task that completes when there may be one.</summary>
     /// <param name="request">The request.</param>
     /// <param name="now">The latest state.</param>

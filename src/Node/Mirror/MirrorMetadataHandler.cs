@@ -142,14 +142,19 @@ internal sealed class MirrorMetadataHandler(
 
                 // The secondary deletes whatever this does not list, so it must not come from a leader that has been replaced.
                 await coordinator.Store.ReadConfirmedAsync(Confirmation.Leader, ct);
-                return news;
+                return usesCuts ? news with { Starts = PortableStarts.OfAll(now, coordinator.Starts.Recall) } : news;
             }
 
             led.Log.ThrowIfEnded();
             var source = sources.GetOrAdd(request.ClusterId, _ => new CutSource(barriers, role.ClusterId, time));
             (source.Request, source.Known) = (request, now.Mirror);
             var (cut, round) = usesCuts ? source.Next(request, now, began) : (null, null);
-            news = news with { Cut = cut };
+            var cutState = cut is null ? null : source.Sent;
+            news = news with
+            {
+                Cut = cut,
+                Starts = usesCuts ? PortableStarts.Between(before!, cutState, now, coordinator.Starts.Recall) : null,
+            };
             var ackedLsn = news.IsEmpty && round is null ? now.LastLsn : usesCuts ? request.CutLsn!.Value : before!.LastLsn;
             Acknowledge(led, request, source, ackedLsn, standing.Version);
             if (!news.IsEmpty || changed.IsCompleted || led.RoundTrips.Trips.IsWanted(request.ClusterId)
