@@ -146,7 +146,7 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
         }
 
         var fetched = (await new GroupMember(client, group, topic).FetchCommitsAsync([index]))[0];
-        if (fetched.Offset < 0 ? partition == _bookmarked && !ledger.HasLoss : fetched.Metadata != $"{id}")
+        if (Commits.IsNone(fetched, ledger) ? partition == _bookmarked && !ledger.HasLoss : fetched.Metadata != $"{id}")
         {
             throw new ViolationException(Promise.CommittedOffsets, $"{partition} has {fetched}, after a commit for {_bookmarked}");
         }

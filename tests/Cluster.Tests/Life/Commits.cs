@@ -24,6 +24,9 @@ internal sealed class Commits(TestCluster cluster, Ledger ledger)
             return true;
         });
 
+    /// <summary>Whether it is no client's commit. A promotion that loses the first one leaves the start, without metadata.</summary>
+    public static bool IsNone(FetchedOffset fetched, Ledger ledger) => fetched.Offset < 0 || (ledger.HasLoss && fetched.Metadata is "");
+
     /// <summary>One attempt, which is not recorded.</summary>
     public static async Task<bool> SendAsync(KafkaClient client, GroupMetadata member, params (int Partition, long Offset)[] offsets)
     {
@@ -69,7 +72,8 @@ internal sealed class Commits(TestCluster cluster, Ledger ledger)
 
         // An attempt that has failed may take effect at any later time.
         var possible = attempts.Where(a => !(a.AcknowledgedAt < last?.SentAt));
-        if (fetched.Offset < 0 ? last is not null : !possible.Any(a => (a.Offset, a.Metadata) == (fetched.Offset, fetched.Metadata)))
+        var isKnown = possible.Any(a => (a.Offset, a.Metadata) == (fetched.Offset, fetched.Metadata));
+        if (IsNone(fetched, ledger) ? last is not null : !isKnown)
         {
             throw new ViolationException(Promise.CommittedOffsets, $"group {group} has {fetched}, and its last commit is [{last}]");
         }

@@ -111,6 +111,9 @@ internal sealed class Payments(TestCluster cluster, Ledger ledger, Topics topics
         foreach (var (group, first) in _withOffset)
         {
             var offset = (await new GroupMember(client, group, Topics.Orders).FetchCommitsAsync([0]))[0].Offset;
+
+            // A promotion that loses the commit returns the group to the start.
+            offset = offset == 0 && ledger.HasLoss ? -1 : offset;
             if (offset != (present.Contains(first) ? 1 : -1))
             {
                 throw new ViolationException(
