@@ -110,6 +110,11 @@ internal static class DoctorCommand
             yield return finding;
         }
 
+        if (await ConnectFinding.ReadAsync(cluster, sight.Mirror, cancellationToken) is { } connect)
+        {
+            yield return connect;
+        }
+
         foreach (var finding in OfStatus(sight))
         {
             yield return finding;
