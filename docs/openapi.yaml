@@ -3860,6 +3860,9 @@ components:
         sizeBytes: {type: integer, format: int64, description: 'With timestamp -2: the bytes of its segments.'}
         gaps: {type: array, items: {$ref: '#/components/schemas/LsnRange'}, description: 'With timestamp -2: the LSNs that promotions
             and repairs have skipped, in order. Nodes up to 0.7.0 omit it.'}
+        position: {$ref: '#/components/schemas/PartitionPosition'}
+        previousMessageLsn: {type: integer, format: int64, description: 'With `byAppendTime`: the last message below `lsn` that is not
+            aborted. Absent if it was not found in time.'}
         isSlow: {type: boolean, description: 'With Unavailable: the lookup is still running, and a retry gets its result'}
         upgradedAt: {type: string, format: date-time, description: 'With timestamp -2, if the log was written by a version that did not
             apply topic configs: when a later version first opened it.'}
@@ -4972,6 +4975,7 @@ components:
         users: {$ref: '#/components/schemas/UsersView'}
         groupConfigs: {type: array, items: {$ref: '#/components/schemas/GroupConfig'}}
         cut: {$ref: '#/components/schemas/PortableCut'}
+        starts: {$ref: '#/components/schemas/PortableStarts'}
     PortableOffset:
       type: object
       required: [topic, partition, offset]
@@ -4980,6 +4984,21 @@ components:
         partition: {type: integer, format: int32}
         offset: {type: integer, format: int64}
         note: {type: string}
+    PortableStart:
+      type: object
+      required: [group, topic, partition]
+      properties:
+        group: {type: string}
+        topic: {type: string}
+        partition: {type: integer, format: int32}
+        startLsn: {type: integer, format: int64}
+        committedLsn: {type: integer, format: int64}
+    PortableStarts:
+      type: object
+      required: [changed, deletedGroups]
+      properties:
+        changed: {type: array, items: {$ref: '#/components/schemas/PortableStart'}}
+        deletedGroups: {type: array, items: {type: string}}
     PortableTopic:
       type: object
       required: [name, origin, generation, baseEpoch, partitions, replicationFactor, config]
