@@ -102,6 +102,7 @@ internal static class Composition
         services.AddSingleton<WitnessGuard>();
         services.AddSingleton<WitnessHealth>();
         services.AddSingleton<WitnessReconciler>();
+        services.AddSingleton<ProtectionRestorer>();
         services.AddSingleton<AutomaticOperations>();
         services.AddSingleton<ClusterStateStore>();
         services.AddSingleton<ClusterStateWatcher>();

@@ -103,6 +103,12 @@ internal static class RpoCommand
     private static async Task<int> RunForAllAsync(
         Asked asked, ReplicateConfigurationView view, string? text, CancellationToken cancellationToken)
     {
+        if (text == Off && view.Suspended is { } suspended && view.Configuration?.MaxLagMs is null)
+        {
+            view = await Suspension.DropAsync(asked, new(), cancellationToken);
+            asked.Say($"Dropped: {Suspension.Parts(suspended)}.");
+        }
+
         var bound = view.Configuration?.MaxLagMs;
         if (text is not null && Parse(text) != bound)
         {
@@ -124,6 +130,15 @@ internal static class RpoCommand
             && WitnessText.IsSuspended(await asked.Cluster.GetAsync<MirrorStatus>("api/mirror", cancellationToken)))
         {
             warnings = [WitnessText.Suspended];
+        }
+
+        if (text is null && Suspension.Describe(view) is { } suspension)
+        {
+            warnings = [.. warnings ?? [], suspension];
+        }
+        else if (text is not null && bound != 0 && view.Suspended?.Witness is { } dropped)
+        {
+            warnings = [.. warnings ?? [], $"Dropped: the suspended witness {dropped.Uri}, which needs RPO 0."];
         }
 
         var syncTopics = (await ClusterSight.MirrorAsync(asked.Cluster, view, cancellationToken))?.SyncTopics;

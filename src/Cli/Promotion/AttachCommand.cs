@@ -119,6 +119,11 @@ internal static class AttachCommand
             asked.Say($"Writes to {InWords.Few(mine.SyncPatterns)} have RPO 0, and will wait until {theirs.Id} has caught up.");
         }
 
+        if (topics is not null && mine.View.Suspended is { } suspended)
+        {
+            asked.Say($"To restore when {theirs.Id} has caught up: {Suspension.Parts(suspended)}. Writes do not wait for the copy.");
+        }
+
         var what = topics is null
             ? await PartitionNamesReader.InTextAsync(asked.Cluster, ChannelsInWords(mine, theirs), cancellationToken)
             : TopicsInWords(mine, theirs, topics);
@@ -175,6 +180,7 @@ internal static class AttachCommand
             IgnoreWitness = asked.Parsed.GetValue(WitnessCommand.Ignore),
         };
         await ConfigureSecondaryAsync(asked, mine, theirs, order, cancellationToken);
+        var suspended = topics is null ? null : await ScheduleRestoreAsync(mine, theirs, cancellationToken);
         var answer = await ConfigurationChange.ApplyAsync(asked, order, cancellationToken);
         if (rotates && theirs.View.Role == ClusterRole.Secondary)
         {
@@ -183,9 +189,10 @@ internal static class AttachCommand
         }
 
         var status = topics is null ? null : await MirrorWait.UntilConnectedAsync(asked, theirs.Id, cancellationToken);
+        string[] restored = suspended is null ? [] : [await Suspension.AwaitRestoredAsync(asked, suspended, cancellationToken)];
         asked.Print(answer, () =>
         {
-            foreach (var note in status is null ? [] : Notes(mine, theirs, status))
+            foreach (var note in status is null ? [] : Notes(mine, theirs, status).Concat(restored))
             {
                 asked.Output.Line(Printable.Plain(note));
             }
@@ -193,6 +200,25 @@ internal static class AttachCommand
             asked.Output.Line(Printable.Plain($"{theirs.Id} follows {mine.Id}. `baton status` shows the lag."));
         });
         return ExitCode.Clean;
+    }
+
+    // The secondary gets the same value, since it may become the primary first. A former primary may have one that was dropped here.
+    private static async Task<SuspendedProtection?> ScheduleRestoreAsync(AttachedCluster mine, AttachedCluster theirs, CancellationToken ct)
+    {
+        var due = mine.View.Suspended is { } suspended ? suspended with { IsRestoring = true } : null;
+        if (due is not null)
+        {
+            await Suspension.SetAsync(mine.Api, due, ct);
+        }
+
+        var there = await theirs.Api.GetAsync<ReplicateConfigurationView>("api/replicate-configuration", ct);
+        if (there.Suspended != due && !await Suspension.TryCopyAsync(theirs.Api, due ?? new(), ct))
+        {
+            await ExitCode.SayAsync(Printable.Plain(
+                $"Cluster {theirs.Id} has not stored what is to be restored. If you promote it, check `baton rpo` after the failback."));
+        }
+
+        return due;
     }
 
     private static async Task ConfigureSecondaryAsync(
@@ -376,12 +402,14 @@ internal static class AttachCommand
             yield return "Authenticated clients can switch clusters only if both have the same Cluster:ClientSecret, and these differ.";
         }
 
-        if (mine.View.Configuration?.MaxLagMs is null && theirs.View.Configuration?.MaxLagMs is { } before)
+        if ((mine.View.Configuration?.MaxLagMs ?? mine.View.Suspended?.MaxLagMs) is null
+            && theirs.View.Configuration?.MaxLagMs is { } before)
         {
             yield return $"The lag limit is off. `baton rpo {before}` sets it again.";
         }
 
-        if (status.Witness is null && (mine.View.Configuration?.Witness ?? theirs.View.Configuration?.Witness) is { } witness)
+        if (status.Witness is null && mine.View.Suspended?.Witness is null
+            && (mine.View.Configuration?.Witness ?? theirs.View.Configuration?.Witness) is { } witness)
         {
             yield return $"The pair no longer has its witness, {witness.Uri}. `baton witness set` sets it again.";
         }

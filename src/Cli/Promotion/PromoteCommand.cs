@@ -151,7 +151,7 @@ internal static class PromoteCommand
 
         var what = witness is not null ? $"{id} will accept writes, and {source} will become its secondary automatically."
             : $"{id} will accept writes, and will not follow {source} again unless you attach it."
-                + (hasWitness ? $" The witness is removed. If {source} is running, it may accept writes too." : "");
+                + (hasWitness ? $" The witness is suspended until then. If {source} is running, it may accept writes too." : "");
         if (!await Confirmation.AskAsync(asked, id, what + InterruptedImports.Confirmation(plan.Expected), cancellationToken))
         {
             return ExitCode.Wrong;
@@ -160,6 +160,12 @@ internal static class PromoteCommand
         try
         {
             var answer = await ConfigurationChange.ApplyAsync(asked, order, cancellationToken);
+            answer = answer with { Meta = await DropIfRpoWasOffAsync(asked, answer.Meta, cancellationToken) };
+            if (witness is null && Suspension.Describe(answer.Meta) is { } suspension)
+            {
+                asked.Say(suspension);
+            }
+
             asked.Print(answer, () =>
             {
                 if (isFormerPrimary)
@@ -192,6 +198,13 @@ internal static class PromoteCommand
     private static Task<ReplicateConfigurationView> ReadAsync(Asked asked, CancellationToken cancellationToken) =>
         asked.Cluster.GetAsync<ReplicateConfigurationView>("api/replicate-configuration", cancellationToken);
 
+    // The request cannot say it: other flags ask for the same mode, or for a weaker one.
+    private static async Task<ReplicateConfigurationView> DropIfRpoWasOffAsync(
+        Asked asked, ReplicateConfigurationView view, CancellationToken ct) =>
+        view.Suspended is not null && asked.Parsed.GetValue(RpoWasOff) && !asked.Parsed.GetValue(DryRun)
+            ? await Suspension.DropAsync(asked, new(), ct)
+            : view;
+
     /// <summary>Says so, and returns true, if the cluster has been promoted already.</summary>
     private static async Task<bool> ReportEarlierPromotionAsync(Asked asked, ReplicateConfigurationView view, CancellationToken ct)
     {
@@ -208,6 +221,7 @@ internal static class PromoteCommand
         };
         if (how is not null)
         {
+            view = await DropIfRpoWasOffAsync(asked, view, ct);
             asked.Print(view, () =>
             {
                 asked.Output.Line(Printable.Plain($"{view.ClusterId} was already promoted {how}."));

@@ -13,6 +13,12 @@ internal static class MirrorTable
 {
     public static void Print(IAnsiConsole console, ClusterSight sight)
     {
+        // On a primary it is among the problems.
+        if (sight.Configuration.Role != ClusterRole.Primary && Suspension.Describe(sight.Configuration) is { } suspension)
+        {
+            console.MarkupLine(Printable.Cell(suspension));
+        }
+
         if (sight.Mirror is not { Links.Count: > 0 } mirror)
         {
             PrintSyncTopics(console, sight.Mirror);

@@ -4,6 +4,7 @@ using Baton.Cli.Partitions;
 using Baton.Cli.Text;
 using Baton.Cli.Witness;
 using Baton.Core.Api;
+using Baton.Core.Replication;
 using Baton.Core.Status;
 
 namespace Baton.Cli.Status;
@@ -32,7 +33,11 @@ internal sealed record Problem(string What, string Fix)
         .. OfReplication(sight),
         .. OfSyncTopics(sight),
         .. OfWitness(sight),
+        .. OfSuspension(sight.Configuration),
     ];
+
+    private static IEnumerable<Problem> OfSuspension(ReplicateConfigurationView view) =>
+        view.Role == ClusterRole.Primary && Suspension.Describe(view) is { } text ? [new(text, "")] : [];
 
     private static IEnumerable<Problem> OfSyncTopics(ClusterSight sight) =>
         SyncTopicsText.Findings(sight.Mirror is { SupersededBy: null } mirror ? mirror.SyncTopics : null)

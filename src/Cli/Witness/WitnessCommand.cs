@@ -75,19 +75,29 @@ internal static class WitnessCommand
         return command;
     }
 
-    private static async Task<int> ShowAsync(Asked asked, CancellationToken ct) =>
-        Print(asked, (await asked.Cluster.GetAsync<MirrorStatus>("api/mirror", ct)).Witness);
+    private static async Task<int> ShowAsync(Asked asked, CancellationToken ct)
+    {
+        var witness = (await asked.Cluster.GetAsync<MirrorStatus>("api/mirror", ct)).Witness;
+        if (witness is null && await ReadAsync(asked, ct) is { Suspended.Witness: not null } view && Suspension.Describe(view) is { } text)
+        {
+            asked.Say(text);
+        }
+
+        return Print(asked, witness);
+    }
 
     private static async Task<int> SetAsync(Asked asked, CancellationToken ct)
     {
         await OverrideRisk.WarnAsync(asked);
         var given = GivenWitness(asked.Parsed);
-        var view = await ReadPrimaryAsync(asked, ct);
+        var view = await ReadAsync(asked, ct);
+        RpoCommand.CheckIsPrimary(view);
         var current = view.Configuration!;
-        var witness = (given ?? current.Witness ?? throw new RefusedException(
+        var known = current.Witness ?? view.Suspended?.Witness;
+        var witness = (given ?? known ?? throw new RefusedException(
             $"{view.ClusterId} has no witness yet: give its URL as an argument, with --url-file, or in {UrlVariable}.")) with
         {
-            DelayMs = (long?)asked.Parsed.GetValue(Delay)?.TotalMilliseconds ?? current.Witness?.DelayMs,
+            DelayMs = (long?)asked.Parsed.GetValue(Delay)?.TotalMilliseconds ?? known?.DelayMs,
         };
         var wanted = current with { Witness = witness };
         if (WitnessConfiguration.Check(wanted, current) is { } wrong)
@@ -136,7 +146,20 @@ internal static class WitnessCommand
     private static async Task<int> RemoveAsync(Asked asked, CancellationToken ct)
     {
         await OverrideRisk.WarnAsync(asked);
-        var view = await ReadPrimaryAsync(asked, ct);
+        var view = await ReadAsync(asked, ct);
+        if (view.Suspended is not { Witness: not null } suspended)
+        {
+            RpoCommand.CheckIsPrimary(view);
+        }
+        else if (await Confirmation.AskAsync(asked, view.ClusterId, "The suspended witness will not be restored.", ct))
+        {
+            view = await Suspension.DropAsync(asked, suspended with { Witness = null }, ct);
+        }
+        else
+        {
+            return ExitCode.Wrong;
+        }
+
         var (current, warning) = (view.Configuration!, (string?)null);
         if (current.Witness is not null)
         {
@@ -177,12 +200,8 @@ internal static class WitnessCommand
             : null;
     }
 
-    private static async Task<ReplicateConfigurationView> ReadPrimaryAsync(Asked asked, CancellationToken ct)
-    {
-        var view = await asked.Cluster.GetAsync<ReplicateConfigurationView>("api/replicate-configuration", ct);
-        RpoCommand.CheckIsPrimary(view);
-        return view;
-    }
+    private static Task<ReplicateConfigurationView> ReadAsync(Asked asked, CancellationToken ct) =>
+        asked.Cluster.GetAsync<ReplicateConfigurationView>("api/replicate-configuration", ct);
 
     private static int Print(Asked asked, WitnessStatus? witness)
     {

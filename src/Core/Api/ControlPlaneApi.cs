@@ -96,6 +96,9 @@ public sealed record ReplicateConfigurationView(
 
     /// <summary>The id and the address of the primary that this cluster has replaced, until it has a secondary again.</summary>
     public ReplicateCluster? FormerPrimary { get; init; }
+
+    /// <summary>The RPO and the witness that a promotion has taken out of force.</summary>
+    public Mirror.SuspendedProtection? Suspended { get; init; }
 }
 
 /// <summary>What an operator must know of a forced promotion. In the answer to a dry run: as it would be now, without steps.</summary>

@@ -105,6 +105,9 @@ public abstract record PairEvent
     /// <summary>A primary ends RPO 0 before it drops its secondaries.</summary>
     public sealed record RpoWithdrawn : PairEvent;
 
+    /// <summary>An operator replaces <see cref="RoleBasis.Suspended"/>, to restore it or to drop some of it.</summary>
+    public sealed record SuspensionChanged(SuspendedProtection Wanted) : PairEvent;
+
     /// <summary>An operator lets the cluster discard what its next source lacks.</summary>
     public sealed record DiscardAllowed : PairEvent;
 }

@@ -69,6 +69,12 @@ public abstract partial record PairRole
     /// <summary>Whether the configuration has RPO 0, in effect or not.</summary>
     public bool WantsRpoZero => MaxLagMs == 0 || Witness?.Phase == WitnessPhase.Alone;
 
+    /// <summary>The configuration's limit, in effect or not.</summary>
+    public long? WantedMaxLagMs => WantsRpoZero ? 0 : MaxLagMs;
+
+    /// <summary>What its control plane is to put into the configuration again; null if nothing.</summary>
+    public SuspendedProtection? Restoring => this is Primary && Basis.Suspended is { IsRestoring: true } due ? due : null;
+
     /// <summary>The forced promotion by which it came to lead; null if it did otherwise, or is a secondary.</summary>
     public RoleOrigin.Promotion? Promotion => Basis.Origin as RoleOrigin.Promotion;
 

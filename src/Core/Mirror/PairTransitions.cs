@@ -29,6 +29,7 @@ public static class PairTransitions
         (_, PartitionsListed listed) => ListPartitions(role, listed, version),
         (_, Forced forced) => Promote(role, forced, version),
         (_, DiscardAllowed) => Change(role, inner => inner with { Basis = inner.Basis with { DiscardVersion = version } }),
+        (_, SuspensionChanged(var wanted)) => Change(role, inner => Suspend(inner, wanted)),
 
         // A pair that lists its partitions is superseded channel by channel.
         (Standalone { Topics: null }, Superseded) => role,
@@ -59,8 +60,11 @@ public static class PairTransitions
             HandingOver handingOver when handingOver.Successor == source => new RoleOrigin.Switchover(),
             _ => role.Basis.Origin is RoleOrigin.Detach { From: not null } detach ? detach : (RoleOrigin)new RoleOrigin.Attach(),
         };
+
+        // A former primary may be promoted again before the failback has restored anything.
+        var suspended = role is Replaced ? SuspendedProtection.Of(role) : role.Basis.Suspended;
         return new Secondary(
-            role.Basis with { Topics = terms.Topics, Origin = origin },
+            role.Basis with { Topics = terms.Topics, Origin = origin, Suspended = suspended?.Beside(terms.MaxLagMs, terms.Witness) },
             terms.Peers.First(p => p.ClusterId == source),
             terms.Peers,
             terms.MaxLagMs,
@@ -80,6 +84,7 @@ public static class PairTransitions
             _ when role.Basis.Origin is RoleOrigin.Detach => role.Basis with { Origin = new RoleOrigin.Detach(null) },
             _ => role.Basis,
         };
+        basis = basis with { Suspended = basis.Suspended?.Beside(terms.MaxLagMs, terms.Witness) };
         var witness = terms.Witness?.Continuing(role.Witness, terms.MaxLagMs);
         var lagLimitMs = witness?.Phase == WitnessPhase.Alone ? null : terms.MaxLagMs;
         var primary = new Primary(basis with { Topics = terms.Topics, DiscardVersion = 0 }, terms.Peers, lagLimitMs, witness);
@@ -107,7 +112,12 @@ public static class PairTransitions
             Replaced replaced => Leave(replaced, detached.BroadcastId, version),
             _ => role.Basis,
         };
-        basis = basis with { Topics = detached.Topics ?? role.Topics, DiscardVersion = 0 };
+        basis = basis with
+        {
+            Topics = detached.Topics ?? role.Topics,
+            DiscardVersion = 0,
+            Suspended = role.Peers.Count == 0 ? basis.Suspended : null,
+        };
         return role switch
         {
             Secondary secondary when detached.ReadOnly => new ReadOnlyCopy(basis, secondary.Source),
@@ -120,7 +130,7 @@ public static class PairTransitions
     private static Standalone ListPartitions(PairRole role, PartitionsListed listed, long version)
     {
         var basis = listed.Source is null ? role.Basis : Since(role, version, new RoleOrigin.Detach(listed.Source));
-        return new Standalone(basis with { Topics = null, DiscardVersion = 0 });
+        return new Standalone(basis with { Topics = null, DiscardVersion = 0, Suspended = null });
     }
 
     private static PairRole Promote(PairRole role, Forced forced, long version)
@@ -140,12 +150,20 @@ public static class PairTransitions
             Topics = forced.Topics ?? role.Topics,
             DiscardVersion = 0,
             SuccessorEpoch = Math.Max(basis.SuccessorEpoch, forced.AboveEpoch),
+            Suspended = SuspendedProtection.Of(role),
         };
         var won = forced.WonBy is not null && role.Witness is { } witness
             ? witness with { Phase = WitnessPhase.Alone, PromotionId = forced.WonBy }
             : null;
         var unwritten = forced.SkippedWitness ? role.Witness : (role as Promoted)?.OverriddenWitness;
         return former is null ? new Standalone(basis) : new Promoted(basis, former, won, unwritten);
+    }
+
+    private static PairRole Suspend(PairRole role, SuspendedProtection wanted)
+    {
+        wanted = wanted with { Witness = role.Basis.Suspended?.WithToken(wanted.Witness) ?? wanted.Witness };
+        var suspended = role.Peers.Count == 0 ? wanted.Beside(null, null) : wanted.Beside(role.WantedMaxLagMs, role.Witness);
+        return role with { Basis = role.Basis with { Suspended = suspended } };
     }
 
     // Of several successors the first stays.

@@ -20,6 +20,9 @@ public sealed record RoleBasis(TopicFilter? Topics, RoleOrigin Origin)
     /// </summary>
     public long DiscardVersion { get; init; }
 
+    /// <summary>What a promotion has taken out of force; null if nothing. A secondary keeps it for its own promotion.</summary>
+    public SuspendedProtection? Suspended { get; init; }
+
     /// <summary>It came over HTTP, without tokens, and may be older than the node's join. A node waits for the one in the table.</summary>
     public bool IsRedacted { get; init; }
 }

@@ -67,6 +67,9 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
     /// <summary>See <see cref="Promoted.OverriddenWitness"/>. Versions up to 0.5.0 ignore it.</summary>
     public WitnessStanding? OverriddenWitness { get; init; }
 
+    /// <summary>See <see cref="RoleBasis.Suspended"/>. Versions up to 0.7.0 do not read it, so they cannot show its token.</summary>
+    public SuspendedProtection? Suspended { get; init; }
+
     /// <summary>The stored form of <paramref name="role"/>. A <see cref="Replaced.Notice"/> has a column of its own.</summary>
     public static StoredRole Of(PairRole role)
     {
@@ -93,6 +96,7 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
             IsRedacted = basis.IsRedacted,
             SuccessorEpoch = basis.SuccessorEpoch,
             OverriddenWitness = promoted?.OverriddenWitness,
+            Suspended = basis.Suspended,
         };
     }
 
@@ -106,6 +110,7 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
             SuccessorEpoch = SuccessorEpoch,
             DiscardVersion = DiscardVersion,
             IsRedacted = IsRedacted,
+            Suspended = Suspended,
         };
         if (Topics is null)
         {
@@ -133,6 +138,7 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
         Peers = [.. Peers.Select(p => p with { Token = null })],
         FormerPrimary = FormerPrimary is null ? null : FormerPrimary with { Token = null },
         ReadOnlyCopyToken = null,
+        Suspended = Suspended?.Redacted(),
         Witness = Witness is null ? null : Witness with { Token = null },
         OverriddenWitness = OverriddenWitness is null ? null : OverriddenWitness with { Token = null },
         MaxLagMs = Witness?.Phase == WitnessPhase.Alone && Peers.Count > 0 ? 0 : MaxLagMs,
@@ -142,6 +148,7 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
     /// <summary>Whether both say the same.</summary>
     public bool Equals(StoredRole? other) => other is not null
         && Peers.SequenceEqual(other.Peers)
+        && Suspended == other.Suspended
         && (HandedOver, SuccessorEpoch, OverriddenWitness) == (other.HandedOver, other.SuccessorEpoch, other.OverriddenWitness)
         && (Topics, Source, MaxLagMs, PrimarySince) == (other.Topics, other.Source, other.MaxLagMs, other.PrimarySince)
         && (DetachedFrom, ReadOnlyCopyOf, DiscardVersion) == (other.DetachedFrom, other.ReadOnlyCopyOf, other.DiscardVersion)

@@ -32,6 +32,7 @@ public sealed record UpdateAdmission(string ClusterId, ReplicateConfigurationMet
         ReadOnlyCopyOf = (Row.Role as ReadOnlyCopy)?.Of.ClusterId,
         ReplacedBy = AddressOf((Row.Role as Replaced)?.Successor),
         FormerPrimary = AddressOf((Row.Role as Promoted)?.FormerPrimary),
+        Suspended = Row.Role?.Basis.Suspended?.Redacted(),
     };
 
     /// <summary>Null if the flags of <paramref name="update"/> fit each other and the cluster.</summary>
@@ -58,6 +59,9 @@ public sealed record UpdateAdmission(string ClusterId, ReplicateConfigurationMet
         {
             IgnoreWitness = update.IgnoreWitness && Row.Role?.Witness is not null,
             TakeBack = update.TakeBack || update.AboveEpoch is not null,
+            Configuration = update.Configuration is { Witness: { } witness } given && Row.Role?.Basis.Suspended is { } suspended
+                ? given with { Witness = suspended.WithToken(witness) }
+                : update.Configuration,
         };
         return update switch
         {

@@ -71,7 +71,7 @@ public sealed record WitnessChange(string ClusterId, ReplicateConfiguration Want
     }
 
     private static bool NeedsRelease(PairRole role, ReplicateConfiguration wanted) =>
-        (role.Witness!.Uri, role.WantsRpoZero ? 0 : role.MaxLagMs, role.Topics) != (wanted.Witness?.Uri, wanted.MaxLagMs, wanted.Topics);
+        (role.Witness!.Uri, role.WantedMaxLagMs, role.Topics) != (wanted.Witness?.Uri, wanted.MaxLagMs, wanted.Topics);
 
     private static WitnessStep.Reject PromotedInstead(string primary) => new(ApiError.Conflict(
         $"Cluster {primary} was promoted in place of this one: send the request there. If {primary} is lost too, "

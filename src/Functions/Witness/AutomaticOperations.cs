@@ -92,6 +92,10 @@ internal sealed class AutomaticOperations(
     public Task RestorePairAsync(DurableTaskClient client, StoredConfiguration stored, CancellationToken ct) =>
         AlterAsync(client, stored, "the former primary becomes the secondary", ct);
 
+    /// <summary>Starts an update of <see cref="ProtectionRestorer"/>.</summary>
+    public Task RestoreProtectionAsync(DurableTaskClient client, StoredConfiguration stored, Configuration wanted, CancellationToken ct) =>
+        StartAsync(client, stored, wanted, new OrderNote("failback", "restores what the promotion had suspended"), ct);
+
     /// <summary>Why this cluster's part of the failback is rejected, and what to do; null if it is valid, or none is due.</summary>
     public async Task<string?> FailbackObstacleAsync(StoredConfiguration stored, CancellationToken ct) =>
         await FailbackAsync(stored, ct) is { } wanted ? (await CheckAsync(stored, wanted, ct))?.Detail : null;
@@ -132,7 +136,13 @@ internal sealed class AutomaticOperations(
             throw error.ToException();
         }
 
-        Orders.Continue(new OrderNote(By, why));
+        await StartAsync(client, stored, wanted, new OrderNote(By, why), ct);
+    }
+
+    private async Task StartAsync(
+        DurableTaskClient client, StoredConfiguration stored, Configuration wanted, OrderNote note, CancellationToken ct)
+    {
+        Orders.Continue(note);
         var id = AlterOperationId.For(wanted, stored.Meta);
         await WantedConfiguration.KeepAsync(operations, id, wanted, ct);
         var input = new AlterInput(id) { IfVersion = stored.Meta.Version };

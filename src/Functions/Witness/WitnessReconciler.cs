@@ -19,6 +19,7 @@ namespace Baton.Functions.Witness;
 internal sealed class WitnessReconciler(
     WitnessStore store,
     AutomaticOperations automatic,
+    ProtectionRestorer restorer,
     ReplicateConfigurationStore configurations,
     ClusterStateStore states,
     OperationStore operations,
@@ -80,6 +81,7 @@ internal sealed class WitnessReconciler(
         var stored = await configurations.ReadAsync(ct);
         if (stored.Role is not { WatchedWitness: { } witness } role)
         {
+            await restorer.StepAsync(client, stored, ct);
             return false;
         }
 

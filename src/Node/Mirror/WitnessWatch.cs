@@ -23,7 +23,7 @@ namespace Baton.Node.Mirror;
 ///                                writes that have kept timing out on it for as long               urgent
 /// the primary's metadata leader  a secondary that has not fetched for the timeout                 urgent
 ///                                that the pair is unprotected, or an override has yet to write    routine
-///                                the witness
+///                                the witness, or a suspended RPO or witness is to be restored
 /// the secondary's metadata       a primary of which no node has responded for the delay, or       urgent
 /// leader                         that has not served it for much longer
 /// </code>
@@ -80,7 +80,7 @@ internal sealed class WitnessWatch(
 
     // Silence that was observed in one role says nothing in the next.
     private static string? RoleOf(ReplicateStanding? standing) =>
-        standing?.Role is { WatchedWitness: not null, Basis: { IsRedacted: false } basis } watched
+        standing?.Role is { Basis: { IsRedacted: false } basis } watched && watched is not { WatchedWitness: null, Restoring: null }
             ? $"{(watched as PairRole.Secondary)?.Source.ClusterId}/{basis.PrimarySince}"
             : null;
 

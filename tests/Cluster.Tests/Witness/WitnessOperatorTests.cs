@@ -62,7 +62,7 @@ public sealed class WitnessOperatorTests
         await cluster.ExpectAsync("promote --force --yes -c a", 1, "FAIL  the witness allows it");
         await cluster.ExpectAsync("promote --force --ignore-witness --yes -c a", 0, "Mode: consistent cut");
         await cluster.ExpectEventuallyAsync("status -c b", 1, "`baton salvage` lists what only");
-        await cluster.ExpectAsync("attach b --yes -c a", 0, "The pair no longer has its witness");
+        await cluster.ExpectAsync("attach b --yes -c a", 0, "Suspended since a promotion: the witness");
         await cluster.ExpectEventuallyAsync("status -c b", 0, "secondary of a");
     });
 }

@@ -54,7 +54,9 @@ internal sealed class Stored
         var (role, written) = (Row.Mirror!, State?.Version ?? 0);
         var discard = role.DiscardVersion > written ? role.DiscardVersion : 0;
         long[] versions = [.. new[] { 0, role.PrimarySince, discard, written }.Distinct().Order()];
-        role = role with { PrimarySince = Rank(role.PrimarySince), DiscardVersion = Rank(discard) };
+
+        // What is suspended only starts the updates of `rpo 0` and `witness set`, and those are tried in every state.
+        role = role with { PrimarySince = Rank(role.PrimarySince), DiscardVersion = Rank(discard), Suspended = null };
         return Of(Id, Row with { Version = PresentVersion, Mirror = role }, State is null ? null : State with { Version = Rank(written) });
 
         long Rank(long version) => Array.IndexOf(versions, version);
