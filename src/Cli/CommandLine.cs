@@ -40,6 +40,7 @@ internal static class CommandLine
         StatusCommand.Create(),
         TimelineCommand.Create(),
         PromoteCommand.Create(),
+        ConfirmPrimaryCommand.Create(),
         SwitchoverCommand.Create(),
         AttachCommand.Create(),
         DetachCommand.Create(),

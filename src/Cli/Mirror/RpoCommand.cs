@@ -141,7 +141,13 @@ internal static class RpoCommand
             warnings = [.. warnings ?? [], $"Dropped: the suspended witness {dropped.Uri}, which needs RPO 0."];
         }
 
-        var syncTopics = (await ClusterSight.MirrorAsync(asked.Cluster, view, cancellationToken))?.SyncTopics;
+        var status = await ClusterSight.MirrorAsync(asked.Cluster, view, cancellationToken);
+        if (status is { AwaitsPeer: true })
+        {
+            warnings = [.. warnings ?? [], $"Writes are rejected. {ReturningPrimary.Refusal.Detail}"];
+        }
+
+        var syncTopics = status?.SyncTopics;
         if (syncTopics is not null)
         {
             warnings = [.. warnings ?? [], $"RPO 0 stays for {string.Join(", ", syncTopics.Patterns)} until `baton rpo off --topic '*'`."];

@@ -269,6 +269,9 @@ public sealed record JoinNodeResponse(string NodeId, long Incarnation, IReadOnly
     /// <summary>The control plane's <c>Wal:RetainDeletedMs</c>; versions before 0.4.0 leave it out.</summary>
     public long? RetainDeletedMs { get; init; }
 
+    /// <summary>The control plane's <c>Replication:RefuseWritesWhenSuperseded</c>. Versions before 0.8.0 cannot end a wait.</summary>
+    public bool WaitsForPeer { get; init; }
+
     /// <summary>See <see cref="ClusterState.UsesJournal"/>.</summary>
     public bool UsesJournal { get; init; }
 

@@ -7,7 +7,7 @@ namespace Baton.Core.Mirror;
 /// <param name="Lag">On a secondary, what the node fails to keep current; null if it keeps up.</param>
 public sealed record MirrorHealth(MirrorRoleView Role, bool LeadsAny, bool LeadsMetadata, SecondaryLag? Lag = null)
 {
-    /// <summary>This primary still waits for a silent secondary that may promote itself, as when it cannot reach the witness.</summary>
+    /// <summary>This primary waits for a silent secondary that may promote itself, or may have been promoted while it was down.</summary>
     public bool MayBeReplaced { get; init; }
 
     /// <summary>On a secondary, the partitions whose older records it was attached without; null if there is none.</summary>

@@ -39,6 +39,10 @@ public sealed record MirrorStatus(
     /// <summary>The pair's witness; null without one. Its problem is not among <see cref="Problems"/>, since mirroring goes on.</summary>
     public Witness.WitnessStatus? Witness { get; init; }
 
+    /// <summary>This primary was down, and rejects writes until it hears from its secondaries, the witness or an operator.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AwaitsPeer { get; init; }
+
     /// <summary>The cluster that was promoted in this one's place.</summary>
     public string? SupersededBy { get; init; }
 
@@ -111,7 +115,12 @@ public sealed record PartitionMirror(
 /// <summary><c>GET /mirror/node</c>: what one node knows of the channels that it leads.</summary>
 /// <param name="Version">The configuration version that it had heard before it looked.</param>
 /// <param name="Channels">Its mirrored partitions, the metadata, and channels without a topic that replicate.</param>
-public sealed record NodeMirrorStatus(long Version, IReadOnlyList<ChannelMirrorStatus> Channels);
+public sealed record NodeMirrorStatus(long Version, IReadOnlyList<ChannelMirrorStatus> Channels)
+{
+    /// <summary>See <see cref="RoleSnapshot.AwaitsPeer"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AwaitsPeer { get; init; }
+}
 
 /// <summary>One of them.</summary>
 /// <param name="Channel">The channel.</param>

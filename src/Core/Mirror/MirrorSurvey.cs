@@ -32,6 +32,8 @@ public sealed class MirrorSurvey(
 
     private bool HasSecondaries => standing.Role?.Secondaries.Count > 0;
 
+    private bool AwaitsPeer => nodes.Values.Any(n => n is { AwaitsPeer: true } && n.Version == standing.Version);
+
     /// <summary>The status.</summary>
     /// <param name="withPartitions">Whether it lists every partition.</param>
     /// <param name="now">The time, for the age of a secondary's cut.</param>
@@ -65,13 +67,14 @@ public sealed class MirrorSurvey(
         return new MirrorStatus(
             filter,
             metadata.Mirror?.Epoch ?? 0,
-            refusal is null,
+            refusal is null && !AwaitsPeer,
             topics.Count,
             partitions.Count,
             metadata.Topics.Count - topics.Count,
             links,
             problems)
         {
+            AwaitsPeer = AwaitsPeer,
             MaxLagMs = mirror.MaxLagMs,
             Sync = metadata.Mirror?.Sync?.Phase,
             SyncTopics = SyncTopicsOf(mirror),
@@ -150,18 +153,23 @@ public sealed class MirrorSurvey(
         }
 
         var acceptsWrites = role is not (PairRole.Secondary or PairRole.Replaced);
-        if (acceptsWrites && role.MaxLagMs is { } bound && (broken.Count > 0 || (bound > 0 && lagMs > bound)))
+        var ifLost = $"{ReturningPrimary.IfLost(peer, role.Witness is not null)} Only if it was not promoted, run";
+        if (AwaitsPeer && (broken.Count > 0 || role.Peers.Count == 1))
+        {
+            problems.Insert(0, ReturningPrimary.Problem(peer, role.Witness is not null));
+        }
+        else if (acceptsWrites && role.MaxLagMs is { } bound && (broken.Count > 0 || (bound > 0 && lagMs > bound)))
         {
             var next = role.Witness is not null && bound == 0
                 ? "They go on once this cluster has removed it in the witness."
-                : "If that cluster is gone, run `baton rpo off`.";
+                : $"{ifLost} `baton rpo off`.";
             problems.Add($"Writes wait for cluster {peer}, because maxLagMs is {bound}. {next}");
         }
         else if (acceptsWrites && broken.Count > 0 && Snapshot.SyncPatterns is { } chosen)
         {
             problems.Add(
                 $"Writes to {InWords.Few(chosen)} have RPO 0, and wait for cluster {peer}. "
-                + "If that cluster is gone, run `baton rpo off --topic '*'`.");
+                + $"{ifLost} `baton rpo off --topic '*'`.");
         }
         else if (broken.Count == 0 && Slowness(peer) is { } slowness)
         {

@@ -15,8 +15,11 @@ public readonly partial record struct RoleSnapshot
         _ => PromotedUnder(Standing),
     };
 
-    /// <summary>Whether there is a <see cref="Check"/> that has not expired at the node's <paramref name="uptime"/>.</summary>
-    public bool IsChecked(TimeSpan uptime) => Check is { } check && (check.ExpiresAt is null || uptime < check.ExpiresAt);
+    /// <summary>Whether writes wait for the secondaries' roles, the witness or an operator.</summary>
+    public bool AwaitsPeer => Check is { IsInconclusive: true } && ReturningPrimary.Waits(Standing?.Role);
+
+    /// <summary>Whether there is a sufficient <see cref="Check"/> that has not expired at the node's <paramref name="uptime"/>.</summary>
+    public bool IsChecked(TimeSpan uptime) => Check is { } check && (check.ExpiresAt is null || uptime < check.ExpiresAt) && !AwaitsPeer;
 
     /// <summary>The secondary that is known to have been promoted, until the control plane has recorded that.</summary>
     public string? PromotedUnder(ReplicateStanding standing)

@@ -25,7 +25,9 @@ public readonly partial record struct RoleSnapshot
             return new WriteDecision(MirrorAccess.ToPrimary(promoted, "was promoted in place of this one"), wantsHeartbeat);
         }
 
-        return IsChecked(uptime) ? WriteDecision.Allowed : new WriteDecision(MirrorAccess.Changing, wantsHeartbeat);
+        return IsChecked(uptime) ? WriteDecision.Allowed
+            : AwaitsPeer ? new WriteDecision(ReturningPrimary.Refusal)
+            : new WriteDecision(MirrorAccess.Changing, wantsHeartbeat);
     }
 
     /// <summary>
@@ -45,7 +47,11 @@ public readonly partial record struct RoleSnapshot
         ArgumentNullException.ThrowIfNull(head);
         if (Mirror is { Topics: { } topics } && ChangesMirrored(commands, head, topics))
         {
-            return CheckWrite(head.Mirror, uptime);
+            // A detach ends the wait, and must first end RPO 0 with the fence of SyncState.Commands.
+            var decision = CheckWrite(head.Mirror, uptime);
+            return decision.Refusal == ReturningPrimary.Refusal && commands is [SetKnownTransactions, SetMirrorState]
+                ? WriteDecision.Allowed
+                : decision;
         }
 
         // The metadata's filter binds too. A secondary hears of a narrower filter before its metadata has it, and would take a topic that

@@ -20,6 +20,7 @@ namespace Baton.Core.Mirror;
 ///                               version than the role's PrimarySince
 /// replaced, not yet recorded    the Check names a successor                   go to the promoted cluster  there
 /// not checked, check expired    no Check, or the uptime is past its expiry    wait                        (not told)
+/// returned, has heard nothing   a primary whose Check is inconclusive         wait                        (not told)
 /// primary, promoted, standalone none of these                                 are accepted                here
 /// </code>
 /// (1) After a switchover they wait until the metadata is a copy.

@@ -90,6 +90,28 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
         };
     }
 
+    /// <summary>Tells the metadata leader that no secondary was promoted, and returns its role.</summary>
+    /// <exception cref="ApiException">Unavailable.</exception>
+    public async Task<MirrorRoleView> ConfirmPrimaryAsync(CancellationToken cancellationToken)
+    {
+        var leader = MetadataChannel.LeaderIn((await states.ReadAsync(cancellationToken)).State)
+            ?? throw new ApiException(ApiErrorCode.Unavailable, "The metadata has no leader. `baton status` says why.");
+        try
+        {
+            return await nodes.ConfirmPrimaryAsync(leader.Endpoint, cancellationToken);
+        }
+        catch (NodeCallException e)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, $"Node {leader.NodeId} did not take the confirmation, so retry: {e.Message}");
+        }
+    }
+
+    /// <summary>The role as the metadata leader knows it; null if that does not respond.</summary>
+    public async Task<MirrorRoleView?> RoleAsync(CancellationToken cancellationToken) =>
+        MetadataChannel.LeaderIn((await states.ReadAsync(cancellationToken)).State) is { } leader
+            ? await TryAsync<MirrorRoleView>(leader.Endpoint, "role", cancellationToken)
+            : null;
+
     /// <summary>What only this cluster has of its partitions. One that no leader has looked at is listed as unknown.</summary>
     public async Task<IReadOnlyList<ChannelSalvage>> SalvageAsync(string other, CancellationToken cancellationToken)
     {

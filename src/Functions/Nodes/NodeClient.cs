@@ -144,6 +144,11 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
     public async Task<SyncTopicsChanged> SyncTopicsAsync(Uri endpoint, SyncTopicsChange body, CancellationToken cancellationToken) =>
         Read<SyncTopicsChanged>(await SendAsync(HttpMethod.Post, endpoint, "mirror/sync-topics", body, ControlTimeout, cancellationToken));
 
+    /// <summary>Tells a node that no secondary was promoted.</summary>
+    /// <exception cref="NodeCallException">The call failed.</exception>
+    public async Task<MirrorRoleView> ConfirmPrimaryAsync(Uri endpoint, CancellationToken cancellationToken) =>
+        Read<MirrorRoleView>(await SendAsync(HttpMethod.Post, endpoint, "mirror/confirm-primary", null, ControlTimeout, cancellationToken));
+
     /// <summary>Has a node run its part of the region drill.</summary>
     /// <exception cref="NodeCallException">The call failed.</exception>
     public async Task<NodeProbeResult> ProbeAsync(Uri endpoint, NodeProbeRequest body, CancellationToken cancellationToken) =>

@@ -31,6 +31,7 @@ internal sealed class NodeJoin(
     FailoverOptions failover,
     RecoveryOptions recovery,
     DeletedLogOptions deletedLogs,
+    ReplicationOptions replication,
     IMessageQueues queues,
     TimeProvider time,
     ILogger<NodeJoin> logger)
@@ -106,6 +107,7 @@ internal sealed class NodeJoin(
             ServesConsumerProtocol = state.FeatureLevel >= Feature.ConsumerProtocol.Level,
             Level = (int)state.FeatureLevel,
             TopicNames = state.TopicNames,
+            WaitsForPeer = replication.RefuseWritesWhenSuperseded,
             RetainDeletedMs = (long)deletedLogs.Retention.TotalMilliseconds,
             Watch = new WatchRules((int)failover.HeartbeatTimeout.TotalMilliseconds, recovery.ReadyLag, placement.LeaderPolicy)
             {

@@ -1,7 +1,6 @@
 using System.Diagnostics.Metrics;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
-using Baton.Functions.Cdc;
 using Baton.Functions.Timeline;
 
 namespace Baton.Functions.ReplicateConfiguration;

@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Core.Mirror;
-using Baton.Core.Operations;
 using Baton.Core.Witness;
 using Baton.Functions.Mirror;
 using Baton.Functions.ReplicateConfiguration;

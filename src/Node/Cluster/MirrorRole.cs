@@ -76,6 +76,9 @@ internal sealed class MirrorRole(
         }
     }
 
+    /// <summary>Whether this primary waits to hear if it was replaced while it was down.</summary>
+    public bool AwaitsPeer => Snapshot() is { AwaitsPeer: true, SupersededBy: null };
+
     /// <summary>What <paramref name="channel"/> is.</summary>
     public ChannelPlace PlaceOf(string channel) => Snapshot().PlaceOf(channel);
 

@@ -249,6 +249,7 @@ internal static class NodeServices
         services.AddSingleton<SecondaryTokens>();
         services.AddSingleton<MirrorSurveyor>();
         services.AddSingleton<PromotionProblems>();
+        services.AddSingleton<RunningNodes>();
         services.AddSingleton<HistoryReader>();
         services.AddSingleton<NodeProbe>();
         services.AddSingleton<SourceGuard>();

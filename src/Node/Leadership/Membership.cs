@@ -244,6 +244,7 @@ internal sealed partial class Membership(
                 cannotLead.Heard(Incarnation);
                 features.OnJoined(joined);
                 names.Learn(joined);
+                heard.WaitsForPeer = joined.WaitsForPeer;
                 heard.Hear(joined.Replication);
                 metadata.Hear(joined.Metadata);
                 channels.Follow(joined.Assignments);

@@ -30,7 +30,7 @@ internal sealed class LagWatch(
         channels.Find(MetadataChannel.Name) is not null,
         role.Mirror is PairRole.Secondary ? _lag : null)
     {
-        MayBeReplaced = witness.MayBeReplaced,
+        MayBeReplaced = witness.MayBeReplaced || role.AwaitsPeer,
         PartialChannels = role.Mirror is PairRole.Secondary && FindPartial() is { Count: > 0 } names ? names : null,
         ReadReplicas = role.Mirror?.Secondaries is { Count: > 0 } secondaries ? [.. secondaries.Select(AsReadReplica)] : null,
     };

@@ -113,7 +113,7 @@ internal sealed class MirrorSurveyor(
             }
         }
 
-        return new NodeMirrorStatus(standing.Version, said);
+        return new NodeMirrorStatus(standing.Version, said) { AwaitsPeer = role.AwaitsPeer };
     }
 
     private static ChannelLink LinkOf(CdcProgress task) => new(

@@ -14,7 +14,7 @@ namespace Baton.Node.Mirror;
 /// <summary>
 /// Exchanges roles with a cluster that does not mirror as it should. A promotion does not contact the old primary, so one that lives on, or
 /// comes back, would otherwise acknowledge writes that no other cluster gets. A node that has just started or resumed takes no write to a
-/// mirrored topic before it has asked once.
+/// mirrored topic before it has asked once. On a primary it also needs an answer: see <see cref="ReturningPrimary"/>.
 /// <code>
 /// node                           asks                                      and learns
 /// of a primary                   a secondary that has stopped fetching     that this cluster was replaced
@@ -26,6 +26,8 @@ namespace Baton.Node.Mirror;
 internal sealed class PromotionWatch(
     MirrorRole role,
     PeerClusters peers,
+    RunningNodes others,
+    HeardStanding heard,
     MirrorFetchHandler fetches,
     ChannelTable channels,
     CdcSurroundings cdc,
@@ -35,7 +37,7 @@ internal sealed class PromotionWatch(
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
 
-    /// <summary>A secondary that is away must not keep a starting node from taking writes for longer.</summary>
+    /// <summary>The timeout of one check. A promoted cluster then goes on without a response.</summary>
     private static readonly TimeSpan AskWithin = TimeSpan.FromSeconds(4);
 
     /// <summary>More than two checks and the time between them. So only a process that was suspended has no valid check.</summary>
@@ -45,14 +47,33 @@ internal sealed class PromotionWatch(
     private static readonly TimeSpan ToldValidFor = AskWithin + (2 * Every);
 
     private readonly Signal _wasTold = new();
+    private readonly Lock _gate = new();
+    private PromotionCheck? _last;
+    private TimeSpan _confirmedUntil;
+    private TimeSpan _fetchesCountFrom;
     private ToldRole? _told;
     private (long Version, string? Successor) _reconnected;
+
+    private TimeSpan Uptime => time.GetElapsedTime(0);
 
     /// <summary>Another cluster has sent its role. The next check uses it if that cluster cannot be asked.</summary>
     public void Told(MirrorRoleView view)
     {
         Volatile.Write(ref _told, new ToldRole(view, time.GetTimestamp()));
         _wasTold.Pulse();
+    }
+
+    /// <summary>An operator says that no secondary was promoted. That also covers the check in flight.</summary>
+    public void Confirm()
+    {
+        lock (_gate)
+        {
+            _confirmedUntil = Uptime + ValidFor;
+            if (_last is { } last)
+            {
+                Publish(last);
+            }
+        }
     }
 
     public IEnumerable<Job> Jobs() =>
@@ -81,15 +102,23 @@ internal sealed class PromotionWatch(
 
     private async Task CheckAsync(ReplicateStanding standing, CancellationToken stopping)
     {
-        // Writes that wait for a secondary need no further check: a promoted one confirms nothing.
-        var mayBeReplaced = standing.Role is { Candidates.Count: > 0 } and not PairRole.Replaced { Notice: not null };
-        TimeSpan? expiresAt = mayBeReplaced && standing.Role!.MaxLagMs is null ? time.GetElapsedTime(0) + ValidFor : null;
-        var asking = Task.WhenAll(PeersToAsk(standing.Role).Select(peer => AskAsync(peer, standing, stopping)));
-        var hasLostWitness = mayBeReplaced && !role.IsChecked && await HasLostWitnessAsync(standing, stopping);
-        List<MirrorRoleView> views = [.. (await asking).OfType<MirrorRoleView>()];
+        if (_last?.ExpiresAt <= Uptime)
+        {
+            // Fetches from before a suspension may still be in the sockets.
+            _fetchesCountFrom = Uptime + AskWithin;
+        }
 
-        // Writes then wait until the control plane has noted the loss.
-        role.Checked(new PromotionCheck(standing.Version, views, hasLostWitness ? TimeSpan.Zero : expiresAt));
+        // Writes under RPO 0 need no further check: a promoted secondary confirms nothing.
+        var mayBeReplaced = standing.Role is { Candidates.Count: > 0 } and not PairRole.Replaced { Notice: not null };
+        var check = new PromotionCheck(standing.Version, null, mayBeReplaced && standing.Role!.MaxLagMs != 0 ? Uptime + ValidFor : null);
+        var asking = AskAllAsync(standing, stopping);
+        if (mayBeReplaced && !role.IsChecked)
+        {
+            check = await CheckReturnAsync(check, standing, asking, stopping);
+        }
+
+        var views = await asking;
+        Publish(check with { Views = views });
         if (views.Count == 0)
         {
             return;
@@ -99,30 +128,85 @@ internal sealed class PromotionWatch(
         await Task.WhenAll(views.Where(own.MustTell).Select(view => TellAsync(standing.Role!.Candidate(view.ClusterId), own, stopping)));
     }
 
+    /// <summary>Completes the check of a node that has started or resumed.</summary>
+    private async Task<PromotionCheck> CheckReturnAsync(
+        PromotionCheck check, ReplicateStanding standing, Task<List<MirrorRoleView>> asking, CancellationToken stopping)
+    {
+        var (id, vouching, reading) = (role.ClusterId, others.VouchAsync(stopping), ReadWitnessAsync(standing, stopping));
+        if (await Task.WhenAny(vouching, Task.WhenAll(asking, reading)) == vouching && await vouching)
+        {
+            // At once: in a rolling restart the next node asks this one.
+            Publish(check with { Views = _last?.Version == check.Version ? _last.Views : null });
+            return check;
+        }
+
+        var (views, record) = (await asking, await reading);
+        if (record is not null && WitnessRules.OwnedBy(record, id, standing.Version) is null)
+        {
+            // Writes wait until the control plane has noted the loss.
+            return check with { ExpiresAt = TimeSpan.Zero };
+        }
+
+        if (!heard.WaitsForPeer || !ReturningPrimary.Waits(standing.Role) || standing.Role!.Candidates.All(Follows)
+            || ReturningPrimary.IsWitnessed(id, standing, record))
+        {
+            return check;
+        }
+
+        // The news of a promotion does not wait for nodes that are down.
+        return check with { IsInconclusive = views.Exists(view => view.PromotedFrom == id) || !await vouching };
+
+        // A link or a token may work in one direction only.
+        bool Follows(MirrorPeer peer) => views.Find(view => view.ClusterId == peer.ClusterId) is { } said
+            ? ReturningPrimary.IsFollowed(id, said)
+            : IsRecent(fetches.SilenceOf(peer.ClusterId), 2 * Every) || IsRecent(MetadataSilenceOf(peer), 2 * Every);
+    }
+
+    private void Publish(PromotionCheck check)
+    {
+        lock (_gate)
+        {
+            var wasWaiting = role.AwaitsPeer;
+            _last = check with { IsInconclusive = check.IsInconclusive && Uptime >= _confirmedUntil };
+            role.Checked(_last);
+            if (role.AwaitsPeer && !wasWaiting)
+            {
+                log.LogWarning("Rejecting writes to mirrored topics: {Reason}", ReturningPrimary.Refusal.Detail);
+            }
+        }
+    }
+
+    private bool IsRecent(TimeSpan? fetchedAgo, TimeSpan within) => fetchedAgo < within && Uptime >= _fetchesCountFrom;
+
+    private TimeSpan? MetadataSilenceOf(MirrorPeer peer) =>
+        channels.Find(MetadataChannel.Name)?.Mirror.Secondaries.Of(peer.ClusterId) is { } ack ? time.GetElapsedTime(ack.HeardAt) : null;
+
+    private async Task<List<MirrorRoleView>> AskAllAsync(ReplicateStanding standing, CancellationToken stopping) =>
+        [.. (await Task.WhenAll(PeersToAsk(standing.Role).Select(peer => AskAsync(peer, standing, stopping)))).OfType<MirrorRoleView>()];
+
     // A cluster that accepts no writes does not hold up its first check, for which gateways wait.
     private IEnumerable<MirrorPeer> PeersToAsk(PairRole? pair) => pair switch
     {
         null => [],
         PairRole.Secondary or PairRole.Replaced { Notice: not null } when !role.IsChecked => [],
         PairRole.Secondary secondary => IsUnserved(secondary.Source) ? [secondary.Source] : [],
-        _ => pair.Candidates.Where(peer => !(fetches.SilenceOf(peer.ClusterId) < Every)),
+        _ => pair.Candidates.Where(peer => !IsRecent(fetches.SilenceOf(peer.ClusterId), Every)),
     };
 
     private bool IsUnserved(MirrorPeer primary) => channels.Find(MetadataChannel.Name)?.Mirror.Copy is { } copy
         && !(copy.ServedAgo(primary.ClusterId) < PeerSilence.HealthyWithin);
 
     // The other cluster may have been promoted, and be unreachable from here. A take-back would keep what is appended meanwhile.
-    private async Task<bool> HasLostWitnessAsync(ReplicateStanding standing, CancellationToken stopping)
+    private async Task<WitnessRecord?> ReadWitnessAsync(ReplicateStanding standing, CancellationToken stopping)
     {
         try
         {
-            return standing.Role!.Witness is { HasLost: false } && await controlPlane.WitnessAsync(AskWithin, stopping) is { } record
-                && WitnessRules.OwnedBy(record, role.ClusterId, standing.Version) is null;
+            return standing.Role!.Witness is { HasLost: false } ? await controlPlane.WitnessAsync(AskWithin, stopping) : null;
         }
         catch (ControlPlaneException e)
         {
-            log.LogWarning("Failed to read the witness before the first write, going on without it: {Reason}", e.Message);
-            return false;
+            log.LogWarning("Failed to read the witness before the first write; the other cluster is asked too: {Reason}", e.Message);
+            return null;
         }
     }
 

@@ -10,6 +10,7 @@ internal static class Checks
     public const string LaterWins = "the later promotion wins";
     public const string Lossless = "no cluster promotes itself as lossless while it lacks an acknowledged write";
     public const string NoStaleReads = "a former primary serves its own data only if it has handed all of it over";
+    public const string SafeReturn = "nothing but an operator lets a returning primary go on beside a promoted cluster";
 
     /// <summary>The property that <paramref name="world"/> breaks, or null.</summary>
     public static string? Of(World world) => world.Violation ?? Of(world, world.A, world.B) ?? Of(world, world.B, world.A);
@@ -69,6 +70,14 @@ internal static class Checks
             && epoch <= other.State!.Epoch)
         {
             return LaterWins;
+        }
+
+        // Any state may be the one in which its nodes start.
+        if (ReturningPrimary.Waits(side.Role) && side.Stored.AcceptsWrites && other.Stored.AcknowledgesAlone
+            && (ReturningPrimary.IsFollowed(side.Id, other.Stored.View)
+                || (!world.IsOverridden && ReturningPrimary.IsWitnessed(side.Id, side.Row, world.Witness))))
+        {
+            return SafeReturn;
         }
 
         // An operator who detaches a cluster or discards its data knows that it differs.

@@ -51,7 +51,7 @@ public sealed class RouteAccessTests(ModelAccounts storage) : IClassFixture<Mode
         [
             "PUT replicate-configuration", "PUT switchover", "DELETE switchover", "PUT pause", "DELETE pause", "DELETE nodes/{nodeId}",
             "POST nodes/{nodeId}/drill", "POST nodes/{nodeId}/repair", "DELETE cdc-tasks/{targetCluster}", "POST mirror/sync-topics",
-            "PUT mirror/suspended",
+            "PUT mirror/suspended", "POST mirror/confirm-primary",
         ],
     };
 

@@ -1,9 +1,9 @@
 using Baton.Core.Cluster;
 using Baton.Edge.Settings;
 using Baton.Functions.Access;
-using Baton.Functions.Cdc;
 using Baton.Functions.Failover;
 using Baton.Functions.ForcedPromotion;
+using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Settings;
 using Baton.Functions.Topology;
 using Microsoft.Extensions.Configuration;

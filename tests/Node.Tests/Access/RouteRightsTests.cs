@@ -63,7 +63,7 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
         "POST /repair", "POST /replicas/{channel}/records", "POST /mirror/records", "POST /mirror/voids", "POST /mirror/sync-topics",
         "POST /mirror/fetch", "POST /mirror/compare", "POST /mirror/metadata", "POST /mirror/topics", "POST /mirror/commit",
         "GET /mirror/route", "GET /mirror/role", "GET /mirror/status", "GET /mirror/node", "GET /mirror/salvage", "POST /mirror/barrier",
-        "POST /mirror/role",
+        "POST /mirror/role", "POST /mirror/confirm-primary",
     ];
 
     private static readonly Row[] Routes =

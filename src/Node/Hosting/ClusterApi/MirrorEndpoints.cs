@@ -34,6 +34,7 @@ internal static class MirrorEndpoints
         routes.MapGet("/mirror/route", RouteAsync).Takes(Caller.Replication).TakesQuery("look");
         routes.MapGet("/mirror/role", (MirrorRole role) => Json(role.View())).Takes(Caller.Replication);
         routes.MapPost("/mirror/role", ToldRoleAsync).Takes(Caller.Replication);
+        routes.MapPost("/mirror/confirm-primary", ConfirmPrimary).Takes(Caller.Control);
         routes.MapGet("/mirror/status", StatusAsync).Takes(Caller.Replication).TakesQuery("version", "partitions");
         routes.MapGet("/mirror/node", NodeStatusAsync).Takes(Caller.Control).TakesQuery("version");
         routes.MapPost("/mirror/barrier", BarrierAsync).Takes(Caller.Control);
@@ -151,6 +152,12 @@ internal static class MirrorEndpoints
             watch.Told(view);
         }
 
+        return Json(role.View());
+    }
+
+    private static IResult ConfirmPrimary(MirrorRole role, PromotionWatch watch)
+    {
+        watch.Confirm();
         return Json(role.View());
     }
 

@@ -1,6 +1,6 @@
 using Baton.Functions.Settings;
 
-namespace Baton.Functions.Cdc;
+namespace Baton.Functions.ReplicateConfiguration;
 
 /// <summary>How this cluster behaves as a source.</summary>
 /// <param name="RefuseWritesWhenSuperseded">

@@ -1,0 +1,52 @@
+using System.CommandLine;
+using Baton.Cli.Clusters;
+using Baton.Cli.Operations;
+using Baton.Cli.Text;
+using Baton.Core.Api;
+using Baton.Core.Mirror;
+
+namespace Baton.Cli.Promotion;
+
+/// <summary><c>confirm-primary</c>: ends the wait of a <see cref="ReturningPrimary"/>.</summary>
+internal static class ConfirmPrimaryCommand
+{
+    public static Command Create() => ClusterCommand.Create(
+        "confirm-primary",
+        "On a primary that was down and cannot reach its secondary: confirm that the secondary was not promoted, so that writes go on.",
+        RunAsync,
+        ClusterCommand.Reason,
+        Confirmation.Yes);
+
+    private static async Task<int> RunAsync(Asked asked, CancellationToken ct)
+    {
+        var id = (await asked.Cluster.GetAsync<ReplicateConfigurationView>("api/replicate-configuration", ct)).ClusterId;
+        var what = $"{id} will go on as the primary. If a secondary was promoted after all, the failback loses what {id} acknowledges now.";
+        if (!await Confirmation.AskAsync(asked, id, what, ct))
+        {
+            return ExitCode.Wrong;
+        }
+
+        var status = await SendAsync(asked.Cluster, ct);
+        var result = status.AwaitsPeer ? $"A node of {id} still waits: it must reach the metadata leader." : $"{id} is the primary.";
+        asked.Print(status, () =>
+        {
+            foreach (var line in status.Problems.Append(result))
+            {
+                asked.Output.Line(Printable.Plain(line));
+            }
+        });
+        return status.AwaitsPeer ? ExitCode.Wrong : ExitCode.Clean;
+    }
+
+    private static async Task<MirrorStatus> SendAsync(ClusterApi cluster, CancellationToken ct)
+    {
+        try
+        {
+            return await cluster.AdminAsync<MirrorStatus>(HttpMethod.Post, "api/mirror/confirm-primary", null, ct);
+        }
+        catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
+        {
+            throw new RefusedException("The control plane is older than 0.8.0. Nodes that join it need no confirmation.");
+        }
+    }
+}
