@@ -41,7 +41,8 @@ public sealed partial class ChannelMachine
     /// <param name="epoch">The epoch.</param>
     /// <param name="cut">The place behind which the log becomes void; null keeps all.</param>
     /// <param name="isSmall">The gap is a <see cref="SmallGap"/>.</param>
-    public Prepared<WriteAnswer>? PrepareEpoch(long epoch, CutPoint? cut = null, bool isSmall = false)
+    /// <param name="primaryBaseLsn">See <see cref="LogEnd.LargeGapEnd"/>.</param>
+    public Prepared<WriteAnswer>? PrepareEpoch(long epoch, CutPoint? cut = null, bool isSmall = false, long primaryBaseLsn = 0)
     {
         if (epoch <= Epoch)
         {
@@ -49,7 +50,7 @@ public sealed partial class ChannelMachine
         }
 
         // A primary that has jumped no longer keeps the small gap's bound.
-        var lsn = isSmall && !HasJumped ? SmallGap.EndAfter(LastLsn) : End.LargeGapEnd(epoch);
+        var lsn = isSmall && !HasJumped ? SmallGap.EndAfter(LastLsn) : End.LargeGapEnd(epoch, primaryBaseLsn);
         var (keptLsn, open) = cut ?? new(LastLsn, OpenKafkaTransactions);
         var gap = new LogGap(keptLsn, [.. _epochs, new EpochStart(epoch, keptLsn, lsn)]) { Open = open.Count > 0 ? open : null };
         return Append(

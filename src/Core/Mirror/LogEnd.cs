@@ -14,7 +14,24 @@ public sealed record LogEnd(long Lsn, long TimeTick, IReadOnlyList<EpochStart> E
     /// The last LSN of the large gap with which this log begins <paramref name="epoch"/>. It makes up for earlier small gaps. So the log is
     /// then beyond every log of a lower epoch, also one that forked from it and has had only large gaps.
     /// </summary>
-    public long LargeGapEnd(long epoch)
+    /// <param name="epoch">The epoch.</param>
+    /// <param name="primaryBaseLsn">The <see cref="BaseLsn"/> of a primary that was far ahead; else 0.</param>
+    public long LargeGapEnd(long epoch, long primaryBaseLsn = 0) => Math.Max(BaseLsn(), primaryBaseLsn) + (epoch * LogGap.LsnsPerEpoch);
+
+    /// <summary>
+    /// What a primary reports to a secondary that is far behind: its <see cref="BaseLsn"/>, rounded down so that the secondary seldom has
+    /// a new value to store. 0 for one that is close.
+    /// </summary>
+    public long BaseLsnFor(LogEnd secondary)
+    {
+        ArgumentNullException.ThrowIfNull(secondary);
+        const long step = LogGap.LsnsPerEpoch / 32;
+        var own = BaseLsn();
+        return own - secondary.BaseLsn() < step ? 0 : own - (own % step);
+    }
+
+    /// <summary>Where the log would end without the distances that its epochs have skipped. Large gaps count from there.</summary>
+    public long BaseLsn()
     {
         var (previous, skipped) = (0L, 0L);
         foreach (var start in Epochs)
@@ -28,7 +45,7 @@ public sealed record LogEnd(long Lsn, long TimeTick, IReadOnlyList<EpochStart> E
             previous = start.Epoch;
         }
 
-        return Lsn + ((epoch - skipped) * LogGap.LsnsPerEpoch);
+        return Lsn - (skipped * LogGap.LsnsPerEpoch);
     }
 
     /// <summary>

@@ -23,7 +23,7 @@ public sealed record LogGap(long KeptLsn, IReadOnlyList<EpochStart> Epochs)
 {
     /// <summary>
     /// LSNs that each epoch skips, unless it gets a <see cref="SmallGap"/>. Two clusters can use the same LSN only if one is this many
-    /// messages ahead of the other.
+    /// messages ahead of the end that the other has last heard of.
     /// </summary>
     public const long LsnsPerEpoch = 1L << 31;
 

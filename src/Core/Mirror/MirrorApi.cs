@@ -84,6 +84,10 @@ public sealed record MirrorPart(
 {
     /// <summary>The start with its last deleted messages, where the secondary's differs. Earlier versions send none.</summary>
     public Topics.LogStart? Start { get; init; }
+
+    /// <summary>See <see cref="LogEnd.BaseLsnFor"/>. Versions before 0.8.0 send none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long BaseLsn { get; init; }
 }
 
 /// <summary>What came of fetching one partition.</summary>

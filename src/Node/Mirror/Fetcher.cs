@@ -192,6 +192,7 @@ internal sealed class Fetcher(
         try
         {
             await partition.Led.Mirror.NoteRemovedTombstoneAsync(part.RemovedTombstoneLsn);
+            await partition.Led.Mirror.NotePrimaryBaseAsync(part.BaseLsn);
             for (; !batches.IsEmpty; batches = batches[WalBatchCodec.SizeOf(batches.Span)..])
             {
                 var batch = WalBatchCodec.Decode(batches[..WalBatchCodec.SizeOf(batches.Span)]);

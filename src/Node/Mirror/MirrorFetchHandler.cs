@@ -273,6 +273,10 @@ internal sealed class MirrorFetchHandler(
         public long RemovedTombstoneLsn { get; set; }
 
         public MirrorPart ToPart() =>
-            new(Index, Outcome, Start?.Lsn ?? Position.StartLsn, Batches.Sum(b => b.Length), Behind, RemovedTombstoneLsn) { Start = Start };
+            new(Index, Outcome, Start?.Lsn ?? Position.StartLsn, Batches.Sum(b => b.Length), Behind, RemovedTombstoneLsn)
+            {
+                Start = Start,
+                BaseLsn = Outcome == MirrorOutcome.Shipped ? Led!.Mirror.DurableEnd.BaseLsnFor(Position.End) : 0,
+            };
     }
 }

@@ -110,6 +110,15 @@ internal sealed class ChannelMirror : IChannelObserver
         }
     }
 
+    /// <summary>Stores how far ahead the primary is, so that any leader's gap skips its offsets.</summary>
+    public async Task NotePrimaryBaseAsync(long lsn)
+    {
+        if (lsn > _log.Storage.Manifest.PrimaryBaseLsn)
+        {
+            await _log.SettledAsync(_log.Storage.NotePrimaryBaseAsync(lsn, CancellationToken.None));
+        }
+    }
+
     /// <summary>Moves a secondary's start to the primary's, but not beyond its own end.</summary>
     /// <exception cref="ApiException">The configuration has changed, or the log cannot be written.</exception>
     public async Task BeginAtAsync(LogStart ofPrimary, long version)
@@ -131,7 +140,7 @@ internal sealed class ChannelMirror : IChannelObserver
     {
         var place = _role.PlaceOf(_log.Name);
         var end = DurableEnd;
-        var nextLsn = (place.Epoch > end.Epoch ? end.LargeGapEnd(place.Epoch) : end.Lsn) + 1;
+        var nextLsn = (place.Epoch > end.Epoch ? end.LargeGapEnd(place.Epoch, _log.Storage.Manifest.PrimaryBaseLsn) : end.Lsn) + 1;
         return place.Kind == ChannelKind.Unknown
             || (place.Kind == ChannelKind.Mirrored && (_role.CheckWrite(place.State) is not null || lsn <= nextLsn));
     }

@@ -220,7 +220,7 @@ internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, 
         if (place.Epoch > machine.Epoch)
         {
             var isSmall = EpochChange.HasSmallGap(place.State, place.Topic, machine.Epoch);
-            var gap = machine.PrepareEpoch(place.Epoch, await mirror.Cut.FindAsync(), isSmall)!;
+            var gap = machine.PrepareEpoch(place.Epoch, await mirror.Cut.FindAsync(), isSmall, log.Storage.Manifest.PrimaryBaseLsn)!;
             mirror.RolledBackByGap = machine.OpenTransactionCount - machine.OpenKafkaTransactions.Count;
             _ = await log.QueueAsync(gap);
         }

@@ -52,6 +52,10 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long RemovedTombstoneLsn { get; init; }
 
+    /// <summary>The highest <see cref="Core.Mirror.LogEnd.BaseLsnFor"/> that a primary has reported. Earlier versions drop it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long PrimaryBaseLsn { get; init; }
+
     /// <summary>The last LSN that is compacted; 0 where none is.</summary>
     [JsonIgnore]
     public long CompactedLsn => Compacted?.Segments[^1].LastLsn ?? 0;

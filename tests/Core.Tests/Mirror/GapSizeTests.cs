@@ -42,6 +42,21 @@ public sealed class GapSizeTests
     }
 
     [Fact]
+    public void A_gap_that_counts_from_the_primarys_end_keeps_the_epochs_in_order_and_allows_the_failback()
+    {
+        var (primary, behind) = (new LogEnd((20 * Large) + 7, 0, []), new LogEnd(5, 0, []));
+
+        var lsn = behind.LargeGapEnd(1, primary.BaseLsnFor(behind));
+        var promoted = new LogEnd(lsn, 0, [new(1, behind.Lsn, lsn)]);
+
+        Assert.Equal(21 * Large, lsn);
+        Assert.Equal(22 * Large, behind.LargeGapEnd(2, promoted.BaseLsnFor(behind)));
+        Assert.Equal(((28 * Large) + 7, 29 * Large), (primary.LargeGapEnd(8), promoted.LargeGapEnd(9)));
+        Assert.Equal(ShipmentStep.Send, ShipmentPlan.Of(promoted, 1, primary).Step);
+        Assert.Equal(0, primary.BaseLsnFor(primary with { Lsn = primary.Lsn - 1_000 }));
+    }
+
+    [Fact]
     public void Only_large_gaps_before_the_first_record_move_the_start()
     {
         Assert.Equal(Large, new LogEnd(0, 0, []).LeadingGapLsn(1));

@@ -47,6 +47,10 @@ public static class WalWriterHistory
     public static Task NoteRemovedTombstoneAsync(this IWalWriter writer, long lsn, CancellationToken ct) =>
         writer.ChangeAsync(m => m.RemovedTombstoneLsn >= lsn ? m : m with { RemovedTombstoneLsn = lsn }, ct);
 
+    /// <summary>Raises <see cref="WalManifest.PrimaryBaseLsn"/>.</summary>
+    public static Task NotePrimaryBaseAsync(this IWalWriter writer, long lsn, CancellationToken ct) =>
+        writer.ChangeAsync(m => m.PrimaryBaseLsn >= lsn ? m : m with { PrimaryBaseLsn = lsn }, ct);
+
     /// <summary>Gives up the records below <paramref name="start"/>. They stay stored until a trim finds that nobody needs them.</summary>
     public static Task GiveUpBelowAsync(this IWalWriter writer, LogStart start, CancellationToken ct) =>
         MoveStartAsync(writer, start, mayGoBack: false, ct);
