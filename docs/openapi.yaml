@@ -540,7 +540,7 @@ paths:
     get:
       operationId: readPrimaryHealth
       summary: Checks whether this cluster accepts writes, for load balancers.
-      description: 503 on a secondary, a read-only cluster, and a primary that was replaced.
+      description: 503 on a secondary, a read-only cluster, and a primary that was replaced or waits to hear whether it was.
       tags: [status]
       responses:
         '200': {description: The cluster accepts writes., content: {application/json: {schema: {$ref: '#/components/schemas/HealthView'}}}}
@@ -838,6 +838,34 @@ paths:
         '200':
           description: The change is stored.
           content: {application/json: {schema: {$ref: '#/components/schemas/SyncTopicsChanged'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /api/mirror/suspended:
+    put:
+      operationId: replaceSuspendedProtection
+      summary: Restores or drops the RPO and the witness that a promotion has suspended. From 0.8.0 on.
+      description: Send `suspended` of the configuration with `isRestoring`, or without the parts to drop. Send it to both clusters.
+      tags: [replication]
+      security: [adminKey: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/SuspendedProtection'}}}
+      responses:
+        '200':
+          description: The change is stored.
+          content: {application/json: {schema: {$ref: '#/components/schemas/ReplicateConfigurationView'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /api/mirror/confirm-primary:
+    post:
+      operationId: confirmPrimary
+      summary: Tells a primary that was down that no secondary was promoted, so that it accepts writes. From 0.8.0 on.
+      tags: [replication]
+      security: [adminKey: []]
+      responses:
+        '200':
+          description: The status afterwards.
+          content: {application/json: {schema: {$ref: '#/components/schemas/MirrorStatus'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/mirror/probe:
@@ -2933,6 +2961,19 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/SyncTopicsChanged'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /mirror/confirm-primary:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: mirrorConfirmPrimary
+      summary: Tells this node that no secondary was promoted.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      responses:
+        '200':
+          description: Its role afterwards.
+          content: {application/json: {schema: {$ref: '#/components/schemas/MirrorRoleView'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /mirror/voids:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
@@ -4052,6 +4093,7 @@ components:
         metadata: {$ref: '#/components/schemas/LeaderHint', description: The metadata leader; absent while there is none.}
         watch: {$ref: '#/components/schemas/WatchRules', description: 'The settings with which the node monitors other nodes; the first
             release omits it.'}
+        waitsForPeer: {type: boolean, description: 'The value of `Replication:RefuseWritesWhenSuperseded`.'}
         usesJournal: {type: boolean, description: Every node of the cluster knows the journal.}
         servesConsumerProtocol: {type: boolean, description: Every node of the cluster supports Kafka's consumer protocol.}
         level: {type: integer, format: int32, description: The lowest feature level among the nodes of the cluster.}
@@ -4588,6 +4630,7 @@ components:
         readOnlyCopyToken: {type: string, description: Only stored. No response has it.}
         discardVersion: {type: integer, format: int64}
         successorEpoch: {type: integer, format: int64}
+        suspended: {$ref: '#/components/schemas/SuspendedProtection'}
         overriddenWitness: {$ref: '#/components/schemas/WitnessStanding'}
         isRedacted: {type: boolean}
         witness: {$ref: '#/components/schemas/WitnessStanding'}
@@ -4625,6 +4668,7 @@ components:
         maxLagMs: {type: integer, format: int64}
         supersededBy: {type: string}
         witness: {$ref: '#/components/schemas/WitnessStatus'}
+        awaitsPeer: {type: boolean, description: 'This primary was down, and waits for its secondaries, the witness or an operator.'}
         unsentChannels: {type: array, items: {type: string}, description: 'On a primary: channels without a topic that
           no leader replicates.'}
         transactions: {$ref: '#/components/schemas/TransactionReport'}
@@ -4710,6 +4754,7 @@ components:
       properties:
         version: {type: integer, format: int64}
         channels: {type: array, items: {$ref: '#/components/schemas/ChannelMirrorStatus'}}
+        awaitsPeer: {type: boolean}
     VoidsRequest:
       type: object
       required: [channel, epoch]
@@ -5509,6 +5554,7 @@ components:
         readOnlyCopyOf: {type: string, description: The primary that detached this cluster as read-only.}
         replacedBy: {$ref: '#/components/schemas/ReplicateCluster'}
         formerPrimary: {$ref: '#/components/schemas/ReplicateCluster'}
+        suspended: {$ref: '#/components/schemas/SuspendedProtection'}
     ReplicateDeparture:
       description: >-
         A channel's position in its source at a forced promotion. Records up to that position are here; later ones are
@@ -6185,6 +6231,14 @@ components:
         at: {type: string, format: date-time, description: When this cluster learnt of it (UTC).}
         refusesWrites: {type: boolean, description: 'Whether client writes are rejected until an operator reattaches this cluster or
             keeps it.'}
+    SuspendedProtection:
+      description: The RPO and the witness that a promotion has taken out of force. A witness is kept only with RPO 0.
+      type: object
+      additionalProperties: false
+      properties:
+        maxLagMs: {type: integer, format: int64}
+        witness: {$ref: '#/components/schemas/WitnessConfiguration'}
+        isRestoring: {type: boolean, description: The primary sets them again when its secondaries have caught up.}
     SupersessionReport:
       type: object
       required: [version, by, broadcastId]
