@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.Core.Witness;
@@ -12,6 +13,7 @@ namespace Baton.Core.Mirror;
 /// <param name="MaxLagMs">See <see cref="ReplicateConfiguration.MaxLagMs"/>; null if no limit is suspended.</param>
 /// <param name="Witness">Null if no witness is suspended.</param>
 /// <param name="IsRestoring">The primary's control plane puts them into the configuration once the secondaries have caught up.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record SuspendedProtection(long? MaxLagMs = null, WitnessConfiguration? Witness = null, bool IsRestoring = false)
     : IRequestBody
 {
