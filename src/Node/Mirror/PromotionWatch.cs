@@ -132,21 +132,23 @@ internal sealed class PromotionWatch(
     private async Task<PromotionCheck> CheckReturnAsync(
         PromotionCheck check, ReplicateStanding standing, Task<List<MirrorRoleView>> asking, CancellationToken stopping)
     {
-        var (id, vouching, reading) = (role.ClusterId, others.VouchAsync(stopping), ReadWitnessAsync(standing, stopping));
-        if (await Task.WhenAny(vouching, Task.WhenAll(asking, reading)) == vouching && await vouching)
-        {
-            // At once: in a rolling restart the next node asks this one.
-            Publish(check with { Views = _last?.Version == check.Version ? _last.Views : null });
-            return check;
-        }
-
-        var (views, record) = (await asking, await reading);
+        var (id, vouching) = (role.ClusterId, others.VouchAsync(stopping));
+        var record = await ReadWitnessAsync(standing, stopping);
         if (record is not null && WitnessRules.OwnedBy(record, id, standing.Version) is null)
         {
             // Writes wait until the control plane has noted the loss.
             return check with { ExpiresAt = TimeSpan.Zero };
         }
 
+        await Task.WhenAny(vouching, asking);
+        if (!asking.IsCompleted && await vouching)
+        {
+            // At once: in a rolling restart the next node asks this one.
+            Publish(check with { Views = _last?.Version == check.Version ? _last.Views : null });
+            return check;
+        }
+
+        var views = await asking;
         if (!heard.WaitsForPeer || !ReturningPrimary.Waits(standing.Role) || standing.Role!.Candidates.All(Follows)
             || ReturningPrimary.IsWitnessed(id, standing, record))
         {

@@ -168,6 +168,7 @@ public sealed partial class KafkaNamesTests
         await RunAsync("witness");
         await RunAsync("witness remove --yes");
         await RunAsync("rpo off --yes");
+        await RunAsync("confirm-primary --yes");
         await RunAsync("switchover b --dry-run");
         await RunAsync("switchover b --yes");
         await RunAsync("status -c b");

@@ -10,6 +10,7 @@ using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Hosting.Lag;
 using Baton.Node.Hosting.Requests;
+using Baton.Node.Mirror;
 using Baton.Node.Replicas;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
@@ -165,7 +166,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
         Ack((await AppendAsync()).LastLsn);
         MetadataLog.Mirror.Secondaries.Acked(Secondary, long.MaxValue, _version);
 
-        await _time.PauseAsync(TimeSpan.FromMilliseconds(2 * LimitMs));
+        await ExceedLimitAsync();
 
         await Task.WhenAll(
             TimesOutAsync(AppendAsync()),
@@ -181,7 +182,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
     {
         await SetAsync(LimitMs, SyncPhase.Off);
         await AppendAsync();
-        await _time.PauseAsync(TimeSpan.FromMilliseconds(2 * LimitMs));
+        await ExceedLimitAsync();
         _log.Led.Mirror.Secondaries.Acked(Secondary, 1, _version, cut: new(0, 0));
         await TimesOutAsync(AppendAsync());
 
@@ -210,14 +211,14 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
     }
 
     [Fact]
-    public async Task A_primary_without_a_limit_that_was_suspended_asks_its_secondary_before_the_next_write()
+    public async Task A_primary_without_a_limit_that_was_suspended_needs_an_answer_before_the_next_write()
     {
         await SetAsync(null, SyncPhase.Off);
         _time.Pause(TimeSpan.FromSeconds(61));
         await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(60));
         Assert.Equal(MirrorAccess.Changing, Role.CheckGroups());
 
-        await Eventually.HoldsAsync(() => Role.CheckGroups() is null, "the secondary was asked");
+        await ConfirmPrimaryAsync();
         Assert.Equal(1, (await AppendAsync()).LastLsn);
     }
 
@@ -302,6 +303,18 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
             Mirror = new(TopicFilter.All, null, peers) { MaxLagMs = maxLagMs },
         };
         return Eventually.HoldsAsync(() => Role.Sync?.Phase == phase && Role.CheckGroups() is null, $"RPO 0 is {phase}");
+    }
+
+    private async Task ExceedLimitAsync()
+    {
+        await _time.PauseAsync(TimeSpan.FromMilliseconds(2 * LimitMs));
+        await ConfirmPrimaryAsync();
+    }
+
+    private async Task ConfirmPrimaryAsync()
+    {
+        await Eventually.HoldsAsync(() => Role.CheckGroups() == ReturningPrimary.Refusal, "the secondary was asked in vain");
+        _scene.Leader.Services.GetRequiredService<PromotionWatch>().Confirm();
     }
 
     private async Task FailOverAsync()
