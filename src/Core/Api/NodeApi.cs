@@ -39,7 +39,17 @@ public sealed record MessageBody(ReadOnlyMemory<byte>? Payload, [property: JsonP
 /// as it comes.
 /// </param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-public sealed record ProducerStamp(string Id, long? Sequence = null);
+public sealed record ProducerStamp(string Id, long? Sequence = null)
+{
+    /// <summary>A hash of what the request writes, which the leader adds. It tells a retry from a reused sequence. 0 for none.</summary>
+    [JsonIgnore]
+    public long Digest { get; init; }
+
+    /// <summary>The error for a request whose id and sequence another request has used.</summary>
+    public ApiError Reused() => ApiError.Conflict(
+        $"producer {Id} has already used sequence {Sequence} for a different request. Nothing was written: "
+            + "send this one with a new producer id, or with a sequence above the producer's latest");
+}
 
 /// <summary>A write that is durable.</summary>
 public sealed record AppendResponse(long FirstLsn, long LastLsn, long TimeTick, long Term)

@@ -42,8 +42,8 @@ public sealed class Prepared<TAnswer>
 public sealed record WriteAnswer(long FirstLsn, long LastLsn, long TimeTick)
 {
     /// <summary>
-    /// The batch has the sequences of one that a version before 0.6.0 wrote without a digest. It is a repeat only if the log has the same
-    /// records there, which the caller must check.
+    /// The request has the sequence of a write that was stored without a digest. It is a repeat only if the log has the same records
+    /// there, which the caller must check.
     /// </summary>
     public bool NeedsComparison { get; init; }
 }

@@ -41,10 +41,8 @@ internal sealed class ProducerTable(ChannelLimits limits)
     /// <summary>Whether it has the producer, in any epoch.</summary>
     public bool Knows(KafkaStamp stamp) => Find(stamp) is not null;
 
-    /// <summary>The first answer where <paramref name="stamp"/> is a repeat.</summary>
-    public WriteAnswer? FindRepeat(ProducerStamp stamp) => stamp.Sequence is { } sequence && Names.IsValidId(stamp.Id)
-        ? Find(ProducerKey.Of(stamp.Id))?.WriteAt(sequence)?.Answer
-        : null;
+    /// <summary>The first response, if a write with this sequence and digest is remembered.</summary>
+    public WriteAnswer? FindRepeat(ProducerStamp stamp) => FindWrite(stamp)?.ResponseFor(stamp.Digest);
 
     /// <summary>Whether the producer has written the batch's first sequence in its epoch.</summary>
     public bool HasWritten(KafkaStamp stamp) => Find(stamp) is { } producer
@@ -69,12 +67,7 @@ internal sealed class ProducerTable(ChannelLimits limits)
             return null;
         }
 
-        if (batch.Digest == 0 || batch.Digest == write.Digest)
-        {
-            return write.Answer;
-        }
-
-        return write.Digest == 0 ? write.Answer with { NeedsComparison = true } : null;
+        return write.ResponseFor(batch.Digest);
     }
 
     /// <summary>
@@ -129,12 +122,17 @@ internal sealed class ProducerTable(ChannelLimits limits)
                 + $"and are not among the {writes.Length} batches remembered");
     }
 
-    /// <summary>Null where <paramref name="stamp"/> may be the producer's next write.</summary>
+    /// <summary>Null where <paramref name="stamp"/>, which is no repeat, may be the producer's next write.</summary>
     public ApiError? CheckNext(ProducerStamp stamp)
     {
         if (!Names.IsValidId(stamp.Id) || stamp.Sequence < 0)
         {
             return ApiError.InvalidArgument("producer: id must match [a-z0-9][a-z0-9._-]{0,62} and sequence cannot be negative");
+        }
+
+        if (FindWrite(stamp) is not null)
+        {
+            return stamp.Reused();
         }
 
         return Find(ProducerKey.Of(stamp.Id)) is { Last.Sequence: var last } && stamp.Sequence <= last
@@ -320,6 +318,9 @@ internal sealed class ProducerTable(ChannelLimits limits)
         return next;
     }
 
+    private Write? FindWrite(ProducerStamp stamp) =>
+        stamp.Sequence is { } sequence && Names.IsValidId(stamp.Id) ? Find(ProducerKey.Of(stamp.Id))?.WriteAt(sequence) : null;
+
     private Producer? Find(KafkaStamp stamp) => Find(new ProducerKey(stamp.ProducerId));
 
     private Producer? Find(ProducerKey key) => TableOf(key).Find(key);
@@ -366,12 +367,23 @@ internal sealed class ProducerTable(ChannelLimits limits)
     [StructLayout(LayoutKind.Auto)]
     private readonly record struct Write(long Sequence, long FirstLsn, long LastLsn, long TimeTick)
     {
-        /// <summary>See <see cref="KafkaBatch.Digest"/>.</summary>
+        /// <summary>See <see cref="WalRecord.Digest"/>.</summary>
         public long Digest { get; init; }
 
         public long Count => LastLsn - FirstLsn + 1;
 
         public WriteAnswer Answer => new(FirstLsn, LastLsn, TimeTick);
+
+        /// <summary>For a request with this write's sequence; null if its digest shows that it is no retry.</summary>
+        public WriteAnswer? ResponseFor(long digest)
+        {
+            if (digest == 0 || digest == Digest)
+            {
+                return Answer;
+            }
+
+            return Digest == 0 ? Answer with { NeedsComparison = true } : null;
+        }
     }
 
     private readonly record struct Producer(Write[] Writes, long Order)

@@ -76,11 +76,14 @@ public sealed record WalRecord
     /// <summary>With <see cref="WalRecordType.TxnBegin"/>: keepalive in milliseconds; 0 never expires (replicated).</summary>
     public long KeepaliveMs { get; init; }
 
-    /// <summary>With <see cref="WalRecordType.KafkaBatch"/>: its <see cref="Api.KafkaBatch.Digest"/>, which compaction keeps.</summary>
+    /// <summary>
+    /// A batch's <see cref="Api.KafkaBatch.Digest"/>, which compaction keeps; or, in the first record of an HTTP write, its
+    /// <see cref="Api.ProducerStamp.Digest"/>.
+    /// </summary>
     public long Digest { get; init; }
 
-    /// <summary>The two share a stored field. Versions before 0.6.0 ignore that field in a batch, and copy it unchanged.</summary>
-    public long KeepaliveOrDigest => Type == WalRecordType.KafkaBatch ? Digest : KeepaliveMs;
+    /// <summary>The two share a stored field. Versions that expect no digest there ignore the field, and copy it unchanged.</summary>
+    public long KeepaliveOrDigest => CanHaveDigest(Type) ? Digest : KeepaliveMs;
 
     /// <summary>With <see cref="WalRecordType.TxnCommit"/>: LSN of the begin.</summary>
     public long TxnBeginLsn { get; init; }
@@ -102,6 +105,9 @@ public sealed record WalRecord
 
     /// <summary>Content.</summary>
     public ReadOnlyMemory<byte> Payload { get; init; }
+
+    internal static bool CanHaveDigest(WalRecordType type) =>
+        type is WalRecordType.KafkaBatch or WalRecordType.Message or WalRecordType.TxnBody;
 }
 
 /// <summary>Position of a replicated record in its source channel.</summary>

@@ -128,7 +128,7 @@ internal static class WalRecordCodec
             throw new WalFormatException(origin + 1, $"record flags {(ushort)fields:X4} have unknown bits set");
         }
 
-        var isBatch = (WalRecordType)type == WalRecordType.KafkaBatch;
+        var isDigest = WalRecord.CanHaveDigest((WalRecordType)type);
         var record = new WalRecord
         {
             Type = (WalRecordType)type,
@@ -137,8 +137,8 @@ internal static class WalRecordCodec
             IsInert = (fields & Fields.Inert) != Fields.None,
             VChannel = (fields & Fields.VChannel) != Fields.None ? reader.Text("vchannel") : null,
             TxnId = Number(ref reader, fields, Fields.TxnId, "transaction id"),
-            KeepaliveMs = isBatch ? 0 : Number(ref reader, fields, Fields.KeepaliveOrDigest, "keepalive"),
-            Digest = isBatch ? Number(ref reader, fields, Fields.KeepaliveOrDigest, "digest") : 0,
+            KeepaliveMs = isDigest ? 0 : Number(ref reader, fields, Fields.KeepaliveOrDigest, "keepalive"),
+            Digest = isDigest ? Number(ref reader, fields, Fields.KeepaliveOrDigest, "digest") : 0,
             TxnBeginLsn = Number(ref reader, fields, Fields.TxnBeginLsn, "LSN of the transaction's begin"),
             BroadcastId = Number(ref reader, fields, Fields.BroadcastId, "broadcast id"),
             Source = (fields & Fields.Source) != Fields.None ? ReadSource(ref reader) : null,

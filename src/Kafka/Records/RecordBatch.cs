@@ -94,13 +94,7 @@ public readonly struct RecordBatch
             : batch.ProducerId >= 0 && (batch.ProducerEpoch < 0 || batch.FirstSequence < 0)
                 ? throw Invalid("it has a producer id but no epoch or sequence")
             : batch.Summarize(visit: null, hash);
-        if (summary is null)
-        {
-            hash?.Append(bytes.Span[HeaderBytes..]);
-        }
-
-        // 0 means that a batch has none.
-        digest = hash is null ? 0 : (long)hash.GetCurrentHashAsUInt64() | 1;
+        digest = hash is null ? 0 : batch.FinishDigest(hash, summary);
         return batch;
     }
 
@@ -188,6 +182,14 @@ public readonly struct RecordBatch
     /// <exception cref="KafkaFormatException">They are not what the batch says.</exception>
     public RecordSummary? Summarize(Action<int, RecordSummary>? visit = null) => Summarize(visit, digest: null);
 
+    /// <summary>Its <see cref="KafkaBatch.Digest"/>, even if it has no producer id.</summary>
+    /// <exception cref="KafkaFormatException">Its records are not what the batch says.</exception>
+    public long ComputeDigest()
+    {
+        var hash = new XxHash3();
+        return FinishDigest(hash, Summarize(visit: null, hash));
+    }
+
     internal static KafkaFormatException Corrupt(string what) => new(KafkaError.CorruptMessage, $"the batch is corrupt: {what}");
 
     internal static KafkaFormatException Invalid(string what) => new(KafkaError.InvalidRecord, $"the batch is invalid: {what}");
@@ -212,6 +214,17 @@ public readonly struct RecordBatch
 
         return RecordCheck.Summarize(this, records.Span, visit, digest)
             ?? throw Invalid($"it does not contain {Count} records numbered from 0");
+    }
+
+    private long FinishDigest(XxHash3 hash, RecordSummary? summary)
+    {
+        if (summary is null)
+        {
+            hash.Append(Bytes.Span[HeaderBytes..]);
+        }
+
+        // 0 means that a batch has none.
+        return (long)hash.GetCurrentHashAsUInt64() | 1;
     }
 
     private long Int64(int at) => BinaryPrimitives.ReadInt64BigEndian(Bytes.Span[at..]);

@@ -72,7 +72,7 @@ internal sealed class PChannel : IChannelObserver
     public IEnumerable<IChannelObserver> Observers => [Sizes, Cdc, Acks, this];
 
     /// <summary>Appends messages outside any transaction.</summary>
-    public Task<AppendResponse> AppendAsync(AppendRequest request) => WriteAsync(now => _log.Machine.PrepareAppend(request, now));
+    public Task<AppendResponse> AppendAsync(AppendRequest request) => WriteMessagesAsync(request, txnId: 0, _log.Machine.PrepareAppend);
 
     /// <summary>Begins a transaction.</summary>
     public Task<BeginTransactionResponse> BeginAsync(BeginTransactionRequest request, LimitMonitor limits) =>
@@ -88,16 +88,17 @@ internal sealed class PChannel : IChannelObserver
         });
 
     /// <summary>Appends messages to a transaction.</summary>
-    public Task<AppendResponse> AppendToTransactionAsync(long txnId, AppendRequest request, LimitMonitor limits) => WriteAsync(now =>
-    {
-        var prepared = _log.Machine.PrepareTransactionAppend(txnId, request, now);
-        if (prepared.Error is null && Sizes.Check(prepared.Records, limits) is { } tooLarge)
+    public Task<AppendResponse> AppendToTransactionAsync(long txnId, AppendRequest request, LimitMonitor limits) =>
+        WriteMessagesAsync(request, txnId, (append, now) =>
         {
-            throw tooLarge.ToException();
-        }
+            var prepared = _log.Machine.PrepareTransactionAppend(txnId, append, now);
+            if (prepared.Error is null && Sizes.Check(prepared.Records, limits) is { } tooLarge)
+            {
+                throw tooLarge.ToException();
+            }
 
-        return prepared;
-    });
+            return prepared;
+        });
 
     /// <summary>Makes a transaction's messages visible.</summary>
     public Task<AppendResponse> CommitAsync(long txnId) => WriteAsync(now => _log.Machine.PrepareCommit(txnId, now));
@@ -201,6 +202,15 @@ internal sealed class PChannel : IChannelObserver
     }
 
     void IChannelObserver.OnEnded(LeadershipEnd reason) => Cdc.Stop();
+
+    private async Task<AppendResponse> WriteMessagesAsync(
+        AppendRequest request, long txnId, Func<AppendRequest, Moment, Prepared<WriteAnswer>> prepare)
+    {
+        var append = request.WithDigest(txnId);
+        var written = await _writes.WriteAsync(WriteKind.Client, now => prepare(append, now));
+        await Partition.ThrowIfReusedAsync(append, written, txnId);
+        return new AppendResponse(written.FirstLsn, written.LastLsn, written.TimeTick, _log.Term);
+    }
 
     private async Task<AppendResponse> WriteAsync(Func<Moment, Prepared<WriteAnswer>> prepare)
     {

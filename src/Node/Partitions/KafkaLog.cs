@@ -171,18 +171,20 @@ internal sealed class KafkaLog(
         return await ReaderOf(Isolation.Committed).LastMessageAsync(log.StartLsn, end, confirmed, ct) ?? 0;
     });
 
-    /// <summary>The digest of a durable batch, from its records; null if retention or compaction has removed any of them.</summary>
+    /// <summary>The records of a durable write; null if retention or compaction has removed any of its messages.</summary>
     /// <exception cref="ApiException">As <see cref="FetchAsync"/> has it.</exception>
-    public Task<long?> DigestAsync(long lastLsn, CancellationToken ct) => ReadAsync<long?>(lastLsn, async () =>
+    public Task<List<WalRecord>?> RecordsOfAsync(WriteAnswer write, CancellationToken ct) => ReadAsync(write.FirstLsn, async () =>
     {
-        var stored = lastLsn < log.FirstLsn ? [] : await log.AllRecordsAsync(lastLsn, lastLsn, ct).Select(e => e.Record).ToListAsync(ct);
-        if (stored is not [{ Type: WalRecordType.KafkaBatch } record] || RecordBatch.First(record.Payload).Count != record.Positions)
-        {
-            return null;
-        }
+        var (first, last, _) = write;
+        var stored = first < log.FirstLsn ? [] : await log.AllRecordsAsync(first, last, ct).Select(e => e.Record).ToListAsync(ct);
+        return stored.Sum(MessagesIn) == last - first + 1 ? stored : null;
 
-        RecordBatch.FromProducer(record.Payload, out _, out var digest);
-        return digest;
+        static int MessagesIn(WalRecord record) => record.Type switch
+        {
+            WalRecordType.KafkaBatch => RecordBatch.First(record.Payload).Count,
+            WalRecordType.Message or WalRecordType.TxnBody => 1,
+            _ => 0,
+        };
     });
 
     /// <summary>Moves the log start to an LSN, unless the log already starts later.</summary>

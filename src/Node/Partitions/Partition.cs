@@ -91,6 +91,7 @@ internal sealed class Partition
     /// <param name="deadline">See <see cref="WritePolicy.WriteAsync"/>.</param>
     public async Task<AppendResponse> AppendAsync(AppendRequest request, Action? deciding = null, CancellationToken? deadline = null)
     {
+        request = request.WithDigest();
         var (batch, before) = (request.Kafka!, _role.Snapshot());
         WriteAnswer written;
         try
@@ -104,11 +105,7 @@ internal sealed class Partition
             throw;
         }
 
-        if (written.NeedsComparison && await Kafka.DigestAsync(written.LastLsn, CancellationToken.None) != batch.Digest)
-        {
-            throw KafkaAppends.ReusedSequence(batch.Stamp!).ToException();
-        }
-
+        await ThrowIfReusedAsync(request, written);
         Writes.ThrowIfFenced(batch.TxnId, written.LastLsn);
         return new AppendResponse(written.FirstLsn, written.LastLsn, written.TimeTick, Log.Term)
         {
@@ -120,6 +117,24 @@ internal sealed class Partition
         {
             deciding?.Invoke();
             return Prepare(request, now);
+        }
+    }
+
+    /// <summary>Compares an append with the log, if it has the sequence of a write that was stored without a digest.</summary>
+    /// <exception cref="ApiException">It is no retry of that write; or the log cannot be read.</exception>
+    public async ValueTask ThrowIfReusedAsync(AppendRequest request, WriteAnswer written, long txnId = 0)
+    {
+        if (!written.NeedsComparison)
+        {
+            return;
+        }
+
+        // If the records are gone, an HTTP request counts as a retry, as it did for the version that stored them.
+        var (stored, kafka) = (await Kafka.RecordsOfAsync(written, CancellationToken.None), request.Kafka?.Stamp);
+        var isRetry = stored is null ? kafka is null : request.Repeats(stored, txnId);
+        if (!isRetry)
+        {
+            throw (kafka is null ? request.Producer!.Reused() : KafkaAppends.ReusedSequence(kafka)).ToException();
         }
     }
 

@@ -18,6 +18,7 @@ internal sealed class HistoryRun
     private static readonly long[] TakeoverMovesMs = [-3_600_000, 0, 50, 0, 86_400_000, 0];
     private static readonly int[] Pages = [1, 2, 3, 1_000];
 
+    private readonly Dictionary<ProducerStamp, HistoryRequest.Append> _firstAppends = [];
     private readonly IHistorySubject _subject;
     private readonly ReferenceModel _model;
     private readonly Pair _pair;
@@ -133,9 +134,9 @@ internal sealed class HistoryRun
         };
         return kind switch
         {
-            StepKind.Append => new HistoryRequest.Append(null, Texts(step.B), Producer(step)),
+            StepKind.Append => OrRetry(step, new(null, Texts(step.B), Producer(step))),
             StepKind.Begin => new HistoryRequest.Begin(KeepalivesMs[step.A]),
-            StepKind.Body => new HistoryRequest.Append(Transaction(step), Texts(step.A), step.B % 2 == 0 ? null : Producer(step)),
+            StepKind.Body => OrRetry(step, new(Transaction(step), Texts(step.A), step.B % 2 == 0 ? null : Producer(step))),
             StepKind.Commit => new HistoryRequest.End(Transaction(step), Commit: true),
             StepKind.Rollback => new HistoryRequest.End(Transaction(step), Commit: false),
             StepKind.Replicate => new HistoryRequest.Replicate(_source.Next(step)),
@@ -144,6 +145,12 @@ internal sealed class HistoryRun
     }
 
     private string[] Texts(int number) => [.. Enumerable.Range(0, number == 11 ? 0 : 1 + (number % 3)).Select(_ => $"m{_texts++}")];
+
+    /// <summary>Most appends with a used sequence are retries. The others reuse it for new messages.</summary>
+    private HistoryRequest.Append OrRetry(HistoryStep step, HistoryRequest.Append append) =>
+        append.Producer is { } producer && !_firstAppends.TryAdd(producer, append) && (step.A + step.B) % 3 != 0
+            ? _firstAppends[producer]
+            : append;
 
     private ProducerStamp? Producer(HistoryStep step)
     {

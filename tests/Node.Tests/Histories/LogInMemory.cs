@@ -4,6 +4,7 @@ using Baton.Core.Channels;
 using Baton.Core.Time;
 using Baton.Core.Wal;
 using Baton.Node.Channels.Recovery;
+using Baton.Node.Log;
 using Baton.Node.Readers;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
@@ -32,8 +33,9 @@ internal sealed class LogInMemory : IHistorySubject
         var now = Now;
         return Task.FromResult(request switch
         {
-            HistoryRequest.Append { TxnId: { } txn } append => Written(_machine.PrepareTransactionAppend(txn, append.Body, now)),
-            HistoryRequest.Append append => Written(_machine.PrepareAppend(append.Body, now)),
+            HistoryRequest.Append { TxnId: { } txn } append =>
+                Written(_machine.PrepareTransactionAppend(txn, append.Body.WithDigest(txn), now)),
+            HistoryRequest.Append append => Written(_machine.PrepareAppend(append.Body.WithDigest(), now)),
             HistoryRequest.Begin begin => Put(_machine.PrepareBegin(new BeginTransactionRequest(begin.KeepaliveMs), now), a => AnswerText.Begun(a.TxnId, a.ExpiresAt)),
             HistoryRequest.End { Commit: true } end => Written(_machine.PrepareCommit(end.TxnId, now)),
             HistoryRequest.End end => Written(_machine.PrepareRollback(end.TxnId, now)),
@@ -57,7 +59,8 @@ internal sealed class LogInMemory : IHistorySubject
 
     public Task SnapshotAsync()
     {
-        _snapshot = new WalSnapshot(_machine.LastLsn, new ChannelSnapshot(ChannelSnapshot.Present, _machine.EncodeSnapshot(), [], []).Encode());
+        var content = new ChannelSnapshot(ChannelSnapshot.Present, _machine.EncodeSnapshot(), [], []);
+        _snapshot = new WalSnapshot(_machine.LastLsn, (content with { Digests = _machine.EncodeDigests() }).Encode());
         return Task.CompletedTask;
     }
 

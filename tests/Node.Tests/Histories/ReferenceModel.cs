@@ -23,7 +23,7 @@ internal sealed partial class ReferenceModel(string channel)
 
     private readonly List<Transaction> _open = [];
     private readonly Dictionary<long, Ending> _ended = [];
-    private readonly Dictionary<string, List<(long Sequence, string Answer)>> _producers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<(HistoryRequest.Append Sent, string Answer)>> _producers = new(StringComparer.Ordinal);
     private readonly Dictionary<(long, string), string> _broadcasts = [];
     private int _leader;
 
@@ -124,7 +124,8 @@ internal sealed partial class ReferenceModel(string channel)
     private string Append(HistoryRequest.Append append, long now)
     {
         var before = append.Producer is { } producer ? _producers.GetValueOrDefault(producer.Id) : null;
-        if (before?.Find(w => w.Sequence == append.Producer!.Sequence).Answer is { } first)
+        if (before?.Find(w => w.Sent.Producer == append.Producer) is ({ } sent, var first)
+            && sent.TxnId == append.TxnId && sent.Texts.SequenceEqual(append.Texts, StringComparer.Ordinal))
         {
             return first;
         }
@@ -134,7 +135,7 @@ internal sealed partial class ReferenceModel(string channel)
             return AnswerText.Error(ApiErrorCode.InvalidArgument);
         }
 
-        if (before is not null && append.Producer!.Sequence <= before[^1].Sequence)
+        if (before is not null && append.Producer!.Sequence <= before[^1].Sent.Producer!.Sequence)
         {
             return AnswerText.Error(ApiErrorCode.Conflict);
         }
@@ -151,16 +152,16 @@ internal sealed partial class ReferenceModel(string channel)
         }
 
         var answer = AnswerText.Written(firstLsn, LastLsn, LastTick);
-        Remember(append.Producer, answer);
+        Remember(append, answer);
         return answer;
     }
 
-    private void Remember(ProducerStamp? producer, string answer)
+    private void Remember(HistoryRequest.Append append, string answer)
     {
-        if (producer is not null)
+        if (append.Producer is { } producer)
         {
             _producers.TryAdd(producer.Id, []);
-            _producers[producer.Id].Add((producer.Sequence!.Value, answer));
+            _producers[producer.Id].Add((append, answer));
             _producers[producer.Id] = [.. _producers[producer.Id].TakeLast(WritesRemembered)];
         }
     }

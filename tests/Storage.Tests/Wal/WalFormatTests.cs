@@ -182,6 +182,11 @@ public sealed class WalFormatTests
     private static WalRecord RandomRecord(Random random)
     {
         var record = RandomPlainRecord(random);
+        if (record.Type is WalRecordType.Message or WalRecordType.TxnBody)
+        {
+            record = record with { KeepaliveMs = 0, Digest = record.KeepaliveMs };
+        }
+
         return random.Next(4) == 0
             ? record with
             {

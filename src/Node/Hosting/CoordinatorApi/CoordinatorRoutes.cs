@@ -7,6 +7,7 @@ using Baton.Node.Hosting.Access;
 using Baton.Node.Hosting.Query;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Leadership;
+using Baton.Node.Log;
 using Baton.Node.Mirror;
 
 namespace Baton.Node.Hosting.CoordinatorApi;
@@ -52,6 +53,7 @@ internal sealed class CoordinatorRoutes(MetadataForwarder forwarder, CommitRelay
         var body = await RequestBody.ReadAsync(http.Request, maxBytes: maxBytes);
         var api = ApiOf<TRequest>(http.Request.Query);
         var request = KafkaBodies.Read<TRequest>(body, api);
+        context = context with { Producer = context.Producer.WithDigestOf(body.Span) };
         return await AtCoordinatorAsync(http, body, async (coordinator, ct) =>
         {
             if (await handler.CheckRoleAsync(coordinator, request, ct) is not { } refusal)

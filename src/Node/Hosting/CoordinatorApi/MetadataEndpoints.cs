@@ -18,6 +18,7 @@ using Baton.Node.Hosting.Access;
 using Baton.Node.Hosting.Query;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Leadership;
+using Baton.Node.Log;
 using Baton.Node.Replicas;
 using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.Options;
@@ -149,7 +150,10 @@ internal static class MetadataEndpoints
             ForwardedRequest.Of(context.Request, body) with { Author = AuthorHeaders.Of(context.Request) },
             async (coordinator, own) => Results.Json(
                 await coordinator.Commands.WriteAsync(
-                    commands, context.ProducerOf(own is null ? stamp : ProducerHeader.Parse(own)), context.AuthorOf(), ct),
+                    commands,
+                    context.ProducerOf(own is null ? stamp : ProducerHeader.Parse(own)).WithDigestOf(request),
+                    context.AuthorOf(),
+                    ct),
                 BatonJson.Options),
             ct));
     }

@@ -10,6 +10,7 @@ using Baton.Node.Hosting.Access;
 using Baton.Node.Hosting.Lag;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Leadership;
+using Baton.Node.Log;
 
 namespace Baton.Node.Hosting.CoordinatorApi;
 
@@ -42,7 +43,7 @@ internal static class OffsetResetEndpoint
                 return Results.Json(new OffsetResetResponse(report.Topics), BatonJson.Options);
             }
 
-            var producer = context.ProducerOf(own is null ? stamp : ProducerHeader.Parse(own));
+            var producer = context.ProducerOf(own is null ? stamp : ProducerHeader.Parse(own)).WithDigestOf(request);
             await coordinator.GroupAdmin.ResetAsync(request, producer, context.AuthorOf(), ct);
             return Results.Json(new OffsetResetResponse(), BatonJson.Options);
         }
