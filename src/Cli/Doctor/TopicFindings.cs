@@ -16,6 +16,9 @@ internal static class TopicFindings
     private const int TopicsPerLine = 20;
     private const long DayMs = 24L * 60 * 60 * 1_000;
 
+    /// <summary>From this size on, a partition should have a retention that somebody has chosen.</summary>
+    private const long UnplannedBytes = 64L << 30;
+
     /// <summary>Half of what a repair can unfold of a manifest, which leaves time to act.</summary>
     private const long LargePartitionBytes = 32L << 40;
 
@@ -35,7 +38,7 @@ internal static class TopicFindings
             var warnings = risks.Select(r => (r.Topic, Note: NoteOf(r, logs, cluster.Now)));
             var invalid = topics.SelectMany(t => TopicConfigRules.Invalid(t.Config).Select(c => (Topic: t, Note: (Note?)Invalid(t, c))));
             var caveats = topics.SelectMany(t => ConfigCaveat.Of(t.Config).Select(c => (Topic: t, Note: (Note?)Caveat(c))));
-            var sizes = topics.Select(t => (Topic: t, Note: SizeNote(t, logs)));
+            var sizes = topics.Select(t => (Topic: t, Note: SizeNote(t, logs) ?? GrowthNote(t, defaults, logs)));
             var notes = warnings.Concat(invalid).Concat(caveats).Concat(sizes).Where(n => n.Note is not null);
             return [.. notes.GroupBy(n => n.Note!, n => n.Topic).SelectMany(Findings)];
         }
@@ -50,7 +53,7 @@ internal static class TopicFindings
     {
         var policy = TopicPolicy.Of(topic.Config, defaults ?? TopicDefaults.Standard);
         bool IsLower(string name, long? limit, long? cluster) =>
-            limit is not null && TopicConfigTable.Find(name)!.Own(topic.Config) is not null && !(limit >= cluster);
+            limit is not null && TopicConfigTable.Find(name)!.Own(topic.Config) is not null && !(cluster >= 0 && limit >= cluster);
         var byAge = IsLower("retention.ms", policy.RetentionMs, defaults?.RetentionMs);
         var bySize = IsLower("retention.bytes", policy.RetentionBytes, defaults?.RetentionBytes);
         List<string> stored = [];
@@ -121,6 +124,19 @@ internal static class TopicFindings
                     + $"{Lines.Bytes(2 * largeBytes)}. Add partitions, or set retention.bytes",
                 null,
                 null)
+            : null;
+    }
+
+    private static Note? GrowthNote(TopicView topic, TopicDefaults? defaults, PartitionLogs? logs)
+    {
+        var isUnlimited = TopicPolicy.Of(topic.Config, defaults ?? TopicDefaults.Standard) is { Deletes: true, RetentionBytes: null };
+        var isChosen = topic.Config.ContainsKey("retention.ms") || topic.Config.ContainsKey("retention.bytes");
+        return isUnlimited && !isChosen && topic.Partitions.Any(p => logs?.Find(p)?.SizeBytes > UnplannedBytes)
+            ? new(
+                "topic size",
+                $"a partition has more than {Lines.Bytes(UnplannedBytes)}, and no size limit bounds its storage cost",
+                "Set retention.bytes or retention.ms to keep less. To accept the size",
+                "--config retention.bytes=-1")
             : null;
     }
 

@@ -11,5 +11,5 @@ public sealed record TopicDefaults(int Partitions, int ReplicationFactor, long R
     public string? NewTopicConfigs { get; init; }
 
     /// <summary>The settings' own defaults. They are assumed for a node of an earlier version, which reports none.</summary>
-    public static TopicDefaults Standard { get; } = new(1, 3, 7L * 24 * 60 * 60 * 1_000, 64L * 1024 * 1024 * 1024);
+    public static TopicDefaults Standard { get; } = new(1, 3, 7L * 24 * 60 * 60 * 1_000, RetentionBytes: -1);
 }

@@ -92,8 +92,8 @@ public sealed class WalOptions
     /// <summary>Age, in milliseconds since its sealing, from which a segment that nobody needs may go.</summary>
     public long RetainMs { get; set; } = 7L * 24 * 60 * 60 * 1_000;
 
-    /// <summary>Bytes of sealed segments above which those that nobody needs go whatever their age.</summary>
-    public long RetainBytes { get; set; } = 64L * 1024 * 1024 * 1024;
+    /// <summary>Bytes of sealed segments above which those that nobody needs go whatever their age; -1 for no limit.</summary>
+    public long RetainBytes { get; set; } = -1;
 
     /// <summary>Longest time, in milliseconds, for which one pin keeps history; a reader that takes longer sets it again. Bounds what a reader that died can hold.</summary>
     public long MaxPinMs { get; set; } = 24L * 60 * 60 * 1_000;
@@ -135,7 +135,7 @@ public sealed class WalOptions
         Require(MaxSnapshotBytes, 1, Core.Wal.WalSnapshotCodec.MaxContentSizeBytes, nameof(MaxSnapshotBytes));
         Require(SnapshotsKept, 1, 100, nameof(SnapshotsKept));
         Require(RetainMs, 0, 100L * 366 * 24 * 60 * 60 * 1_000, nameof(RetainMs));
-        Require(RetainBytes, 0, long.MaxValue, nameof(RetainBytes));
+        Require(RetainBytes, -1, long.MaxValue, nameof(RetainBytes));
         Require(MaxPinMs, 1, 366L * 24 * 60 * 60 * 1_000, nameof(MaxPinMs));
     }
 

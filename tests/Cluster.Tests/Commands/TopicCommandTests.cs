@@ -32,7 +32,7 @@ public sealed class TopicCommandTests
         Assert.InRange(size, 2_000, 4_000);
         Assert.Equal(
             [
-                $"orders 1 3 0 {Lines.Bytes(size)} 7 d, 64 GiB delete",
+                $"orders 1 3 0 {Lines.Bytes(size)} 7 d delete",
                 "prices 2 3 0 0 B unlimited compact",
                 "silent 1 3 0 unknown unlimited delete",
             ],
@@ -58,6 +58,20 @@ public sealed class TopicCommandTests
             await cluster.ExpectAsync($"topics alter t u {fix}");
             Assert.DoesNotContain("topic config", (await cluster.Operator.RunAsync("doctor")).Output, StringComparison.Ordinal);
         });
+
+    [Fact]
+    public Task Doctor_names_a_large_topic_until_its_retention_is_chosen() => RunAsync(async (cluster, _) =>
+    {
+        const string Fix = "topics alter plain --config retention.bytes=-1";
+        await cluster.ExpectAsync("topics create plain");
+        Tap.Rewrite<OffsetsAnswer>(
+            cluster.A.Gateways[0], Sizes, (_, found) => new([.. found.Channels.Select(log => log with { SizeBytes = 65L << 30 })]));
+
+        Assert.Matches($"(?s)plain: .*more than 64 GiB.*{Fix}", (await cluster.Operator.RunAsync("doctor")).Output);
+
+        await cluster.ExpectAsync(Fix);
+        Assert.DoesNotContain("topic size", (await cluster.Operator.RunAsync("doctor")).Output, StringComparison.Ordinal);
+    });
 
     [Fact]
     public Task Doctor_names_a_topic_that_is_kept_for_ever_before_it_is_too_large_to_repair() => RunAsync(async (cluster, _) =>

@@ -40,8 +40,8 @@ public sealed class ConfigAdminTests
     [InlineData("retention.ms=-1", "-1")]
     [InlineData("retention.ms=94608000000", "-1")]
     [InlineData("retention.bytes=5 retention.ms=-1", "5")]
-    [InlineData("max.message.bytes=25000000 message.timestamp.difference.max.ms=5 segment.bytes=100", "68719476736")]
-    public Task Only_what_was_set_is_listed_as_set_and_a_topic_with_its_own_time_has_no_default_size(string set, string bytes) =>
+    [InlineData("max.message.bytes=25000000 message.timestamp.difference.max.ms=5 segment.bytes=100", "-1")]
+    public Task Only_what_was_set_is_listed_as_set_and_no_topic_has_a_default_size(string set, string bytes) =>
         KafkaScenario.RunAsync(async s =>
         {
             await s.Http.RunAsync(new CreateTopic(

@@ -44,7 +44,7 @@ public sealed class TopicConfigTableTests
         ("remote.log.copy.disable", Flag, "false", "true", "0"),
         ("remote.log.delete.on.disable", Flag, "false", "true", "on"),
         ("remote.storage.enable", Flag, "false", "true", "t"),
-        ("retention.bytes", Integer64, "68719476736", $"-1|-2|0|{MaxLong}", "1e9"),
+        ("retention.bytes", Integer64, "-1", $"-1|-2|0|{MaxLong}", "1e9"),
         ("retention.ms", Integer64, "604800000", $"-1|0|+5|007|{MaxLong}", "-2|1.0|1,000|7d"),
         ("segment.bytes", Integer32, "1073741824", $"14|52428800|{MaxInt}", "13"),
         ("segment.index.bytes", Integer32, "10485760", $"4|{MaxInt}", "3"),

@@ -71,6 +71,7 @@ public sealed class WalRetentionTests
         var young = Now.AddHours(-9);
 
         Assert.Same(log, WalRetention.Trim(log, 100, new WalOptions { RetainMs = 86_400_000, RetainBytes = 4_000 }, young));
+        Assert.Same(log, WalRetention.Trim(log, 100, new WalOptions { RetainMs = 86_400_000, RetainBytes = -1 }, young));
         Assert.Equal(11, WalRetention.Trim(log, 100, new WalOptions { RetainMs = 86_400_000, RetainBytes = 3_999 }, young).FirstLsn);
         Assert.Equal(31, WalRetention.Trim(log, 100, new WalOptions { RetainMs = 86_400_000, RetainBytes = 1_000 }, young).FirstLsn);
     }

@@ -24,6 +24,8 @@ internal static class NodeGauges
             () => CountEach(channels.Partitions().Select(p => p.Log.Machine.Role)));
         metrics.Gauge("baton_wal_unflushed_bytes", "Memory for journalled records that are not flushed.", () => journal.UnflushedBytes);
         metrics.Gauge("baton_wal_spilled_bytes", "Disk space for unflushed records.", () => replicas.Store.Spill?.UsedBytes ?? 0);
+        metrics.Gauge("baton_wal_largest_partition_bytes", "Stored size of the largest partition led here.",
+            () => channels.Partitions().Select(p => p.Cleanup.SizeBytes).DefaultIfEmpty().Max());
         metrics.Gauge("baton_wal_cleanup_delay_seconds", "The longest current wait of a partition for the cleanup budget.",
             () => channels.Partitions().Max(c => c.Cleanup.Waiting?.Waited.TotalSeconds) ?? 0);
         PerLeader("baton_node_channel_term", "Term of each channel led here.", c => c.Term);

@@ -73,7 +73,8 @@ internal static class WalRetention
         foreach (var segment in manifest.Segments)
         {
             var isOverLimit = options is not null
-                && (now - segment.SealedAt >= TimeSpan.FromMilliseconds(options.RetainMs) || bytes > options.RetainBytes);
+                && (now - segment.SealedAt >= TimeSpan.FromMilliseconds(options.RetainMs)
+                    || (options.RetainBytes >= 0 && bytes > options.RetainBytes));
             var isRetained = !isOverLimit && segment.LastLsn >= ObsoleteBelowLsn(manifest);
             if (segment.LastLsn is not { } last || last >= keptFrom || isRetained || segment.Page is not null)
             {
