@@ -23,6 +23,9 @@ public sealed class AdmissionQueue<T>(WriteCost budget)
 {
     private const double LightShare = 1.0 / 16;
 
+    /// <summary>Room for all that this queue admits, and for all that another one with the same budget does.</summary>
+    private const int MaxAdoptedLoad = 4;
+
     private readonly Dictionary<string, Topic> _topics = new(StringComparer.Ordinal);
 
     /// <summary>The topics with waiting writes, in the order in which they are served.</summary>
@@ -70,6 +73,18 @@ public sealed class AdmissionQueue<T>(WriteCost budget)
             _rotation.AddLast(next);
         }
 
+        return true;
+    }
+
+    /// <summary>Counts a write that another queue has admitted as in flight here; false if there is no room for it.</summary>
+    public bool TryAdopt(string topic, WriteCost cost)
+    {
+        if (ShareOf(InFlight) >= MaxAdoptedLoad)
+        {
+            return false;
+        }
+
+        Count(_topics.GetValueOrDefault(topic) ?? (_topics[topic] = new Topic()), cost.Batches, cost.Bytes);
         return true;
     }
 

@@ -34,6 +34,12 @@ internal sealed partial class Outages(Stopping stopping, KnownNames names, TimeP
     /// <summary>The outages, by the names that people know. Asking does not keep their probes running.</summary>
     public IEnumerable<(OutageKind Kind, string Name)> Current() => _outages.Keys.Select(o => (o.Kind, NameOf(o.Kind, o.Name)));
 
+    /// <summary>The name under which an outage of a partition's writes is recorded.</summary>
+    public static string NameOf(string topic, int partition) => $"{topic}-{partition}";
+
+    /// <summary>Whether the outage is recorded. Asking does not keep its probe running.</summary>
+    public bool Has(OutageKind kind, string name) => _outages.ContainsKey((kind, name));
+
     /// <summary>When the outage was recorded, as a timestamp; null if there is none. Asking keeps its probe running.</summary>
     public long? Since(OutageKind kind, string name)
     {

@@ -56,6 +56,17 @@ public sealed class AdmissionQueueTests
         Assert.Equal(["small", "t", "t"], Admit());
     }
 
+    [Fact]
+    public void Writes_of_another_queue_are_adopted_up_to_four_budgets()
+    {
+        var cost = new WriteCost(160, 1);
+
+        Assert.Equal(4, Enumerable.Range(0, 9).Count(n => _queue.TryAdopt($"t{n}", cost)));
+
+        _queue.Release("t0", cost);
+        Assert.True(_queue.TryAdopt("t9", cost));
+    }
+
     private void Enqueue(string topic, int writes, WriteCost cost)
     {
         for (var n = 0; n < writes; n++)

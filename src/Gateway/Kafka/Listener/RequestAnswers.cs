@@ -138,7 +138,7 @@ internal sealed class RequestAnswers(
         requests.Admission = placed.Task;
         try
         {
-            using var admitted = await admission.AdmitAsync(request, call);
+            using var admitted = await admission.AdmitAsync(request, call, requests.Queues);
             var response = requests.Order.RunAsync(request, footprint, call, r => AuthorizeAsync(r, call, requests.Queues));
             placed.SetResult();
             return await response;

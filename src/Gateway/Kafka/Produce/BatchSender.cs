@@ -127,14 +127,15 @@ internal sealed class BatchSender(
         var refusedFor = RefusedFor(batch);
         if (refusedFor >= Hold)
         {
-            outages.Begin(queue);
+            outages.Begin(queue.Topic, queue.Partition);
             throw TimedOut(queue, $"has not accepted writes for {settings.Value.HoldMs} ms (Kafka:HoldMs): {batch.Refusal!.Detail}");
         }
 
-        var unavailableSince = refusedFor >= FailoverTime ? batch.Refusal!.Since : outages.Since(queue);
-        if (unavailableSince is { } since && batch.MayFailEarly && outages.DelaysOthers(queue, since))
+        var unavailableSince = refusedFor >= FailoverTime ? batch.Refusal!.Since : outages.Since(queue.Topic, queue.Partition);
+        if (unavailableSince is { } since && batch.MayFailEarly
+            && outages.DelaysOthers(queue.Connection, queue.Topic, queue.Partition, since))
         {
-            outages.Begin(queue);
+            outages.Begin(queue.Topic, queue.Partition);
             throw TimedOut(queue, "does not accept writes now: send the batch again");
         }
     }
@@ -142,7 +143,8 @@ internal sealed class BatchSender(
     private TimeSpan UntilNextCheck(PartitionQueue queue, QueuedBatch batch)
     {
         var refusedFor = RefusedFor(batch);
-        var awaitsFailover = refusedFor < FailoverTime && outages.Since(queue) is null && !redirects.IsCopy(queue.Topic);
+        var awaitsFailover = refusedFor < FailoverTime && outages.Since(queue.Topic, queue.Partition) is null
+            && !redirects.IsCopy(queue.Topic);
         return Min(awaitsFailover ? FailoverTime - refusedFor : CheckEvery, Min(Hold - refusedFor, LeftFor(batch)));
     }
 

@@ -33,39 +33,45 @@ internal sealed class PartitionOutages(
     /// <summary>After this the empty batch looks its partition up again.</summary>
     private static readonly TimeSpan Hold = TimeSpan.FromSeconds(5);
 
-    /// <summary>When the outage of the queue's partition was recorded, as a timestamp; null if it has none.</summary>
-    public long? Since(PartitionQueue queue) =>
-        outages.IsEmpty || redirects.IsCopy(queue.Topic) ? null : outages.Since(OutageKind.Writes, NameOf(queue.Topic, queue.Partition));
+    /// <summary>When the partition's outage was recorded, as a timestamp; null if it has none.</summary>
+    public long? Since(string topic, int partition) =>
+        outages.IsEmpty || redirects.IsCopy(topic) ? null : outages.Since(OutageKind.Writes, Outages.NameOf(topic, partition));
+
+    /// <summary>Whether a partition has no leader, or the last attempt at its leader was refused. A slow leader does not count.</summary>
+    public bool IsRefusing(string topic, int partition) =>
+        topics.Cached(topic)?.Find(partition) is { } known
+        && (routes.Find(known.Channel) is { Leader: null } or { Turns.AreOpen: false }
+            || outages.Has(OutageKind.Writes, Outages.NameOf(topic, partition)))
+        && !redirects.IsCopy(topic);
 
     /// <summary>Whether a partition has a recorded outage, or no leader that this gateway reaches.</summary>
     public bool IsUnavailable(string topic, int partition) =>
-        outages.Since(OutageKind.Writes, NameOf(topic, partition)) is not null || !HasReachableLeader(topic, partition);
+        outages.Since(OutageKind.Writes, Outages.NameOf(topic, partition)) is not null || !HasReachableLeader(topic, partition);
 
-    /// <summary>Records an outage of the queue's partition.</summary>
-    public void Begin(PartitionQueue queue)
+    /// <summary>Records an outage of the partition.</summary>
+    public void Begin(string topic, int partition)
     {
-        if (!redirects.IsCopy(queue.Topic))
+        if (!redirects.IsCopy(topic))
         {
-            outages.Begin(OutageKind.Writes, NameOf(queue.Topic, queue.Partition), ct => IsOverAsync(queue.Topic, queue.Partition, ct));
+            outages.Begin(OutageKind.Writes, Outages.NameOf(topic, partition), ct => IsOverAsync(topic, partition, ct));
         }
     }
 
     /// <summary>
-    /// Whether the queue's connection uses a partition that the outage has spared. If the queue's leader is unreachable, that is any with a
-    /// reachable leader. A leader that refuses may speak for the whole cluster, so then the other must have accepted a later batch.
+    /// Whether a connection uses a partition that the outage has spared. If the leader is unreachable, that is any with a reachable
+    /// leader. A leader that refuses may speak for the whole cluster, so then the other must have accepted a later batch.
     /// A topic that is chosen for RPO 0 needs no such proof against one that is not.
     /// </summary>
-    /// <param name="queue">The queue whose partition is unavailable.</param>
-    /// <param name="since">Since when, as a timestamp.</param>
-    public bool DelaysOthers(PartitionQueue queue, long since) => queue.Connection.LastWrites().Any(write =>
-        write.Queue != queue
+    /// <param name="connection">The connection.</param>
+    /// <param name="topic">The topic of the unavailable partition.</param>
+    /// <param name="partition">Its number.</param>
+    /// <param name="since">Since when it is unavailable, as a timestamp.</param>
+    public bool DelaysOthers(PartitionQueues connection, string topic, int partition, long since) => connection.LastWrites().Any(write =>
+        (write.Queue.Topic, write.Queue.Partition) != (topic, partition)
         && time.GetElapsedTime(write.Arrived) < UsedFor
         && write.Queue.Oldest?.Refusal is null
         && HasReachableLeader(write.Queue.Topic, write.Queue.Partition)
-        && (write.Arrived > since || !HasReachableLeader(queue.Topic, queue.Partition)
-            || (IsChosen(queue.Topic) && !IsChosen(write.Queue.Topic))));
-
-    private static string NameOf(string topic, int partition) => $"{topic}-{partition}";
+        && (write.Arrived > since || !HasReachableLeader(topic, partition) || (IsChosen(topic) && !IsChosen(write.Queue.Topic))));
 
     private bool IsChosen(string topic) => TopicFilter.MatchesAny(brokers.Last.Role.SyncPatterns ?? [], topic);
 

@@ -2,6 +2,7 @@ using Baton.Core.Fairness;
 using Baton.Core.Limits;
 using Baton.Edge.Limits;
 using Baton.Gateway.Kafka.Connections;
+using Baton.Gateway.Settings;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.Options;
 
@@ -17,8 +18,15 @@ namespace Baton.Gateway.Kafka.Produce;
 /// loses its client    goes on waiting       is dropped
 /// outlasts a timeout  ends the connection   gets REQUEST_TIMED_OUT, and nothing of it is sent
 /// </code>
+/// Requests that an outage holds cost only memory, and have a second budget of the same size. Waiting requests keep the two sorted:
+/// <code>
+/// a request     changes its budget
+/// that waits    whenever an outage of its partitions begins or ends
+/// in flight     to the second, if an outage holds it and there is room; never back
+/// </code>
 /// </remarks>
-internal sealed class ProduceAdmission(PartitionOutages outages, IOptions<KafkaSettings> settings, TimeProvider time)
+internal sealed class ProduceAdmission(
+    PartitionOutages outages, IOptions<KafkaSettings> settings, IOptions<GatewaySettings> gateway, TimeProvider time)
 {
     private const string FewerBatches =
         "Raise the producers' linger.ms, so that they send fewer and larger batches. If the gateways' CPU is busy, add gateways; "
@@ -28,11 +36,15 @@ internal sealed class ProduceAdmission(PartitionOutages outages, IOptions<KafkaS
         "A bulk load needs no action: it only takes longer. If it lasts, compress, or add nodes or gateways; "
         + "`baton doctor` compares the load with the cluster's size. If both are idle, raise Kafka:MaxBatchBytesInFlight.";
 
+    private static readonly TimeSpan SortEvery = TimeSpan.FromMilliseconds(250);
+
     private readonly Lock _lock = new();
     private readonly AdmissionQueue<Ticket> _queue = new(new(settings.Value.MaxBatchesInFlight, settings.Value.MaxBatchBytesInFlight));
+    private readonly AdmissionQueue<Ticket> _held = new(new(settings.Value.MaxBatchesInFlight, settings.Value.MaxBatchBytesInFlight));
     private readonly HashSet<Ticket> _admitted = [];
     private readonly WaitMeter _batchWaits = new(time);
     private readonly WaitMeter _byteWaits = new(time);
+    private long _sortedAt = time.GetTimestamp();
 
     /// <summary>Shows both budgets in the metrics and the status.</summary>
     public void ReportTo(OverloadMonitor monitor)
@@ -61,7 +73,7 @@ internal sealed class ProduceAdmission(PartitionOutages outages, IOptions<KafkaS
         }
 
         var held = admitted.FindAll(
-            ticket => ticket.Request.Topics.Any(t => t.Partitions.Any(p => outages.IsUnavailable(t.Name, p.Index))));
+            ticket => ticket.Queue == _held || PartitionsOf(ticket).Any(p => outages.IsUnavailable(p.Topic, p.Index)));
         return held.Sum(ticket => ticket.Cost.Batches) > settings.Value.MaxBatchesInFlight / 2
             || held.Sum(ticket => ticket.Cost.Bytes) > settings.Value.MaxBatchBytesInFlight / 2;
     }
@@ -69,7 +81,7 @@ internal sealed class ProduceAdmission(PartitionOutages outages, IOptions<KafkaS
     /// <summary>Waits until the request may start, and sets its <see cref="KafkaCall.ProduceTimeout"/>.</summary>
     /// <returns>What to dispose of when its batches have ended; null if it has timed out.</returns>
     /// <exception cref="OperationCanceledException">Its client has gone.</exception>
-    public async ValueTask<IDisposable?> AdmitAsync(ProduceRequest request, KafkaCall call)
+    public async ValueTask<IDisposable?> AdmitAsync(ProduceRequest request, KafkaCall call, PartitionQueues connection)
     {
         var gone = request.Acks == 0 ? CancellationToken.None : call.Aborted;
         gone.ThrowIfCancellationRequested();
@@ -80,11 +92,11 @@ internal sealed class ProduceAdmission(PartitionOutages outages, IOptions<KafkaS
             return null;
         }
 
-        var ticket = TicketFor(request);
+        var ticket = TicketFor(request, call.Client, connection);
         if (Enqueue(ticket) is { } waits)
         {
             waits.Enter();
-            await ticket.Admitted.Task.WaitAsync(timeLeft, time, gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await WaitAsync(ticket, timeLeft, gone);
             waits.Leave();
             await call.Client.CheckConnectionAsync();
             if (gone.IsCancellationRequested || !ticket.Admitted.Task.IsCompleted)
@@ -99,28 +111,115 @@ internal sealed class ProduceAdmission(PartitionOutages outages, IOptions<KafkaS
         return ticket;
     }
 
+    private static IEnumerable<(string Topic, int Index)> PartitionsOf(Ticket ticket) =>
+        ticket.Request.Topics.SelectMany(topic => topic.Partitions, (topic, partition) => (topic.Name, partition.Index));
+
     // A request for several topics counts towards the one for which it has most bytes.
-    private Ticket TicketFor(ProduceRequest request)
+    private Ticket TicketFor(ProduceRequest request, KafkaClient client, PartitionQueues connection)
     {
         var cost = new WriteCost(Math.Max(1, request.Topics.Sum(topic => topic.Partitions.Count)), request.Topics.Sum(BytesOf));
-        return new Ticket(this, request, request.Topics.MaxBy(BytesOf)?.Name ?? "", cost);
+        return new Ticket(this, request, request.Topics.MaxBy(BytesOf)?.Name ?? "", cost)
+        {
+            Queue = _queue,
+            Connection = connection,
+            MayFailEarly = QueueRules.MayFailEarly(request.Acks != 0, !client.ProducesWithoutIdempotence, cost.Batches > 1, client.Quirks),
+        };
 
         static long BytesOf(ProduceTopic topic) => topic.Partitions.Sum(partition => partition.Records?.Length ?? 0L);
+    }
+
+    // A batch that will fail at once must not wait behind held ones: its connection has healthy partitions too.
+    private AdmissionQueue<Ticket> QueueFor(Ticket ticket)
+    {
+        return PartitionsOf(ticket).Any(p => outages.IsRefusing(p.Topic, p.Index) && !FailsAtOnce(p.Topic, p.Index)) ? _held : _queue;
+
+        bool FailsAtOnce(string topic, int partition) => ticket.MayFailEarly && outages.Since(topic, partition) is { } since
+            && outages.DelaysOthers(ticket.Connection, topic, partition, since);
     }
 
     /// <summary>Null if it is admitted at once; otherwise the meter of the budget that is full.</summary>
     private WaitMeter? Enqueue(Ticket ticket)
     {
+        var queue = QueueFor(ticket);
         lock (_lock)
         {
-            ticket.Id = _queue.Enqueue(ticket, ticket.Topic, ticket.Cost);
-            AdmitWaiting();
+            Place(ticket, queue);
             if (ticket.Admitted.Task.IsCompleted)
             {
                 return null;
             }
 
-            return _queue.InFlight.Batches >= settings.Value.MaxBatchesInFlight ? _batchWaits : _byteWaits;
+            return queue.InFlight.Batches >= settings.Value.MaxBatchesInFlight ? _batchWaits : _byteWaits;
+        }
+    }
+
+    private async Task WaitAsync(Ticket ticket, TimeSpan timeout, CancellationToken gone)
+    {
+        var began = time.GetTimestamp();
+        while (!ticket.Admitted.Task.IsCompleted && !gone.IsCancellationRequested
+            && timeout - time.GetElapsedTime(began) is { TotalMilliseconds: >= 1 } left)
+        {
+            SortWaiting(ticket);
+            SortAdmitted();
+            await ticket.Admitted.Task.WaitAsync(left < SortEvery ? left : SortEvery, time, gone)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private void SortWaiting(Ticket ticket)
+    {
+        var queue = QueueFor(ticket);
+        lock (_lock)
+        {
+            if (ticket.Admitted.Task.IsCompleted)
+            {
+                return;
+            }
+
+            if (queue != ticket.Queue)
+            {
+                ticket.Queue.Withdraw(ticket, ticket.Topic, ticket.Cost, ticket.Id);
+                Place(ticket, queue);
+            }
+        }
+
+        if (queue == _held && time.GetElapsedTime(ticket.PlacedAt) >= gateway.Value.StallTimeout())
+        {
+            // Perhaps no batch is in flight to these partitions. Then only a probe notices their return.
+            foreach (var (topic, index) in PartitionsOf(ticket).Where(p => outages.IsRefusing(p.Topic, p.Index)))
+            {
+                outages.Begin(topic, index);
+            }
+        }
+    }
+
+    private void SortAdmitted()
+    {
+        List<Ticket> tickets;
+        lock (_lock)
+        {
+            if (time.GetElapsedTime(_sortedAt) < SortEvery)
+            {
+                return;
+            }
+
+            _sortedAt = time.GetTimestamp();
+            tickets = [.. _admitted.Where(ticket => ticket.Queue == _queue)];
+        }
+
+        tickets.RemoveAll(ticket => QueueFor(ticket) == _queue);
+        lock (_lock)
+        {
+            foreach (var ticket in tickets)
+            {
+                if (ticket.Queue == _queue && _admitted.Contains(ticket) && _held.TryAdopt(ticket.Topic, ticket.Cost))
+                {
+                    _queue.Release(ticket.Topic, ticket.Cost);
+                    ticket.Queue = _held;
+                }
+            }
+
+            AdmitWaiting(_queue);
         }
     }
 
@@ -130,19 +229,25 @@ internal sealed class ProduceAdmission(PartitionOutages outages, IOptions<KafkaS
         {
             if (_admitted.Remove(ticket))
             {
-                _queue.Release(ticket.Topic, ticket.Cost);
-                AdmitWaiting();
+                ticket.Queue.Release(ticket.Topic, ticket.Cost);
+                AdmitWaiting(ticket.Queue);
             }
             else
             {
-                _queue.Withdraw(ticket, ticket.Topic, ticket.Cost, ticket.Id);
+                ticket.Queue.Withdraw(ticket, ticket.Topic, ticket.Cost, ticket.Id);
             }
         }
     }
 
-    private void AdmitWaiting()
+    private void Place(Ticket ticket, AdmissionQueue<Ticket> queue)
     {
-        while (_queue.TryAdmit(out var next))
+        (ticket.Queue, ticket.Id, ticket.PlacedAt) = (queue, queue.Enqueue(ticket, ticket.Topic, ticket.Cost), time.GetTimestamp());
+        AdmitWaiting(queue);
+    }
+
+    private void AdmitWaiting(AdmissionQueue<Ticket> queue)
+    {
+        while (queue.TryAdmit(out var next))
         {
             _admitted.Add(next);
             next.Admitted.SetResult();
@@ -156,6 +261,15 @@ internal sealed class ProduceAdmission(PartitionOutages outages, IOptions<KafkaS
         public string Topic => topic;
 
         public WriteCost Cost => cost;
+
+        public required PartitionQueues Connection { get; init; }
+
+        public bool MayFailEarly { get; init; }
+
+        /// <summary>Where it waits, or counts as in flight. It changes under the lock.</summary>
+        public required AdmissionQueue<Ticket> Queue { get; set; }
+
+        public long PlacedAt { get; set; }
 
         public long Id { get; set; }
 
