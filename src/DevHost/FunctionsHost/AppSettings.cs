@@ -12,6 +12,9 @@ internal sealed partial class AppSettings(IReadOnlyDictionary<string, string> se
 
     public string? Find(string name) => settings.TryGetValue(name, out var value) ? value : Environment.GetEnvironmentVariable(name);
 
+    /// <summary>Whether the function's trigger is stopped.</summary>
+    public bool Disables(string function) => Find($"AzureWebJobs.{function}.Disabled")?.ToUpperInvariant() is "TRUE" or "1";
+
     /// <summary>Expands <c>%NAME%</c>.</summary>
     public string Expand(string text) => Reference().Replace(
         text,

@@ -97,9 +97,13 @@ public sealed class FunctionsHost : IAsyncDisposable
         _door = await WorkerDoor.OpenAsync(_loggers, cancellationToken);
         _workers = await Workers.StartAsync(
             ct => WorkerProcess.StartAsync(_options.App, _settings, _door, _loggers, ct), _logger, cancellationToken);
-        var functions = _workers.Current.Functions.Select(f => WorkerFunction.From(f, _settings))
-            .Where(f => _settings.Find($"AzureWebJobs.{f.Name}.Disabled") is not ("true" or "1"))
-            .ToList();
+        var functions = _workers.Current.Functions.Select(f => WorkerFunction.From(f, _settings)).ToList();
+        foreach (var disabled in functions.FindAll(f => _settings.Disables(f.Name)))
+        {
+            _logger.LogWarning("Function {Function} is disabled by its AzureWebJobs setting: its trigger does not run", disabled.Name);
+            functions.Remove(disabled);
+        }
+
         var calls = new FunctionCalls(_workers, _crash, _outputs, _calls, manifest.FunctionTimeout);
 
         var bodyLimit = HostListener.BodyLimitBytes(_settings);

@@ -11,6 +11,9 @@ internal static class InheritanceRule
 {
     private const string LogLevels = "Logging:LogLevel:";
 
+    /// <summary>Azure's setting that stops one function's trigger. An application's own names none of Baton's functions.</summary>
+    private const string DisabledFunction = "AzureWebJobs.*.Disabled";
+
     /// <summary>The settings of nodes and gateways. The servers ignore an application's own keys in these sections.</summary>
     private static readonly string[] Settings =
     [
@@ -53,6 +56,11 @@ internal static class InheritanceRule
         if (KeyVaultReferences.IsReference(value))
         {
             return false;
+        }
+
+        if (Matches([DisabledFunction], name))
+        {
+            return true;
         }
 
         var key = KeyOf(name);

@@ -14,6 +14,7 @@ public sealed class InheritanceTests : IDisposable
     [InlineData("OTEL_EXPORTER_OTLP_ENDPOINT=x APPLICATIONINSIGHTS_CONNECTION_STRING=x AZURITE_COLLECTION_MINUTES=1")]
     [InlineData("Logging__LogLevel__Default=Debug Logging__LogLevel__Baton.Storage=Error")]
     [InlineData("Oidc__Issuer=https://issuer.example Oidc__Audience=baton")]
+    [InlineData("AzureWebJobs.UrgentFailover.Disabled=true")]
     public void Servers_get_Batons_settings_and_the_machines_variables(string variables) =>
         Assert.Equal(Parse(variables), new ServerEnvironment(Parse(variables)).With(Parse("")));
 
@@ -21,7 +22,7 @@ public sealed class InheritanceTests : IDisposable
     [InlineData("Kestrel__Endpoints__Http__Url=x DOTNET_Kestrel__Limits__X=1 ConnectionStrings__Storage=x extensions:http:routePrefix=x")]
     [InlineData("ALLOWEDHOSTS=x urls=x DOTNET_URLS=x HTTP_PORTS=1 ASPNETCORE_URLS=x DOTNET_ENVIRONMENT=x DOTNET_CONTENTROOT=x")]
     [InlineData("DOTNET_STARTUP_HOOKS=x DOTNET_WATCH=1 CORECLR_ENABLE_PROFILING=1 DOTNET_DiagnosticPorts=x")]
-    [InlineData("AzureWebJobsStorage=x AzureWebJobs.Backstop.Disabled=1 FUNCTIONS_WORKER_RUNTIME=node WEBSITE_SITE_NAME=x AZURITE_DB=x")]
+    [InlineData("AzureWebJobsStorage=x AzureWebJobsScriptRoot=x FUNCTIONS_WORKER_RUNTIME=node WEBSITE_SITE_NAME=x AZURITE_DB=x")]
     [InlineData("Storage__BlobServiceUri=x ServiceBusConnection__clientId=x ControlPlane__Key=x")]
     [InlineData("Password=@Microsoft.KeyVault(x) Kafka__SaslPassword=@Microsoft.KeyVault(x)")]
     [InlineData("Logging__LogLevel__Default=warning Logging__LogLevel__Baton=None Logging__Console__LogLevel__Default=None")]
