@@ -28,6 +28,10 @@ public static class GroupCaps
     /// <summary>Characters of the metadata of one offset.</summary>
     public static Limit OffsetMetadata { get; } = new("offset_metadata_length", MetadataLimits.MaxNoteLength, "Commit shorter metadata.");
 
+    /// <summary>Characters of the metadata of one commit. The largest group's commit then fits one append, even if escaped.</summary>
+    public static Limit CommitMetadata { get; } =
+        new("commit_metadata_length", 4_000_000, "Commit shorter metadata, or fewer partitions at once.");
+
     /// <summary>Bytes of the subscriptions and user data of all members of a group.</summary>
     public static Limit MetadataBytes { get; } =
         new("group_metadata_bytes", 128 * 1024 * 1024, "Configure fewer assignors, or split the topics over several groups.");

@@ -17,7 +17,7 @@ public static class MetadataAppends
         ChannelMachine machine, MetadataState state, IReadOnlyList<MetadataCommand> commands, AppendRequest encoded, Moment now)
     {
         var (bytes, limit) = (encoded.Messages.Sum(SizeOf), MetadataBatches.WriteBytes);
-        if (bytes > limit.Max && !IsWithinReleasedLimits(encoded, bytes))
+        if (bytes > limit.Max && !MayExceedOneBlock(commands, encoded, bytes))
         {
             var detail = $"The write has {bytes} bytes, and the limit {limit.Name} is {limit.Max}.";
             throw new ApiException(new ApiError(ApiErrorCode.PayloadTooLarge, detail) { Limit = limit });
@@ -33,8 +33,9 @@ public static class MetadataAppends
     }
 
     // Versions before 0.4.0 bounded a write only as any channel's append, and what they accepted stays accepted.
-    private static bool IsWithinReleasedLimits(AppendRequest encoded, long bytes) =>
+    // Offsets are not counted, so that the commit of the largest group is one atomic append.
+    private static bool MayExceedOneBlock(IReadOnlyList<MetadataCommand> commands, AppendRequest encoded, long bytes) =>
         bytes <= WalBatchCodec.MaxSizeBytes - WalBatchCodec.HeaderSizeBytes
-        && encoded.Messages.Count <= ChannelLimits.Default.MaxMessages
+        && commands.Count(command => command is not CommitOffset) <= ChannelLimits.Default.MaxMessages
         && encoded.Messages.All(m => m.Payload.GetValueOrDefault().Length <= ChannelLimits.Default.MaxPayloadBytes);
 }

@@ -27,7 +27,7 @@ public sealed class OffsetResetPlan
     /// <summary>The group's id in the metadata.</summary>
     public string GroupId { get; }
 
-    /// <summary>The commands of an offset commit, which every release can read. They may be applied twice.</summary>
+    /// <summary>The commands of an offset commit, which every release can read.</summary>
     public IReadOnlyList<MetadataCommand> Commands { get; }
 
     /// <summary>It deletes the offsets.</summary>

@@ -6,6 +6,9 @@ public enum TransactionError
     /// <summary>It does not.</summary>
     None = 0,
 
+    /// <summary>The offsets are too many, or their metadata is too long.</summary>
+    InvalidCommitOffsetSize = 28,
+
     /// <summary>The request exceeds a limit: see <see cref="TransactionDecision.Exceeded"/>.</summary>
     PolicyViolation = 44,
 

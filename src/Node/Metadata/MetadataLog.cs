@@ -12,7 +12,7 @@ using Baton.Node.Replication;
 namespace Baton.Node.Metadata;
 
 /// <summary>Commands that are queued.</summary>
-/// <param name="FirstLsn">The first LSN of their last append.</param>
+/// <param name="FirstLsn">Their first LSN.</param>
 /// <param name="LastLsn">Their last LSN. Without commands, that of <paramref name="Before"/>.</param>
 /// <param name="Commands">How many they are.</param>
 /// <param name="Before">The state that they were decided on.</param>
@@ -95,18 +95,8 @@ internal sealed class MetadataLog : IChannelObserver
             return new MetadataAppend(before.LastLsn + 1, before.LastLsn, Commands: 0, before, Log.Tail);
         }
 
-        var last = MetadataAppends.Prepare(machine, before, encoded.Commands, encoded.Last, Log.Now);
-        if (last.Records.Count > 0 && encoded.Leading.Count > 0)
-        {
-            foreach (var part in encoded.Leading)
-            {
-                _ = await Log.QueueAsync(machine.PrepareAppend(part, Log.Now));
-            }
-
-            last = machine.PrepareAppend(encoded.Last, Log.Now);
-        }
-
-        var durable = await Log.QueueAsync(last);
-        return new MetadataAppend(last.Answer!.FirstLsn, last.Answer.LastLsn, encoded.Commands.Count, before, durable);
+        var prepared = MetadataAppends.Prepare(machine, before, encoded.Commands, encoded.Append, Log.Now);
+        var durable = await Log.QueueAsync(prepared);
+        return new MetadataAppend(prepared.Answer!.FirstLsn, prepared.Answer.LastLsn, encoded.Commands.Count, before, durable);
     }
 }

@@ -2,6 +2,7 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
+using Baton.Core.OffsetResets;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Tests.Harness;
@@ -44,11 +45,61 @@ public sealed class LargeGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
     }
 
     [Fact]
-    public async Task A_commit_above_one_block_is_split_and_its_late_retry_overwrites_nothing()
+    public async Task An_oversized_commit_is_rejected_as_a_whole_also_in_a_transaction()
+    {
+        await using var a = await StartAsync(fixture, 1);
+        await a.CreateTopicsAsync(1);
+        var note = new string('m', MetadataLimits.MaxNoteLength);
+        var producer = await a.Client.InitAsync();
+        await producer.AddGroupAsync();
+        TxnOffsetCommitPartition[] offsets = [.. Enumerable.Range(0, 1_000).Select(p => new TxnOffsetCommitPartition(p, 1, 0, note))];
+
+        var plain = await a.CommitAsync(Commit(1_000, 1, note));
+        var pending = await producer.CallAsync<TxnOffsetCommitResponse>(
+            $"transactions/commit-offsets?version={await producer.VersionAsync()}",
+            new TxnOffsetCommitRequest(producer.Id, Group, producer.ProducerId, producer.Epoch, -1, "", null, [new(Topic(0), offsets)]));
+        await producer.EndAsync(commit: true);
+
+        Assert.Equal([KafkaError.InvalidCommitOffsetSize], pending.Topics[0].Partitions.Select(p => p.Error).Append(plain).Distinct());
+        Assert.Equal(0, a.CountAt(1));
+    }
+
+    [Fact, Tier(Tier.Gate)]
+    public async Task The_largest_group_commits_and_is_reset_and_a_successor_has_its_offsets()
+    {
+        const int All = MetadataLimits.MaxOffsetsPerGroup;
+        await using var a = await StartAsync(fixture, 2);
+        await a.CreateTopicsAsync(All / 1_000);
+        var note = new string('m', 100);
+
+        Assert.Equal(KafkaError.None, await a.CommitAsync(Commit(All, 1, note)));
+        Assert.Equal(All, a.CountAt(1));
+
+        var offsets = Enumerable.Range(0, All).Select(i => new OffsetReset(Topic(i / 1_000), i % 1_000, 2, Metadata: note));
+        var reset = new OffsetResetRequest(Group, [.. offsets]);
+        await TestNode.OkAsync<OffsetResetResponse>(a.Leader.PostAsync("metadata/reset-offsets", reset));
+        await a.FailOverAsync();
+        Assert.Equal(All, a.CountAt(2));
+    }
+
+    [Fact]
+    public async Task A_commit_above_one_block_is_one_append()
     {
         await using var a = await StartAsync(fixture, 1);
         await a.CreateTopicsAsync(2);
-        var large = Commit(2_000, 1, new string('m', MetadataLimits.MaxNoteLength));
+        var offsets = Enumerable.Range(0, 2_000).Select(i => new CommitOffset("g", Topic(i / 1_000), i % 1_000, 1, new string('m', 2_000)));
+
+        var written = await a.Coordinator.StoreAsync([new CreateConsumerGroup("g"), .. offsets]);
+
+        Assert.Equal(2_000, written.LastLsn - written.FirstLsn);
+    }
+
+    [Fact]
+    public async Task The_late_retry_of_a_commit_above_one_block_overwrites_nothing()
+    {
+        await using var a = await StartAsync(fixture, 1);
+        await a.CreateTopicsAsync(2);
+        var large = Commit(2_000, 1, new string('m', 2_000));
 
         await a.Leader.HandleAsync(large, new() { Producer = new ProducerStamp("connection", 1) });
         await a.Leader.HandleAsync(Commit(1, 2), new() { Producer = new ProducerStamp("connection", 2) });

@@ -86,6 +86,7 @@ internal sealed class TransactionRequests(
         {
             // These responses have no room for a reason.
             var error = e.Error.Primary is not null ? KafkaError.NotCoordinator
+                : e.Error.Code == ApiErrorCode.PayloadTooLarge && request is TxnOffsetCommitRequest ? KafkaError.InvalidCommitOffsetSize
                 : e.Error.Code is ApiErrorCode.InvalidArgument or ApiErrorCode.PayloadTooLarge ? KafkaError.PolicyViolation
                 : KafkaError.CoordinatorLoadInProgress;
             var level = e.Error.Primary is null ? LogLevel.Warning : LogLevel.Debug;

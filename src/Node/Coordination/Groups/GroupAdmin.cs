@@ -39,7 +39,6 @@ internal sealed class GroupAdmin(
         var write = MetadataWrite.Of(plan.Commands) with
         {
             Producer = producer,
-            IsRepeatable = true,
             Check = Admit,
             WhenDurable = RecordAsync,
         };

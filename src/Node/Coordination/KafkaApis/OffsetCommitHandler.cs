@@ -35,6 +35,13 @@ internal sealed class OffsetCommitHandler(LimitMonitor limits) : IKafkaHandler<O
             return Rejected(request, commits.Count, GroupCaps.OffsetsPerGroup);
         }
 
+        var metadataLength = commits.Sum(c => OffsetNote.Decode(c.Note).Text?.Length ?? 0);
+        limits.Observe(GroupCaps.CommitMetadata, metadataLength);
+        if (metadataLength > GroupCaps.CommitMetadata.Max)
+        {
+            return Rejected(request, commits.Count, GroupCaps.CommitMetadata);
+        }
+
         using var pause = coordinator.ConsumerGroups.PauseSession(groupId, request.MemberId);
         try
         {
@@ -74,7 +81,6 @@ internal sealed class OffsetCommitHandler(LimitMonitor limits) : IKafkaHandler<O
                 var write = MetadataWrite.Of([.. creation, .. commits]) with
                 {
                     Producer = producer,
-                    IsRepeatable = true,
                     Check = CheckAgain,
                 };
                 await coordinator.Store.WriteAsync(write, ct);

@@ -49,7 +49,7 @@ internal sealed class OffsetDeleteHandler : IKafkaHandler<OffsetDeleteRequest>
 
         if (commands.Count > 0)
         {
-            var write = MetadataWrite.Of(commands) with { Producer = context.Producer.For(groupId), IsRepeatable = true };
+            var write = MetadataWrite.Of(commands) with { Producer = context.Producer.For(groupId) };
             await coordinator.Store.WriteAsync(write, ct);
         }
         else

@@ -19,7 +19,8 @@ internal sealed class TxnOffsetCommitHandler(LimitMonitor limits) : IProducerHan
         var topics = request.Topics.Select(t => new OffsetCommitTopic(
             t.Name, [.. t.Partitions.Select(p => new OffsetCommitPartition(p.Index, p.Offset, p.LeaderEpoch, p.Metadata))]));
         var (refusal, errors, commits) = (GroupError.None, new List<PartitionErrors>(), new List<CommitOffset>());
-        var (decision, _) = await coordinator.Transactions.DecideWithinLimitsAsync(who.TransactionalId, Decide, ct, roomFor: commits);
+        var (decision, _) = await coordinator.Transactions.DecideWithinLimitsAsync(
+            who.TransactionalId, Decide, ct, roomFor: commits, ifTooLarge: TransactionError.InvalidCommitOffsetSize);
         await coordinator.Starts.StoreHeldAsync(groupId, ct);
         var error = decision.Error != TransactionError.None ? decision.Error.ToKafka() : refusal.ToKafka();
         return error == KafkaError.None ? new TxnOffsetCommitResponse(0, errors) : TransactionResponses.With(request, error);

@@ -187,7 +187,7 @@ internal sealed class MetadataStore
 
     private async Task<MetadataAppend> AppendAsync(MetadataWrite write, RoleSnapshot? awaitedBy, CancellationToken ct)
     {
-        var encoded = write.Commands is { } known ? new EncodedCommands(known, write.Producer, write.IsRepeatable) : null;
+        var encoded = write.Commands is { } known ? new EncodedCommands(known, write.Producer) : null;
         MetadataAppend append;
         try
         {
@@ -222,7 +222,7 @@ internal sealed class MetadataStore
                 throw refusal.ToExceptionWithRetryAfter();
             }
 
-            return encoded ?? new EncodedCommands(commands, write.Producer, write.IsRepeatable);
+            return encoded ?? new EncodedCommands(commands, write.Producer);
         }
     }
 

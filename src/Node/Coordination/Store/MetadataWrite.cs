@@ -36,9 +36,6 @@ internal sealed record MetadataWrite
     /// <summary>Makes a retry get the first response.</summary>
     public ProducerStamp? Producer { get; init; }
 
-    /// <summary>The commands may be applied twice, so they may take several appends: see <see cref="EncodedCommands"/>.</summary>
-    public bool IsRepeatable { get; init; }
-
     /// <summary>May reject the write under the log's lock.</summary>
     public Func<MetadataState, ApiError?>? Check { get; init; }
 

@@ -89,13 +89,17 @@ internal sealed class TransactionDecisions(MetadataStore store, MirrorRole role,
         }
     }
 
-    /// <summary>Decides a request that counts against limits. One that exceeds a limit gets POLICY_VIOLATION.</summary>
+    /// <summary>
+    /// Decides a request that counts against limits. One that finds a table of the cluster full gets POLICY_VIOLATION, and one that exceeds
+    /// another limit gets <paramref name="ifTooLarge"/>.
+    /// </summary>
     /// <exception cref="ApiException">As a metadata write.</exception>
     public async Task<(TransactionDecision Decision, MetadataState State)> DecideWithinLimitsAsync(
         string transactionalId,
         Func<TransactionCoordinator, MetadataState, TransactionDecision> decide,
         CancellationToken ct,
-        IReadOnlyList<MetadataCommand>? roomFor = null)
+        IReadOnlyList<MetadataCommand>? roomFor = null,
+        TransactionError ifTooLarge = TransactionError.PolicyViolation)
     {
         try
         {
@@ -104,7 +108,7 @@ internal sealed class TransactionDecisions(MetadataStore store, MirrorRole role,
         catch (ApiException e) when (e.Error.Limit is { } limit)
         {
             limits.Rejected(limit, $"a request of transactional id {Names.Shown(transactionalId)}");
-            return (TransactionDecision.Of(TransactionError.PolicyViolation), store.Cached);
+            return (TransactionDecision.Of(IdleState.Tables.Contains(limit) ? TransactionError.PolicyViolation : ifTooLarge), store.Cached);
         }
 
         TransactionDecision Decide(TransactionCoordinator rules, MetadataState head)
