@@ -102,6 +102,7 @@ internal static partial class KafkaDoor
     {
         services.AddSingleton<MetadataHandler>();
         services.AddSingleton<LocalTopics>();
+        services.AddSingleton<ReplicaStates>();
         services.AddSingleton<TopicsAtPrimary>();
         services.AddSingleton<SecondaryConfirmation>();
         services.AddSingleton<TopicChangeRunner>();

@@ -69,6 +69,10 @@ internal sealed class Redirects(
         }
     }
 
+    /// <summary>Whether the channel has no leader, or one that did not respond to the last poll.</summary>
+    public bool IsLeaderAway(string channel) =>
+        routes.Find(channel) is { } route && (route.Leader is not { } leader || watch.Health.IsSilent(leader.NodeId));
+
     private bool IsHeldBack(KafkaClient client) => watch.Health.HoldsBack(time.GetElapsedTime(client.ReadAt), watch.PrimaryUnreachableFor);
 
     // Also while the primary is unreachable: a reader below the start here would be reset, and skip records that still exist.
@@ -79,7 +83,4 @@ internal sealed class Redirects(
         IsUnwell(MetadataChannel.Name) || (topics.Cached(topic)?.Find(partition) is { } known && IsUnwell(known.Channel));
 
     private bool IsUnwell(string channel) => watch.Health.Lags(channel) || IsLeaderAway(channel);
-
-    private bool IsLeaderAway(string channel) =>
-        routes.Find(channel) is { } route && (route.Leader is not { } leader || watch.Health.IsSilent(leader.NodeId));
 }

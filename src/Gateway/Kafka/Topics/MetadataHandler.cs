@@ -16,6 +16,7 @@ internal sealed class MetadataHandler(
     Brokers brokers,
     SmallTopics smallTopics,
     Redirects redirects,
+    ReplicaStates states,
     ClusterWatch watch,
     IOptions<KafkaSettings> settings)
 {
@@ -88,7 +89,6 @@ internal sealed class MetadataHandler(
         return (found, view);
     }
 
-    // All replicas count as in sync, since an acknowledged write is in the storage account and any node can take over without loss.
     private IEnumerable<PartitionMetadata> PartitionsOf(FoundTopic topic, BrokerView view, KafkaClient client)
     {
         if (topic is not { Name: { } name, Partitions: > 0 })
@@ -106,7 +106,8 @@ internal sealed class MetadataHandler(
                 ? view.LeaderIdAt(view.Primary, name, index, topic.Partitions, run)
                 : view.LeaderId(name, index, topic.Partitions, needsPrimary, run);
             var replicas = BrokerView.Replicas(leader, holders, topic.ReplicationFactor);
-            yield return new PartitionMetadata(KafkaError.None, index, leader, NoLeaderEpoch, replicas, replicas, []);
+            var (inSync, offline) = states.Of(view, name, index, replicas);
+            yield return new PartitionMetadata(KafkaError.None, index, leader, NoLeaderEpoch, replicas, inSync, offline);
         }
     }
 
