@@ -4635,6 +4635,7 @@ components:
         isRedacted: {type: boolean}
         witness: {$ref: '#/components/schemas/WitnessStanding'}
         promoteAs: {type: string, enum: [lossless, cut, keepAll]}
+        promotionWitnessed: {type: boolean, description: The promotion has won the witness.}
     MirrorState:
       type: object
       required: [lineage, kafkaClusterId, slots, topics]

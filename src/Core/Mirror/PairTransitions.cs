@@ -144,7 +144,10 @@ public static class PairTransitions
         };
         var basis = former is null
             ? role.Basis
-            : Since(role, version, new RoleOrigin.Promotion(former.ClusterId, forced.BroadcastId, forced.Mode));
+            : Since(role, version, new RoleOrigin.Promotion(former.ClusterId, forced.BroadcastId, forced.Mode)
+            {
+                IsWitnessed = forced.WonBy is not null && role.Witness is not null,
+            });
         basis = basis with
         {
             Topics = forced.Topics ?? role.Topics,

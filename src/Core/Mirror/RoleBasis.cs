@@ -44,7 +44,11 @@ public abstract record RoleOrigin
     /// <param name="From">That primary.</param>
     /// <param name="BroadcastId">The broadcast that forced it; null before version 0.5.0.</param>
     /// <param name="Mode">The mode that the operator chose; null for the best that is possible.</param>
-    public sealed record Promotion(string From, long? BroadcastId, PromotionMode? Mode) : RoleOrigin;
+    public sealed record Promotion(string From, long? BroadcastId, PromotionMode? Mode) : RoleOrigin
+    {
+        /// <summary>It has won the witness, which proves that RPO 0 held until then. False if a version before 0.8.0 stored it.</summary>
+        public bool IsWitnessed { get; init; }
+    }
 
     /// <summary>It has left its pair without replacing the primary, so its data is its own.</summary>
     /// <param name="From">The primary that detached it; null if it left by itself, or has had a secondary since.</param>

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Baton.Core.Replication;
 using Baton.Core.Witness;
 using static Baton.Core.Mirror.PairRole;
@@ -39,6 +40,10 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
 
     /// <summary>See <see cref="RoleOrigin.Promotion.Mode"/>.</summary>
     public PromotionMode? PromoteAs { get; init; }
+
+    /// <summary>See <see cref="RoleOrigin.Promotion.IsWitnessed"/>. Versions up to 0.7.0 ignore it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool PromotionWitnessed { get; init; }
 
     /// <summary>See <see cref="RoleOrigin.Detach.From"/>.</summary>
     public string? DetachedFrom { get; init; }
@@ -87,6 +92,7 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
             PromotionBroadcastId = promotion?.BroadcastId,
             FormerPrimary = promoted?.FormerPrimary,
             PromoteAs = promotion?.Mode,
+            PromotionWitnessed = promotion is { IsWitnessed: true },
             DetachedFrom = (basis.Origin as RoleOrigin.Detach)?.From,
             ReadOnlyCopyOf = role is ReadOnlyCopy copy ? copy.Of with { Token = null } : null,
             ReadOnlyCopyToken = (role as ReadOnlyCopy)?.Of.Token,
@@ -155,6 +161,7 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
         && (PromotedFrom, HandoverId, IsRedacted) == (other.PromotedFrom, other.HandoverId, other.IsRedacted)
         && (PromotionBroadcastId, FormerPrimary, ReadOnlyCopyToken)
             == (other.PromotionBroadcastId, other.FormerPrimary, other.ReadOnlyCopyToken)
+        && PromotionWitnessed == other.PromotionWitnessed
         && (HandingOverTo, TookOver, PromoteAs, Witness) == (other.HandingOverTo, other.TookOver, other.PromoteAs, other.Witness);
 
     /// <inheritdoc/>
@@ -168,7 +175,8 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
     private RoleOrigin Origin() => this switch
     {
         { Source: not null, HandedOver: true } or { Source: null, TookOver: true } => new RoleOrigin.Switchover(),
-        { Source: null, PromotedFrom: { } from } => new RoleOrigin.Promotion(from, PromotionBroadcastId, PromoteAs),
+        { Source: null, PromotedFrom: { } from } =>
+            new RoleOrigin.Promotion(from, PromotionBroadcastId, PromoteAs) { IsWitnessed = PromotionWitnessed },
         { DetachedFrom: not null } or { Source: null, PrimarySince: > 0 } => new RoleOrigin.Detach(DetachedFrom),
         _ => new RoleOrigin.Attach(),
     };
