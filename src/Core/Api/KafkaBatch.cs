@@ -49,6 +49,9 @@ public sealed record KafkaBatch(ReadOnlyMemory<byte> Bytes, int Count, KafkaStam
     /// <summary>It is accepted only at sequence 0: see <see cref="Producers.NewProducers"/>.</summary>
     public bool IsOfNewProducer { get; init; }
 
+    /// <summary>The promotion that began its cluster's epoch has won the witness. If that was lossless, it allows no skip.</summary>
+    public bool IsEpochWitnessed { get; init; }
+
     /// <summary>A former topic of this name may have acknowledged batches of its producer, so its sequence may skip those.</summary>
     public bool MayFollowFormerTopic { get; init; }
 

@@ -32,8 +32,6 @@ public sealed partial class ChannelMachine
     /// <summary>Whether the log has a <see cref="GapStep.Jump"/> in its last epoch.</summary>
     public bool HasJumped => _epochs is [.., var last] && last != EpochGap;
 
-    private long EpochStartLsn => EpochGap?.Lsn ?? 0;
-
     /// <summary>
     /// Prepares the gap with which <paramref name="epoch"/> begins; null where the log is in that epoch already. It depends on no clock, so
     /// any cluster that writes it behind the same record writes the same bytes.

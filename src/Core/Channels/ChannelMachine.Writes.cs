@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Limits;
+using Baton.Core.Producers;
 using Baton.Core.Replication;
 using Baton.Core.Time;
 using Baton.Core.Transactions;
@@ -95,7 +96,7 @@ public sealed partial class ChannelMachine
 
         var wrong = CheckKafka(batch)
             ?? _gate.CheckLocal()
-            ?? (batch.Stamp is { } next ? _producers.CheckNext(next, batch, EpochStartLsn)
+            ?? (batch.Stamp is { } next ? _producers.CheckNext(next, batch, KeptEpoch.Start(_epochs, batch.IsEpochWitnessed)?.Lsn ?? 0)
                 : stamp is null ? null
                 : _producers.CheckNext(stamp));
         if (wrong is not null)

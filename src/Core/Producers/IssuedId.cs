@@ -46,7 +46,10 @@ public readonly record struct IssuedId(int Issuer, long Tick)
         mirror is null ? 0 : ((mirror.BrokerIdOf(clusterId) - 1) * Epochs) + (int)(mirror.Epoch % Epochs);
 
     /// <summary>Whether it was issued since the last forced promotion.</summary>
-    public bool IsOfEpoch(MirrorState? mirror) => Issuer % Epochs == (mirror?.Epoch ?? 0) % Epochs;
+    public bool IsOfEpoch(MirrorState? mirror) => IsOfEpoch(mirror?.Epoch ?? 0);
+
+    /// <summary>Whether it was issued in that epoch of its cluster.</summary>
+    public bool IsOfEpoch(long epoch) => Issuer % Epochs == epoch % Epochs;
 
     /// <summary>Whether it was issued after the record of its issuer's metadata that has the time <paramref name="at"/>.</summary>
     public bool IsAfter(DateTimeOffset at) => TimeTicks.ToInstant(Tick) > at;

@@ -11,7 +11,7 @@ namespace Baton.Core.Producers;
 /// <code>
 /// its earlier batches                                      are ruled out by an id that is
 /// have expired or were evicted from the table              above the forgotten ones, or has a higher epoch
-/// were lost in a forced promotion                          of the present epoch
+/// were lost in a forced promotion                          of the present epoch, or of the one before if none of it was lost
 /// went to a former topic of this name                      younger than the topic, in this cluster or where it was created
 /// were deleted before this cluster could mirror them       this cluster's, and younger than its topic
 /// </code>
@@ -22,7 +22,8 @@ public static class NewProducers
     /// <param name="partition">The partition, with the gap of the present epoch.</param>
     /// <param name="metadata">Its cluster's metadata.</param>
     /// <param name="stamp">The producer.</param>
-    public static bool IsNewProducer(this ChannelMachine partition, MetadataState metadata, KafkaStamp stamp)
+    /// <param name="isWitnessed">See <see cref="KafkaBatch.IsEpochWitnessed"/>.</param>
+    public static bool IsNewProducer(this ChannelMachine partition, MetadataState metadata, KafkaStamp stamp, bool isWitnessed = false)
     {
         if (partition.KnowsProducer(stamp) || partition.Forgotten.MayInclude(stamp))
         {
@@ -31,8 +32,9 @@ public static class NewProducers
 
         // Replication by pchannels has no epochs, so an id does not show whether it is older than a promotion.
         return partition.Configuration is null
-            && IssuedId.Of(stamp.ProducerId) is { } id && id.IsOfEpoch(metadata.Mirror)
+            && IssuedId.Of(stamp.ProducerId) is { } id
             && metadata.FindPartition(partition.Channel) is var (topic, _)
+            && (id.IsOfEpoch(metadata.Mirror) || IsOfKeptEpoch(id, partition, topic, metadata.Mirror?.Epoch, isWitnessed))
             && HasAllWritesOf(id, partition, topic, metadata);
     }
 
@@ -43,6 +45,11 @@ public static class NewProducers
     public static bool MayFollowFormerTopic(this ChannelMachine partition, MetadataState metadata, KafkaStamp stamp) =>
         metadata.FindPartition(partition.Channel) is var (topic, _)
         && MayFollowFormerTopic(IssuedId.Of(stamp.ProducerId), partition, topic, metadata);
+
+    // A topic that was never a copy here may stand for one that the old primary did not mirror.
+    private static bool IsOfKeptEpoch(IssuedId id, ChannelMachine partition, TopicState topic, long? clusterEpoch, bool isWitnessed) =>
+        topic.Origin is not null && topic.BaseEpoch + partition.Epoch == clusterEpoch
+        && id.IsOfEpoch(topic.BaseEpoch + (KeptEpoch.Start(partition.End.Epochs, isWitnessed)?.Epoch ?? 0));
 
     private static bool HasAllWritesOf(IssuedId id, ChannelMachine partition, TopicState topic, MetadataState metadata) =>
         IsYounger(id, partition.ClusterId, topic.CreatedAt, metadata)

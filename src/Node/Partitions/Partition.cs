@@ -168,7 +168,13 @@ internal sealed class Partition
         // Under the lock, so that the metadata is no older than the gap of a promotion.
         var (metadata, machine, batch) = (_role.Metadata, Log.Machine, request.Kafka!);
         now = machine.ForgetProducersBeforeRestore(metadata, now);
-        if (batch.Stamp is { FirstSequence: > 0 } stamp && machine.IsNewProducer(metadata, stamp))
+        if (_role.Mirror?.Promotion is { IsWitnessed: true })
+        {
+            batch = batch with { IsEpochWitnessed = true };
+            request = request with { Kafka = batch };
+        }
+
+        if (batch.Stamp is { FirstSequence: > 0 } stamp && machine.IsNewProducer(metadata, stamp, batch.IsEpochWitnessed))
         {
             batch = batch with { IsOfNewProducer = true };
             request = request with { Kafka = batch };
