@@ -1049,7 +1049,7 @@ paths:
     post:
       operationId: produceMessages
       summary: Appends messages to a partition as one Kafka batch. Responds when they are durable.
-      description: A retry with the same producer id and sequence appends nothing and gets the same response.
+      description: A retry with the same producer id and sequence appends nothing and gets the same response. Other messages get 409.
       tags: [messages]
       security: [clientSecret: [], user: []]
       parameters:
@@ -3151,7 +3151,7 @@ components:
     producer:
       name: X-Baton-Producer
       in: header
-      description: The producer id and sequence, as `id;sequence`. Retries are deduplicated by it.
+      description: The producer id and sequence, as `id;sequence`. Retries are deduplicated by it, and a different request gets 409.
       schema: {type: string}
 
     producerVersion:
@@ -5128,6 +5128,7 @@ components:
     ProducerStamp:
       description: >-
         A producer id and the sequence of its write. A retry with both appends nothing and gets the same response.
+        A different request with both gets 409.
       type: object
       required: [id]
       additionalProperties: false
