@@ -22,9 +22,11 @@ internal sealed record Polled(Partition Partition, Region From, List<Message> Me
     public long HighWatermark { get; init; }
 }
 
-/// <summary>A consumer that assigns its own partitions, and resets to the earliest offset.</summary>
+/// <summary>A consumer that assigns its own partitions, and by default resets to the earliest offset.</summary>
 internal sealed class Consumer(KafkaClient client)
 {
+    public const long Latest = -1;
+
     private const sbyte ReadUncommitted = 0, ReadCommitted = 1;
     private const int MaxBytes = 1024 * 1024;
     private const long Earliest = -2;
@@ -35,19 +37,24 @@ internal sealed class Consumer(KafkaClient client)
 
     public bool ReadsUncommitted { get; init; }
 
+    public bool ResetsToLatest { get; init; }
+
     public int MaxPartitionBytes { get; init; } = MaxBytes;
 
     /// <summary>All committed messages of a partition.</summary>
     /// <param name="client">The reader.</param>
     /// <param name="partition">The partition.</param>
     /// <param name="endOf">Gets the first response, and returns an offset to wait for.</param>
-    public static async Task<Polled> ReadAllAsync(KafkaClient client, Partition partition, Func<Polled, long>? endOf = null)
+    public static Task<Polled> ReadAllAsync(KafkaClient client, Partition partition, Func<Polled, long>? endOf = null) =>
+        new Consumer(client).ReadToEndAsync(partition, endOf);
+
+    /// <summary>As <see cref="ReadAllAsync"/>, from this consumer's position and at its isolation level.</summary>
+    public async Task<Polled> ReadToEndAsync(Partition partition, Func<Polled, long>? endOf = null)
     {
-        var consumer = new Consumer(client);
-        var all = await client.RetryAsync(async () => (await consumer.PollAsync([partition], TimeSpan.Zero))[0]);
+        var all = await client.RetryAsync(async () => (await PollAsync([partition], TimeSpan.Zero))[0]);
         for (var end = Math.Max(all.StableEnd, endOf?.Invoke(all) ?? 0); all.Range.To < end;)
         {
-            var more = await client.RetryAsync(async () => (await consumer.PollAsync([partition], TimeSpan.FromSeconds(1)))[0]);
+            var more = await client.RetryAsync(async () => (await PollAsync([partition], TimeSpan.FromSeconds(1)))[0]);
             all.Messages.AddRange(more.Messages);
             all = all with { LogStart = more.LogStart, Range = (all.Range.From, more.Range.To) };
         }
@@ -98,7 +105,7 @@ internal sealed class Consumer(KafkaClient client)
             }
             else if (error == KafkaError.OffsetOutOfRange)
             {
-                Positions[partition] = await OffsetAtAsync(leader, partition, Earliest);
+                Positions[partition] = await OffsetAtAsync(leader, partition, ResetsToLatest ? Latest : Earliest);
                 error = KafkaError.NotLeaderOrFollower;
             }
         }

@@ -15,6 +15,9 @@ internal enum Promise
     /// <summary>A group has the offsets that it committed last.</summary>
     CommittedOffsets,
 
+    /// <summary>A group gets every message that it has not processed, also with <c>auto.offset.reset=latest</c>.</summary>
+    GroupsSkipNothing,
+
     /// <summary>A producer or a group member that was replaced can neither write nor commit.</summary>
     ZombiesAreFenced,
 
