@@ -1,4 +1,3 @@
-using Baton.Cluster.Tests.Aged;
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Runtime;
@@ -301,9 +300,8 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
 
             try
             {
-                var all = (await client.MetadataAsync()).Topics.Where(t => t.Name != AgedTopic.Name)
+                var all = (await client.MetadataAsync()).Topics.Where(Topics.IsInLedger)
                     .OrderBy(t => t.Name != Topics.Orders).SelectMany(Partition.Of).ToList();
-                all.RemoveAll(p => readsUncommitted && p.Topic is Topics.Copy or Topics.Payments or Topics.Balances);
                 KafkaException.ThrowIf(all.Count == 0 ? KafkaError.UnknownTopicOrPartition : KafkaError.None);
                 var before = consumer.Positions.GetValueOrDefault(all[0]);
                 var polled = await consumer.PollAsync(all, TimeSpan.FromMilliseconds(500));
@@ -314,7 +312,7 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
                     throw new ViolationException(Promise.OnceInOrder, $"{client.Name} was reset from offset {before} of {all[0]}");
                 }
 
-                polled.ForEach(ledger.Read);
+                polled.ForEach(readsUncommitted ? ledger.ReadUncommitted : ledger.Read);
                 NoteProgress(client.Name, polled);
                 await (polled.Exists(p => p.Messages.Count > 0 && p.Range.To < p.StableEnd) ? Task.CompletedTask : pace.WaitAsync(client));
                 if (cluster.Random.Next(20) == 0)

@@ -1,4 +1,3 @@
-using Baton.Cluster.Tests.Aged;
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Runtime;
@@ -19,6 +18,9 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
 
     private Partition? _bookmarked;
 
+    /// <summary>The copy is exact from the first order that was sent since. A promotion may have torn earlier transactions.</summary>
+    private TimeSpan _exactSince;
+
     /// <summary>Returns when every cluster has all that clients were told before the mark.</summary>
     /// <param name="primary">The primary.</param>
     /// <param name="mark">Every application has finished something that began after this time.</param>
@@ -27,6 +29,7 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
         var clients = cluster.Regions.OrderBy(region => region != primary)
             .Select(region => new KafkaClient(cluster, $"auditor.{region}", new ClientOptions { PinnedTo = region })).ToList();
         var began = cluster.Now;
+        _exactSince = ledger.HasTears ? mark : _exactSince;
 
         // The copy first, so that it is a beginning of its input.
         var partitions = (await ListPartitionsAsync(clients[0])).ToLookup(partition => partition.Topic == Topics.Copy);
@@ -65,7 +68,7 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
         }
 
         topics.Learn(present);
-        return [.. present.Where(topic => topic.Name != AgedTopic.Name).SelectMany(Partition.Of)];
+        return [.. present.Where(Topics.IsInLedger).SelectMany(Partition.Of)];
     }
 
     /// <summary>Returns the primary's log. It waits for the transactions that are open, and for the secondary.</summary>
@@ -76,6 +79,12 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
         if (partition.Topic == Topics.Payments)
         {
             ledger.Audit(await HttpClients.ReadAsync(log), mark);
+        }
+
+        if (partition.Topic is Topics.Payments or Topics.Copy)
+        {
+            var consumer = new Consumer(clients[0]) { ReadsUncommitted = true };
+            ledger.AuditUncommitted(await consumer.ReadToEndAsync(partition, _ => log.Range.To), mark);
         }
 
         foreach (var secondary in clients.Skip(1))
@@ -103,8 +112,11 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
         }
     }
 
+    private Polled ExactPart(Polled log) => log with { Messages = [.. log.Messages.SkipWhile(m => ledger[m].At < _exactSince)] };
+
     private void CheckCopy(Polled copy, Polled input, TimeSpan mark, TimeSpan began)
     {
+        (copy, input) = (ExactPart(copy), ExactPart(input));
         foreach (var (place, message) in copy.Messages.Index())
         {
             if (input.Messages.ElementAtOrDefault(place) is var original && original.Value != message.Value)
@@ -114,7 +126,7 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
         }
 
         var committed = applications.Copied
-            .Where(c => c.Input.Partition == input.Partition && c.At < began && (c.At > mark || !ledger.MayBeLost(c.At)))
+            .Where(c => c.Input.Partition == input.Partition && c.At < began && (c.At > mark || !ledger.MayBeLost(c.At, Topics.Copy)))
             .Max(c => (long?)c.Input.Messages[^1].Offset);
         if (input.Messages.Count(message => message.Offset <= committed) > copy.Messages.Count)
         {

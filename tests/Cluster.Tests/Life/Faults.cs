@@ -1,13 +1,30 @@
+using System.Text.Json;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Platform;
+using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Storage.Cluster;
+using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cluster.Tests.Life;
+
+/// <summary>What a secondary does not get.</summary>
+internal enum Stall
+{
+    Everything,
+    Metadata,
+    Records,
+
+    /// <summary>The records of <see cref="Topics.Balances"/>. That holds the cut back for all topics.</summary>
+    Balances,
+}
 
 /// <summary>The events that break something. Each ends by itself.</summary>
 internal static class Faults
 {
+    private const string MetadataRoute = "POST /mirror/metadata", RecordsRoute = "POST /mirror/fetch";
+
     public static void Inject(TestCluster cluster, Region region, LifeEvent fault)
     {
         var (network, duration) = (cluster.Network, fault.Duration);
@@ -58,20 +75,30 @@ internal static class Faults
             network.Cut((from, to) => (one(from) && other(to)) || (other(from) && one(to)), duration);
     }
 
-    /// <summary>The secondary gets nothing, no metadata, or no records, by <paramref name="choice"/>.</summary>
-    public static void StallMirroring(TestCluster cluster, Region primary, int choice, TimeSpan duration)
+    public static void StallMirroring(TestCluster cluster, Region primary, Stall stall, TimeSpan duration)
     {
-        if (choice % 3 == 0)
+        if (stall == Stall.Everything)
         {
             cluster.Network.Cut((from, to) => from.Region == primary.Id && to.Region == cluster.PeerOf(primary).Id, duration);
             return;
         }
 
-        var route = choice % 3 == 1 ? "POST /mirror/metadata" : "POST /mirror/fetch";
+        var route = stall == Stall.Metadata ? MetadataRoute : RecordsRoute;
         foreach (var node in primary.Nodes)
         {
-            var tap = Tap.Intercept(node, route, ResponseFaults.LoseRequestAsync);
+            var tap = Tap.Intercept(node, route, stall == Stall.Balances ? HideBalancesAsync : ResponseFaults.LoseRequestAsync);
             cluster.Clock.Schedule(duration, tap.Remove);
+        }
+    }
+
+    /// <summary>The secondary's next request for the metadata fails, so it begins again with all of it.</summary>
+    public static void RestartMetadataMirroring(TestCluster cluster, Region primary)
+    {
+        foreach (var node in primary.Nodes)
+        {
+            var tap = Tap.Intercept(
+                node, MetadataRoute, ResponseFaults.First(1, (http, _) => ResponseFaults.RejectAsync(http, ApiErrorCode.Unavailable)));
+            cluster.Clock.Schedule(TimeSpan.FromSeconds(2), tap.Remove);
         }
     }
 
@@ -89,6 +116,16 @@ internal static class Faults
             caller.Host == node.Host && request.RequestUri!.Port == node.Region.Storage.BlobEndpoint.Port
                 ? StorageFault.ResponseLost
                 : StorageFault.None);
+
+    // The primary responds to an unknown name as it does for a partition without a leader.
+    private static async Task HideBalancesAsync(HttpContext http, RequestDelegate next)
+    {
+        var request = (await JsonSerializer.DeserializeAsync<MirrorFetchRequest>(http.Request.Body, BatonJson.Options))!;
+        request = request with { Topics = [.. request.Topics.Select(t => t.Name == Topics.Balances ? t with { Name = "unknown" } : t)] };
+        using var body = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(request, BatonJson.Options));
+        (http.Request.Body, http.Request.ContentLength) = (body, body.Length);
+        await next(http);
+    }
 
     // The node and one gateway keep each other, their clients and the logs. Only the fence in storage can tell them of the new leader.
     private static void HideFailover(TestCluster cluster, Server node, Server gateway, TimeSpan duration)

@@ -2,10 +2,14 @@ using static Baton.Cluster.Tests.Life.EventKind;
 
 namespace Baton.Cluster.Tests.Life;
 
-/// <summary>The lives of the first seeds. Together they have every kind of event, each at a time when it applies.</summary>
+/// <summary>
+/// The lives of the first seeds. Together they have every kind of event, each at a time when it applies, and every two
+/// <see cref="Features"/>. Lives 5 to 7 have most of those pairs: each takes one RPO through all its ways of promotion.
+/// </summary>
 internal static class FixedLives
 {
     private const string Spread = "Placement:LeaderPolicy=Spread";
+    private const Features AgedLogs = Features.Restore | Features.Compaction | Features.Pages;
 
     public static IReadOnlyList<LifePlan> All { get; } =
     [
@@ -27,17 +31,18 @@ internal static class FixedLives
             Event(LoseRegionAfterCommit, lasts: 15, choice: 1), Event(Settle),
             Event(LoseRegionAfterCommit, lasts: 15, choice: 2), Event(Settle),
             Event(CutRegionsApart, lasts: 26), Event(IsolateRegion, lasts: 20), Event(Replay),
-        ]),
+        ]) with { SetUp = Features.Since },
         Life(2, Shape.Rpo0, [],
         [
             Event(LongTransactions, lasts: 15), Event(LoseRegionAfterCommit, lasts: 15), Event(Settle),
-            Event(LoseRegionAfterCommit, lasts: 15, choice: 2),
+            Event(LoseRegionAfterCommit, lasts: 15, choice: 2), Event(LoseRegionAfterRpoOff, lasts: 2),
         ]),
         Life(3, Shape.Witness, [],
         [
+            Event(SlowStorageUnderBurst, lasts: 12),
             Event(CutWitness, lasts: 3, wait: 4), Event(ZombieMembers), Event(PauseRegion, lasts: 24, wait: 5), Event(RecreateTopic),
             Event(Settle), Event(CutRegionsApart, lasts: 35, wait: 18), Event(LoseRegion, lasts: 18),
-        ]),
+        ]) with { SetUp = Features.ChosenTopics },
         Life(4, Shape.OneRegion, [Spread],
         [
             Event(AddMember, wait: 4), Event(PauseClient, lasts: 20), Event(KillNodeAndControlPlane, lasts: 8, choice: 1),
@@ -52,19 +57,25 @@ internal static class FixedLives
             Event(SlowSecondary, lasts: 5), Event(CreateOrGrowTopic, wait: 3, choice: 2),
             Event(Detach, wait: 3), Event(DeleteTopic), Event(Reattach), Event(RotateSecretWithoutPeer), Event(RotateSecret),
             Event(ChangeReplicationFactor), Event(KillNode, lasts: 3), Event(TakeBackUnheard, lasts: 5),
-        ]),
-        Life(6, Shape.Witness, [], [Event(OverrideWitness, lasts: 5), Event(TakeBack, lasts: 5), Event(SlowStorageUnderBurst, lasts: 12)]),
-        Life(7, Shape.Asynchronous, LifePlan.SmallLogs,
+            Event(EventKind.Switchover), Event(KeepAll, lasts: 2, choice: 1), Event(LoseRegionAfterRpoOff, lasts: 2),
+        ]) with { SetUp = Features.LagLimit | Features.ChosenTopics | Features.Since | AgedLogs },
+        Life(6, Shape.Witness, [],
         [
-            Event(LongTransactions, lasts: 8), Event(ChooseTopics, wait: 5), Event(RecreateTopic, choice: 2), Event(Settle),
+            Event(OverrideWitness, lasts: 5), Event(LoseRegionAfterCommit, lasts: 20, choice: 3), Event(Settle),
+            Event(TakeBack, lasts: 5), Event(EventKind.Switchover), Event(KeepAll, lasts: 2, choice: 2),
+            Event(LoseRegionAfterRpoOff, lasts: 2),
+        ]) with { SetUp = Features.ChosenTopics | Features.Since | AgedLogs, History = ManifestLayout.Paged },
+        Life(7, Shape.Asynchronous, [],
+        [
+            Event(LongTransactions, lasts: 8), Event(ChooseTopics, wait: 5, choice: 2), Event(RecreateTopic, wait: 3, choice: 2),
             Event(LoseRegionAfterCommit, lasts: 15, choice: 1), Event(Settle),
-            Event(EventKind.Switchover, wait: 8), Event(LoseRegionAfterCommit, lasts: 15, choice: 2), Event(Settle),
-            Event(UnchooseTopics),
-        ]),
-        Life(8, Shape.OneRegion, LifePlan.PagedLogs,
+            Event(EventKind.Switchover), Event(LoseRegionAfterRestore, lasts: 2), Event(KeepAll, lasts: 2, choice: 3),
+            Event(UnchooseTopics, choice: 2), Event(TakeBack, lasts: 2),
+        ]) with { SetUp = Features.ChosenTopics | AgedLogs },
+        Life(8, Shape.OneRegion, [],
         [
-            Event(KillNode, lasts: 3, wait: 60), Event(LosePages), Event(KillAllNodes, lasts: 2, wait: 8), Event(Replay),
-        ]) with { History = ManifestLayout.Flat },
+            Event(KillNode, lasts: 3, wait: 45), Event(LosePages), Event(KillAllNodes, lasts: 2, wait: 8), Event(Replay),
+        ]) with { SetUp = Features.Pages, History = ManifestLayout.Flat },
         Life(9, Shape.OneRegion, [],
         [
             Event(StreamToExpiringTopic), Event(DamageJournal, lasts: 10), Event(DamageJournal), Event(VaryRetries),

@@ -1,24 +1,34 @@
 using Baton.Cluster.Tests.Aged;
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Runtime;
 using Baton.Core.Cluster;
+using Baton.Node.Channels;
+using Baton.Node.Cluster;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
 
 namespace Baton.Cluster.Tests.Life;
 
 /// <summary>The old topic that a life may start with, which no application uses, and the pages of all logs.</summary>
-internal sealed class History(TestCluster cluster, ManifestLayout? layout)
+internal sealed class History(TestCluster cluster, LifePlan plan)
 {
     /// <summary>Two levels of pages.</summary>
     private const int Segments = 140;
 
     private AgedTopic? _topic;
 
+    /// <summary>The manifest of a topic's first partition, as its leader has it; null without a leader.</summary>
+    public static WalManifest? ManifestOf(Region region, string topic) => region.Nodes.Where(node => node.IsStarted)
+        .Select(node => node.Service<MetadataCopy>().State.Topics.TryGetValue(topic, out var state)
+            ? node.Service<ChannelTable>().Find(state.ChannelOf(0))?.Log.Storage.Manifest
+            : null)
+        .FirstOrDefault(manifest => manifest is not null);
+
     public async Task SetUpAsync()
     {
-        if (layout is { } given)
+        if (plan.History is { } given)
         {
             var history = LogHistory.OfTinySegments(Segments, LogHistory.ThreeYears) with { Layout = given };
             _topic = await AgedTopic.CreateAsync(cluster, history, replicas: 3);
@@ -51,6 +61,11 @@ internal sealed class History(TestCluster cluster, ManifestLayout? layout)
 
         foreach (var region in cluster.Regions)
         {
+            if (plan.SetUp.HasFlag(Features.Since) && ManifestOf(region, AgedTopic.Name) is not { Start.IsPartial: false })
+            {
+                continue;
+            }
+
             var client = new KafkaClient(cluster, $"historian.{region}", new ClientOptions { PinnedTo = region });
             var read = await Consumer.ReadAllAsync(client, _topic.Partition, _ => _topic.EndOffset);
             client.Process.Kill();

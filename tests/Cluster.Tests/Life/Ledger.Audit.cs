@@ -74,8 +74,8 @@ internal sealed partial class Ledger
         var missing = _facts.GetValueOrDefault(log.Partition, []).Values
             .Where(fact => fact.At < until && !offsets[fact.Message.Value].Any(at => at == fact.Message.Offset || fact.Message.Offset < 0))
             .ToList();
-        var isSafe = SafeTopics.MustKeep(log.Partition.Topic);
-        if (missing.Find(fact => (isSafe || !IsExcused(fact)) && !IsCleanedUp(fact.Message, log, log.LogStart)) is { } lost)
+        var unexcused = missing.FindAll(fact => SafeTopics.MustKeep(log.Partition.Topic, fact.At) || !IsExcused(fact));
+        if (unexcused.Find(fact => !IsCleanedUp(fact.Message, log, log.LogStart)) is { } lost)
         {
             var elsewhere = string.Join(", ", offsets[lost.Message.Value]);
             throw new ViolationException(

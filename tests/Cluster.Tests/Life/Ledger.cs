@@ -20,7 +20,10 @@ internal sealed record Sent(Message Message, string Topic, int Index, string? Id
 internal sealed record Fact(Message Message, string How, Region By, TimeSpan At)
 {
     /// <summary>A coordinator has said it, which may be in another cluster than the one that took the message.</summary>
-    public bool IsCommit { get; init; }
+    public bool IsCommit => CommittedTopics.Length > 0;
+
+    /// <summary>All topics of the transaction whose commit was acknowledged.</summary>
+    public string[] CommittedTopics { get; init; } = [];
 
     public override string ToString() => $"{Message.Value}@{Message.Offset}, {How} by {By} at {At.TotalSeconds:F3} s";
 }
@@ -49,6 +52,9 @@ internal sealed partial class Ledger(TestCluster cluster)
 
     /// <summary>A cluster was replaced by a promotion with loss, since the last audit.</summary>
     public bool HasLoss => _lostSince.Count > 0;
+
+    /// <summary>Such a promotion has kept all that had arrived, so a transaction that it could lose may also be torn.</summary>
+    public bool HasTears { get; private set; }
 
     /// <summary>The cluster that acknowledged last.</summary>
     public Region Acknowledging { get; private set; } = cluster.A;
@@ -87,6 +93,16 @@ internal sealed partial class Ledger(TestCluster cluster)
         }),
     ];
 
+    /// <summary>A message like those of <see cref="SendBatch"/>, whose loss compaction never excuses.</summary>
+    public Message SendWithOwnKey(string producer, string topic, int index)
+    {
+        var sent = Send(producer, isIdempotent: true, topic, index);
+        var timestamp = cluster.Test.GetUtcNow().ToUnixTimeMilliseconds();
+        var message = sent.Message with { Key = $"own{sent.Number}", Id = sent.Message.Value, Timestamp = timestamp };
+        _sent[message.Value] = sent with { Message = message };
+        return message;
+    }
+
     public Sent this[Message message] => _sent.GetValueOrDefault(message.Value)
         ?? throw new ViolationException(Promise.NothingExposed, $"nobody has sent {message}");
 
@@ -96,11 +112,12 @@ internal sealed partial class Ledger(TestCluster cluster)
     public void Reveal(Message message) => _hidden.Remove(message.Value);
 
     /// <summary>The commit of the message's transaction was acknowledged.</summary>
-    public void Commit(Partition partition, Message message) =>
-        Record(partition, new Fact(message, "committed", Acknowledging, cluster.Now) { IsCommit = true });
+    public void Commit(Partition partition, Message message, string[] topicsOfTransaction) =>
+        Record(partition, new Fact(message, "committed", Acknowledging, cluster.Now) { CommittedTopics = topicsOfTransaction });
 
-    /// <summary>Whether a promotion may have lost what a coordinator said at that time.</summary>
-    public bool MayBeLost(TimeSpan at) => at >= _securedUntil && _lostSince.Values.Any(since => at >= since);
+    /// <summary>Whether a promotion may have lost what either cluster said at that time. One safe topic among these forbids it.</summary>
+    public bool MayBeLost(TimeSpan at, params string[] topics) =>
+        at >= _securedUntil && _lostSince.Values.Any(since => at >= since) && !topics.Any(topic => SafeTopics.MustKeep(topic, at));
 
     /// <summary>Call it when a message is handed to its producer. It returns what takes the delivery report.</summary>
     public Action<Delivery> Expect(Sent sent, Topics topics)
@@ -142,7 +159,7 @@ internal sealed partial class Ledger(TestCluster cluster)
         var previous = -1L;
         foreach (var message in polled.Messages)
         {
-            CheckReadable(polled, message);
+            CheckReadable(polled, message, _hidden.GetValueOrDefault(message.Value));
             previous = message.Offset > previous
                 ? message.Offset
                 : throw new ViolationException(Promise.OnceInOrder, $"a fetch of {polled.Partition} has {message} after offset {previous}");
@@ -162,15 +179,18 @@ internal sealed partial class Ledger(TestCluster cluster)
     public void ExcuseLoss(Region region, TimeSpan since = default)
     {
         _lostSince.TryAdd(region, since);
-        SafeTopics.OnPromotion(isOfSecondary: since == TimeSpan.Zero);
+        SafeTopics.OnPromotion(cluster.Now);
     }
+
+    /// <summary>See <see cref="HasTears"/>.</summary>
+    public void ExcuseTears() => HasTears = true;
 
     /// <summary>A primary is replaced while it may be running. Until it hears of that, it acknowledges below its successor.</summary>
     public void ExcuseStalePrimary(Region region)
     {
         _lostSince[region] = TimeSpan.Zero;
         _stalePrimaries.Add(region);
-        SafeTopics.OnPromotion(isOfSecondary: true);
+        SafeTopics.OnPromotion(cluster.Now);
     }
 
     /// <summary>Forgets what may have been lost of a topic that cannot be audited now.</summary>
@@ -187,6 +207,7 @@ internal sealed partial class Ledger(TestCluster cluster)
     {
         _securedUntil = until;
         _outageUntil = HasOutage ? until : _outageUntil;
+        HasTears = false;
         _lostSince.Clear();
         _stalePrimaries.Clear();
         _highestAck.Clear();
@@ -194,14 +215,14 @@ internal sealed partial class Ledger(TestCluster cluster)
         SafeTopics.OnAudit();
     }
 
-    private void CheckReadable(Polled polled, Message message)
+    private void CheckReadable(Polled polled, Message message, string? whyHidden)
     {
         var (partition, sent) = (polled.Partition, this[message]);
         var isCopy = partition.Topic == Topics.Copy;
         var wrong = (sent.Topic, sent.Index) != (isCopy ? Topics.Orders : partition.Topic, partition.Index) ? $"went elsewhere: {sent}"
             : !isCopy && _onlyIn.TryGetValue(message.Value, out var only) && only != partition ? $"went to {only}"
             : sent.Message != message with { Offset = -1 } ? $"was sent as {sent.Message}"
-            : _hidden.GetValueOrDefault(message.Value);
+            : whyHidden;
         if (wrong is not null)
         {
             throw new ViolationException(Promise.NothingExposed, $"{partition} at {polled.From} has {message}, which {wrong}");
@@ -245,11 +266,11 @@ internal sealed partial class Ledger(TestCluster cluster)
         }
     }
 
-    private bool IsExcused(Fact fact) => fact.IsCommit ? MayBeLost(fact.At) : IsExcused(fact.By, fact.At);
+    private bool IsExcused(Fact fact) => fact.IsCommit ? MayBeLost(fact.At, fact.CommittedTopics) : IsExcused(fact.By, fact.At);
 
     private bool IsExcused(Region by, TimeSpan at) => at >= _securedUntil && _lostSince.TryGetValue(by, out var since) && at >= since;
 
-    private Fact Record(Partition partition, Fact fact)
+    private void CheckOffset(Partition partition, Fact fact)
     {
         if (fact.Message.Offset >= 0 && !_byOffset.TryAdd((partition, fact.Message.Offset), fact))
         {
@@ -259,6 +280,11 @@ internal sealed partial class Ledger(TestCluster cluster)
                 throw new ViolationException(Promise.OneMessagePerOffset, $"{partition}: {first}, and {fact}");
             }
         }
+    }
+
+    private Fact Record(Partition partition, Fact fact)
+    {
+        CheckOffset(partition, fact);
 
         // A fact that was written off counts again when it is told again.
         _facts.TryAdd(partition, []);

@@ -115,6 +115,15 @@ internal enum EventKind
 
     // These are procedures of the operator. Each begins with a healthy pair, meets no other fault, and is audited at once.
 
+    /// <summary>As <see cref="LoseRegionAfterCommit"/>, but the operator promotes with <c>--keep-all</c>.</summary>
+    KeepAll,
+
+    /// <summary>One topic's mirroring stalls, another is restored, a transaction and a new group commit, and the primary is lost.</summary>
+    LoseRegionAfterRestore,
+
+    /// <summary>The secondary misses <c>baton rpo off</c>, the primary is lost, and the operator adds <c>--rpo-was-off</c>.</summary>
+    LoseRegionAfterRpoOff,
+
     /// <summary>One cluster and the witness are lost, and the other cluster is promoted with the override.</summary>
     OverrideWitness,
 
@@ -167,8 +176,23 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
     /// <summary>If set, the life starts with a topic that is three years old.</summary>
     public ManifestLayout? History { get; init; }
 
+    /// <summary>The features that take effect before the first event.</summary>
+    public Features SetUp { get; init; }
+
+    /// <summary>All that meets in the life of a pair, unless it skips an event.</summary>
+    public Features Features => Shape == Shape.OneRegion
+        ? Features.None
+        : Events.Where(next => Allows(next.Kind)).Aggregate(SetUp | Rpo | Features.Transactions, (all, next) => all | PromotionOf(next));
+
+    private Features Rpo => Shape switch
+    {
+        Shape.Witness => Features.Rpo0 | Features.Witness,
+        Shape.Rpo0 => Features.Rpo0,
+        _ => SetUp.HasFlag(Features.LagLimit) ? Features.LagLimit : Features.RpoOff,
+    };
+
     /// <summary>
-    /// Draws the events, and has them happen twice. Each life has only a few kinds of events, so that those meet each other often.
+    /// Draws the set-up and the events, which happen twice. Each life has only a few kinds of events, so that those meet each other often.
     /// Every other life of a pair ends with procedures. The first seeds are the <see cref="FixedLives"/>.
     /// </summary>
     public static LifePlan Draw(int seed)
@@ -195,32 +219,67 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
             .Select(kind => DrawEvent(random, kind))
             .ToList();
         events.Insert(0, DrawEvent(random, EventKind.ZombieMembers));
-        if (shape == Shape.Asynchronous && random.Next(2) == 0)
-        {
-            events.Insert(1, DrawEvent(random, EventKind.ChooseTopics));
-        }
-
         events.Add(new LifeEvent(0, EventKind.Settle, false, 0, TimeSpan.Zero, TimeSpan.Zero));
         string[] settings = random.Next(4) == 0 ? ["Placement:LeaderPolicy=Spread"] : [];
-        var hasPages = routine.Contains(EventKind.LosePages);
-        settings = hasPages ? [.. settings, .. PagedLogs] : random.Next(2) == 0 ? [.. settings, .. SmallLogs] : settings;
-        var ending = shape != Shape.OneRegion && seed / 4 % 2 == 1 ? DrawProcedures(random, shape, routine) : [];
-        return new(seed, shape, settings, [.. events.Concat(events).Concat(ending).Select((drawn, n) => drawn with { Number = n })])
+        var setUp = DrawSetUp(random, shape) | (routine.Contains(EventKind.LosePages) ? Features.Pages : Features.None);
+        var hasPages = setUp.HasFlag(Features.Pages);
+        var plan = new LifePlan(seed, shape, !hasPages && random.Next(2) == 0 ? [.. settings, .. SmallLogs] : settings, [])
         {
+            SetUp = setUp,
             History = hasPages ? random.GetItems([ManifestLayout.Paged, ManifestLayout.Flat], 1)[0] : null,
         };
+        var ending = shape != Shape.OneRegion && seed / 4 % 2 == 1 ? plan.DrawProcedures(random, routine) : [];
+        return plan with { Events = [.. events.Concat(events).Concat(ending).Select((drawn, n) => drawn with { Number = n })] };
     }
+
+    /// <summary>Whether a procedure applies to this pair.</summary>
+    public bool Allows(EventKind kind) => kind switch
+    {
+        EventKind.OverrideWitness => Shape == Shape.Witness,
+        EventKind.LoseRegionAfterRpoOff => Rpo != Features.RpoOff,
+
+        // Under RPO 0 no stalled topic holds the cut back.
+        EventKind.LoseRegionAfterRestore => Shape == Shape.Asynchronous,
+        _ => true,
+    };
 
     public LifePlan Only(IEnumerable<int> numbers) => this with { Events = [.. Events.IntersectBy(numbers, e => e.Number)] };
 
-    public override string ToString() => $"seed {Seed}, {string.Join(", ", [$"{Shape}", .. Settings])}:\n{string.Join('\n', Events)}";
+    public override string ToString() =>
+        $"seed {Seed}, {string.Join(", ", [$"{Shape}", $"set-up [{SetUp}]", .. Settings])}:\n{string.Join('\n', Events)}";
 
     private static bool IsRoutine(EventKind kind) => kind is > EventKind.Settle and <= EventKind.Replay;
 
+    // Each feature is in half of the lives that can have it.
+    private static Features DrawSetUp(Random random, Shape shape)
+    {
+        var possible = Features.Restore | Features.Compaction | Features.Pages
+            | (shape == Shape.OneRegion ? Features.None : Features.ChosenTopics | Features.Since)
+            | (shape == Shape.Asynchronous ? Features.LagLimit : Features.None);
+        return (Features)random.Next() & possible;
+    }
+
+    private Features PromotionOf(LifeEvent next) => next.Kind switch
+    {
+        EventKind.Switchover => Features.Switchover,
+        EventKind.LoseRegionAfterCommit when !next.AtSecondary => Shape switch
+        {
+            Shape.Witness => Features.Automatic | Features.Lossless,
+            Shape.Rpo0 => Features.Lossless,
+            _ => Features.Cut,
+        },
+        EventKind.KeepAll => Features.KeepAll,
+        EventKind.LoseRegionAfterRestore => Features.Cut,
+        EventKind.LoseRegionAfterRpoOff => Features.RpoWasOff | Features.Cut,
+        EventKind.OverrideWitness => Features.IgnoreWitness | Features.Cut,
+        EventKind.TakeBack or EventKind.TakeBackUnheard => Features.TakeBack,
+        _ => Features.None,
+    };
+
     // Each follows a switchover or a routine event.
-    private static List<LifeEvent> DrawProcedures(Random random, Shape shape, EventKind[] routine) =>
+    private List<LifeEvent> DrawProcedures(Random random, EventKind[] routine) =>
     [
-        .. random.GetItems(Array.FindAll(Procedures, kind => shape == Shape.Witness || kind != EventKind.OverrideWitness), ProcedureCount)
+        .. random.GetItems(Array.FindAll(Procedures, Allows), ProcedureCount)
             .SelectMany(kind => new[] { random.Next(2) == 0 ? EventKind.Switchover : routine[random.Next(routine.Length)], kind })
             .Select(kind => DrawEvent(random, kind) with { AtSecondary = random.Next(2) == 0, Wait = TimeSpan.Zero }),
     ];

@@ -11,9 +11,6 @@ internal sealed partial class LifeRun
     /// <summary>From the start of a rush to its event.</summary>
     private static readonly TimeSpan Lead = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Time for every application to commit, and too little for a witness to let the primary go on alone.</summary>
-    private static readonly TimeSpan MirrorStall = TimeSpan.FromSeconds(3);
-
     /// <summary>Time for a new client to connect, and to begin a transaction.</summary>
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(2);
 
@@ -56,6 +53,11 @@ internal sealed partial class LifeRun
         if (next.Kind is EventKind.PauseClient or (>= EventKind.KillNode and not EventKind.SlowSecondary))
         {
             _ledger.BeginOutage();
+        }
+
+        if (next.Kind == EventKind.Switchover || LifePlan.RegionFaults.Contains(next.Kind))
+        {
+            _promotionReaders.Resume();
         }
 
         _importer.Step();
@@ -147,28 +149,6 @@ internal sealed partial class LifeRun
         Faults.LoseWriteResponses(_cluster, region.BusiestNode, 2 * Lead);
         await _cluster.AdvanceAsync(Lead);
         await RushAsync();
-    }
-
-    // Under RPO 0 nothing that the secondary lacks may be acknowledged or read now. Otherwise the cut has to stay consistent.
-    private async Task CommitUnmirroredAsync(Region region, LifeEvent loss)
-    {
-        var stalled = WarmUp + (MirrorStall / 4);
-        Run(_applications.CommitOnceAsync(delay: stalled));
-        Run(_applications.Payments.RunOnceAsync(stalled, commits: true));
-        for (var impatient = 0; impatient < 3; impatient++)
-        {
-            Run(_applications.SendOnceAsync(_cluster.AdvanceAsync(stalled), isIdempotent: true, requestTimeout: MirrorStall / 5));
-        }
-
-        await _cluster.AdvanceAsync(WarmUp);
-        Faults.StallMirroring(_cluster, region, loss.Choice, MirrorStall + loss.Duration);
-        Run(_applications.Payments.RunOnceAsync(TimeSpan.Zero, commits: true));
-        Run(Enqueue(ref _administrator, () => DoAsync(_rights.ChangeAsync())));
-        for (var half = 0; half < 2; half++)
-        {
-            _pace.Rush();
-            await _cluster.AdvanceAsync(MirrorStall / 2);
-        }
     }
 
     private async Task<bool> BreakAsync(Region region, LifeEvent fault)

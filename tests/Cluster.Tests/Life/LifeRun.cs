@@ -33,6 +33,7 @@ internal sealed partial class LifeRun
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
     private readonly TestCluster _cluster;
+    private readonly LifePlan _plan;
     private readonly Ledger _ledger;
     private readonly Pace _pace;
     private readonly Topics _topics;
@@ -46,6 +47,9 @@ internal sealed partial class LifeRun
     private readonly Zombies _zombies;
     private readonly Standbys _standbys;
     private readonly History _history;
+    private readonly Archive? _archive;
+    private readonly NewGroups _newGroups;
+    private readonly PromotionReaders _promotionReaders;
     private readonly Damage _damage;
     private readonly Auditor _auditor;
     private readonly List<Task> _running = [];
@@ -58,7 +62,7 @@ internal sealed partial class LifeRun
 
     private LifeRun(TestCluster cluster, LifePlan plan)
     {
-        (_cluster, _ledger, _pace) = (cluster, new Ledger(cluster), new Pace(cluster));
+        (_cluster, _plan, _ledger, _pace) = (cluster, plan, new Ledger(cluster), new Pace(cluster));
         (_topics, _users) = (new Topics(cluster, _ledger), new Users(cluster, _ledger));
         _applications = new Applications(cluster, _ledger, _topics, _pace);
         _staticMembers = new StaticMembers(cluster);
@@ -66,21 +70,25 @@ internal sealed partial class LifeRun
         (_rights, _retries) = (new Rights(cluster, _ledger, _topics, _pace), new Retries(cluster, _ledger, _topics));
         _zombies = new Zombies(cluster, _ledger);
         _standbys = new Standbys(cluster);
-        _history = new History(cluster, plan.History);
+        _history = new History(cluster, plan);
+        _archive = plan.SetUp.HasFlag(Features.Since) ? new Archive(cluster, plan.SetUp) : null;
+        _newGroups = new NewGroups(cluster, _topics);
+        _promotionReaders = new PromotionReaders(cluster, _ledger, _topics);
         _damage = new Damage(cluster, _ledger, _topics);
         _auditor = new Auditor(cluster, _ledger, _topics, _applications, _importer);
-        _pair = plan.Shape == Shape.OneRegion ? null : new PairOperator(cluster, plan.Shape, _ledger);
+        _pair = plan.Shape == Shape.OneRegion ? null : new PairOperator(cluster, plan.Shape, plan.SetUp, _ledger);
     }
 
     /// <exception cref="ViolationException">A promise was broken.</exception>
     public static async Task<LifeSummary> RunAsync(LifePlan plan, Action<string> log, LogLevel level = LogLevel.Information)
     {
         LifeSummary? summary = null;
+        var paging = plan.SetUp.HasFlag(Features.Pages) ? LifePlan.PagedLogs : [];
         var cluster = new ClusterPlan
         {
             Seed = plan.Seed,
             Regions = plan.Shape == Shape.OneRegion ? 1 : 2,
-            Settings = ["Metadata:ConsumerSessionTimeoutMs=15000", .. plan.Settings],
+            Settings = ["Metadata:ConsumerSessionTimeoutMs=15000", .. plan.Settings, .. paging],
             Timeout = RecoveryTimeout * (plan.Events.Count + 2),
             OnLog = log,
             LogLevel = level,
@@ -122,21 +130,19 @@ internal sealed partial class LifeRun
         return new LifeSummary(_cluster.Now, _ledger.Count, _skipped) { StandbyRecords = _standbys.Records };
     }
 
-    private async Task SetUpAsync()
-    {
-        await _history.SetUpAsync();
-        await UntilHealthyAsync();
-        await _topics.SetUpAsync();
-        await Task.WhenAll(_staticMembers.SetUpAsync(), _rights.SetUpAsync());
-        _applications.Start();
-        await CheckAsync();
-    }
-
     // An override is safe only while the other cluster is down, so no fault may keep the two apart when that one returns.
     private async Task RunProcedureAsync(LifeEvent procedure)
     {
         await _cluster.UntilAsync("faults end", () => _cluster.Now > _faultsUntil);
-        await WithinDeadlineAsync(RunAsync());
+        if (_plan.Allows(procedure.Kind))
+        {
+            await WithinDeadlineAsync(RunAsync());
+        }
+        else
+        {
+            _skipped.Add(procedure);
+        }
+
         await SettleAsync();
 
         async Task RunAsync()
@@ -144,11 +150,21 @@ internal sealed partial class LifeRun
             _waitingFor = "the commands of the operator, and a rolling restart";
             await Task.WhenAll(_operator, _deployer);
             var primary = await UntilHealthyAsync();
+            _promotionReaders.Resume();
             _pace.Rush();
             await _cluster.AdvanceAsync(Lead);
             _waitingFor = $"the procedure {procedure.Kind}";
             _ledger.BeginOutage();
-            await _pair!.RunProcedureAsync(procedure, primary);
+            await (procedure.Kind switch
+            {
+                EventKind.KeepAll => CommitUnmirroredAsync(primary, procedure),
+                EventKind.LoseRegionAfterRestore => RestoreUnmirroredAsync(primary, procedure),
+                _ => Task.CompletedTask,
+            });
+            if (!await _pair!.RunProcedureAsync(procedure, primary, _pace))
+            {
+                _skipped.Add(procedure);
+            }
         }
     }
 
@@ -190,6 +206,7 @@ internal sealed partial class LifeRun
         _waitingFor = "the commands of the operator, and a rolling restart";
         await Task.WhenAll(_operator, _deployer);
         await UntilHealthyAsync();
+        _promotionReaders.Pause();
         _waitingFor = "the administrator's requests, and the clients of events";
         await Task.WhenAll(_running);
 
@@ -201,6 +218,8 @@ internal sealed partial class LifeRun
         }
 
         var primary = await UntilHealthyAsync();
+        _waitingFor = "a transaction in the archive";
+        await (_archive?.WriteAsync(primary) ?? Task.CompletedTask);
         _waitingFor = "`baton verify`";
         while (_pair is not null
             && await _cluster.Operator.RunAsync($"verify {_cluster.PeerOf(primary)} -c {primary}") is { Succeeded: false } verified)
@@ -214,6 +233,9 @@ internal sealed partial class LifeRun
         _waitingFor = "the audit of logs and offsets";
         await _auditor.AuditAsync(primary, mark);
         await _history.AuditAsync();
+        _waitingFor = "the audit of groups that reset to the latest offset";
+        await (_archive?.AuditAsync(primary) ?? Task.CompletedTask);
+        await _newGroups.AuditAsync(primary);
         _waitingFor = "the audit of replicas";
         await _topics.AuditReplicasAsync(primary);
         _waitingFor = "the audit of standbys";

@@ -33,7 +33,7 @@ public sealed class LifeTests
         Assert.Empty(summary.Skipped);
 
         // Each flush brings a new state, so with one a second a standby may have no records after it.
-        Assert.True(summary.StandbyRecords > 0 || FixedLives.All[seed].Settings.SequenceEqual(LifePlan.PagedLogs));
+        Assert.True(summary.StandbyRecords > 0 || FixedLives.All[seed].SetUp.HasFlag(Features.Pages));
     });
 
     [Fact, Tier(Tier.Gate)]

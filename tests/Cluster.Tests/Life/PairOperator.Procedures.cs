@@ -1,37 +1,78 @@
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Mirror;
 
 namespace Baton.Cluster.Tests.Life;
 
 /// <content>Overrides and rotations. A lost cluster stays down until the operator is done, so its offsets are never excused.</content>
 internal sealed partial class PairOperator
 {
+    /// <summary>Outlasts <c>baton rpo off</c>, and the writes after it.</summary>
+    private static readonly TimeSpan Separation = TimeSpan.FromSeconds(10);
+
+    private PromotionMode? _lastMode;
+
+    private string IgnoreWitness => shape == Shape.Witness ? " --ignore-witness" : "";
+
     /// <summary>Begins with a healthy pair, and leaves the rest to <see cref="RepairAsync"/>.</summary>
-    public Task RunProcedureAsync(LifeEvent procedure, Region primary)
+    /// <returns>False if its last promotion had another mode than the procedure is meant to test.</returns>
+    public async Task<bool> RunProcedureAsync(LifeEvent procedure, Region primary, Pace pace)
     {
         var chosen = procedure.AtSecondary ? cluster.PeerOf(primary) : primary;
-        return procedure.Kind switch
+        await (procedure.Kind switch
         {
-            EventKind.OverrideWitness when shape != Shape.Witness => Task.CompletedTask,
-            EventKind.OverrideWitness => OverrideWitnessAsync(primary, chosen, procedure),
+            EventKind.KeepAll => ReplaceAsync(primary, "promote --keep-all", procedure.Duration),
+            EventKind.LoseRegionAfterRestore => ReplaceAsync(primary, "promote", procedure.Duration),
+            EventKind.LoseRegionAfterRpoOff => EndRpoAndReplaceAsync(primary, procedure.Duration, pace),
+            EventKind.OverrideWitness => OverrideWitnessAsync(chosen, procedure),
             EventKind.TakeBack => TakeBackAsync(primary, procedure.Duration),
             EventKind.TakeBackUnheard => TakeBackUnheardAsync(primary, procedure.Duration),
             EventKind.RotateSecret => chosen.RotateReplicationSecretAsync(() => Baton.InsistAsync(RotateTokens(primary))),
             EventKind.RotateSecretWithoutPeer => RotateWithoutPeerAsync(primary, chosen),
             _ => throw new ArgumentOutOfRangeException(nameof(procedure), procedure.Kind, "It is no procedure."),
-        };
+        });
+        return procedure.Kind is EventKind.RotateSecret or EventKind.RotateSecretWithoutPeer
+            || _lastMode == (procedure.Kind == EventKind.KeepAll ? PromotionMode.KeepAll : PromotionMode.Cut);
     }
 
     private string RotateTokens(Region primary) => $"attach {cluster.PeerOf(primary)} --rotate-tokens -c {primary} --yes";
 
-    private async Task OverrideWitnessAsync(Region primary, Region lost, LifeEvent procedure)
+    private async Task ReplaceAsync(Region primary, string command, TimeSpan downtime)
+    {
+        var bringBack = primary.LoseUntilReleased();
+        ExcuseLoss(primary, rpoHeldUntil: TimeSpan.MaxValue);
+        await PromoteByHandAsync(cluster.PeerOf(primary), command);
+        await cluster.AdvanceAsync(downtime);
+        bringBack();
+    }
+
+    private async Task EndRpoAndReplaceAsync(Region primary, TimeSpan downtime, Pace pace)
+    {
+        Faults.StallMirroring(cluster, primary, Stall.Everything, Separation);
+        ExcuseLoss(primary, rpoHeldUntil: cluster.Now);
+        await Baton.InsistAsync($"rpo off -c {primary} --yes");
+        pace.Rush();
+        await cluster.AdvanceAsync(Hesitation / 2);
+        var bringBack = primary.LoseUntilReleased();
+        await PromoteByHandAsync(cluster.PeerOf(primary), $"promote --rpo-was-off{IgnoreWitness}");
+        await cluster.AdvanceAsync(downtime);
+        bringBack();
+    }
+
+    /// <summary>A promotion will abort transactions and rewind groups. In no mode may it lose what clients saw under RPO 0.</summary>
+    private void ExcuseLoss(Region lost, TimeSpan rpoHeldUntil)
+    {
+        var hasRpo0 = shape != Shape.Asynchronous;
+        ledger.ExcuseLoss(lost, since: hasRpo0 ? cluster.Now : TimeSpan.Zero);
+        ledger.SafeTopics.KeepAllUntil(hasRpo0 ? rpoHeldUntil : TimeSpan.Zero);
+    }
+
+    private async Task OverrideWitnessAsync(Region lost, LifeEvent procedure)
     {
         cluster.WitnessAccount.Throttle();
         var bringBack = lost.LoseUntilReleased();
-
-        // A secondary is promoted at its cut. A primary has every write, but aborts transactions and rewinds groups.
-        ledger.ExcuseLoss(lost, since: lost == primary ? TimeSpan.Zero : cluster.Now);
-        await PromoteByHandAsync(cluster.PeerOf(lost));
+        ExcuseLoss(lost, rpoHeldUntil: TimeSpan.MaxValue);
+        await PromoteByHandAsync(cluster.PeerOf(lost), $"promote{IgnoreWitness}");
 
         Action[] returns = procedure.Choice % 2 == 0 ? [bringBack, cluster.WitnessAccount.Heal] : [cluster.WitnessAccount.Heal, bringBack];
         foreach (var comeBack in returns)
@@ -58,7 +99,7 @@ internal sealed partial class PairOperator
 
         bringBackSuccessor ??= successor.LoseUntilReleased();
         ledger.ExcuseLoss(successor, since: lostAt);
-        await PromoteByHandAsync(primary);
+        await PromoteByHandAsync(primary, $"promote{IgnoreWitness}");
         await cluster.AdvanceAsync(tenure);
         bringBackSuccessor();
     }
@@ -78,7 +119,7 @@ internal sealed partial class PairOperator
             (from, to) => from != cluster.Test && from.Region != primary.Id && primary.Gateways.Any(gateway => gateway.Host == to.Host),
             2 * PromotionTime);
         bringBackPrimary();
-        await PromoteByHandAsync(primary, "promote --take-back");
+        await PromoteByHandAsync(primary, $"promote --take-back{IgnoreWitness}");
         await cluster.AdvanceAsync(tenure);
         bringBackSuccessor();
     }
@@ -103,6 +144,10 @@ internal sealed partial class PairOperator
         {
             ledger.ExcuseLoss(lost);
         }
+        else
+        {
+            ledger.SafeTopics.OnPromotion(cluster.Now);
+        }
 
         return shape == Shape.Witness ? UntilAcknowledgingAsync(cluster.PeerOf(lost)) : PromoteByHandAsync(cluster.PeerOf(lost));
     }
@@ -111,8 +156,13 @@ internal sealed partial class PairOperator
     {
         _isManual = true;
         await cluster.AdvanceAsync(Hesitation);
-        await Baton.InsistAsync($"{command} --primary-timeout 1 -c {survivor} --yes{(shape == Shape.Witness ? " --ignore-witness" : "")}");
+        await Baton.InsistAsync($"{command} --primary-timeout 1 -c {survivor} --yes");
         await UntilAcknowledgingAsync(survivor);
+        _lastMode = (await survivor.Client.MirrorAsync()).Cut?.Mode;
+        if (_lastMode == PromotionMode.KeepAll && shape == Shape.Asynchronous)
+        {
+            ledger.ExcuseTears();
+        }
     }
 
     private Task UntilAcknowledgingAsync(Region region) =>

@@ -5,8 +5,11 @@ using Baton.Core.Replication;
 namespace Baton.Cluster.Tests.Life;
 
 /// <summary>The person who runs a pair by the runbook. Any command may fail, so each step begins with what the clusters say.</summary>
-internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Ledger ledger)
+internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Features setUp, Ledger ledger)
 {
+    /// <summary>Shorter than a stall of mirroring, so that writes reach it.</summary>
+    private const int LagLimitMs = 2_000;
+
     private static readonly TimeSpan Hesitation = TimeSpan.FromSeconds(3);
 
     /// <summary>A primary that returns before the promotion has begun would be replaced while it is in use.</summary>
@@ -22,6 +25,26 @@ internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Led
     private bool _hasStaleToken;
 
     private Operator Baton => cluster.Operator;
+
+    private int? MaxLagMs => shape != Shape.Asynchronous ? 0 : setUp.HasFlag(Features.LagLimit) ? LagLimitMs : null;
+
+    /// <summary>Attaches the secondary for the first time, and leaves the RPO and the witness to <see cref="RepairAsync"/>.</summary>
+    public async Task SetUpAsync()
+    {
+        var (chooses, isPartial) = (setUp.HasFlag(Features.ChosenTopics), setUp.HasFlag(Features.Since));
+
+        // Only an earlier choice saves a topic's history.
+        if (chooses && isPartial)
+        {
+            Assert.True(await SetRpoAsync("0", Choices[0]), "The topics could not be chosen before the first attach.");
+        }
+
+        await Baton.InsistAsync($"attach {cluster.B} -c {cluster.A} --yes{(isPartial ? $" {Archive.Since}" : "")}");
+        while (chooses && !await ChooseTopicsAsync(0))
+        {
+            await cluster.AdvanceAsync(Hesitation);
+        }
+    }
 
     /// <summary>Promotes the peer of a primary that is down until <paramref name="returnsAt"/>, if that keeps the pair's promise.</summary>
     public async Task PromoteAsync(Region lost, TimeSpan returnsAt)
@@ -73,7 +96,7 @@ internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Led
         }
 
         _isManual = true;
-        ledger.SafeTopics.OnDetach();
+        ledger.SafeTopics.OnDetach(cluster.Now);
         return (await Baton.RunAsync($"detach {cluster.PeerOf(primary)} --read-only -c {primary} --yes")).Succeeded;
     }
 
@@ -98,7 +121,7 @@ internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Led
 
         var isAttached = view.Role == ClusterRole.Primary && other is { Role: ClusterRole.Secondary, ReadOnlyCopyOf: null };
         var next = !isAttached ? $"attach {peer}"
-            : shape != Shape.Asynchronous && view.Configuration!.MaxLagMs != 0 ? "rpo 0"
+            : view.Configuration!.MaxLagMs != MaxLagMs ? $"rpo {MaxLagMs}"
             : shape == Shape.Witness && view.Configuration!.Witness is null ? $"witness set {cluster.WitnessUrl} --delay 10s"
             : null;
         if (next is null)

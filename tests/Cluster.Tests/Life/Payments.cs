@@ -11,9 +11,14 @@ namespace Baton.Cluster.Tests.Life;
 /// </summary>
 internal sealed class Payments(TestCluster cluster, Ledger ledger, Topics topics, Pace pace)
 {
+    private const string Uncommitted = "is of a transaction that is open, aborted or fenced";
     private const int BriefTimeoutMs = 5_000, LongTimeoutMs = 45_000;
 
     private static readonly TopicPartitions[] Partitions = [new(Topics.Payments, [0, 1]), new(Topics.Balances, [0])];
+    private static readonly string[] Written = [Topics.Payments, Topics.Balances];
+
+    /// <summary>When each commit was acknowledged, by the transaction's first message.</summary>
+    private readonly Dictionary<Message, TimeSpan> _committedAt = [];
 
     /// <summary>Those that were asked to commit, whatever the response was.</summary>
     private readonly List<(List<Message> Messages, TimeSpan At)> _asked = [];
@@ -78,6 +83,26 @@ internal sealed class Payments(TestCluster cluster, Ledger ledger, Topics topics
         }
     }
 
+    /// <summary>Another producer writes to all partitions, later adds one record to a topic, and commits. Times count from now.</summary>
+    public async Task CommitInPartsAsync(string topic, TimeSpan addAfter, TimeSpan commitAfter)
+    {
+        var client = new KafkaClient(cluster, $"transfer{_jobs++}", new ClientOptions { PointedAt = () => ledger.Acknowledging });
+        await SucceedsAsync(client, TransactAsync(client.Process.SleepAsync(addAfter), client.Process.SleepAsync(commitAfter)));
+        client.Process.Kill();
+
+        async Task TransactAsync(Task add, Task commit)
+        {
+            var producer = await TransactionalProducer.InitAsync(client, client.Name, LongTimeoutMs);
+            var messages = await BeginAsync(producer);
+            await add;
+            var last = ledger.SendWithOwnKey(client.Name, topic, 0);
+            ledger.Hide(last, Uncommitted);
+            messages.Add(last with { Offset = (await producer.SendAsync(topic, 0, last)).Offset });
+            await commit;
+            await CommitAsync(producer, messages);
+        }
+    }
+
     /// <summary>Returns whether the abort has succeeded. The messages stay hidden in the ledger, so no reader may get them.</summary>
     public async Task<bool> AbortAsOperatorAsync()
     {
@@ -104,9 +129,10 @@ internal sealed class Payments(TestCluster cluster, Ledger ledger, Topics topics
         }
     }
 
-    /// <summary>Each transaction is there whole, with its offset, or not at all. No promotion excuses a part.</summary>
+    /// <summary>Each transaction is there whole, with its offset, or not at all. Only a promotion that keeps all excuses a part.</summary>
     public async Task AuditAsync(KafkaClient client, IEnumerable<Polled> logs, TimeSpan mark)
     {
+        ForgetTorn();
         var present = logs.Where(log => log.Partition.Topic == Topics.Payments).SelectMany(log => log.Messages).ToHashSet();
         foreach (var (group, first) in _withOffset)
         {
@@ -129,6 +155,16 @@ internal sealed class Payments(TestCluster cluster, Ledger ledger, Topics topics
                 throw new ViolationException(Promise.WholeTransactions, $"{parts[true].First()} is there without {parts[false].First()}");
             }
         }
+    }
+
+    // An acknowledged commit that wrote to a safe topic is whole even then.
+    private void ForgetTorn()
+    {
+        var torn = _asked.Where(asked => ledger.HasTears && ledger.MayBeLost(asked.At)).Select(asked => asked.Messages[0])
+            .Where(first => !_committedAt.TryGetValue(first, out var at) || ledger.MayBeLost(at, Written))
+            .ToHashSet();
+        _asked.RemoveAll(asked => torn.Contains(asked.Messages[0]));
+        _withOffset.RemoveAll(sent => torn.Contains(sent.First));
     }
 
     private async Task<bool> SucceedsAsync(KafkaClient client, Task request)
@@ -160,7 +196,7 @@ internal sealed class Payments(TestCluster cluster, Ledger ledger, Topics topics
         async Task<IEnumerable<Message>> SendAsync(string topic, int index)
         {
             var batch = Array.ConvertAll(ledger.SendBatch(name, isIdempotent: true, topic, index), sent => sent.Message);
-            Array.ForEach(batch, message => ledger.Hide(message, "is of a transaction that is open, aborted or fenced"));
+            Array.ForEach(batch, message => ledger.Hide(message, Uncommitted));
             var delivery = await producer.SendAsync(topic, index, batch);
             return batch.Select((message, place) => message with { Offset = delivery.Offset + place });
         }
@@ -171,7 +207,8 @@ internal sealed class Payments(TestCluster cluster, Ledger ledger, Topics topics
         messages.ForEach(ledger.Reveal);
         _asked.Add((messages, cluster.Now));
         await producer.EndAsync(commits: true);
-        messages.ForEach(message => ledger.Commit(topics.PartitionOf(ledger[message].Topic, ledger[message].Index), message));
+        _committedAt[messages[0]] = cluster.Now;
+        messages.ForEach(message => ledger.Commit(topics.PartitionOf(ledger[message].Topic, ledger[message].Index), message, Written));
     }
 
     // The zombie goes on while its replacement has a transaction open, which it could join or end.

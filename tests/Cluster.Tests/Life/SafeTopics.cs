@@ -1,15 +1,18 @@
 namespace Baton.Cluster.Tests.Life;
 
-/// <summary>The topics for which <c>baton rpo 0 --topic</c> has succeeded, and whose losses no promotion excuses.</summary>
+/// <summary>The topics with RPO 0, whose losses no promotion excuses. That holds for what clients were told beside a secondary.</summary>
 internal sealed class SafeTopics
 {
+    /// <summary>Those for which <c>baton rpo 0 --topic</c> has succeeded.</summary>
     private readonly HashSet<string> _chosen = new(StringComparer.Ordinal);
 
-    /// <summary>Those that every promotion since the last audit had to keep.</summary>
+    /// <summary>Those that were chosen at <see cref="_aloneSince"/>.</summary>
     private string[] _kept = [];
 
-    /// <summary>A primary has had no secondary at some time since the last audit.</summary>
-    private bool _wasAlone;
+    /// <summary>When a primary was first left without a secondary, since the last audit.</summary>
+    private TimeSpan? _aloneSince;
+
+    private TimeSpan _chosenKeptUntil = TimeSpan.MaxValue, _allKeptUntil;
 
     public void Add(string[] topics) => _chosen.UnionWith(topics);
 
@@ -19,16 +22,27 @@ internal sealed class SafeTopics
         _kept = Array.FindAll(_kept, _chosen.Contains);
     }
 
-    public bool MustKeep(string topic) => _kept.Contains(topic, StringComparer.Ordinal);
+    /// <summary>Whether the promotions since the last audit had to keep what a client was told of the topic at that time.</summary>
+    public bool MustKeep(string topic, TimeSpan at) =>
+        at < _allKeptUntil || (at < _chosenKeptUntil && _kept.Contains(topic, StringComparer.Ordinal));
 
-    public void OnDetach() => _wasAlone = true;
+    /// <summary>The whole pair had RPO 0 until that time.</summary>
+    public void KeepAllUntil(TimeSpan time) => _allKeptUntil = time;
 
-    /// <param name="isOfSecondary">False for a take-back, which gives up what a cluster without a secondary has written.</param>
-    public void OnPromotion(bool isOfSecondary)
+    public void OnDetach(TimeSpan now)
     {
-        _kept = isOfSecondary && !_wasAlone ? [.. _chosen] : [];
-        _wasAlone = true;
+        if (_aloneSince is null)
+        {
+            (_aloneSince, _kept) = (now, [.. _chosen]);
+        }
     }
 
-    public void OnAudit() => _wasAlone = false;
+    /// <summary>A second promotion, such as a take-back, may give up what the primary has written alone.</summary>
+    public void OnPromotion(TimeSpan now)
+    {
+        _chosenKeptUntil = _aloneSince ?? TimeSpan.MaxValue;
+        OnDetach(now);
+    }
+
+    public void OnAudit() => (_aloneSince, _kept, _chosenKeptUntil, _allKeptUntil) = (null, [], TimeSpan.MaxValue, TimeSpan.Zero);
 }

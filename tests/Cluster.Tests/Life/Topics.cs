@@ -1,3 +1,4 @@
+using Baton.Cluster.Tests.Aged;
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Scenarios;
@@ -43,6 +44,12 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
 
     public static TimeSpan Retention { get; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>Whether transactions write it, and abort some of their records.</summary>
+    public static bool IsTransactional(string name) => name is Copy or Payments or Balances;
+
+    /// <summary><see cref="History"/> and <see cref="Archive"/> check their own topics.</summary>
+    public static bool IsInLedger(TopicMetadata topic) => topic.Name != AgedTopic.Name && !Archive.Has(topic.Name!);
+
     public async Task SetUpAsync()
     {
         foreach (var name in (string[])[Orders, Copy, Payments, Balances, Queue, .. Changing])
@@ -64,9 +71,11 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
     public Partition PartitionOf(string name, int index) => new(_tenures[name].TopicId, name, index);
 
     /// <summary>Returns whether the change was made.</summary>
-    public async Task<bool> ChangeAsync(LifeEvent change)
+    public Task<bool> ChangeAsync(LifeEvent change) => ChangeAsync(change.Kind, Changing[change.Choice % Changing.Length]);
+
+    /// <inheritdoc cref="ChangeAsync(LifeEvent)"/>
+    public async Task<bool> ChangeAsync(EventKind kind, string name)
     {
-        var name = Changing[change.Choice % Changing.Length];
         if (IsInDoubt(name))
         {
             return false;
@@ -74,20 +83,20 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
 
         _changed.Add(name);
         var existed = _tenures.ContainsKey(name);
-        if (change.Kind is not EventKind.CreateOrGrowTopic && _tenures.Remove(name, out var tenure))
+        if (kind is not EventKind.CreateOrGrowTopic && _tenures.Remove(name, out var tenure))
         {
             _roleChangesAtDeletion[name] = ledger.RoleChanges;
             await _admin.DeleteTopicAsync(_deleted[name] = tenure.TopicId);
             cluster.Log.Write("admin", $"deleted {name}");
         }
 
-        await (change.Kind switch
+        await (kind switch
         {
             EventKind.DeleteTopic => Task.CompletedTask,
             EventKind.RestoreTopic => RestoreAsync(name),
             _ => _tenures.ContainsKey(name) ? GrowAsync(name) : CreateAsync(name),
         });
-        return change.Kind == EventKind.DeleteTopic ? existed : _tenures.ContainsKey(name);
+        return kind == EventKind.DeleteTopic ? existed : _tenures.ContainsKey(name);
     }
 
     /// <summary>Returns whether the change was acknowledged.</summary>
