@@ -18,9 +18,6 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
 
     private Partition? _bookmarked;
 
-    /// <summary>The copy is exact from the first order that was sent since. A promotion may have torn earlier transactions.</summary>
-    private TimeSpan _exactSince;
-
     /// <summary>Returns when every cluster has all that clients were told before the mark.</summary>
     /// <param name="primary">The primary.</param>
     /// <param name="mark">Every application has finished something that began after this time.</param>
@@ -29,7 +26,6 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
         var clients = cluster.Regions.OrderBy(region => region != primary)
             .Select(region => new KafkaClient(cluster, $"auditor.{region}", new ClientOptions { PinnedTo = region })).ToList();
         var began = cluster.Now;
-        _exactSince = ledger.HasTears ? mark : _exactSince;
 
         // The copy first, so that it is a beginning of its input.
         var partitions = (await ListPartitionsAsync(clients[0])).ToLookup(partition => partition.Topic == Topics.Copy);
@@ -112,11 +108,9 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
         }
     }
 
-    private Polled ExactPart(Polled log) => log with { Messages = [.. log.Messages.SkipWhile(m => ledger[m].At < _exactSince)] };
-
     private void CheckCopy(Polled copy, Polled input, TimeSpan mark, TimeSpan began)
     {
-        (copy, input) = (ExactPart(copy), ExactPart(input));
+        (copy, input) = (ledger.SinceLastTear(copy, mark), ledger.SinceLastTear(input, mark));
         foreach (var (place, message) in copy.Messages.Index())
         {
             if (input.Messages.ElementAtOrDefault(place) is var original && original.Value != message.Value)

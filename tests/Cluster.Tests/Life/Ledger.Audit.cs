@@ -17,11 +17,18 @@ internal sealed partial class Ledger
     public void Audit(Polled log, TimeSpan until)
     {
         Read(log);
-        CheckCopies(log);
-        CheckOrder(log);
+        var exact = log.Partition.Topic == Topics.Copy ? SinceLastTear(log, until) : log;
+        CheckCopies(exact);
+        CheckOrder(exact);
         CheckNothingLost(log, until);
         CheckNothingSkipped(log);
     }
+
+    /// <summary>The part of the copier's input or output that must be exact. A torn transaction repeats or skips earlier input.</summary>
+    /// <param name="log">All of it.</param>
+    /// <param name="until">The time of the running audit.</param>
+    public Polled SinceLastTear(Polled log, TimeSpan until) =>
+        log with { Messages = [.. log.Messages.SkipWhile(message => this[message].At < (HasTears ? until : _tornUntil))] };
 
     /// <summary>A log's start has just moved. Every message before it must be due for removal by now.</summary>
     public void CheckStart(Partition partition, Region region, long start)

@@ -45,7 +45,7 @@ internal sealed partial class Ledger(TestCluster cluster)
     private readonly Dictionary<Partition, Fact> _highestAck = [];
     private readonly Dictionary<Region, TimeSpan> _lostSince = [];
     private readonly HashSet<Region> _stalePrimaries = [];
-    private TimeSpan _securedUntil, _outageUntil;
+    private TimeSpan _securedUntil, _outageUntil, _tornUntil;
 
     /// <summary>Something was broken on purpose since the last audit.</summary>
     public bool HasOutage => _outageUntil == TimeSpan.MaxValue;
@@ -207,7 +207,7 @@ internal sealed partial class Ledger(TestCluster cluster)
     {
         _securedUntil = until;
         _outageUntil = HasOutage ? until : _outageUntil;
-        HasTears = false;
+        (_tornUntil, HasTears) = (HasTears ? until : _tornUntil, false);
         _lostSince.Clear();
         _stalePrimaries.Clear();
         _highestAck.Clear();
