@@ -150,6 +150,9 @@ internal sealed partial class LifeRun
             _waitingFor = "the commands of the operator, and a rolling restart";
             await Task.WhenAll(_operator, _deployer);
             var primary = await UntilHealthyAsync();
+
+            // A topic that is restored during a stall stays incomplete, and the promotion would lose its old messages.
+            await (procedure.Kind == EventKind.KeepAll ? _administrator : Task.CompletedTask);
             _promotionReaders.Resume();
             _pace.Rush();
             await _cluster.AdvanceAsync(Lead);

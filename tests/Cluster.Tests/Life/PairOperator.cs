@@ -59,7 +59,9 @@ internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Fea
         var command = $"promote --force --primary-timeout 1 -c {survivor}";
         var preview = await Baton.RunAsync($"{command} --dry-run --json");
         var mode = shape == Shape.Asynchronous ? "cut" : "lossless";
-        if (preview.Output.Contains($"\"mode\":\"{mode}\"", StringComparison.Ordinal) && cluster.Now + PromotionTime < returnsAt)
+        var keepsPromise = preview.Output.Contains($"\"mode\":\"{mode}\"", StringComparison.Ordinal)
+            && !preview.Output.Contains("\"incompleteTopics\":[", StringComparison.Ordinal);
+        if (keepsPromise && cluster.Now + PromotionTime < returnsAt)
         {
             if (shape == Shape.Asynchronous)
             {
