@@ -92,18 +92,32 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
     [Fact]
     public async Task A_new_leader_reports_no_end_until_the_secondary_has_confirmed_its_log()
     {
-        await _log.Leader.AppendAsync(_log.Channel, "1", "2");
         await SetAsync(0, SyncPhase.On);
+        await TimesOutAsync(AppendAsync(2));
         await FailOverAsync();
         Ack(1);
         var fetch = _log.FetchAsync(1, waitMs: LongMs);
 
         await TimesOutAsync(_log.Led.Partition!.Kafka.EndsAsync(default));
         await TestNode.ProblemAsync(_log.Leader.Client.GetAsync($"channels/{_log.Channel}/messages"), ApiErrorCode.Unavailable);
-        Assert.Equal("1 2", await _log.ReadAsync("salvage=true"));
+        Assert.Equal("m m", await _log.ReadAsync("salvage=true"));
         Ack(2);
 
         Assert.Equal(3, (await fetch).Head.EndLsn);
+    }
+
+    [Fact]
+    public async Task A_new_leader_serves_a_fetch_through_the_reported_high_watermark_and_still_reports_no_end()
+    {
+        await AppendAsync();
+        await Eventually.HoldsAsync(() => Role.PlaceOf(_log.Channel).HighWatermark == 1, "the leader has reported it");
+        await SetAsync(0, SyncPhase.On);
+        await TimesOutAsync(AppendAsync());
+        await FailOverAsync();
+
+        Assert.Equal(2, (await _log.FetchAsync(1, waitMs: LongMs)).Head.EndLsn);
+        await TimesOutAsync(_log.Led.Partition!.Kafka.FetchAsync(2, 1_000, Isolation.All, default));
+        await TimesOutAsync(_log.Led.Partition!.Kafka.EndsAsync(default));
     }
 
     [Fact]
