@@ -238,7 +238,7 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
                 throw new ApiException(
                     ApiErrorCode.Unavailable,
                     $"channel {log.Name}: cluster {late.ClusterId} {what} ({rule}). "
-                    + $"If that cluster is gone, an operator runs `baton rpo off{(isOfTopic ? " --topic '*'" : "")}`")
+                    + $"If that cluster is gone and was not promoted, an operator runs `baton rpo off{(isOfTopic ? " --topic '*'" : "")}`")
                 {
                     RetryAfterSeconds = 1,
                 };

@@ -83,7 +83,7 @@ internal sealed class VisibleLog(ChannelLog log, ChannelMirror mirror, MirrorRol
         var refusal = mirror.CheckRead() ?? new ApiError(
             ApiErrorCode.Unavailable,
             $"channel {log.Name} has a new leader, which serves its newest records under RPO 0 once every secondary has confirmed them. "
-            + $"If a secondary is gone, an operator runs `baton rpo off{(role.IsSynchronous ? "" : " --topic '*'")}`");
+            + $"If a secondary is gone and was not promoted, an operator runs `baton rpo off{(role.IsSynchronous ? "" : " --topic '*'")}`");
         throw refusal.ToExceptionWithRetryAfter();
     }
 

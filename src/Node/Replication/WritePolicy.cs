@@ -98,6 +98,11 @@ internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, 
         bool IsAwaited() => deadline is { IsCancellationRequested: false } && !log.Ended && TakesWrites;
     }
 
+    /// <summary>Before a client moves the start: waits while a secondary exceeds the lag limit.</summary>
+    /// <exception cref="ApiException">Unavailable: one still does.</exception>
+    public Task AdmitDeletionAsync() =>
+        role.Mirror?.MaxLagMs > 0 && !IsExcluded && TakesWrites ? mirror.Secondaries.AdmitAsync() : Task.CompletedTask;
+
     /// <summary>After a client has moved the start: the secondaries that lack that; null if none does.</summary>
     /// <param name="startLsn">The start.</param>
     /// <param name="before">The role before the move.</param>

@@ -46,11 +46,13 @@ public sealed class RemovalTests
     [Theory]
     [InlineData(Choose)]
     [InlineData("rpo 0 --yes -c a")]
-    public Task Under_RPO_0_a_deletion_of_records_and_its_retry_need_the_secondary(string rpo) => RunAsync(async (cluster, a, _) =>
+    [InlineData("rpo 2s --yes -c a")]
+    public Task Under_an_RPO_a_deletion_of_records_and_its_retry_need_the_secondary(string rpo) => RunAsync(async (cluster, a, _) =>
     {
         await cluster.ExpectAsync(rpo);
         await a.AppendAsync("pay-0", "deleted", "kept");
         var resume = await StallAsync(cluster.A, Records);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(3));
 
         Assert.Equal((503, 503), ((await DeleteFirstAsync(a)).Status, (await DeleteFirstAsync(a)).Status));
 

@@ -40,11 +40,11 @@ internal sealed class SecondaryConfirmation(Brokers brokers, TimeProvider time)
         // Also if RPO 0 has ended meanwhile: the reason may be a promotion that this gateway has not heard of.
         if (awaitedLsn is not null && !(MirroredLsn() >= awaitedLsn))
         {
+            var (rule, option) = page?.SyncTopics is null ? (" (maxLagMs is 0)", "") : ("", " --topic '*'");
             throw new ApiException(
                 ApiErrorCode.Unavailable,
-                page?.SyncTopics is null
-                    ? "A secondary has not confirmed the latest changes (maxLagMs is 0). If it is gone, an operator runs `baton rpo off`."
-                    : "A secondary has not confirmed the latest changes. If it is gone, an operator runs `baton rpo off --topic '*'`.");
+                $"A secondary has not confirmed the latest changes{rule}. "
+                + $"If it is gone and was not promoted, an operator runs `baton rpo off{option}`.");
         }
 
         long? MirroredLsn() => topic is not null && page?.SyncTopics is { } chosen && TopicFilter.MatchesAny(chosen.Patterns, topic)

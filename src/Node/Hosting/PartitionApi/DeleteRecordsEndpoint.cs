@@ -51,8 +51,10 @@ internal static class DeleteRecordsEndpoint
                 throw TopicImport.ReadOnly(topic).ToException();
             }
 
-            // The search for the last deleted message may outlast this request.
+            await led.Writes.AdmitDeletionAsync();
             var (roleBefore, waits) = (role.Snapshot(), !request.Headers.ContainsKey(BatonHeaders.NoWait));
+
+            // The search for the last deleted message may outlast this request.
             while (true)
             {
                 var (deleted, pending) = await slowReads.RunAsync<DeletedMessages>(
