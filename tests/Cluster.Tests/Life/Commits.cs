@@ -25,7 +25,7 @@ internal sealed class Commits(TestCluster cluster, Ledger ledger)
         });
 
     /// <summary>Whether it is no client's commit. A promotion that loses the first one leaves the start, without metadata.</summary>
-    public static bool IsNone(FetchedOffset fetched, Ledger ledger) => fetched.Offset < 0 || (ledger.HasLoss && fetched.Metadata is "");
+    public static bool IsNone(FetchedOffset fetched, Ledger ledger) => fetched.Offset < 0 || (ledger.HadLoss && fetched.Metadata is "");
 
     /// <summary>One attempt, which is not recorded.</summary>
     public static async Task<bool> SendAsync(KafkaClient client, GroupMetadata member, params (int Partition, long Offset)[] offsets)

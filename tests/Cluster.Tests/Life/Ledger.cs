@@ -53,6 +53,9 @@ internal sealed partial class Ledger(TestCluster cluster)
     /// <summary>A cluster was replaced by a promotion with loss, since the last audit.</summary>
     public bool HasLoss => _lostSince.Count > 0;
 
+    /// <summary>The same at any time in the life.</summary>
+    public bool HadLoss { get => field || HasLoss; private set; }
+
     /// <summary>Such a promotion has kept all that had arrived, so a transaction that it could lose may also be torn.</summary>
     public bool HasTears { get; private set; }
 
@@ -208,6 +211,7 @@ internal sealed partial class Ledger(TestCluster cluster)
         _securedUntil = until;
         _outageUntil = HasOutage ? until : _outageUntil;
         (_tornUntil, HasTears) = (HasTears ? until : _tornUntil, false);
+        HadLoss |= HasLoss;
         _lostSince.Clear();
         _stalePrimaries.Clear();
         _highestAck.Clear();

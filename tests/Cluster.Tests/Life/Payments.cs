@@ -139,7 +139,7 @@ internal sealed class Payments(TestCluster cluster, Ledger ledger, Topics topics
             var offset = (await new GroupMember(client, group, Topics.Orders).FetchCommitsAsync([0]))[0].Offset;
 
             // A promotion that loses the commit returns the group to the start.
-            offset = offset == 0 && ledger.HasLoss ? -1 : offset;
+            offset = offset == 0 && ledger.HadLoss ? -1 : offset;
             if (offset != (present.Contains(first) ? 1 : -1))
             {
                 throw new ViolationException(
