@@ -6473,8 +6473,8 @@ components:
       required: [version]
       properties:
         version: {type: integer, format: int64}
-        error: {type: string, enum: [none, policyViolation, invalidTxnState, invalidProducerIdMapping, concurrentTransactions,
-          unknownProducerId, producerFenced]}
+        error: {type: string, enum: [none, invalidCommitOffsetSize, policyViolation, invalidTxnState, invalidProducerIdMapping,
+          concurrentTransactions, unknownProducerId, producerFenced]}
         txnId: {type: integer, format: int64}
         notIncluded: {type: array, items: {$ref: '#/components/schemas/PartitionKey'}}
         hasOffsets: {type: boolean}

@@ -70,6 +70,9 @@ public sealed partial class RequestBodyTests
         ["ScramVerifier.previous"] = "no rotation is open",
         ["DeleteUser.mechanism"] = "the user and its ACLs",
         ["Acl.deny"] = "it allows",
+        ["SuspendedProtection.maxLagMs"] = "no limit is suspended",
+        ["SuspendedProtection.witness"] = "no witness is suspended",
+        ["SuspendedProtection.isRestoring"] = "they stay suspended",
 
         // Orders to nodes, and what clusters send each other.
         ["OpenChannelRequest.replicas"] = "nothing: replicas follow by their own assignments",

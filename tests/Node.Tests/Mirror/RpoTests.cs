@@ -110,8 +110,9 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
     public async Task A_new_leader_serves_a_fetch_through_the_reported_high_watermark_and_still_reports_no_end()
     {
         await AppendAsync();
-        await Eventually.HoldsAsync(() => Role.PlaceOf(_log.Channel).HighWatermark == 1, "the leader has reported it");
         await SetAsync(0, SyncPhase.On);
+        Ack(1);
+        await Eventually.HoldsAsync(() => Role.PlaceOf(_log.Channel).HighWatermark == 1, "the leader has reported it");
         await TimesOutAsync(AppendAsync());
         await FailOverAsync();
 
