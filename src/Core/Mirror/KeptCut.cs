@@ -37,4 +37,12 @@ public static class KeptCut
         var incomplete = state.Topics.Values.Where(t => state.Mirror!.Topics.Matches(t) && !scope.Covers(t));
         return incomplete.Select(t => KafkaNames.Of(t.Name, t.Config)).ToList() is { Count: > 0 } names ? names : null;
     }
+
+    /// <summary>The offsets that an earlier cut had on the topics which <paramref name="primary"/> has restored.</summary>
+    internal static IEnumerable<CommitOffset> RestoredOffsets(MetadataState own, PortableMetadata primary) =>
+        from topic in primary.Topics
+        where own.Topics.GetValueOrDefault(topic.Name)?.Origin != topic.Origin
+        from saved in own.Restorable.FindCopyOf(topic)?.Groups ?? []
+        from offset in saved.Offsets
+        select new CommitOffset(saved.GroupId, topic.Name, offset.Partition, offset.Offset, offset.Note);
 }

@@ -99,7 +99,8 @@ public sealed class MetadataSync(MetadataState own, PortableMetadata primary, st
     {
         if (state.Cut is null && KeptCut.Across(CutToKeep, own, state) is { } kept)
         {
-            return [kept];
+            var offsets = KeptCut.RestoredOffsets(own, primary).Select((command, index) => new StageCommand(index, command)).ToList();
+            return [.. offsets, kept with { Staged = offsets.Count }];
         }
 
         if ((primary.Cut?.Changes ?? (primary.IsComplete && state.Cut is null ? primary : null)) is not { IsEmpty: false } changes)

@@ -3,6 +3,7 @@ using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Kafka;
 using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using static Baton.Cluster.Tests.Mirror.SyncTopicsTests;
@@ -36,6 +37,24 @@ public sealed class KeptCutTests
         cluster.A.KillForNow();
         await cluster.Pair.PromoteAsync();
         Assert.Equal(("", "plain"), (await b.TextsAsync("pay-0"), await b.TextsAsync("logs-0")));
+    });
+
+    [Fact]
+    public Task A_group_keeps_its_offset_on_a_restored_topic_that_no_cut_has_covered_yet() => RunAsync(async (cluster, a, b) =>
+    {
+        await a.AppendAsync("logs-0", "read", "unread");
+        await a.RunAsync(new CreateConsumerGroup("readers"), new CommitOffset("readers", "logs", 0, 2));
+        await cluster.Pair.UntilEqualAsync();
+        await cluster.ExpectAsync("topics delete logs --yes -c a");
+        await StallTopicAsync(cluster.A, "logs");
+
+        await cluster.ExpectAsync("topics restore logs -c a");
+        await cluster.ExpectEventuallyAsync(DryRun, 0, "Incomplete topics: logs.");
+        cluster.A.KillForNow();
+        await cluster.Pair.PromoteAsync();
+
+        var group = (await b.SendAsync<MetadataAnswer>("metadata/groups/readers")).Value.Group!;
+        Assert.Equal((2, "read unread"), (Assert.Single(group.Offsets!).Offset, await b.TextsAsync("logs-0")));
     });
 
     [Fact]

@@ -125,7 +125,8 @@ public sealed class PartialHistoryTests
         {
             await a.RunAsync(new CreateTopic("paid", 1));
             var payer = await TransactionalProducer.InitAsync(new KafkaClient(cluster, "payer", new() { PinnedTo = cluster.A }), "payer");
-            foreach (var commits in hasAbortedTail ? [true, false] : new[] { true })
+            bool[] outcomes = hasAbortedTail ? [true, false] : [true];
+            foreach (var commits in outcomes)
             {
                 await payer.AddPartitionsAsync(new TopicPartitions("paid", [0]));
                 await payer.SendAsync("paid", 0, new Message(-1, "k", "old"));

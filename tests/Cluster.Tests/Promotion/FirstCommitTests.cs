@@ -85,7 +85,7 @@ public sealed class FirstCommitTests
         }
     }
 
-    private static Task PromoteAsync(TestCluster cluster, string flag)
+    private static Task<string> PromoteAsync(TestCluster cluster, string flag)
     {
         cluster.A.KillForNow();
         return cluster.Operator.InsistAsync($"promote --force --primary-timeout 1 --yes -c b{flag}");
