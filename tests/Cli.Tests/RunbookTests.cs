@@ -88,11 +88,16 @@ public sealed class RunbookTests(ITestOutputHelper output) : IAsyncLifetime
         await cluster.StartGatewayAsync(CancellationToken.None);
     }
 
-    /// <summary>Cluster a takes two more writes before it can reach b. That leaves a tail as a lag does, but every time.</summary>
+    /// <summary>Cluster a is wrongly confirmed, and takes two more writes. That leaves a tail as a lag does, but every time.</summary>
     private async Task BringBackAsync()
     {
         await _clusters.B.KillEverythingAsync();
         await StartAgainAsync(_clusters.A);
+        await ClusterClient.UntilAsync(
+            "a is confirmed",
+            async () => (await _clusters.Operator.RunAsync("confirm-primary", "--cluster", "a", "--yes")).ExitCode == 0,
+            Clusters.Patience,
+            CancellationToken.None);
         await ProduceAsync(_clusters.A, 0, 1, 2);
         await StartAgainAsync(_clusters.B);
     }

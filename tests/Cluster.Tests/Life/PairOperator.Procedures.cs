@@ -50,6 +50,7 @@ internal sealed partial class PairOperator
     {
         Faults.StallMirroring(cluster, primary, Stall.Everything, Separation);
         ExcuseLoss(primary, rpoHeldUntil: cluster.Now);
+        _hasSetRpo = false;
         await Baton.InsistAsync($"rpo off -c {primary} --yes");
         pace.Rush();
         await cluster.AdvanceAsync(Hesitation / 2);

@@ -24,6 +24,9 @@ internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Fea
     /// <summary>A secret was rotated while the other cluster was down.</summary>
     private bool _hasStaleToken;
 
+    /// <summary>The RPO and the witness were set and not dropped since, so a failback must restore them by itself.</summary>
+    private bool _hasSetRpo;
+
     private Operator Baton => cluster.Operator;
 
     private int? MaxLagMs => shape != Shape.Asynchronous ? 0 : setUp.HasFlag(Features.LagLimit) ? LagLimitMs : null;
@@ -97,7 +100,7 @@ internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Fea
             return false;
         }
 
-        _isManual = true;
+        (_isManual, _hasSetRpo) = (true, false);
         ledger.SafeTopics.OnDetach(cluster.Now);
         return (await Baton.RunAsync($"detach {cluster.PeerOf(primary)} --read-only -c {primary} --yes")).Succeeded;
     }
@@ -128,11 +131,11 @@ internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Fea
             : null;
         if (next is null)
         {
-            _isManual = shape != Shape.Witness;
+            (_isManual, _hasSetRpo) = (shape != Shape.Witness, true);
             return primary;
         }
 
-        if (_isManual)
+        if (_isManual && !(isAttached && _hasSetRpo))
         {
             await Baton.RunAsync($"{next} -c {primary} --yes");
         }

@@ -35,6 +35,12 @@ internal static class ReleasedArchive
             var asked = $"{exchange.Method} {exchange.Path} {exchange.Stamp} at {exchange.At} of {exchange.Cluster}";
             var answer = await SendAsync(asked, exchange, exchange.Cluster == "a" ? a : b);
             Assert.True(answer.Status == exchange.Status, $"{asked}: {exchange.Status} then, now {answer.Status}: {answer.Text}");
+            if (exchange.Answer is JsonObject then && then["defaults"]?["retentionBytes"] is { } limit && (long)limit == 64L << 30)
+            {
+                // The default of versions up to 0.7.0 deleted records although nobody had set it.
+                limit.ReplaceWith(-1L);
+            }
+
             var difference = Containment.Difference(exchange.Answer, answer.Text.Length > 0 ? JsonNode.Parse(answer.Text) : null);
             Assert.True(difference is null, $"{asked}: {difference}");
         }
