@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Audit;
 using Baton.Core.Metadata;
 using Baton.Node.Coordination.Forwarding;
+using Baton.Node.Log;
 
 namespace Baton.Node.Mirror;
 
@@ -16,7 +17,7 @@ internal sealed class DivergedTopics(MetadataForwarder forwarder, ILogger<Diverg
     private readonly ConcurrentDictionary<long, bool> _inFlight = new();
 
     /// <summary>Asks once for all partitions that diverge together. Where it fails, the partition's next fetch leads here again.</summary>
-    public async Task RetireAsync(TopicState topic, long version, CancellationToken ct)
+    public async Task RetireAsync(TopicState topic, ChannelLog compared, long version, CancellationToken ct)
     {
         if (!_inFlight.TryAdd(topic.TopicId, true))
         {
@@ -25,6 +26,9 @@ internal sealed class DivergedTopics(MetadataForwarder forwarder, ILogger<Diverg
 
         try
         {
+            // The old log of a replaced leader may be too far behind to continue, while its successor's is not.
+            compared.ThrowIfEnded();
+            await compared.SettledAsync(compared.ConfirmTermAsync(CancellationToken.None));
             log.LogWarning("Topic {Topic} has diverged from the primary's; retiring it and copying it again", topic.Name);
             await forwarder.SubmitAsync([new RetireTopic(topic.Name, topic.TopicId, version)], Mirroring, ct);
         }

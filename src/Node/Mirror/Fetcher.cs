@@ -185,7 +185,7 @@ internal sealed class Fetcher(
             Fail(
                 partition,
                 hasDiverged ? "its log has diverged, and the topic is being copied again" : "its leader on the primary is not ready");
-            return hasDiverged ? diverged.RetireAsync(partition.Topic, version, ct) : Task.CompletedTask;
+            return hasDiverged ? diverged.RetireAsync(partition.Topic, partition.Led.Log, version, ct) : Task.CompletedTask;
         }
 
         var writes = new List<Task>();

@@ -25,6 +25,12 @@ internal sealed record SecondaryAck(long Lsn, long Version, long HeardAt, long S
 
     /// <summary>No promotion of it voids a record through here.</summary>
     public long KeptLsn => Math.Min(Lsn, Cut.KeptLsn);
+
+    /// <summary>The highest <see cref="KeptLsn"/> before this one. A replaced leader of the secondary may report a lower one.</summary>
+    public long EarlierKeptLsn { get; init; }
+
+    /// <summary>Writes through here may have been acknowledged.</summary>
+    public long HighestKeptLsn => Math.Max(KeptLsn, EarlierKeptLsn);
 }
 
 /// <summary>
@@ -55,6 +61,9 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
 
     /// <summary>Every promotion is known to keep the log through here.</summary>
     public long KeptLsn => role.Mirror?.Secondaries.Min(s => (long?)(Of(s.ClusterId)?.KeptLsn ?? 0)) ?? long.MaxValue;
+
+    /// <summary>As <see cref="KeptLsn"/>, but it never goes back, so readers see every write that was acknowledged.</summary>
+    public long HighestKeptLsn => role.Mirror?.Secondaries.Min(s => (long?)(Of(s.ClusterId)?.HighestKeptLsn ?? 0)) ?? long.MaxValue;
 
     /// <summary>A channel without a topic is pushed to the secondaries, and hears nothing of them while it is idle.</summary>
     private bool IsFetched => MetadataChannel.Is(log.Name) || role.PlaceOf(log.Name).Kind != ChannelKind.Plain;
@@ -92,6 +101,7 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
             {
                 IsPartial = isPartial,
                 Coverage = coverage,
+                EarlierKeptLsn = _acks.GetValueOrDefault(secondary)?.HighestKeptLsn ?? 0,
             };
         }
 

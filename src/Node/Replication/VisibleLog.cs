@@ -112,7 +112,7 @@ internal sealed class VisibleLog(ChannelLog log, ChannelMirror mirror, MirrorRol
     {
         var (durableLsn, now) = (log.LastDurableLsn, role.Snapshot());
         return now.HasRpoZero(log.Name) && now.PlaceOf(log.Name) is { Kind: not ChannelKind.Plain } place
-            ? Math.Min(durableLsn, Math.Max(mirror.Secondaries.KeptLsn, place.HighWatermark))
+            ? Math.Min(durableLsn, Math.Max(mirror.Secondaries.HighestKeptLsn, place.HighWatermark))
             : durableLsn;
     }
 

@@ -2,10 +2,14 @@ using System.Text;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Kafka;
+using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
+using Baton.Node.Channels;
+using Baton.Node.Cluster;
+using Baton.Node.Mirror;
 using static Baton.Cluster.Tests.Mirror.SyncTopicsTests;
 
 namespace Baton.Cluster.Tests.Mirror;
@@ -73,6 +77,21 @@ public sealed class KeptCutTests
         resume();
         await restore;
         await cluster.ExpectEventuallyAsync(DryRun, 0, $"{Safe}, pay2.");
+    });
+
+    [Fact]
+    public Task A_replaced_leader_of_the_secondary_retires_no_topic() => Pair.RunAsync(Pair.Plan with { Nodes = 2 }, async pair =>
+    {
+        await pair.Primary.RunAsync(new CreateTopic("pay", 1));
+        await pair.UntilEqualAsync();
+        var node = await pair.Secondary.LeaderAsync("pay-0");
+        var (old, state) = (node.Service<ChannelTable>().Find("pay-0")!.Log, node.Service<MetadataCopy>().State);
+        await pair.Secondary.MoveAsync("pay-0", pair.Cluster.B.Nodes.Single(other => other != node));
+
+        await node.Service<DivergedTopics>().RetireAsync(state.Topics["pay"], old, state.Mirror!.Version, default);
+
+        await pair.UntilEqualAsync();
+        Assert.Equal(state.Topics["pay"].TopicId, Assert.Single(await pair.Secondary.TopicsAsync()).TopicId);
     });
 
     [Fact]

@@ -90,6 +90,18 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
     }
 
     [Fact]
+    public async Task A_stale_acknowledgement_hides_no_record_that_was_confirmed()
+    {
+        await SetAsync(0, SyncPhase.On);
+        await TimesOutAsync(AppendAsync());
+
+        Ack(1);
+        Ack(0);
+
+        Assert.Equal(2, (await _log.Led.Partition!.Kafka.EndsAsync(default)).EndLsn);
+    }
+
+    [Fact]
     public async Task A_new_leader_reports_no_end_until_the_secondary_has_confirmed_its_log()
     {
         await SetAsync(0, SyncPhase.On);
