@@ -73,6 +73,7 @@ public sealed partial class RequestBodyTests
         ["SuspendedProtection.maxLagMs"] = "no limit is suspended",
         ["SuspendedProtection.witness"] = "no witness is suspended",
         ["SuspendedProtection.isRestoring"] = "they stay suspended",
+        ["WitnessConfiguration.uri"] = "it is rejected with the form of a witness URL",
 
         // Orders to nodes, and what clusters send each other.
         ["OpenChannelRequest.replicas"] = "nothing: replicas follow by their own assignments",

@@ -128,7 +128,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
         await TimesOutAsync(AppendAsync());
         await FailOverAsync();
 
-        Assert.Equal(2, (await _log.FetchAsync(1, waitMs: LongMs)).Head.EndLsn);
+        Assert.Equal(2, (await _log.FetchAsync(0, waitMs: LongMs)).Head.EndLsn);
         await TimesOutAsync(_log.Led.Partition!.Kafka.FetchAsync(2, 1_000, Isolation.All, default));
         await TimesOutAsync(_log.Led.Partition!.Kafka.EndsAsync(default));
     }
