@@ -15,7 +15,8 @@ public sealed record MetadataCommandsRequest(IReadOnlyList<MetadataCommand>? Com
 /// <param name="Term">The term that they were written at.</param>
 /// <param name="NodeId">The leader that wrote them.</param>
 /// <param name="Topics">The topics that they created; absent where they created none.</param>
-public sealed record MetadataCommandsResponse(long FirstLsn, long LastLsn, long Term, string NodeId, IReadOnlyList<TopicView>? Topics = null)
+public sealed record MetadataCommandsResponse(
+    long FirstLsn, long LastLsn, long Term, string NodeId, IReadOnlyList<TopicView>? Topics = null)
 {
     /// <summary>The secondaries that have not confirmed a removal, which their promotion would undo; absent if there is none.</summary>
     public IReadOnlyList<string>? Unaware { get; init; }
