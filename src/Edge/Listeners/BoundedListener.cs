@@ -29,6 +29,8 @@ internal sealed class BoundedListener(IConnectionListener socket, Func<Limit> cu
 
     public int Count => Volatile.Read(ref _count);
 
+    private double Usage => (double)Count / currentLimit().Max;
+
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
     {
         while (await socket.AcceptAsync(cancellationToken) is { } connection)
@@ -123,6 +125,8 @@ internal sealed class BoundedListener(IConnectionListener socket, Func<Limit> cu
         public long OfferedAt { get; set; }
 
         public bool IsGone { get; set; }
+
+        public double ListenerUsage => listener.Usage;
 
         public void Keep() => listener.Keep(this);
 
