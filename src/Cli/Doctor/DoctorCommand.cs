@@ -77,6 +77,10 @@ internal static class DoctorCommand
                 ? new("gateway", Verdict.Ok, $"{gateway} has a route")
                 : new("gateway", Verdict.Wrong, $"{gateway} {(answer is null ? "is unreachable" : "has no route")}.",
                     "Clients cannot use it. Start it, or check its log.");
+            if (await BrokerIdsFinding.ReadAsync(answer, cancellationToken) is { } brokerIds)
+            {
+                yield return brokerIds;
+            }
         }
 
         // A source that is silent is among the problems below.

@@ -31,6 +31,9 @@ internal sealed record GatewayHealth(
     /// <summary>Which access tokens it accepts; absent before 0.5.0.</summary>
     public OidcSummary? Oidc { get; init; }
 
+    /// <inheritdoc cref="AdvertisedBroker.MaxAutomaticIds"/>
+    public int? MaxBrokerIds { get; init; }
+
     /// <summary>Its full limits and budgets, failing jobs and outages; absent if none. They do not change the status.</summary>
     public IReadOnlyList<ServiceProblem>? Problems { get; init; }
 }
@@ -99,6 +102,7 @@ internal static class StatusEndpoints
                 known ? "ok" : "noRoute", settings.Value.Id, routes.Version, routes.Channels, held.Now, kafka, ProgramVersion.Number)
             {
                 Oidc = tokens.Summary,
+                MaxBrokerIds = broker.MaxAutomaticIds,
                 Problems = problems.Count > 0 ? problems : null,
             },
             BatonJson.Options,

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Kafka;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Functions.Timeline;
@@ -47,6 +48,18 @@ public sealed class DoctorCommandTests
 
         await timeline.AddAsync(new("msg_1-4", TimelineKinds.HookDelivered, cluster.Test.GetUtcNow(), "Done."), CancellationToken.None);
         Assert.DoesNotContain("webhooks", await cluster.ExpectAsync("doctor", 1, "\nok     queues"), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task A_host_with_too_few_spellings_for_all_broker_ids_is_a_note() => TestCluster.RunAsync(Plan, async cluster =>
+    {
+        Assert.DoesNotContain("broker ids", await cluster.ExpectAsync("doctor", 1), StringComparison.Ordinal);
+        foreach (var (host, ids) in new[] { ("kafka", 32), ("127.0.0.2", 1) })
+        {
+            await cluster.A.Gateways[0].RestartWithAsync($"Kafka:AdvertisedHost={host}");
+
+            Assert.Matches($@"\nnote   broker ids: .*{host}.* {ids} of 64.*Kafka:AdvertisedHost", await cluster.ExpectAsync("doctor", 1));
+        }
     });
 
     [Fact]

@@ -19,4 +19,8 @@ internal sealed class AdvertisedBroker(IOptions<KafkaSettings> settings)
     /// <summary>Whether clients can reach <see cref="VirtualBrokers"/> wherever they reach <see cref="Host"/>.</summary>
     public bool AllowsVirtualBrokers => VirtualBrokers.NameOf(Host) is var name
         && (name == Host || Door?.ApplicationServices.FindCertificate(KafkaSettings.Section)?.Covers(name) != false);
+
+    /// <summary>How many broker ids a producer can get; null without a listener, or with <c>Kafka:BrokerIds</c>.</summary>
+    public int? MaxAutomaticIds =>
+        Door is null || settings.Value.BrokerIds is not null ? null : AllowsVirtualBrokers ? VirtualBrokers.Capacity(Host) : 1;
 }
