@@ -93,6 +93,20 @@ public sealed class BrokerViewTests
         Assert.Equal(expected, string.Join(' ', leaders.Select(l => $"{l.Key}:{l.Value}")));
     }
 
+    [Theory]
+    [InlineData("b.example", 64)]
+    [InlineData("kafka", 32)]
+    [InlineData("k8s", 4)]
+    public void Only_this_cluster_grows_as_far_as_its_host_allows_and_each_id_takes_over_from_one_usual_id(string host, int ids)
+    {
+        var usual = new BrokerView(Secondary with { Primary = "b" }, new Broker(B, host, 9092), 16) { IsAutomatic = true };
+        var grown = usual with { IsGrown = true };
+
+        var moves = Enumerable.Range(0, 1_000).Select(p => (usual.LeaderId("t", p, 1_000, true), grown.LeaderId("t", p, 1_000, true)));
+
+        Assert.Equal((ids, ids + 16), (moves.Distinct().Count(), grown.All.Count));
+    }
+
     [Fact]
     public void Small_topics_join_into_runs_by_name_and_none_is_split()
     {

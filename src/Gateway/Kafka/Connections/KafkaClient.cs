@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Sockets;
 using Baton.Core.Ids;
+using Baton.Edge.Listeners;
 using Baton.Gateway.Kafka.Login;
 using Baton.Gateway.Metadata;
 
@@ -56,6 +57,9 @@ internal sealed class KafkaClient(string host, ClientLogin login, IdSource ids) 
     /// <summary>The connection's socket, if the transport has one.</summary>
     public Socket? Socket { get; init; }
 
+    /// <summary>Its place among the listener's connections.</summary>
+    public IConnectionSlot? Slot { get; init; }
+
     /// <summary>Is cancelled by <see cref="CheckConnectionAsync"/>.</summary>
     public CancellationToken Disconnected => _disconnected.Token;
 
@@ -71,6 +75,9 @@ internal sealed class KafkaClient(string host, ClientLogin login, IdSource ids) 
 
     /// <summary>Whether it is shown the automatic broker ids.</summary>
     public bool SeesAllBrokers { get; set; }
+
+    /// <summary>The producer of its last batch, once it sees all brokers.</summary>
+    public IGrowingProducer? Producer { get; set; }
 
     /// <summary>How long its member's commit may wait without ending the session; null until a request has shown that.</summary>
     public TimeSpan? CommitTimeout { get; set; }
@@ -99,6 +106,7 @@ internal sealed class KafkaClient(string host, ClientLogin login, IdSource ids) 
 
     public void Dispose()
     {
+        Producer?.Leave();
         _closing.Dispose();
         _disconnected.Dispose();
     }

@@ -51,10 +51,12 @@ internal sealed partial class KafkaConnections(
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
         var host = (connection.RemoteEndPoint as IPEndPoint)?.Address.ToString() ?? "";
+        var slot = connection.Features.GetRequiredFeature<IConnectionSlot>();
         using var client = new KafkaClient(host, secrets.NewClient(), ids)
         {
             ConnectedAt = time.GetTimestamp(),
             Socket = connection.Features.Get<IConnectionSocketFeature>()?.Socket,
+            Slot = slot,
         };
         if (!open.TryAdd(client, connection))
         {
@@ -63,7 +65,6 @@ internal sealed partial class KafkaConnections(
 
         try
         {
-            var slot = connection.Features.GetRequiredFeature<IConnectionSlot>();
             var maxIdle = TimeSpan.FromMilliseconds(settings.Value.MaxIdleMs);
             using var activity = new ConnectionActivity(client.Login, slot, maxIdle, time, () => CloseIdle(client));
             await ServeAsync(connection, client, activity);

@@ -23,8 +23,11 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
     /// <summary>The further brokers are for the producers of <see cref="Produce.ProducerSpread"/>, and hidden from other clients.</summary>
     public bool IsAutomatic { get; init; }
 
+    /// <summary>This cluster has all the ids that its host allows. More ids of the other clusters would only cost threads.</summary>
+    public bool IsGrown { get; init; }
+
     /// <summary>All brokers: the only ids that a client may name, as in a replica assignment.</summary>
-    public IReadOnlyList<Broker> All => [.. Role.Brokers.Select(Of).Prepend(Self).SelectMany(b => VirtualBrokers.Of(b, IdsPerCluster))];
+    public IReadOnlyList<Broker> All => [.. Role.Brokers.Select(Of).Prepend(Self).SelectMany(b => VirtualBrokers.Of(b, IdsOf(b)))];
 
     /// <summary>The same with the lost clusters' first brokers, which a client may still take for a coordinator.</summary>
     public IReadOnlyList<Broker> AllAndLost => [.. All, .. (Role.LostBrokers ?? []).Select(Of)];
@@ -80,8 +83,10 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
 
     /// <summary>The same among the brokers of the cluster whose first one is <paramref name="first"/>.</summary>
     public int LeaderIdAt(Broker first, string topic, int partition, int partitions, int? sharedRun) => IsAutomatic
-        ? VirtualBrokers.LeaderIdInWholeRuns(first, IdsPerCluster, topic, partition, partitions, sharedRun ?? 0)
+        ? VirtualBrokers.LeaderIdInWholeRuns(first, IdsOf(first), topic, partition, partitions, sharedRun ?? 0)
         : VirtualBrokers.LeaderId(first, IdsPerCluster, topic, partition);
 
     private static Broker Of(MirrorBroker broker) => new(broker.BrokerId, broker.Address.Host, broker.Address.Port, broker.ClusterId);
+
+    private int IdsOf(Broker first) => IsGrown && first.NodeId == Self.NodeId ? VirtualBrokers.MaxCount : IdsPerCluster;
 }

@@ -71,7 +71,12 @@ internal sealed class Brokers(
         }
 
         var seesOne = view.IsAutomatic ? !call.Client.SeesAllBrokers : settings.Value.ShowsOneBrokerTo(call.Header.ClientId);
-        return seesOne ? view with { IdsPerCluster = 1 } : view;
+        if (seesOne)
+        {
+            return view with { IdsPerCluster = 1 };
+        }
+
+        return view.IsAutomatic && call.Client.Producer is { SeesMoreIds: true } ? view with { IsGrown = true } : view;
     }
 
     /// <summary>

@@ -18,7 +18,10 @@ internal static class VirtualBrokers
     /// <summary>Each id costs librdkafka a thread, in every client.</summary>
     public const int MaxCount = 1 << MaxLetters;
 
-    /// <summary>Without <c>Kafka:BrokerIds</c>. At a pace of 33 ms that carries about 2,000 requests a second for one producer.</summary>
+    /// <summary>
+    /// The usual number without <c>Kafka:BrokerIds</c>. At a pace of 33 ms that carries about 2,000 requests a second for one producer.
+    /// It divides every higher <see cref="Capacity"/>, so a gateway that shows it finds no batch of a grown producer misdirected.
+    /// </summary>
     public const int AutomaticCount = 16;
 
     /// <summary>

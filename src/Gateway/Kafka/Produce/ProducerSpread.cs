@@ -13,7 +13,8 @@ namespace Baton.Gateway.Kafka.Produce;
 /// a connection carries                                            then
 /// an idempotent batch for a topic with a whole run of partitions  its Metadata responses show all brokers
 /// one of a producer that has written to many small topics         the same
-/// such batches for two brokers at once                            one is rejected, so that the producer asks for Metadata
+/// a full window for two seconds (<see cref="WindowMeter"/>)       its producer gets more ids (<see cref="GrowingProducer"/>)
+/// batches for two brokers at once                                 one is rejected, so that the producer asks for Metadata
 /// </code>
 /// Gateways share no state. A producer that asks on a new connection, or at an older gateway, is shown one broker again. It then sends all
 /// its batches there, and the last row brings it back. Every connection serves every partition, so that costs only time.
@@ -26,6 +27,11 @@ internal sealed class ProducerSpread(
 
     /// <summary>All are forgotten at this number. A producer's next batches bring it back.</summary>
     private const int MaxProducers = 10_000;
+
+    /// <summary>Up to this share of the limit of connections, there is room even if all producers grow at once.</summary>
+    private const double MaxListenerUsage = (double)VirtualBrokers.AutomaticCount / VirtualBrokers.MaxCount;
+
+    private readonly GrowingProducers _producers = new(time);
 
     /// <summary>The first partitions of each producer. No single connection shows them, once the producer is spread.</summary>
     /// <remarks>Every batch of a small producer reads it, so an entry is replaced and never changed, and reading takes no lock.</remarks>
@@ -53,15 +59,58 @@ internal sealed class ProducerSpread(
             return false;
         }
 
-        var leaderId = view.LeaderId(topic, queue.Partition, partitions, needsPrimary: true, state.RunOf(known, smallTopics));
-        var isMisdirected = state.MixesBrokers(leaderId, batch.Response.Task) && leaderId != view.Self.NodeId;
-        if (!isMisdirected || !queue.IsEmpty || !state.TryBeginRedirect(topic, time))
+        var run = state.RunOf(known, smallTopics);
+        var place = new BatchPlace(
+            topic,
+            queue.Partition,
+            view.LeaderId(topic, queue.Partition, partitions, needsPrimary: true, run),
+            VirtualBrokers.LeaderIdInWholeRuns(view.Self, VirtualBrokers.MaxCount, topic, queue.Partition, partitions, run ?? 0));
+        var before = state.Take(place, batch.Response.Task, time) ?? place;
+        var producer = ProducerOf(client, batch.Records.ProducerId);
+        var isGrown = producer.IsGrown;
+        if (!isGrown)
+        {
+            Measure(producer, state, place, batch, call);
+        }
+
+        // Of two batches for different brokers, one may be at the right one.
+        var isMisdirected = (before.UsualId != place.UsualId && place.UsualId != view.Self.NodeId)
+            || (isGrown && before.GrownId != place.GrownId && place.GrownId != place.UsualId);
+        if (!isMisdirected || !queue.IsEmpty || !(isGrown ? producer.TryBeginRedirect(topic) : state.TryBeginRedirect(topic, time)))
         {
             return false;
         }
 
-        queue.Redirect(batch, leaderId);
+        state.ForgetRuns();
+        queue.Redirect(batch, isGrown ? place.GrownId : place.UsualId);
         return true;
+    }
+
+    private GrowingProducer ProducerOf(KafkaClient client, long producerId)
+    {
+        if (client.Producer is not GrowingProducer producer || producer.Id != producerId)
+        {
+            client.Producer?.Leave();
+            client.Producer = producer = _producers.Join(producerId);
+        }
+
+        return producer;
+    }
+
+    private void Measure(GrowingProducer producer, SpreadState state, BatchPlace place, QueuedBatch batch, KafkaCall call)
+    {
+        var window = state.Window ??= new WindowMeter(time);
+        var periods = window.OnRequest(place, batch.Records.Count, batch.Records.Bytes.Length);
+        call.Keep(window);
+        if (periods > 0 && call.Client.Slot is not { ListenerUsage: > MaxListenerUsage })
+        {
+            producer.OnHeldBack(periods);
+        }
+
+        if (state.StreakSince is { } since)
+        {
+            producer.OnStreak(place, since);
+        }
     }
 
     private bool HasManyPartitions(long producerId, KnownPartition partition)
@@ -89,6 +138,9 @@ internal sealed class ProducerSpread(
 /// <summary>What <see cref="ProducerSpread"/> keeps for one connection, whose batches arrive one at a time.</summary>
 internal sealed class SpreadState
 {
+    /// <summary>More batches than librdkafka can still send to a partition's former leader.</summary>
+    private const int MinStreak = 8;
+
     /// <summary>A producer that does not move, because an older gateway responds to it, loses one backoff in this time.</summary>
     public static readonly TimeSpan RedirectInterval = TimeSpan.FromSeconds(10);
 
@@ -96,7 +148,14 @@ internal sealed class SpreadState
     private readonly Dictionary<string, long> _redirectedAt = new(StringComparer.Ordinal);
 
     private readonly Dictionary<string, int?> _runs = new(StringComparer.Ordinal);
-    private (int LeaderId, Task Response)? _last;
+    private (BatchPlace Place, Task Response)? _last;
+    private int _streak;
+
+    /// <summary>Null until the connection sees all brokers.</summary>
+    public WindowMeter? Window { get; set; }
+
+    /// <summary>Since when it has carried batches for only one grown id, as a timestamp.</summary>
+    public long? StreakSince { get; private set; }
 
     /// <summary>
     /// A small topic's run as of its first batch since the last redirect. Runs shift whenever anybody creates a small topic, and a producer
@@ -105,12 +164,16 @@ internal sealed class SpreadState
     public int? RunOf(KnownTopic topic, SmallTopics smallTopics) =>
         _runs.GetValueOrDefault(topic.Name) ?? (_runs[topic.Name] = smallTopics.RunOf(topic));
 
-    /// <summary>Takes the next batch. True if the one before it is for another broker, and still in flight.</summary>
-    public bool MixesBrokers(int leaderId, Task response)
+    public void ForgetRuns() => _runs.Clear();
+
+    /// <summary>Takes the next batch. Returns the place of the one before it, if that is still in flight.</summary>
+    public BatchPlace? Take(BatchPlace place, Task response, TimeProvider time)
     {
-        var mixes = _last is { Response.IsCompleted: false } last && last.LeaderId != leaderId;
-        _last = (leaderId, response);
-        return mixes;
+        var last = _last;
+        _last = (place, response);
+        _streak = last?.Place.GrownId == place.GrownId ? Math.Min(_streak + 1, MinStreak) : 1;
+        StreakSince = _streak == MinStreak ? StreakSince ?? time.GetTimestamp() : null;
+        return last is { Response.IsCompleted: false } inFlight ? inFlight.Place : null;
     }
 
     /// <summary>False if a batch of the topic was redirected within <see cref="RedirectInterval"/>.</summary>
@@ -126,7 +189,6 @@ internal sealed class SpreadState
             _redirectedAt.Remove(expired);
         }
 
-        _runs.Clear();
         _redirectedAt[topic] = time.GetTimestamp();
         return true;
     }

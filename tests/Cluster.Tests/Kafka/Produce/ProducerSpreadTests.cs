@@ -117,6 +117,56 @@ public sealed class ProducerSpreadTests
             error => Assert.Equal(KafkaError.None, error));
     });
 
+    [Fact]
+    public Task A_producer_with_a_full_window_gets_more_ids_and_another_gateway_follows() => KafkaScenario.RunAsync(async s =>
+    {
+        // Three runs of one usual id.
+        int[] partitions = [.. Enumerable.Range(0, 198).Where(partition => partition % 96 < 6)];
+        var sequences = new int[198];
+        await s.CreateTopicAsync("wide", sequences.Length);
+        (string Setting, int Brokers, bool IsRedirected)[] cases =
+        [
+            ("Kafka:BrokerIds=", 64, true),
+            ("Kafka:BrokerIds=16", 16, false),
+            ("Kafka:AdvertisedHost=kafka", 32, true),
+            ("Kafka:MaxConnections=3", 16, false),
+        ];
+        foreach (var row in cases)
+        {
+            await s.Gateway.RestartWithAsync(row.Setting);
+            using var client = await ConnectAsync(s);
+            var isRedirected = false;
+            for (var sent = 0; sent < 150 && !isRedirected; sent += 5)
+            {
+                isRedirected = !await WriteAsync(client, [.. Enumerable.Range(sent, 5).Select(n => partitions[n % partitions.Length])]);
+            }
+
+            Assert.Equal(row, (row.Setting, await BrokersAsync(client), isRedirected));
+        }
+
+        // This gateway never sees a full window.
+        await s.Gateway.RestartWithAsync("Kafka:BrokerIds=");
+        using var first = await ConnectAsync(s);
+        using var second = await ConnectAsync(s);
+        for (var round = 0; round < 4; round++)
+        {
+            Assert.True(await WriteAsync(first, [0, 1, 2]) && await WriteAsync(second, [96, 97, 98]));
+        }
+
+        Assert.Equal((64, 64), (await BrokersAsync(first), await BrokersAsync(second)));
+
+        async Task<bool> WriteAsync(KafkaConnection client, int[] some)
+        {
+            var errors = await ProduceAtOnceAsync(s, client, [.. some.Select(partition => (partition, sequences[partition]))]);
+            foreach (var (partition, error) in some.Zip(errors))
+            {
+                sequences[partition] += error == KafkaError.None ? 1 : 0;
+            }
+
+            return !errors.Contains(KafkaError.NotLeaderOrFollower);
+        }
+    });
+
     private static async Task<int> BrokersAsync(KafkaConnection client) =>
         (await client.CallAsync<MetadataResponse>(new MetadataRequest(null))).Brokers.Count;
 

@@ -1,0 +1,113 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using Baton.Core.Metadata;
+using Baton.DevHost.Chaos.Network;
+using Baton.DevHost.Clusters;
+using Baton.DevHost.Processes;
+using Baton.DevHost.Tests.EndToEnd;
+using Baton.DevHost.Tests.Mirror;
+using Confluent.Kafka;
+
+namespace Baton.DevHost.Tests.ReleasedPrograms;
+
+/// <summary>A producer that its window holds back, behind a TCP balancer. A gateway of 0.7.0 never shows it more than 16 ids.</summary>
+[Collection(nameof(RunsAlone))]
+[SuppressMessage("Design", "CA1001", Justification = "xUnit calls DisposeAsync of IAsyncLifetime.")]
+public sealed class GrowingIdsTests() : OneCluster("growing-ids")
+{
+    private const int Partitions = 300;
+
+    private readonly TcpRelay _balancer = new();
+    private readonly List<ChildProcess> _gateways = [];
+    private volatile Uri[] _targets = [];
+    private string _program = BuiltApps.Gateway;
+    private int _turn;
+
+    protected override Conditions Conditions => new(Storage: null, PaceMs: 150);
+
+    [Fact, Tier(Tier.Gate)]
+    public async Task Librdkafka_gets_64_ids_from_both_gateways_and_keeps_its_order_when_one_is_rolled_back()
+    {
+        _targets = [await StartGatewayAsync(), await StartGatewayAsync()];
+        _balancer.Aim(_ => _targets[Interlocked.Increment(ref _turn) % _targets.Length]);
+        await Cluster.RunAsync(new CreateTopic("wide", Partitions));
+        using var producer = new Clients(_balancer.Address.Authority).Producer(c => c.EnableIdempotence = true);
+        using var admin = new DependentAdminClientBuilder(producer.Handle).Build();
+        using var stop = new CancellationTokenSource();
+        var wrong = new ConcurrentQueue<string>();
+        var load = ProduceAsync();
+
+        await UntilBrokersAsync(64, timesInARow: 20);
+
+        _program = (await ReleasedProgram.PutTogetherAsync(BuiltApps.Gateway, Path.Combine(Folder, "gateway"), "ef99eb71")).AssemblyPath;
+        _targets = [_targets[0], await StartGatewayAsync()];
+        await _gateways[1].TerminateAsync(default);
+        await UntilBrokersAsync(16, timesInARow: 20);
+
+        await stop.CancelAsync();
+        await load;
+        Assert.Equal(0, producer.Flush(Patience));
+        Assert.Empty(wrong);
+
+        // Each response also moves the producer's partitions.
+        async Task UntilBrokersAsync(int count, int timesInARow)
+        {
+            using var timeout = new CancellationTokenSource(Patience);
+            for (var times = 0; times < timesInARow; await Task.Delay(100, timeout.Token))
+            {
+                try
+                {
+                    times = admin.GetMetadata("wide", Patience).Brokers.Count == count ? times + 1 : 0;
+                }
+                catch (KafkaException e) when (e.Error is { IsLocalError: true, IsFatal: false })
+                {
+                    // The request's connection was closed, or its broker is no longer listed.
+                    times = 0;
+                }
+            }
+        }
+
+        async Task ProduceAsync()
+        {
+            for (var round = 0; !stop.IsCancellationRequested; await Task.Delay(300))
+            {
+                var offset = round++;
+                for (var partition = 0; partition < Partitions; partition++)
+                {
+                    producer.Produce(new TopicPartition("wide", partition), Clients.Message("m"), report =>
+                    {
+                        // A retry has no offset if the next batch is acknowledged first (rd_kafka_dr_implicit_ack). That batch checks it.
+                        if (report.Error.IsError || (report.Offset != offset && report.Offset != Offset.Unset))
+                        {
+                            wrong.Enqueue($"message {offset}: {report.TopicPartitionOffsetError}");
+                        }
+                    });
+                }
+            }
+        }
+    }
+
+    public override async Task DisposeAsync()
+    {
+        await Task.WhenAll(_gateways.Select(g => g.DisposeAsync().AsTask()));
+        await _balancer.DisposeAsync();
+        await base.DisposeAsync();
+    }
+
+    protected override LocalClusterOptions Options(LocalClusterOptions options) => options with
+    {
+        Nodes = 1,
+        Channels = 0,
+        KafkaPort = 0,
+        ProgramOf = built => built == BuiltApps.Gateway ? _program : built,
+        AppSettings = Settings(NoFalseFailovers),
+        GatewaySettings = Settings(("Kafka__AdvertisedPort", $"{_balancer.Address.Port}")),
+    };
+
+    private async Task<Uri> StartGatewayAsync()
+    {
+        var gateway = Cluster.StartFurtherGateway(_gateways.Count + 2);
+        _gateways.Add(gateway);
+        return new Uri($"tcp://{await Cluster.KafkaOfAsync(gateway, default)}");
+    }
+}
