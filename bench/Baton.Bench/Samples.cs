@@ -42,5 +42,8 @@ internal sealed class Samples
         return sorted[(int)Math.Clamp(Math.Ceiling(share * sorted.Count) - 1, 0, sorted.Count - 1)];
     }
 
+    /// <summary>The worst of each <paramref name="count"/> samples, in the order in which they were added.</summary>
+    public IEnumerable<double> WorstOfEach(int count) => _ms.Chunk(count).Select(chunk => chunk.Max());
+
     public static string Ms(double ms) => string.Create(CultureInfo.InvariantCulture, $"{ms:0.00} ms");
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Baton.Bench.Idle;
 using Baton.Bench.Kafka;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
@@ -20,9 +21,11 @@ internal static class PairBench
         {
             Description = "Sets RPO 0 and a witness with the default delay. Otherwise the pair is asynchronous, and the promotion forced.",
         };
+        var roundTrip = WholeNumber.Option("--round-trip", "Milliseconds of a round trip between the clusters' nodes", 0, 1_000, () => 0);
+        var onlyLatency = new Option<bool>("--only-latency") { Description = "Skips the loss of the primary, and the read-back." };
         var command = new Command("pair", "Mirroring lag, the latency of RPO 0, and a Kafka producer's outage when the primary is lost.")
         {
-            partitions, rate, seconds, automatic,
+            partitions, rate, seconds, automatic, roundTrip, onlyLatency,
         };
         var conditions = ConditionsOptions.AddTo(command);
         command.SetAction((parsed, ct) =>
@@ -34,7 +37,11 @@ internal static class PairBench
                 parsed.GetValue(rate),
                 TimeSpan.FromSeconds(parsed.GetValue(seconds)),
                 parsed.GetValue(automatic),
-                text => Console.WriteLine($"{clock.Elapsed.TotalSeconds,6:0} s  {text}"));
+                text => Console.WriteLine($"{clock.Elapsed.TotalSeconds,6:0} s  {text}"))
+            {
+                RoundTrip = TimeSpan.FromMilliseconds(parsed.GetValue(roundTrip)),
+                IsLatencyOnly = parsed.GetValue(onlyLatency),
+            };
             return RunAsync(plan, ct);
         });
         return command;
@@ -42,17 +49,27 @@ internal static class PairBench
 
     private static async Task<int> RunAsync(PairPlan plan, CancellationToken ct)
     {
+        if (plan.RoundTrip > TimeSpan.Zero && !OperatingSystem.IsLinux())
+        {
+            await Console.Error.WriteLineAsync("--round-trip works only on Linux: leave it out.");
+            return 1;
+        }
+
         var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
-        var budgets = new Budgets();
+        var storageLog = Path.Combine(folder, "requests");
+        Environment.SetEnvironmentVariable(IdleBench.StorageLogVariable, storageLog);
+        var (budgets, usage) = (new Budgets(), new PairUsage(plan, storageLog));
         plan.Say($"Starting two clusters. After a failure their logs stay in {folder}.");
         try
         {
-            await MeasureAsync(folder, plan, budgets, ct);
+            await MeasureAsync(folder, plan, budgets, usage, ct);
         }
         finally
         {
             budgets.Print();
-            Console.WriteLine($"{plan.Conditions}, librdkafka {Library.VersionString}, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
+            usage.Print();
+            Console.WriteLine($"{plan.Conditions}, round trip {plan.RoundTrip.TotalMilliseconds} ms, "
+                + $"librdkafka {Library.VersionString}, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
         }
 
         if (budgets.Missed)
@@ -64,29 +81,44 @@ internal static class PairBench
         return 0;
     }
 
-    private static async Task MeasureAsync(string folder, PairPlan plan, Budgets budgets, CancellationToken ct)
+    private static async Task MeasureAsync(string folder, PairPlan plan, Budgets budgets, PairUsage usage, CancellationToken ct)
     {
         await using var witness = plan.IsAutomatic
             ? await LocalWitness.StartAsync(Path.Combine(folder, "witness"), keepData: false, port: 0, plan.Conditions.Storage, ct)
             : null;
+        await using var link = new DelayedLink(plan.RoundTrip);
 
         // A replicate configuration must list a channel.
         await using var pair = await TwoClusters.StartAsync(
             folder,
             plan.Conditions,
-            o => ReplicatedTopic.Options(o) with { Channels = 1, ReplicationFactor = ReplicatedTopic.Nodes, IsThrowaway = true },
+            o => link.RelayNodes(
+                ReplicatedTopic.Options(o) with { Channels = 1, ReplicationFactor = ReplicatedTopic.Nodes, IsThrowaway = true }),
             ct);
+        link.Connect(pair.A, pair.B);
         var topic = await MirrorTopicAsync(pair.A, pair.B, plan, ct);
         using var run = new PairRun(topic, pair.B, plan, budgets, ct);
-        await run.MeasureLatencyAsync("asynchronous");
+        var asynchronous = await MeasureModeAsync("asynchronous");
         if (witness is not null)
         {
             await Mirroring.SetWitnessAsync(pair.A, pair.B, witness.Configuration(), ct);
-            await run.MeasureLatencyAsync("RPO 0");
+            var synchronous = await MeasureModeAsync("RPO 0");
+            budgets.AddText("RPO 0 against asynchronous", $"{synchronous.Median / asynchronous.Median:0.00}", "");
         }
 
-        await run.MeasureOutageAsync();
-        await run.ReadBackAsync();
+        if (!plan.IsLatencyOnly)
+        {
+            await run.MeasureOutageAsync();
+            await run.ReadBackAsync();
+        }
+
+        budgets.AddCount("producer errors", run.ProducerErrors, 0);
+
+        async Task<Samples> MeasureModeAsync(string mode)
+        {
+            await run.WarmUpAsync(mode);
+            return await usage.MeasureAsync(pair, mode, () => run.MeasureLatencyAsync(mode), ct);
+        }
     }
 
     private static async Task<ReplicatedTopic> MirrorTopicAsync(

@@ -11,6 +11,12 @@ namespace Baton.Bench.Pair;
 /// <param name="Say">Shows progress.</param>
 internal sealed record PairPlan(Conditions Conditions, int Partitions, int Rate, TimeSpan Counted, bool IsAutomatic, Action<string> Say)
 {
+    /// <summary>The network's round trip between the clusters.</summary>
+    public TimeSpan RoundTrip { get; init; }
+
+    /// <summary>The run ends before the primary would be killed.</summary>
+    public bool IsLatencyOnly { get; init; }
+
     /// <summary>Time under load before each measurement.</summary>
     public TimeSpan WarmUp => Counted / 2;
 }

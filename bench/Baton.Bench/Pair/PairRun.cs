@@ -18,11 +18,17 @@ internal sealed class PairRun(ReplicatedTopic topic, LocalCluster secondary, Pai
     private readonly PacedProducer _producer =
         new(topic, idempotent: true, KafkaBench.MessageBytes, $"{topic.Cluster.Kafka},{secondary.Kafka}");
 
-    public async Task MeasureLatencyAsync(string mode)
+    public int ProducerErrors => _producer.Failed;
+
+    public async Task WarmUpAsync(string mode)
     {
         plan.Say($"{mode}: writing {plan.Rate} messages a second …");
         await _producer.WriteToAllAsync(ct);
-        await UnderLoadAsync(() => Task.Delay(plan.WarmUp, ct));
+        SayTimeline("warm-up", await UnderLoadAsync(() => Task.Delay(plan.WarmUp, ct)));
+    }
+
+    public async Task<Samples> MeasureLatencyAsync(string mode)
+    {
         List<MirrorLink> links = [];
         var latencies = await UnderLoadAsync(async () =>
         {
@@ -32,10 +38,13 @@ internal sealed class PairRun(ReplicatedTopic topic, LocalCluster secondary, Pai
                 links.AddRange((await topic.Cluster.Client.GetAsync<MirrorStatus>("api/mirror", ct)).Value.Links);
             }
         });
+        SayTimeline("measured", latencies);
         budgets.Add($"{mode}: acknowledgement", latencies);
         budgets.AddText("  p99", $"{latencies.Percentile(0.99):0} ms", "");
+        budgets.AddText("  p99 against the median", $"{latencies.Percentile(0.99) / latencies.Median:0.00}", "");
         budgets.Add("  lag in the primary's status", Samples.Of(links.Select(l => (double?)l.LagMs).OfType<double>()));
         budgets.Add("  age of the secondary's cut", Samples.Of(links.Select(l => (double?)l.CutAgeMs).OfType<double>()));
+        return latencies;
     }
 
     /// <summary>Kills every process of the primary. The load goes on throughout.</summary>
@@ -67,7 +76,6 @@ internal sealed class PairRun(ReplicatedTopic topic, LocalCluster secondary, Pai
     public async Task ReadBackAsync()
     {
         plan.Say("Reading every message back …");
-        budgets.AddCount("producer errors", _producer.Failed, 0);
         budgets.AddCount("messages acknowledged", _producer.Acknowledged);
         var start = Enumerable.Range(0, topic.Partitions).Select(p => new TopicPartitionOffset(ReplicatedTopic.Locate(p), 0)).ToList();
         var read = 0;
@@ -85,6 +93,9 @@ internal sealed class PairRun(ReplicatedTopic topic, LocalCluster secondary, Pai
     }
 
     public void Dispose() => _producer.Dispose();
+
+    private void SayTimeline(string phase, Samples latencies) =>
+        plan.Say($"  {phase}, worst ms of each second: {string.Join(' ', latencies.WorstOfEach(plan.Rate).Select(ms => $"{ms:0}"))}");
 
     private async Task PromoteAsync(long began)
     {

@@ -30,6 +30,9 @@ public sealed class TwoClusters : IAsyncDisposable
     /// <summary>Cluster b.</summary>
     public LocalCluster B { get; }
 
+    /// <summary>The process of their storage service.</summary>
+    public int StorageProcessId => _machine.Azurite.Process.Id;
+
     /// <summary>Starts both.</summary>
     /// <param name="folder">Where their logs and secrets go; the storage is kept in memory.</param>
     /// <param name="configure">Changes the options of each.</param>
