@@ -12,10 +12,10 @@ internal sealed class FailoverCount(LocalCluster[] clusters, TopologyView[] topo
 
     private readonly DateTimeOffset _began = DateTimeOffset.UtcNow;
 
-    public static async Task<FailoverCount> StartAsync(LocalCluster[] clusters, CancellationToken ct) => new(
+    public static async Task<FailoverCount> StartAsync(LocalCluster[] clusters, bool hasWitness, CancellationToken ct) => new(
         clusters,
         await Task.WhenAll(clusters.Select(c => c.Client.TopologyAsync(ct))),
-        clusters.Length > 1 ? await ReadWitnessAsync(clusters[0], ct) : null);
+        hasWitness ? await ReadWitnessAsync(clusters[0], ct) : null);
 
     /// <summary>The primary is allowed one failover for each of <paramref name="kills"/>.</summary>
     public async Task AddToAsync(Budgets budgets, int kills, CancellationToken ct)

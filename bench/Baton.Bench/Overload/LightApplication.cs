@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Baton.Bench.Kafka;
+using Baton.DevHost.Clusters;
 using Confluent.Kafka;
 
 namespace Baton.Bench.Overload;
@@ -18,10 +19,10 @@ internal sealed class LightApplication : IAsyncDisposable
     private volatile bool _isStopped;
     private TimeSpan _normal;
 
-    public LightApplication(ClientConfig client, CancellationToken ct)
+    public LightApplication(ClientConfig client, ProducerTimeouts timeouts, CancellationToken ct)
     {
         _ct = ct;
-        Producer = new RecordingProducer(client, Topic, Shape, id: 0, ProducerKind.Plain);
+        Producer = new RecordingProducer(client, Topic, Shape, id: 0, ProducerKind.Plain, timeouts);
         _running = ClientThread.RunAsync(() => Producer.Run(MessagesPerSecond, RecordingProducer.MaxWindow, () => _isStopped, ct));
     }
 
@@ -33,7 +34,13 @@ internal sealed class LightApplication : IAsyncDisposable
         await Task.Delay(Window, _ct);
         var began = Stopwatch.GetTimestamp();
         await Task.Delay(Window, _ct);
-        var alone = Latencies(began, Stopwatch.GetTimestamp());
+        var ended = Stopwatch.GetTimestamp();
+        await ClusterClient.UntilAsync(
+            "the light application has its responses",
+            () => Task.FromResult(Producer.Sent.All(m => m.SentAt >= ended || m.Outcome != Outcome.InFlight)),
+            Timeout,
+            _ct);
+        var alone = Latencies(began, ended);
         _normal = TimeSpan.FromMilliseconds(2 * alone.Percentile(0.99));
         return alone;
     }

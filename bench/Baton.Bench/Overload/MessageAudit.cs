@@ -4,7 +4,7 @@ using Confluent.Kafka;
 namespace Baton.Bench.Overload;
 
 /// <summary>Compares what topics hold with what their producers were told, message by message.</summary>
-internal sealed class MessageAudit
+internal sealed class MessageAudit(OverloadPlan plan)
 {
     private const string Lost = "lost";
     private const string Duplicated = "duplicated";
@@ -37,7 +37,8 @@ internal sealed class MessageAudit
             };
             if (fault is not null)
             {
-                _found.Add((fault, kind, fault is Failed && message.MayHaveTimedOut));
+                // A pair's run is there to show that no message times out.
+                _found.Add((fault, kind, fault is Failed && !plan.IsPair && message.MayHaveTimedOut(plan.Timeouts)));
             }
         }
 
@@ -46,7 +47,7 @@ internal sealed class MessageAudit
             var (id, sequence) = RecordingProducer.Identify(value);
             var message = sent[id][sequence];
             var kind = producers[id].Kind;
-            var isByTimeout = kind == ProducerKind.Plain && message.MayHaveTimedOut;
+            var isByTimeout = kind == ProducerKind.Plain && message.MayHaveTimedOut(plan.Timeouts);
             if (!read.Add(message))
             {
                 _found.Add((Duplicated, kind, isByTimeout));
@@ -69,7 +70,7 @@ internal sealed class MessageAudit
         {
             var kinds = _found.Where(f => f.Fault == fault && !f.IsByTimeout).CountBy(f => f.Kind).ToList();
             budgets.AddCount(fault + string.Concat(kinds.Select(k => $"; {k.Key}: {k.Value}")), kinds.Sum(k => k.Value), 0);
-            if (fault is Duplicated or Reordered or Failed)
+            if (fault is Duplicated or Reordered || (fault is Failed && !plan.IsPair))
             {
                 budgets.AddCount($"{fault} after the client's own timeout", _found.Count(f => f.Fault == fault && f.IsByTimeout));
             }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Baton.Bench.Kafka;
+using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Confluent.Kafka;
@@ -21,28 +22,47 @@ internal static class OverloadBench
     {
         var shape = new Option<string>("--shape") { Description = "bytes: a backfill. batches: many small producers. Default: both." };
         shape.AcceptOnlyFromAmong([.. Shape.All.Select(s => s.Name)]);
-        var pair = new Option<bool>("--pair") { Description = "Adds a secondary cluster, with RPO 0 and a witness." };
+        var pair = new Option<bool>("--pair")
+        {
+            Description = "Adds a secondary cluster, with RPO 0 and a witness. Requests then time out after 10 s, and messages after 30 s.",
+        };
+        var delay = WholeNumber.Option(
+            "--secondary-delay", "Leaves out the witness, and adds these milliseconds to the secondary's storage calls", 0, 2_000, () => 0);
         var kill = new Option<bool>("--kill-leader") { Description = "Kills the leader in the middle of each shape's last offer." };
         var times = WholeNumber.List("--times", "Multiples of the peak to offer, one burst for each", 1, 100, [3, 10]);
         var seconds = WholeNumber.Option("--seconds", "Seconds that each load is offered", 1, 60, () => 5);
-        var backlog = WholeNumber.Option("--backlog", "What the clients' queues hold together, in seconds of the peak", 1, 60, () => 20);
+        var backlog = DevHost.Commands.WholeNumber.Optional(
+            "--backlog", "What the clients' queues hold together, in seconds of the peak, 1 to 60. Default: 20, or 10 with --pair.", 1, 60);
+        var lastSeconds = DevHost.Commands.WholeNumber.Optional(
+            "--last-seconds", "Seconds that the last multiple is offered, 1 to 300. Default: --seconds, or 45 with --pair.", 1, 300);
         var command = new Command("overload", "Duplicates, throughput and failovers when producers offer more than a cluster carries.")
         {
-            shape, pair, kill, times, seconds, backlog,
+            shape, pair, delay, kill, times, seconds, lastSeconds, backlog,
         };
         var conditions = ConditionsOptions.AddTo(command);
         conditions.AsDeployed.DefaultValueFactory = _ => true;
         command.SetAction(async (parsed, ct) =>
         {
+            var isPair = parsed.GetValue(pair);
+            if (!isPair && parsed.GetValue(delay) > 0)
+            {
+                await Console.Error.WriteLineAsync("--secondary-delay needs a secondary: add --pair.");
+                return 1;
+            }
+
             var clock = Stopwatch.StartNew();
             var plan = new OverloadPlan(
                 conditions.Read(parsed),
-                parsed.GetValue(pair),
+                isPair,
                 parsed.GetValue(kill),
                 parsed.GetValue(times)!,
                 TimeSpan.FromSeconds(parsed.GetValue(seconds)),
-                TimeSpan.FromSeconds(parsed.GetValue(backlog)),
-                text => Console.WriteLine($"{clock.Elapsed.TotalSeconds,6:0} s  {text}"));
+                TimeSpan.FromSeconds(parsed.GetValue(backlog) ?? (isPair ? 10 : 20)),
+                text => Console.WriteLine($"{clock.Elapsed.TotalSeconds,6:0} s  {text}"))
+            {
+                LastOffer = TimeSpan.FromSeconds(parsed.GetValue(lastSeconds) ?? (isPair ? 45 : parsed.GetValue(seconds))),
+                SecondaryDelay = TimeSpan.FromMilliseconds(parsed.GetValue(delay)),
+            };
             var holds = true;
             foreach (var chosen in Shape.All.Where(s => parsed.GetValue(shape) is not { } name || name == s.Name))
             {
@@ -86,10 +106,15 @@ internal static class OverloadBench
     private static async Task MeasureAsync(string folder, Shape shape, OverloadPlan plan, Budgets budgets, CancellationToken ct)
     {
         string[] ids = plan.IsPair ? ["a", "b"] : ["a"];
-        await using var witness = plan.IsPair
+
+        // With a witness, the primary would remove a slow secondary and go on alone.
+        await using var witness = plan.IsPair && plan.SecondaryDelay == TimeSpan.Zero
             ? await LocalWitness.StartAsync(Path.Combine(folder, "witness"), keepData: false, port: 0, plan.Conditions.Storage, ct)
             : null;
         await using var machine = await LocalMachine.StartAsync(folder, ids, keepData: false, plan.Conditions.Storage, ct);
+        await using var slowStorage = plan.SecondaryDelay > TimeSpan.Zero
+            ? await FlakyStorage.StartAsync(machine.StorageConnectionString(ids[1]), ct)
+            : null;
         var clusters = await Task.WhenAll(ids.Select(id => machine.StartClusterAsync(id, Configure, ct)));
         var primary = clusters[0];
         await using var second = primary.StartFurtherGateway(2);
@@ -98,14 +123,17 @@ internal static class OverloadBench
         await ReplicatedTopic.CreateTopicAsync(primary, LightApplication.Topic, partitions: 1, ct);
         var topic = await ReplicatedTopic.CreateAsync(primary, shape.Partitions, ct);
         await topic.InSyncAsync(ct);
-        if (witness is not null)
+        if (plan.IsPair)
         {
             await Mirroring.AttachAsync(primary, clusters[1], ct);
-            await Mirroring.SetWitnessAsync(primary, clusters[1], witness.Configuration(), ct);
+            await (witness is null
+                ? TwoClusters.AppliedAsync(primary, Mirroring.Update(primary, clusters[1], maxLagMs: 0), ct)
+                : Mirroring.SetWitnessAsync(primary, clusters[1], witness.Configuration(), ct));
         }
 
-        var failovers = await FailoverCount.StartAsync(clusters, ct);
+        var failovers = await FailoverCount.StartAsync(clusters, hasWitness: witness is not null, ct);
         await using var processes = await ProcessWatch.StartAsync(clusters, second, ct);
+        slowStorage?.Delay = plan.SecondaryDelay;
         var run = new OverloadRun(topic, shape, plan, processes, budgets, ct);
         try
         {
@@ -126,6 +154,8 @@ internal static class OverloadBench
             // A replicate configuration must list a channel.
             Channels = plan.IsPair ? 1 : 0,
             ReplicationFactor = ReplicatedTopic.Nodes,
+            StorageConnectionString =
+                slowStorage is not null && options.ClusterId == ids[1] ? slowStorage.ConnectionString : options.StorageConnectionString,
             GatewaySettings = GatewayMemory,
             IsThrowaway = true,
         };

@@ -20,18 +20,23 @@ internal sealed class OverloadRun(
 
     public async Task MeasureAsync(string[] gateways)
     {
-        await using var light = new LightApplication(topic.ClientConfig(), ct);
+        await using var light = new LightApplication(topic.ClientConfig(), plan.Timeouts, ct);
         try
         {
             var kinds = Enum.GetValues<ProducerKind>();
             _producers.AddRange(Enumerable.Range(0, shape.Producers).Select(id => new RecordingProducer(
-                topic.ClientConfig(gateways[id % gateways.Length]), ReplicatedTopic.Name, shape, id, kinds[id % kinds.Length])));
+                topic.ClientConfig(gateways[id % gateways.Length]),
+                ReplicatedTopic.Name,
+                shape,
+                id,
+                kinds[id % kinds.Length],
+                plan.Timeouts)));
             await OnEachAsync(p => p.Initialize());
             budgets.Add("light application, alone", await light.MeasureAloneAsync());
             var peak = await MeasurePeakAsync();
             foreach (var (index, multiple) in plan.Multiples.Index())
             {
-                await BurstAsync(peak, multiple, light, killsLeader: plan.KillsLeader && index == plan.Multiples.Length - 1);
+                await BurstAsync(peak, multiple, light, isLast: index == plan.Multiples.Length - 1);
             }
         }
         finally
@@ -40,7 +45,7 @@ internal sealed class OverloadRun(
         }
 
         await light.StopAsync();
-        var audit = new MessageAudit();
+        var audit = new MessageAudit(plan);
         await ClientThread.RunAsync(() =>
         {
             audit.Read(topic.ClientConfig(), _producers, ct);
@@ -63,18 +68,31 @@ internal sealed class OverloadRun(
         return peak;
     }
 
-    private async Task BurstAsync(double peak, int multiple, LightApplication light, bool killsLeader)
+    private async Task BurstAsync(double peak, int multiple, LightApplication light, bool isLast)
     {
         var name = $"{multiple} ×";
         var window = (int)Math.Clamp(peak * plan.Backlog.TotalSeconds / shape.Producers, 1, RecordingProducer.MaxWindow);
         var began = Stopwatch.GetTimestamp();
-        var throughput = OfferAsync(name, multiple * peak, window, plan.Offer);
-        await Task.WhenAll(throughput, killsLeader ? KillLeaderAsync() : Task.CompletedTask);
+        var duration = isLast ? plan.LastOffer : plan.Offer;
+        var shares = MeasureSharesAsync(duration);
+        var throughput = OfferAsync(name, multiple * peak, window, duration);
+        await Task.WhenAll(throughput, shares, isLast && plan.KillsLeader ? KillLeaderAsync() : Task.CompletedTask);
         var drained = Stopwatch.GetTimestamp();
         var recovery = await light.UntilNormalAsync(drained);
 
         budgets.AddRatio($"{name}: acknowledged throughput against the peak", await throughput / peak, LeastShareOfPeak);
-        budgets.Add($"{name}: light application, meanwhile", light.Latencies(began, drained));
+        foreach (var kind in await shares)
+        {
+            budgets.AddRatio($"{name}: a producer's throughput against the mean, {kind.Key}", Samples.Of(kind));
+        }
+
+        var meanwhile = light.Latencies(began, drained);
+        budgets.Add($"{name}: light application, meanwhile", meanwhile);
+        if (plan.SecondaryDelay.TotalMilliseconds is > 0 and var delayMs)
+        {
+            budgets.AddText("  in writes of the secondary", $"{meanwhile.Median / delayMs:0.0}", $"{meanwhile.Worst / delayMs:0.0}");
+        }
+
         budgets.Add($"{name}: drained → its latency is normal", Samples.Of([recovery.TotalMilliseconds]), worst: RecoveryGoalMs);
         var overloaded = processes.OverloadedSince(began);
         budgets.AddText($"{name}: status said \"overloaded\"", overloaded.Count > 0 ? "yes" : "no", "");
@@ -93,9 +111,19 @@ internal sealed class OverloadRun(
         return acknowledged / seconds;
     }
 
+    /// <summary>Each producer's acknowledgements against the mean. Draining the equal queues would flatter it, and is left out.</summary>
+    private async Task<ILookup<ProducerKind, double>> MeasureSharesAsync(TimeSpan duration)
+    {
+        var before = _producers.ConvertAll(p => p.Acknowledged);
+        await Task.Delay(duration, ct);
+        var counts = _producers.Select((p, i) => (p.Kind, Count: p.Acknowledged - before[i])).ToList();
+        var mean = counts.Average(c => c.Count);
+        return counts.ToLookup(c => c.Kind, c => mean > 0 ? c.Count / mean : 0);
+    }
+
     private async Task KillLeaderAsync()
     {
-        var halfway = Task.Delay(plan.Offer / 2, ct);
+        var halfway = Task.Delay(plan.LastOffer / 2, ct);
         var partitions = (await topic.Cluster.Client.TopologyAsync(ct)).Channels.Where(c => c.TopicId == topic.Id && c.Leader is not null);
         var (leader, led) = partitions.CountBy(c => c.Leader!, StringComparer.Ordinal).MaxBy(l => l.Value);
         await halfway;

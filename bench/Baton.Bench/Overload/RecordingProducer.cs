@@ -12,7 +12,7 @@ internal enum ProducerKind
     Transactional,
 }
 
-/// <summary>A producer with default settings that writes to a topic's partitions in turn, and records each message's outcome.</summary>
+/// <summary>A producer that writes to a topic's partitions in turn, and records each message's outcome.</summary>
 internal sealed class RecordingProducer : IDisposable
 {
     /// <summary>Well within librdkafka's own queue, so a send is never rejected.</summary>
@@ -30,7 +30,7 @@ internal sealed class RecordingProducer : IDisposable
     private int _acknowledged;
     private int _failed;
 
-    public RecordingProducer(ClientConfig client, string topic, Shape shape, int id, ProducerKind kind)
+    public RecordingProducer(ClientConfig client, string topic, Shape shape, int id, ProducerKind kind, ProducerTimeouts timeouts)
     {
         Kind = kind;
         Partitions = [.. Enumerable.Range(0, shape.Partitions).Select(p => new TopicPartition(topic, p))];
@@ -41,6 +41,8 @@ internal sealed class RecordingProducer : IDisposable
         {
             EnableIdempotence = kind != ProducerKind.Plain,
             TransactionalId = kind == ProducerKind.Transactional ? $"{topic}-{id}" : null,
+            SocketTimeoutMs = timeouts.SocketMs,
+            MessageTimeoutMs = timeouts.MessageMs,
             DeliveryReportFields = "none",
         };
         _producer = new ProducerBuilder<Null, byte[]>(config).Build();

@@ -14,9 +14,6 @@ internal enum Outcome
 /// <summary>A message as its producer saw it. One thread completes it, and any may read it.</summary>
 internal sealed class SentMessage
 {
-    /// <summary>librdkafka's <c>request.timeout.ms</c>, the shortest of its timeouts for a write.</summary>
-    private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(30);
-
     private volatile Outcome _outcome;
     private TimeSpan _latency;
 
@@ -28,7 +25,7 @@ internal sealed class SentMessage
     public TimeSpan Latency => _outcome == Outcome.InFlight ? Stopwatch.GetElapsedTime(SentAt) : _latency;
 
     /// <summary>The client does not report its retries. But a message that was completed sooner cannot have timed out.</summary>
-    public bool MayHaveTimedOut => Latency >= ClientTimeout;
+    public bool MayHaveTimedOut(ProducerTimeouts timeouts) => Latency >= timeouts.Shortest;
 
     public void Complete(Outcome outcome)
     {
