@@ -83,8 +83,9 @@ public sealed class BrokerViewTests
     [InlineData(5, "1:5")]
     [InlineData(11, "49:11")]
     [InlineData(12, "49:6 57:6")]
-    [InlineData(23, "49:6 57:6 65:11")]
-    public void Automatic_ids_lead_whole_runs(int partitions, string expected)
+    [InlineData(23, "49:7 57:8 65:8")]
+    [InlineData(34, "49:6 57:7 65:7 73:7 81:7")]
+    public void Automatic_ids_lead_whole_runs_and_share_the_remainder(int partitions, string expected)
     {
         var view = new BrokerView(new("a", "a", A, "a", []), new Broker(A, "a.example", 9092), 16) { IsAutomatic = true };
 

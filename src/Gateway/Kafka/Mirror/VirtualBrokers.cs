@@ -58,15 +58,20 @@ internal static class VirtualBrokers
     }
 
     /// <summary>
-    /// As <see cref="LeaderId"/>, but no further broker gets less than a whole run, on which its thread would spin. A topic's last run
-    /// takes the remainder, and <see cref="SmallTopics"/> share one. Adding partitions or small topics can move leaders.
+    /// As <see cref="LeaderId"/>, but no further broker gets less than a whole run, on which its thread would spin. A topic's last runs
+    /// take the remainder in turn: a broker with all of it fills its window long before the others, and librdkafka then starves some of its
+    /// partitions. <see cref="SmallTopics"/> share a run. Adding partitions or small topics can move leaders.
     /// </summary>
     public static int LeaderIdInWholeRuns(Broker first, int count, string topic, int partition, int partitions, int sharedRun)
     {
-        var inWholeRuns = partitions - (partitions % RunLength);
-        return inWholeRuns == 0
-            ? IdOf(first, sharedRun % CountAt(first, count))
-            : LeaderId(first, count, topic, Math.Min(partition, inWholeRuns - 1));
+        var runs = partitions / RunLength;
+        if (runs == 0)
+        {
+            return IdOf(first, sharedRun % CountAt(first, count));
+        }
+
+        var run = partition < runs * RunLength ? partition / RunLength : runs - 1 - (partition % RunLength % runs);
+        return LeaderId(first, count, topic, run * RunLength);
     }
 
     /// <summary>Whether two broker ids stand for one cluster.</summary>
