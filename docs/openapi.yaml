@@ -2728,7 +2728,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/MirrorFetchRequest'}}}
       responses:
         '200':
-          description: A four-byte length, that many bytes of JSON, then batches in the log's format.
+          description: One or more frames. Each is a four-byte length, that many bytes of JSON, then batches in the log's format.
           content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -4505,6 +4505,16 @@ components:
         topics: {type: array, items: {$ref: '#/components/schemas/TopicPositions'}}
         waitMs: {type: integer, format: int32}
         hasCut: {type: boolean}
+        wantsStream: {type: boolean, description: The response goes on with further frames for up to a minute.}
+        ack: {$ref: '#/components/schemas/StreamAck'}
+    StreamAck:
+      type: object
+      description: The request only reports positions to an open stream.
+      required: [streamId, sequence, endsStream]
+      properties:
+        streamId: {type: integer, format: int64}
+        sequence: {type: integer, format: int64}
+        endsStream: {type: boolean}
     MirrorHealth:
       type: object
       required: [role, leadsAny, leadsMetadata]

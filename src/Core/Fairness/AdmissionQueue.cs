@@ -23,6 +23,9 @@ public sealed class AdmissionQueue<T>(WriteCost budget)
 {
     private const double LightShare = 1.0 / 16;
 
+    /// <summary>The rest of the reserve is for light topics.</summary>
+    private const double MaxLightProducerLoad = 1.5;
+
     /// <summary>Room for all that this queue admits, and for all that another one with the same budget does.</summary>
     private const int MaxAdoptedLoad = 4;
 
@@ -86,6 +89,17 @@ public sealed class AdmissionQueue<T>(WriteCost budget)
 
         Count(_topics.GetValueOrDefault(topic) ?? (_topics[topic] = new Topic()), cost.Batches, cost.Bytes);
         return true;
+    }
+
+    /// <summary>
+    /// Admits a write out of turn while only bytes are short, if its producer holds less than half a fair share. A connection has one
+    /// waiting write at a time, so beside a bulk load of the same topic it would send only one whenever a large one ends.
+    /// </summary>
+    public bool TryAdmitLight(string topic, WriteCost cost, ByteShares<long> producers, long producer)
+    {
+        ArgumentNullException.ThrowIfNull(producers);
+        return InFlight.Batches < budget.Batches && InFlight.Bytes >= budget.Bytes && ShareOf(InFlight) < MaxLightProducerLoad
+            && 2 * producers.BudgetFor(producer, cost.Bytes) < budget.Bytes && TryAdopt(topic, cost);
     }
 
     /// <summary>An admitted write has ended.</summary>

@@ -25,7 +25,11 @@ public sealed class BlockSize
     /// <summary>The short blocks after a light write. A producer that awaits its acknowledgements is not in every block.</summary>
     private const int ShortBlocks = 8;
 
+    /// <summary>Storage that takes less is slow to respond, whatever the size. Shorter blocks would only cost it throughput.</summary>
+    private const int LeastBytesPerSecond = 8 * 1024 * 1024;
+
     private int _shortBlocksLeft;
+    private double? _secondsPerAppend;
     private double? _secondsPerByte;
 
     /// <summary>Takes the time of an append.</summary>
@@ -35,6 +39,7 @@ public sealed class BlockSize
         {
             var sample = elapsed.TotalSeconds / bytes;
             _secondsPerByte = double.Lerp(_secondsPerByte ?? sample, sample, SampleWeight);
+            _secondsPerAppend = double.Lerp(_secondsPerAppend ?? elapsed.TotalSeconds, elapsed.TotalSeconds, SampleWeight);
         }
     }
 
@@ -49,6 +54,7 @@ public sealed class BlockSize
         var isMixed = topics.Sum() >= fullBytes && topics.Min() <= topics.Max() / LightFraction;
         _shortBlocksLeft = isMixed ? ShortBlocks : Math.Max(0, _shortBlocksLeft - 1);
         var bytes = Math.Max(Math.Max(MinBytes, topics.Sum() / BacklogFraction), interval.TotalSeconds / _secondsPerByte ?? 0);
+        bytes = Math.Max(bytes, _secondsPerAppend * LeastBytesPerSecond ?? 0);
         return _shortBlocksLeft > 0 && bytes < fullBytes ? (int)bytes : int.MaxValue;
     }
 }

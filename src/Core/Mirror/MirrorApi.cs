@@ -6,18 +6,30 @@ namespace Baton.Core.Mirror;
 
 /// <summary>
 /// <c>POST /mirror/fetch</c>: one node of a secondary asks one node of the primary for all partitions between the two. The request says
-/// where each log ends, so it is the acknowledgement too, and neither side keeps a session. The response is the length of a JSON
-/// <see cref="MirrorFetchHead"/>, that JSON, and the batches of all its parts.
+/// where each log ends, so neither side stores a position. The response is a stream of frames, or a single one. A frame is the length of
+/// a JSON <see cref="MirrorFetchHead"/>, that JSON, and the batches of all its parts.
 /// </summary>
 /// <param name="ClusterId">The secondary.</param>
 /// <param name="Epoch">The epoch that its metadata has. It gets no records before that is the primary's.</param>
 /// <param name="Topics">The partitions.</param>
-/// <param name="WaitMs">How long to wait while there is nothing new.</param>
+/// <param name="WaitMs">How long a single frame waits while there is nothing new.</param>
 public sealed record MirrorFetchRequest(string ClusterId, long Epoch, IReadOnlyList<TopicPositions> Topics, int WaitMs = 0) : IRequestBody
 {
     /// <summary>The secondary has a cut, or waits for its first. No partition's start may overtake either.</summary>
     public bool HasCut { get; init; }
+
+    /// <summary>The secondary reads a stream. A primary before 0.8.0 ignores this, and sends a single frame.</summary>
+    public bool WantsStream { get; init; }
+
+    /// <summary>Set if the request only reports positions to an open stream. Its own response has no parts.</summary>
+    public StreamAck? Ack { get; init; }
 }
+
+/// <summary>Marks a <see cref="MirrorFetchRequest"/> as an acknowledgement.</summary>
+/// <param name="StreamId">See <see cref="MirrorFetchHead.StreamId"/>.</param>
+/// <param name="Sequence">Counts from 1. Several are in flight, and may arrive in any order.</param>
+/// <param name="EndsStream">The secondary wants other partitions, and asks for them when the stream has ended.</param>
+public sealed record StreamAck(long StreamId, long Sequence, bool EndsStream);
 
 /// <summary><c>POST /mirror/compare</c>: asks how far the logs of another cluster are the same as these. It changes nothing.</summary>
 public sealed record MirrorCompareRequest(IReadOnlyList<TopicPositions> Topics) : IRequestBody
@@ -69,8 +81,20 @@ public sealed record PartitionPosition(
         keptLsn < CompactedLsn || (keptLsn >= startLsn && Math.Max(keptLsn, RemovedTombstoneLsn) < removedTombstoneLsn);
 }
 
-/// <summary>The partitions about which there is something to say. All others are equal on both clusters.</summary>
-public sealed record MirrorFetchHead(IReadOnlyList<MirrorPart> Parts);
+/// <summary>The partitions for which a frame has something.</summary>
+public sealed record MirrorFetchHead(IReadOnlyList<MirrorPart> Parts)
+{
+    /// <summary>Null in a single frame.</summary>
+    public long? StreamId { get; init; }
+
+    /// <summary>The frame says nothing of other partitions. Otherwise all their records were sent.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsIncremental { get; init; }
+
+    /// <summary>The time from the request's arrival until the primary read its logs' ends for this frame.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long ElapsedMs { get; init; }
+}
 
 /// <summary>What a fetch has for one partition.</summary>
 /// <param name="Index">Its place among all partitions of the request.</param>

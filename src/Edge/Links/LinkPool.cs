@@ -1,4 +1,6 @@
 using System.Net;
+using System.Net.Http.Headers;
+using Baton.Core.Api;
 using Baton.Edge.Peers;
 using Microsoft.Extensions.Logging;
 
@@ -62,7 +64,7 @@ public sealed partial class LinkPool(OwnNodes nodes, LinkPoolOptions options, Ti
 
     /// <summary>Switches a new connection to <paramref name="protocol"/>. The caller closes it.</summary>
     /// <exception cref="LinkException">There is none.</exception>
-    public async Task<Stream> UpgradeAsync(LinkPeer node, string path, string protocol)
+    public async Task<Stream> UpgradeAsync(LinkPeer node, string path, string protocol, Action<HttpResponseHeaders>? onUpgraded = null)
     {
         ArgumentNullException.ThrowIfNull(node);
         using var limit = new CancellationTokenSource(options.Silence, time);
@@ -74,9 +76,13 @@ public sealed partial class LinkPool(OwnNodes nodes, LinkPoolOptions options, Ti
         try
         {
             response = await peer.SendAsync(request, limit.Token);
-            return response.StatusCode == HttpStatusCode.SwitchingProtocols
-                ? await response.Content.ReadAsStreamAsync(limit.Token)
-                : throw new LinkException(LinkFault.Declined, $"it responded {(int)response.StatusCode} to GET {path}");
+            if (response.StatusCode != HttpStatusCode.SwitchingProtocols)
+            {
+                throw new LinkException(LinkFault.Declined, $"it responded {(int)response.StatusCode} to GET {path}");
+            }
+
+            onUpgraded?.Invoke(response.Headers);
+            return await response.Content.ReadAsStreamAsync(limit.Token);
         }
         catch (StrangerException e)
         {
@@ -120,7 +126,8 @@ public sealed partial class LinkPool(OwnNodes nodes, LinkPoolOptions options, Ti
     {
         try
         {
-            await using var stream = await UpgradeAsync(node, Path, options.Protocol);
+            await using var stream = await UpgradeAsync(
+                node, Path, options.Protocol, headers => link.ReadsSenders = headers.Contains(BatonHeaders.ReadsSenders));
             var end = await link.RunAsync(stream, _stop.Token);
             LogEnded(log, _stop.IsCancellationRequested ? LogLevel.Debug : LogLevel.Information, null, node.Endpoint, end.Message);
         }

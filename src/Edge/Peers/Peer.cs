@@ -64,6 +64,13 @@ public sealed record Peer
         {
             var linked = request.OverLink is null ? null : await request.OverLink(message, deadline.Token);
             using var response = linked ?? await SendAsync(message, deadline.Token);
+            if (request.ReadStream is { } readAsync && response.IsSuccessStatusCode)
+            {
+                var (head, stream) = (new PeerResponse(Name, response, []), await response.Content.ReadAsStreamAsync(deadline.Token));
+                await readAsync(head, new PeerStream(stream, request.Timeout, deadline, _client.MaxResponseBytes));
+                return head;
+            }
+
             if (request.TimesOnlySilence)
             {
                 response.Content = new ProgressContent(response.Content, () => deadline.Restart(request.Timeout));

@@ -15,7 +15,15 @@ public sealed record BatchHeader(string Channel, long Term, KafkaStamp? Stamp, b
 {
     /// <summary>The topic that the channel must carry; 0 for any. It needs <see cref="Links.LinkPool.GatewayProtocol"/>.</summary>
     public long TopicId { get; init; }
+
+    /// <summary>Only for a link that <see cref="Links.ILink.ReadsSenders"/>.</summary>
+    public BatchSource? Sender { get; init; }
 }
+
+/// <summary>What a leader needs to share a slow secondary between producers.</summary>
+/// <param name="Id">The client's producer id, or else one for its connection.</param>
+/// <param name="TimeLeft">Until its request times out, in whole milliseconds.</param>
+public sealed record BatchSource(long Id, TimeSpan TimeLeft);
 
 /// <summary>A node's response to a batch: either <paramref name="Written"/> or <paramref name="Problem"/>.</summary>
 public sealed record BatchResponse(AppendResponse? Written, Problem? Problem = null);
@@ -23,7 +31,8 @@ public sealed record BatchResponse(AppendResponse? Written, Problem? Problem = n
 /// <summary>The request and the response of <see cref="Links.LinkApi.Produce"/>. Numbers are little endian, and -1 is none.</summary>
 /// <remarks>
 /// <code>
-/// request    term:8 producerId:8 sequence:4 flags:1 channelLength:1 txnId:8, the channel, topicId:8 if flagged, the record batch
+/// request    term:8 producerId:8 sequence:4 flags:1 channelLength:1 txnId:8, the channel, topicId:8 if flagged,
+///            senderId:8 timeLeftMs:4 if flagged, the record batch
 /// response   firstLsn:8 lastLsn:8 timeTick:8 term:8 startLsn:8 appendTimeMs:8, the problem as JSON
 /// </code>
 /// A request without a batch is a probe. It writes nothing, and gets the response that a valid batch would get.
@@ -37,11 +46,14 @@ public static class ProduceMessages
     private const int FlagsAt = 20;
     private const int Pipelined = 1;
     private const int HasTopicId = 2;
+    private const int HasSender = 4;
+    private const int SenderBytes = 12;
 
     /// <summary>A request. The batch is not copied.</summary>
     public static ReadOnlyMemory<byte>[] Write(BatchHeader header, ReadOnlyMemory<byte> batch)
     {
-        var head = new byte[HeaderBytes + header.Channel.Length + (header.TopicId == 0 ? 0 : sizeof(long))];
+        var senderAt = HeaderBytes + header.Channel.Length + (header.TopicId == 0 ? 0 : sizeof(long));
+        var head = new byte[senderAt + (header.Sender is null ? 0 : SenderBytes)];
         WriteInt64LittleEndian(head, header.Term);
         WriteInt64LittleEndian(head.AsSpan(8), header.Stamp?.ProducerId ?? -1);
         WriteInt32LittleEndian(head.AsSpan(16), header.Stamp?.FirstSequence ?? 0);
@@ -50,7 +62,14 @@ public static class ProduceMessages
         WriteInt64LittleEndian(head.AsSpan(22), header.TxnId);
         if (header.TopicId != 0)
         {
-            WriteInt64LittleEndian(head.AsSpan(^sizeof(long)), header.TopicId);
+            WriteInt64LittleEndian(head.AsSpan(senderAt - sizeof(long)), header.TopicId);
+        }
+
+        if (header.Sender is { } sender)
+        {
+            head[FlagsAt] |= HasSender;
+            WriteInt64LittleEndian(head.AsSpan(senderAt), sender.Id);
+            WriteInt32LittleEndian(head.AsSpan(senderAt + sizeof(long)), (int)sender.TimeLeft.TotalMilliseconds);
         }
 
         return [head, batch];
@@ -67,8 +86,8 @@ public static class ProduceMessages
 
         var (term, producerId, txnId) = (Int64(request, 0), Int64(request, 8), Int64(request, 22));
         var (sequence, flags) = (ReadInt32LittleEndian(request[16..]), request[FlagsAt]);
-        var topicId = (flags & HasTopicId) == 0 ? 0 : Int64(request, BatchAt(request) - sizeof(long));
-        if (!IsPositionOrNone(term) || sequence < 0 || flags > (Pipelined | HasTopicId) || !IsPositionOrNone(txnId)
+        var topicId = (flags & HasTopicId) == 0 ? 0 : Int64(request, SenderAt(request) - sizeof(long));
+        if (!IsPositionOrNone(term) || sequence < 0 || flags > (Pipelined | HasTopicId | HasSender) || !IsPositionOrNone(txnId)
             || !IsPositionOrNone(topicId))
         {
             var fields = $"term {term}, sequence {sequence}, flags {flags}, transaction {txnId}, topic {topicId}";
@@ -77,7 +96,12 @@ public static class ProduceMessages
 
         var channel = Encoding.ASCII.GetString(request.Slice(HeaderBytes, request[ChannelLengthAt]));
         var stamp = producerId < 0 ? null : new KafkaStamp(producerId, 0, sequence);
-        return (new BatchHeader(channel, term, stamp, (flags & Pipelined) != 0, txnId) { TopicId = topicId }, BatchAt(request));
+        var header = new BatchHeader(channel, term, stamp, (flags & Pipelined) != 0, txnId)
+        {
+            TopicId = topicId,
+            Sender = (flags & HasSender) == 0 ? null : ReadSender(request[SenderAt(request)..]),
+        };
+        return (header, BatchAt(request));
     }
 
     /// <summary>A response.</summary>
@@ -107,7 +131,12 @@ public static class ProduceMessages
         _ => throw new JsonException("the response to a batch has neither its place nor a problem"),
     };
 
-    private static int BatchAt(ReadOnlySpan<byte> request) =>
+    private static BatchSource ReadSender(ReadOnlySpan<byte> bytes) =>
+        new(Int64(bytes, 0), TimeSpan.FromMilliseconds(ReadInt32LittleEndian(bytes[sizeof(long)..])));
+
+    private static int BatchAt(ReadOnlySpan<byte> request) => SenderAt(request) + ((request[FlagsAt] & HasSender) == 0 ? 0 : SenderBytes);
+
+    private static int SenderAt(ReadOnlySpan<byte> request) =>
         HeaderBytes + request[ChannelLengthAt] + ((request[FlagsAt] & HasTopicId) == 0 ? 0 : sizeof(long));
 
     private static bool IsPositionOrNone(long number) => number == 0 || ExactNumbers.IsPosition(number);

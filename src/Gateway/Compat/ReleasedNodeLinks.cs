@@ -47,6 +47,8 @@ internal sealed class ReleasedNodeLinks(NodeConnections nodes, TimeProvider time
 
     private sealed class Link(ReleasedNodeLinks links, LinkPeer node, ILink link) : ILink
     {
+        public bool ReadsSenders => link.ReadsSenders;
+
         public Task<ReadOnlyMemory<byte>> CallAsync(LinkApi api, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct) =>
             links.CallAsync(node, link, api, request, ct);
     }

@@ -49,7 +49,7 @@ public readonly struct RecordBatch
     public long MaxTimestamp => Int64(MaxTimestampAt);
 
     /// <summary>The idempotent producer that sent it; below 0 without one, and then the two below mean nothing.</summary>
-    public long ProducerId => Int64(43);
+    public long ProducerId => ProducerIdOf(Bytes.Span);
 
     /// <summary>The producer's epoch.</summary>
     public short ProducerEpoch => BinaryPrimitives.ReadInt16BigEndian(Bytes.Span[51..]);
@@ -70,6 +70,9 @@ public readonly struct RecordBatch
     public bool IsControl => (Attributes & ControlBit) != 0;
 
     private int Attributes => BinaryPrimitives.ReadInt16BigEndian(Bytes.Span[21..]);
+
+    /// <summary>The <see cref="ProducerId"/> of a batch that has not been checked; −1 if it is too short to have one.</summary>
+    public static long ProducerIdOf(ReadOnlySpan<byte> bytes) => bytes.Length < 51 ? -1 : BinaryPrimitives.ReadInt64BigEndian(bytes[43..]);
 
     /// <inheritdoc cref="FromProducer(ReadOnlyMemory{byte}, out RecordSummary?, out long)"/>
     public static RecordBatch FromProducer(ReadOnlyMemory<byte> bytes) => FromProducer(bytes, out _, out _);

@@ -3,6 +3,7 @@ using Baton.Node.Cluster;
 using Baton.Node.Log;
 using Baton.Node.Partitions;
 using Baton.Node.PChannels.Broadcasts;
+using Baton.Node.Replication;
 using Baton.Node.Runtime.Metrics;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal.Store;
@@ -44,6 +45,8 @@ internal sealed class ChannelDependencies(
     public TopicPolicies Policies => policies;
 
     public ImportGuard Imports => imports;
+
+    public MirrorAdmission Admission { get; } = new(time);
 
     public SnapshotTurns SnapshotTurns => snapshotTurns;
 

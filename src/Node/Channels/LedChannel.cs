@@ -39,7 +39,7 @@ internal sealed class LedChannel : IAsyncDisposable
         }
         else
         {
-            var writes = new WritePolicy(Log, Mirror, role, dependencies.Imports, dependencies.Logger);
+            var writes = new WritePolicy(Log, Mirror, role, dependencies.Admission, dependencies.Imports, dependencies.Logger);
             var ackFlushTimeout = TimeSpan.FromMilliseconds(dependencies.Settings.AckFlushTimeoutMs);
             Partition = new Partition(Log, Mirror, writes, (recovery.Ends, recovery.Aborts), WriteSnapshotAsync, dependencies.Cleanup);
             PChannel = new PChannel(Partition, recovery.Sizes, dependencies.StartAcks(Name), ackFlushTimeout, time);

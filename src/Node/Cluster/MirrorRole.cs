@@ -60,7 +60,7 @@ internal sealed class MirrorRole(
     /// <summary>Completes when <see cref="Metadata"/> changes. Take it first.</summary>
     public Task MetadataMoved => copy.Moved;
 
-    /// <summary>Moves when a partition led here has something new for the secondaries.</summary>
+    /// <summary>Moves when a partition led here has something new for the secondaries, or to acknowledge to the primary.</summary>
     public Signal News { get; } = new();
 
     /// <summary>Moves when a secondary has broken off a fetch.</summary>

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
@@ -126,14 +127,23 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IDi
     public async Task<T> CallAsync<T>(MirrorPeer peer, Uri node, string path, object? body, TimeSpan timeout, CancellationToken ct) =>
         Parse<T>(peer, (await SendAsync(peer, node, isNode: true, PeerRequest.Of(path, body, timeout), ct)).Span);
 
-    /// <summary>One fetch: its head, and the batches of all parts.</summary>
+    /// <summary>One fetch. <paramref name="takeAsync"/> gets each frame's head, and the batches of all its parts.</summary>
     /// <exception cref="PeerException">It failed.</exception>
-    public async Task<(MirrorFetchHead Head, ReadOnlyMemory<byte> Batches)> FetchAsync(
-        MirrorPeer peer, Uri node, MirrorFetchRequest request, CancellationToken ct)
+    public Task FetchAsync(
+        MirrorPeer peer, Uri node, MirrorFetchRequest request, Func<MirrorFetchHead, byte[], Task> takeAsync, CancellationToken ct)
     {
-        var response = await SendAsync(peer, node, isNode: true, PeerRequest.Post("mirror/fetch", request, LongTimeout), ct);
-        var batchesAt = sizeof(int) + System.Buffers.Binary.BinaryPrimitives.ReadInt32LittleEndian(response.Span);
-        return (Parse<MirrorFetchHead>(peer, response.Span[sizeof(int)..batchesAt]), response[batchesAt..]);
+        var call = PeerRequest.Post("mirror/fetch", request, LongTimeout) with { ReadStream = ReadAsync };
+        return SendAsync(peer, node, isNode: true, call, ct);
+
+        async Task ReadAsync(PeerResponse response, PeerStream body)
+        {
+            Check(peer, node, isNode: true, response);
+            while (await body.TryReadAsync(sizeof(int)) is { } length)
+            {
+                var head = Parse<MirrorFetchHead>(peer, await body.ReadAsync(BinaryPrimitives.ReadInt32LittleEndian(length)));
+                await takeAsync(head, await body.ReadAsync(head.Parts.Sum(part => (long)part.Bytes)));
+            }
+        }
     }
 
     public void Dispose() => _client.Dispose();
@@ -184,6 +194,12 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IDi
             throw new PeerException($"the token of cluster {peer.ClusterId} cannot be sent in a header");
         }
 
+        Check(peer, address, isNode, response);
+        return response.Body;
+    }
+
+    private void Check(MirrorPeer peer, Uri address, bool isNode, PeerResponse response)
+    {
         if (isNode)
         {
             if (!response.Node.StartsWith($"{peer.ClusterId}/", StringComparison.Ordinal))
@@ -207,8 +223,6 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IDi
         {
             throw Refusal(peer, address, response);
         }
-
-        return response.Body;
     }
 
     private static PeerException Refusal(MirrorPeer peer, Uri address, PeerResponse response)

@@ -1,55 +1,60 @@
+using System.Collections.Concurrent;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Retries;
-using Baton.Core.Topics;
-using Baton.Core.Wal;
 using Baton.Node.Cluster;
+using Baton.Storage.Wal.Takeover;
 
 namespace Baton.Node.Mirror;
 
+/// <summary>The primary under one version of the configuration, and what its records are appended with.</summary>
+internal sealed record MirrorSource(MirrorPeer Primary, long Version, MirrorRole Role, NodeJournal Journal, DivergedTopics Diverged);
+
 /// <summary>
-/// Copies all partitions that one node of the primary leads and this node leads too, with one request in flight.
+/// Mirrors all partitions that one node of the primary leads and this node leads too, with one stream at a time.
 /// <code>
-/// a crash or a new leader …             leaves
-/// before the response is appended       the old end, from which the next request continues
-/// between two batches of a response     a log that ends with a whole append
-/// after the append, before the next     a primary that holds acknowledgements and retention until the next request says so
+/// a crash or a new leader …                leaves
+/// before a frame is appended               the old end, from which the next request continues
+/// between two batches of a frame           a log that ends with a whole append
+/// after the append, before its ack         a primary that holds acknowledgements and retention until the next request says so
 /// </code>
-/// A response that comes twice or late no longer follows the log's end, and is dropped.
+/// A batch that comes twice or late no longer follows the log's end, and is dropped.
 /// </summary>
-internal sealed class Fetcher(
-    Uri node,
-    MirrorPeer primary,
-    long version,
-    MirrorRole role,
-    PeerClusters peers,
-    DivergedTopics diverged,
-    TimeProvider time,
-    Random random,
-    ILogger log)
+internal sealed class Fetcher(Uri node, MirrorSource source, PeerClusters peers, TimeProvider time, Random random, ILogger log)
     : IAsyncDisposable
 {
-    private static readonly ExponentialBackoff Backoff = new(FirstMs: 50, MaxMs: 500);
-
-    /// <summary>A partition that is assigned while a request waits joins the next one, so the wait is short.</summary>
+    /// <summary>How long a primary without streams may hold a request. A partition that is assigned meanwhile joins the next one.</summary>
     private const int WaitMs = 500;
 
-    /// <summary>A lag limit and RPO 0 count from the cut, so the primary must soon hear that it has moved.</summary>
+    /// <summary>A lag limit and RPO 0 count from the cut, so such a primary must soon hear that it has moved.</summary>
     private const int CutWaitMs = 50;
 
-    /// <summary>How long a partition that failed is left out, so that it does not end every wait at once.</summary>
+    private static readonly ExponentialBackoff Backoff = new(FirstMs: 50, MaxMs: 500);
+
+    /// <summary>How long a partition that failed is left out, so that it does not end every stream at once.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(250);
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly System.Collections.Concurrent.ConcurrentDictionary<string, long> _failedAt = new(StringComparer.Ordinal);
-    private volatile Assignment _assigned = new([], 0);
+    private readonly ConcurrentDictionary<string, long> _failedAt = new(StringComparer.Ordinal);
+    private volatile Assignment _assigned = new([], 0, 0);
+    private volatile StreamAcks? _acks;
     private Task? _work;
     private int _hasFailed;
 
-    /// <summary>The partitions of its next request, and the epoch of the metadata that names them.</summary>
+    /// <summary>Completes when every frame so far is durable.</summary>
+    private Task _written = Task.CompletedTask;
+    private (int Count, string Reason) _failures = (0, "");
+
+    private MirrorRole Role => source.Role;
+
+    /// <summary>The partitions to fetch, and the epoch of the metadata that names them. A change ends the stream.</summary>
     public void Assign(IReadOnlyList<CopiedPartition> partitions, long epoch)
     {
-        _assigned = new Assignment(partitions, epoch);
+        var before = _assigned;
+        var isSame = epoch == before.Epoch
+            && partitions.Select(p => p.Describe(Role.ClusterId)).SequenceEqual(before.Partitions.Select(p => p.Describe(Role.ClusterId)));
+        _assigned = new Assignment(partitions, epoch, before.Generation + (isSame ? 0 : 1));
+        _acks?.Wake();
         _work ??= Task.Run(() => RunAsync(_stop.Token));
     }
 
@@ -67,101 +72,120 @@ internal sealed class Fetcher(
         _stop.Dispose();
     }
 
+    // A secondary whose storage hangs reports nothing, so that the primary takes it for away.
+    private static async Task ReportAllAsync(Task written, StreamAcks acks)
+    {
+        await written;
+        acks.ReportAll();
+    }
+
     private async Task RunAsync(CancellationToken ct)
     {
-        var (retries, logged, writing) = (0, "", Task.CompletedTask);
+        var earlier = Task.CompletedTask;
         while (!ct.IsCancellationRequested)
         {
             try
             {
-                var (written, hasMore) = await FetchAsync(ct);
-                await writing;
-                writing = written;
-
-                // While there is a backlog, the next response travels as this one is written. Otherwise the next request would wait at the
-                // primary without having acknowledged this one.
-                if (!hasMore)
-                {
-                    await writing;
-                }
-
-                (retries, logged) = (0, "");
+                // Each fetch has a window of its own, so only two may be in memory.
+                await earlier.WaitAsync(ct);
+                earlier = _written;
+                await FetchAsync(ct);
             }
             catch (Exception e) when (!ct.IsCancellationRequested)
             {
-                Volatile.Write(ref _hasFailed, 1);
-                foreach (var partition in _assigned.Partitions)
-                {
-                    partition.Led.Mirror.Copy.Failed(
-                        e is PeerException ? e.Message : "an unexpected error; the node's log has the details");
-                }
-
-                if (e.Message != logged)
-                {
-                    log.LogWarning(
-                        e is PeerException ? null : e,
-                        "Failed to fetch from cluster {Primary}, retrying: {Reason}",
-                        primary.ClusterId,
-                        e.Message);
-                }
-
-                logged = e.Message;
-                if (writing.IsFaulted)
-                {
-                    writing = Task.CompletedTask;
-                }
-
-                await Task.Delay(Backoff.Delay(retries++, random), time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                (earlier, _written) = (Settled(earlier), Settled(_written));
+                await Task.Delay(Backoff.Delay(Failed(e), random), time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception e)
             {
                 log.LogDebug("Stopped fetching from {Node}: {Reason}", node, e.Message);
             }
         }
+
+        static Task Settled(Task writes) => writes.IsCompleted ? Task.CompletedTask : writes;
     }
 
-    /// <summary>One request. Returns when its batches are queued, with the task that completes when they are durable.</summary>
-    private async Task<(Task Written, bool HasMore)> FetchAsync(CancellationToken ct)
+    /// <summary>One request, until its response ends.</summary>
+    private async Task FetchAsync(CancellationToken ct)
     {
         var (assigned, askedAt) = (_assigned, time.GetUtcNow());
-        foreach (var (channel, _) in _failedAt.Where(f => time.GetElapsedTime(f.Value) >= RetryAfter))
+        var (asked, request) = await RequestAsync(assigned, ct);
+        if (asked.Count == 0)
+        {
+            await Task.Delay(RetryAfter, time, ct);
+            return;
+        }
+
+        var acks = _acks = new StreamAcks(request, asked, Role);
+        var appender = new FrameAppender(source, asked, (askedAt, request.Epoch), acks, Fail);
+        var first = new TaskCompletionSource<MirrorFetchHead>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var response = peers.FetchAsync(source.Primary, node, request, TakeAsync, abort.Token);
+        try
+        {
+            await Task.WhenAny(first.Task, response);
+            var head = first.Task.IsCompleted ? await first.Task : null;
+            if (head?.StreamId is { } streamId)
+            {
+                await acks.RunAsync(streamId, AcknowledgeAsync, () => IsOutdated(assigned, request), response);
+            }
+
+            await response;
+
+            // Without a backlog, a primary without streams would hold the next request before it has the acknowledgement of this one.
+            if (head is { StreamId: null } && head.Parts.All(part => part.Behind == 0))
+            {
+                await _written.WaitAsync(ct);
+            }
+
+            _failures = (0, "");
+        }
+        finally
+        {
+            await abort.CancelAsync();
+            await response.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async Task TakeAsync(MirrorFetchHead head, byte[] batches)
+        {
+            await (_written.IsFaulted ? _written : Task.CompletedTask);
+            var written = Task.WhenAll(_written, await appender.AppendAsync(head, batches, ct));
+            _written = head.IsIncremental ? written : ReportAllAsync(written, acks);
+            if (!first.TrySetResult(head) && !head.IsIncremental)
+            {
+                _failures = (0, "");
+            }
+        }
+
+        // It outlasts its stream, because cancelling it would close a pooled connection.
+        Task AcknowledgeAsync(MirrorFetchRequest ack) => peers.FetchAsync(source.Primary, node, ack, (_, _) => Task.CompletedTask, ct);
+    }
+
+    private async Task<(List<CopiedPartition> Asked, MirrorFetchRequest Request)> RequestAsync(Assignment assigned, CancellationToken ct)
+    {
+        foreach (var (channel, _) in _failedAt.Where(failed => IsDue(failed.Value)))
         {
             _failedAt.TryRemove(channel, out _);
         }
 
         await Task.WhenAll(assigned.Partitions.Select(partition => StartBehindGapAsync(partition, ct)));
         var due = assigned.Partitions.Where(p => !_failedAt.ContainsKey(p.Led.Name));
-        var (asked, topics) = await Positions.OfAsync(due, p => (p.Led, p.Topic.Name, p.Topic.OriginIn(role.ClusterId), p.Partition));
-        if (asked.Count == 0)
-        {
-            await Task.Delay(RetryAfter, time, ct);
-            return (Task.CompletedTask, false);
-        }
-
+        var (asked, topics) = await Positions.OfAsync(due, p => p.Describe(Role.ClusterId));
         var isWriting = topics.Any(t => t.Partitions.Any(p => p.DurableLsn < p.End.Lsn));
         var isUrgent = topics.SelectMany(t => t.Partitions).Zip(asked)
-            .Any(p => p.First.Cut is not null && (role.Mirror?.MaxLagMs > 0 || role.HasRpoZero(p.Second.Led.Name)));
-        var request = new MirrorFetchRequest(role.ClusterId, assigned.Epoch, topics, isWriting ? 0 : isUrgent ? CutWaitMs : WaitMs)
+            .Any(p => p.First.Cut is not null && (Role.Mirror?.MaxLagMs > 0 || Role.HasRpoZero(p.Second.Led.Name)));
+        var request = new MirrorFetchRequest(Role.ClusterId, assigned.Epoch, topics, isWriting ? 0 : isUrgent ? CutWaitMs : WaitMs)
         {
-            HasCut = role.Sync is not null,
+            HasCut = Role.Sync is not null,
+            WantsStream = true,
         };
-        var (head, batches) = await peers.FetchAsync(primary, node, request, ct);
-        var (writes, unchanged) = (new List<Task>(), asked.ToHashSet(ReferenceEqualityComparer.Instance));
-        foreach (var part in head.Parts)
-        {
-            unchanged.Remove(asked[part.Index]);
-            writes.Add(await TakeAsync(asked[part.Index], part, batches[..part.Bytes], (askedAt, request.Epoch), ct));
-            batches = batches[part.Bytes..];
-        }
-
-        foreach (var partition in unchanged.Cast<CopiedPartition>())
-        {
-            partition.Led.Mirror.Copy.Matched(request.Epoch);
-            partition.Led.Mirror.Copy.Heard(primary.ClusterId, askedAt, behind: 0);
-        }
-
-        return (Task.WhenAll(writes), head.Parts.Any(p => p.Behind > 0));
+        return (asked, request);
     }
+
+    private bool IsOutdated(Assignment assigned, MirrorFetchRequest request) => _assigned.Generation != assigned.Generation
+        || request.HasCut != (Role.Sync is not null) || _failedAt.Any(failed => IsDue(failed.Value));
+
+    private bool IsDue(long failedAt) => time.GetElapsedTime(failedAt) >= RetryAfter;
 
     private async Task StartBehindGapAsync(CopiedPartition partition, CancellationToken ct)
     {
@@ -175,58 +199,24 @@ internal sealed class Fetcher(
         }
     }
 
-    private async Task<Task> TakeAsync(
-        CopiedPartition partition, MirrorPart part, ReadOnlyMemory<byte> batches, (DateTimeOffset At, long Epoch) asked,
-        CancellationToken ct)
+    /// <summary>A whole fetch has failed. Returns how many in a row have failed before it.</summary>
+    private int Failed(Exception e)
     {
-        if (part.Outcome != MirrorOutcome.Shipped)
+        Volatile.Write(ref _hasFailed, 1);
+        foreach (var partition in _assigned.Partitions)
         {
-            var hasDiverged = part.Outcome == MirrorOutcome.Diverged;
-            Fail(
-                partition,
-                hasDiverged ? "its log has diverged, and the topic is being copied again" : "its leader on the primary is not ready");
-            return hasDiverged ? diverged.RetireAsync(partition.Topic, partition.Led.Log, version, ct) : Task.CompletedTask;
+            partition.Led.Mirror.Copy.Failed(e is PeerException ? e.Message : "an unexpected error; the node's log has the details");
         }
 
-        var writes = new List<Task>();
-        try
+        var (count, logged) = _failures;
+        if (e.Message != logged)
         {
-            await partition.Led.Mirror.NoteRemovedTombstoneAsync(part.RemovedTombstoneLsn);
-            await partition.Led.Mirror.NotePrimaryBaseAsync(part.BaseLsn);
-            for (; !batches.IsEmpty; batches = batches[WalBatchCodec.SizeOf(batches.Span)..])
-            {
-                var batch = WalBatchCodec.Decode(batches[..WalBatchCodec.SizeOf(batches.Span)]);
-                writes.Add(await partition.Led.Writes.AppendMirroredAsync(batch, version));
-            }
-        }
-        catch (ApiException e)
-        {
-            writes.Add(Task.FromException(e));
+            var unexpected = e is PeerException ? null : e;
+            log.LogWarning(unexpected, "Failed to fetch from cluster {Primary}, retrying: {Reason}", source.Primary.ClusterId, e.Message);
         }
 
-        return FinishAsync(partition, part, Task.WhenAll(writes), asked);
-    }
-
-    private async Task FinishAsync(CopiedPartition partition, MirrorPart part, Task written, (DateTimeOffset At, long Epoch) asked)
-    {
-        try
-        {
-            await written;
-
-            // A part for which the response had no room may still lack its gap.
-            if (part.Bytes > 0)
-            {
-                partition.Led.Mirror.Copy.Matched(asked.Epoch);
-            }
-
-            var own = partition.Led.Kafka.Start;
-            await partition.Led.Mirror.BeginAtAsync(part.Start ?? (own.IsPartial ? own : LogStart.At(part.StartLsn)), version);
-            partition.Led.Mirror.Copy.Heard(primary.ClusterId, asked.At, part.Behind);
-        }
-        catch (Exception e) when (e is ApiException or ObjectDisposedException)
-        {
-            Fail(partition, e.Message);
-        }
+        _failures = (count + 1, e.Message);
+        return count;
     }
 
     private void Fail(CopiedPartition partition, string problem)
@@ -236,5 +226,5 @@ internal sealed class Fetcher(
         Volatile.Write(ref _hasFailed, 1);
     }
 
-    private sealed record Assignment(IReadOnlyList<CopiedPartition> Partitions, long Epoch);
+    private sealed record Assignment(IReadOnlyList<CopiedPartition> Partitions, long Epoch, long Generation);
 }

@@ -1,17 +1,16 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Baton.Core.Api;
+using Baton.Core.Fairness;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
-using Baton.Core.Topics;
 using Baton.Core.Wal;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Partitions;
 using Baton.Node.Runtime;
 using Baton.Node.Runtime.Settings;
-using Baton.Storage.Wal;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Mirror;
@@ -30,11 +29,13 @@ internal sealed class MirrorFetchHandler(
     Random random,
     ILogger<MirrorFetchHandler> log)
 {
-    /// <summary>Partitions that are read side by side.</summary>
-    private const int ReadsAtOnce = 16;
+    /// <summary>Between two complete frames of a stream. The secondary acknowledges all its partitions after each.</summary>
+    private static readonly TimeSpan Heartbeat = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The least that one partition gets of a response, so that each takes several records per storage call.</summary>
-    private const int LeastShareBytes = 256 * 1024;
+    /// <summary>A stream then ends, so that its token is checked again, and a secondary that has vanished leaves nothing behind.</summary>
+    private static readonly TimeSpan MaxStreamAge = TimeSpan.FromMinutes(1);
+
+    private readonly ConcurrentDictionary<long, MirrorStream> _streams = new();
 
     /// <summary>For each channel and secondary, the end that is known to be a record of this log.</summary>
     private readonly ConditionalWeakTable<Partition, ConcurrentDictionary<string, (long Lsn, long TimeTick)>> _verified = [];
@@ -46,25 +47,69 @@ internal sealed class MirrorFetchHandler(
     /// <summary>How long ago <paramref name="secondary"/> fetched here; null where it never has.</summary>
     public TimeSpan? SilenceOf(string secondary) => _heardAt.TryGetValue(secondary, out var at) ? time.GetElapsedTime(at) : null;
 
-    /// <summary>The parts, and their batches in order.</summary>
+    /// <summary>Sends frames until the stream ends.</summary>
     /// <exception cref="ApiException">Unavailable: this cluster is not the primary of that secondary in that epoch.</exception>
-    public async Task<(MirrorFetchHead Head, IReadOnlyList<byte[]> Batches)> FetchAsync(MirrorFetchRequest request, CancellationToken ct)
+    public async Task StreamAsync(MirrorFetchRequest request, Func<MirrorFrame, Task> sendAsync, CancellationToken ct)
     {
-        var (began, changed, metadata) = (time.GetTimestamp(), role.Changed, copy.State);
-        var standing = CheckPrimary(role.Standing, metadata, request.ClusterId);
-        if (request.Epoch != metadata.Mirror!.Epoch)
-        {
-            throw new ApiException(ApiErrorCode.Unavailable, $"the primary is in epoch {metadata.Mirror.Epoch}, not {request.Epoch}");
-        }
-
-        _heardAt[request.ClusterId] = began;
+        var (began, changed) = (time.GetTimestamp(), role.Changed);
         await using var onDisconnect = ct.Register(role.Disconnected.Pulse);
-        Part[] parts =
-            [.. request.Topics.SelectMany(t => t.Partitions.Select(p => Find(metadata, t, p))).Select((p, i) => p with { Index = i })];
-        var options = new ParallelOptions { MaxDegreeOfParallelism = ReadsAtOnce, CancellationToken = ct };
-        await Parallel.ForEachAsync(
-            parts, options, (part, token) => TryAsync(part, () => PlanAsync(part, request.ClusterId, standing, token)));
+        var (standing, parts) = await PlanAsync(request, ct);
+        var id = random.NextInt64(1, ExactNumbers.End);
+        var stream = _streams[id] = new MirrorStream(request, standing.Version, parts, settings.Value.FetchBytes, starts, random, log);
+        try
+        {
+            for (var heartbeatAt = TimeSpan.Zero; !stream.IsOver && !changed.IsCompleted;)
+            {
+                var (signals, age) = (new[] { role.News.Moved, stream.Moved, changed }, time.GetElapsedTime(began));
+                var isComplete = age >= heartbeatAt;
+                if (isComplete && (age >= MaxStreamAge || !IsAsPlanned(request, standing, stream)))
+                {
+                    stream.End();
+                }
 
+                heartbeatAt = isComplete ? age + Heartbeat : heartbeatAt;
+                var (head, batches) = await stream.NextFrameAsync(isComplete, role.Snapshot(), ct);
+                if (isComplete || head.Parts.Sum(part => part.Bytes) >= SecondaryBacklog.LeastBytesPerSecond)
+                {
+                    NoteBacklog(request.ClusterId, stream);
+                }
+
+                if (isComplete || head.Parts.Count > 0)
+                {
+                    await sendAsync(new MirrorFrame(head with { StreamId = id, ElapsedMs = (long)age.TotalMilliseconds }, batches));
+                }
+
+                if (batches.Count == 0 && !stream.IsOver)
+                {
+                    await Waits.ForAnyAsync(signals, heartbeatAt - age + TimeSpan.FromMilliseconds(1), time, ct);
+                }
+
+                ct.ThrowIfCancellationRequested();
+            }
+
+            NoteVerified(request.ClusterId, stream.IsOver ? parts : []);
+        }
+        finally
+        {
+            _streams.TryRemove(id, out _);
+        }
+    }
+
+    /// <summary>Passes an acknowledgement to its stream. If that has ended, the secondary's next request has the same positions.</summary>
+    /// <exception cref="ApiException">As of <see cref="StreamAsync"/>.</exception>
+    public void Acknowledge(MirrorFetchRequest request)
+    {
+        var standing = Accept(request, copy.State);
+        _streams.GetValueOrDefault(request.Ack!.StreamId)?.Acknowledge(request, standing.Version);
+    }
+
+    /// <summary>The single frame for a secondary before 0.8.0, whose next request is its acknowledgement.</summary>
+    /// <exception cref="ApiException">As of <see cref="StreamAsync"/>.</exception>
+    public async Task<MirrorFrame> FetchAsync(MirrorFetchRequest request, CancellationToken ct)
+    {
+        var (began, changed) = (time.GetTimestamp(), role.Changed);
+        await using var onDisconnect = ct.Register(role.Disconnected.Pulse);
+        var (_, parts) = await PlanAsync(request, ct);
         var news = role.News.Moved;
         while (!Array.Exists(parts, HasNews) && !changed.IsCompleted
             && TimeSpan.FromMilliseconds(request.WaitMs) - time.GetElapsedTime(began) is { Ticks: > 0 } left)
@@ -77,23 +122,22 @@ internal sealed class MirrorFetchHandler(
         var moved = Array.FindAll(parts, HasNews);
         random.Shuffle(moved);
         long room = settings.Value.FetchBytes;
-        var share = (int)Math.Max(room / Math.Max(1, moved.Length), Math.Min(room, LeastShareBytes));
-        var shipped = moved.Where(p => p.Outcome == MirrorOutcome.Shipped);
-        await Parallel.ForEachAsync(shipped, options, (part, token) => TryAsync(part, async () =>
-        {
-            await ShipAsync(part, request.ClusterId, Interlocked.Read(ref room) > 0 ? share : 0, token);
-            Interlocked.Add(ref room, -part.Batches.Sum(b => b.Length));
-        }));
-        Backlog.Shipped(
-            request.ClusterId,
-            from part in parts
-            where part.Outcome == MirrorOutcome.Shipped
-            select (part.Led!.Log, part.Position.End.Lsn, part.Batches.Sum(batch => batch.LongLength)));
-        return (new MirrorFetchHead([.. moved.Select(p => p.ToPart())]), [.. moved.SelectMany(p => p.Batches)]);
+        var share = (int)Math.Max(room / Math.Max(1, moved.Length), Math.Min(room, StreamWindow.LeastReadBytes));
+        await ForEachAsync(moved.Where(p => p.Outcome == MirrorOutcome.Shipped), ReadAsync, ct);
+        var served = parts.Where(part => part.Outcome == MirrorOutcome.Shipped);
+        Backlog.Shipped(request.ClusterId, [.. served.Select(p => (p.Led!.Log, p.Position.End.Lsn, p.Batches.Sum(b => b.LongLength)))]);
+        NoteVerified(request.ClusterId, moved);
+        List<byte[]> batches = [];
+        return new MirrorFrame(new MirrorFetchHead([.. moved.Select(p => p.Send(batches))]), batches);
 
-        bool HasNews(Part part) => part.Outcome != MirrorOutcome.Shipped || part.Led!.Log.Ended
-            || (part.Start = starts.Of(part.Led, request, part.Position)) is not null
-            || part.Led.Log.LastDurableLsn >= part.Plan!.FromLsn;
+        bool HasNews(FetchedPartition part) => part.Outcome != MirrorOutcome.Shipped || part.Led!.Log.Ended
+            || (part.Start = starts.Of(part.Led, request, part.Position)) is not null || part.HasUnsentRecords;
+
+        async Task ReadAsync(FetchedPartition part, CancellationToken token)
+        {
+            await part.ReadAsync(Interlocked.Read(ref room) > 0 ? share : 0, token);
+            Interlocked.Add(ref room, -part.Batches.Sum(b => b.Length));
+        }
     }
 
     /// <summary>How far the logs here are the same as those of the request.</summary>
@@ -125,12 +169,44 @@ internal sealed class MirrorFetchHandler(
             ? topic
             : null;
 
-    private Part Find(MetadataState metadata, TopicPositions asked, PartitionPosition position) =>
+    private (Partition? Led, long Epoch) Find(MetadataState metadata, TopicPositions asked, PartitionPosition position) =>
         TopicOf(metadata, asked, position) is { } topic && metadata.Mirror!.Topics.Matches(topic)
-            ? new Part(position, channels.FindPartition(topic.ChannelOf(position.Partition)), MirrorAccess.EpochOf(topic, metadata.Mirror))
-            : new Part(position, null, 0);
+            ? (channels.FindPartition(topic.ChannelOf(position.Partition)), MirrorAccess.EpochOf(topic, metadata.Mirror))
+            : default;
 
-    private async Task PlanAsync(Part part, string secondary, ReplicateStanding standing, CancellationToken ct)
+    private ReplicateStanding Accept(MirrorFetchRequest request, MetadataState metadata)
+    {
+        var standing = CheckPrimary(role.Standing, metadata, request.ClusterId);
+        if (request.Epoch != metadata.Mirror!.Epoch)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, $"the primary is in epoch {metadata.Mirror.Epoch}, not {request.Epoch}");
+        }
+
+        _heardAt[request.ClusterId] = time.GetTimestamp();
+        return standing;
+    }
+
+    /// <summary>Whether the metadata would still lead to the same plans.</summary>
+    private bool IsAsPlanned(MirrorFetchRequest request, ReplicateStanding standing, MirrorStream stream) =>
+        copy.State is var metadata && MirrorAccess.Serves(standing.Role, metadata.Mirror, request.ClusterId)
+        && metadata.Mirror!.Epoch == request.Epoch
+        && stream.Open.Select(open => open.Part)
+            .All(part => Find(metadata, part.Topic, part.Position) == (part.Led, part.Epoch) && !NeedsWholeCopy(part.Led!, part.Position));
+
+    private bool NeedsWholeCopy(Partition led, PartitionPosition target) =>
+        target.IsPartial && target.StartLsn > led.Log.StartLsn && role.Snapshot().NeedsWholeCopy(led.Name);
+
+    private async Task<(ReplicateStanding, FetchedPartition[])> PlanAsync(MirrorFetchRequest request, CancellationToken ct)
+    {
+        var metadata = copy.State;
+        var standing = Accept(request, metadata);
+        var parts = request.Topics.SelectMany(t => t.Partitions, (t, p) => (Topic: t, Position: p, Found: Find(metadata, t, p)))
+            .Select((p, index) => new FetchedPartition(p.Topic, p.Position, p.Found.Led, p.Found.Epoch) { Index = index }).ToArray();
+        await ForEachAsync(parts, (part, token) => PlanAsync(part, request.ClusterId, standing, token), ct);
+        return (standing, parts);
+    }
+
+    private async Task PlanAsync(FetchedPartition part, string secondary, ReplicateStanding standing, CancellationToken ct)
     {
         var (led, target) = (part.Led!, part.Position);
         var plan = ShipmentPlan.Of(led.Mirror.DurableEnd, part.Epoch, target.End);
@@ -143,8 +219,7 @@ internal sealed class MirrorFetchHandler(
         var hasTail = plan.KeptLsn < target.End.Lsn;
         var removedLsn = led.Mirror.RemovedTombstoneLsn;
         if (plan.Step != ShipmentStep.Send || target.IsLostToCompaction(plan.KeptLsn, led.Log.StartLsn, removedLsn)
-            || (target.IsPartial && target.StartLsn > led.Log.StartLsn && role.Snapshot().NeedsWholeCopy(led.Name))
-            || (!hasTail && !await HoldsAsync(led, secondary, target.End, ct)))
+            || NeedsWholeCopy(led, target) || (!hasTail && !await HoldsAsync(led, secondary, target.End, ct)))
         {
             await led.Log.ConfirmTermAsync(ct);
             part.Outcome = MirrorOutcome.Diverged;
@@ -154,16 +229,7 @@ internal sealed class MirrorFetchHandler(
         }
 
         (part.Plan, part.RemovedTombstoneLsn) = (plan, plan.KeptLsn < removedLsn ? removedLsn : 0);
-        var problem = hasTail ? "it has not voided its old tail yet" : null;
-        var start = led.Kafka.Start;
-        led.Mirror.Secondaries.Acked(
-            secondary,
-            Math.Min(plan.KeptLsn, target.DurableLsn),
-            standing.Version,
-            target.KeepsStart(start) ? start.Lsn : target.StartLsn,
-            problem,
-            target.Cut,
-            target.IsPartial);
+        part.Acknowledge(secondary, standing.Version, target, plan.KeptLsn);
         var mayOmit = target.End.Lsn == 0 && policies.Find(led.Name) is { Compacts: false } && role.Snapshot().MayShorten(led.Name);
         part.SkipsTo = await led.PartialHistory.SkipsToAsync(plan.FromLsn, mayOmit ? standing.Role!.Peer(secondary)?.Since : null, ct);
     }
@@ -196,87 +262,26 @@ internal sealed class MirrorFetchHandler(
         return holds;
     }
 
-    private async Task ShipAsync(Part part, string secondary, int maxBytes, CancellationToken ct)
+    private void NoteVerified(string secondary, FetchedPartition[] parts)
     {
-        var (led, plan) = (part.Led!, part.Plan!);
-        led.Log.ThrowIfEnded();
-        var (end, firstLsn) = (led.Mirror.DurableEnd, led.Log.FirstLsn);
-        var shipment = new Shipment(part.Position.End.Lsn, plan.KeptLsn, maxBytes);
-        if (part.SkipsTo is { } start)
+        foreach (var part in parts.Where(part => part.LastRead is not null))
         {
-            shipment.SkipTo(start.Lsn, end.Epochs, start);
+            _verified.GetOrCreateValue(part.Led!)[secondary] = part.LastRead!.Value;
         }
-        else if (maxBytes > 0 && plan.FromLsn <= end.Lsn)
-        {
-            if (plan.FromLsn < firstLsn)
-            {
-                shipment.SkipTo(firstLsn, end.Epochs);
-            }
-
-            await foreach (var entry in led.Log.RecordsAsync(Math.Max(plan.FromLsn, firstLsn), end.Lsn, ct))
-            {
-                if (!shipment.TryAdd(entry.Lsn, entry.Record))
-                {
-                    break;
-                }
-
-                _verified.GetOrCreateValue(led)[secondary] = (entry.Lsn, entry.Record.TimeTick);
-            }
-        }
-
-        // A pass that began before the secondary was attached may have removed a tombstone since the plan. The next request finds out.
-        part.Batches = led.Mirror.RemovedTombstoneLsn > Math.Max(plan.KeptLsn, part.RemovedTombstoneLsn) ? [] : shipment.ToBatches();
-        part.Behind = end.PositionsAfter(part.Batches.Count > 0 ? shipment.LastLsn : plan.KeptLsn);
     }
 
-    // What is wrong with one partition must not hold up the others.
-    private async ValueTask TryAsync(Part part, Func<Task> work)
+    private void NoteBacklog(string secondary, MirrorStream stream)
     {
-        try
+        if (stream.BytesInFlight >= SecondaryBacklog.LeastBytesPerSecond)
         {
-            if (part.Led is not null)
-            {
-                await work();
-                return;
-            }
+            Backlog.Shipped(secondary, [.. stream.Open.Select(open => (open.Part.Led!.Log, open.Part.Position.DurableLsn, open.Bytes))]);
         }
-        catch (Exception e) when (e is ApiException or WalTrimmedException)
-        {
-            log.LogDebug(
-                "Channel {Channel} is left out of a mirror fetch; the secondary retries: {Reason}", part.Led!.Name, e.Message);
-        }
-        catch (Exception e) when (e is WalFaultedException or WalDamagedException)
-        {
-            log.LogWarning(e, "Failed to read channel {Channel} for a secondary, which retries", part.Led!.Name);
-        }
-
-        (part.Outcome, part.Batches) = (MirrorOutcome.Retry, []);
     }
 
-    /// <summary>One partition of a request, and what has come of it so far.</summary>
-    private sealed record Part(PartitionPosition Position, Partition? Led, long Epoch)
+    private Task ForEachAsync(
+        IEnumerable<FetchedPartition> parts, Func<FetchedPartition, CancellationToken, Task> work, CancellationToken ct)
     {
-        public int Index { get; init; }
-
-        public MirrorOutcome Outcome { get; set; }
-
-        public ShipmentPlan? Plan { get; set; }
-
-        public LogStart? SkipsTo { get; set; }
-
-        public IReadOnlyList<byte[]> Batches { get; set; } = [];
-
-        public LogStart? Start { get; set; }
-
-        public long Behind { get; set; }
-
-        public long RemovedTombstoneLsn { get; set; }
-
-        public MirrorPart ToPart() =>
-            new(Index, Outcome, Start?.Lsn ?? Position.StartLsn, Batches.Sum(b => b.Length), Behind, RemovedTombstoneLsn)
-            {
-                Start = Start,
-                BaseLsn = Outcome == MirrorOutcome.Shipped ? Led!.Mirror.DurableEnd.BaseLsnFor(Position.End) : 0,
-            };
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MirrorStream.ReadsAtOnce, CancellationToken = ct };
+        return Parallel.ForEachAsync(parts, options, (part, token) => part.TryAsync(() => work(part, token), log));
     }
 }

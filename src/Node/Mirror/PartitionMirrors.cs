@@ -6,11 +6,17 @@ using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Partitions;
+using Baton.Storage.Wal.Takeover;
 
 namespace Baton.Node.Mirror;
 
 /// <summary>A partition that is led here and copied from the primary.</summary>
-internal sealed record CopiedPartition(Partition Led, TopicState Topic, int Partition);
+internal sealed record CopiedPartition(Partition Led, TopicState Topic, int Partition)
+{
+    /// <summary>What a request of cluster <paramref name="clusterId"/> calls it.</summary>
+    public (Partition Led, string Topic, TopicOrigin Origin, int Partition) Describe(string clusterId) =>
+        (Led, Topic.Name, Topic.OriginIn(clusterId), Partition);
+}
 
 /// <summary>
 /// On a secondary, keeps one <see cref="Fetcher"/> for each node of the primary that leads a partition which is led here. There are no task
@@ -22,6 +28,7 @@ internal sealed class PartitionMirrors(
     MirrorRole role,
     ICluster cluster,
     PeerClusters peers,
+    NodeJournal journal,
     DivergedTopics diverged,
     TimeProvider time,
     Random random,
@@ -71,6 +78,7 @@ internal sealed class PartitionMirrors(
     private async Task FollowAsync(ReplicateStanding standing, Dictionary<Uri, Fetcher> fetchers, JobRun run)
     {
         var primary = ((PairRole.Secondary)standing.Role!).Source;
+        var source = new MirrorSource(primary, standing.Version, role, journal, diverged);
         var (route, routeAt, isWrong) = ((MirrorRoute?)null, 0L, false);
         while (true)
         {
@@ -85,11 +93,7 @@ internal sealed class PartitionMirrors(
                 }
 
                 var byNode = partitions.ToLookup(p => route?.LeaderOf(p.Topic.Name, p.Partition));
-                await AssignAsync(
-                    fetchers,
-                    byNode,
-                    node => new Fetcher(node, primary, standing.Version, role, peers, diverged, time, random, log),
-                    state);
+                await AssignAsync(fetchers, byNode, node => new Fetcher(node, source, peers, time, random, log), state);
                 foreach (var partition in byNode[null])
                 {
                     partition.Led.Mirror.Copy.Failed("it has no leader on the primary");

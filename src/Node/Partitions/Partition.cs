@@ -89,14 +89,18 @@ internal sealed class Partition
     /// <param name="request">The append, with its <see cref="AppendRequest.Kafka"/> batch.</param>
     /// <param name="deciding">Is called under the log's lock: an append that starts after it is decided after this one.</param>
     /// <param name="deadline">See <see cref="WritePolicy.WriteAsync"/>.</param>
-    public async Task<AppendResponse> AppendAsync(AppendRequest request, Action? deciding = null, CancellationToken? deadline = null)
+    /// <param name="sender">See <see cref="MirrorLoad"/>. Without it, a topic's batches count as one producer's.</param>
+    public async Task<AppendResponse> AppendAsync(
+        AppendRequest request, Action? deciding = null, CancellationToken? deadline = null, (long Producer, TimeSpan? DueAt)? sender = null)
     {
         request = request.WithDigest();
         var (batch, before) = (request.Kafka!, _role.Snapshot());
         WriteAnswer written;
         try
         {
-            written = await Writes.WriteAsync(WriteKind.Client, Decide, deadline);
+            var (producer, dueAt) = sender ?? (-before.PlaceOf(Name).Topic?.TopicId ?? 0, null);
+            var load = new MirrorLoad(producer, batch.Bytes.Length, dueAt, IsRepeat);
+            written = await Writes.WriteAsync(WriteKind.Client, Decide, deadline, load);
         }
         catch (ApiException e) when (e.Error.Code == ApiErrorCode.OutOfOrderSequence && !batch.IsPipelined)
         {
@@ -118,6 +122,8 @@ internal sealed class Partition
             deciding?.Invoke();
             return Prepare(request, now);
         }
+
+        bool IsRepeat(Moment now) => Log.Machine.PrepareAppend(request, now) is { Error: null, Records.Count: 0 };
     }
 
     /// <summary>Compares an append with the log, if it has the sequence of a write that was stored without a digest.</summary>

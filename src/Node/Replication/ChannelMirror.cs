@@ -59,7 +59,7 @@ internal sealed class ChannelMirror : IChannelObserver
     public void OnDurable(in DurableAppend append)
     {
         Secondaries.Written(append.FirstLsn, append.LastLsn);
-        if (_role.Mirror is { Secondaries.Count: > 0 })
+        if (_role.Mirror is PairRole.Secondary or { Secondaries.Count: > 0 })
         {
             _role.News.Pulse();
         }

@@ -39,10 +39,10 @@ internal sealed record SecondaryAck(long Lsn, long Version, long HeardAt, long S
 /// </summary>
 internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRoles peers, TimeProvider time)
 {
-    /// <summary>Silence after which the other cluster counts as away. A secondary asks twice a second.</summary>
+    /// <summary>Silence after which the other cluster counts as away. A secondary reports twice a second.</summary>
     public static readonly TimeSpan AwayAfter = TimeSpan.FromSeconds(5);
 
-    /// <summary>A healthy idle secondary is silent for as long as its fetch waits here.</summary>
+    /// <summary>A healthy idle secondary is silent for this long.</summary>
     private static readonly TimeSpan FetchWait = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
@@ -64,6 +64,9 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
 
     /// <summary>As <see cref="KeptLsn"/>, but it never goes back, so readers see every write that was acknowledged.</summary>
     public long HighestKeptLsn => role.Mirror?.Secondaries.Min(s => (long?)(Of(s.ClusterId)?.HighestKeptLsn ?? 0)) ?? long.MaxValue;
+
+    /// <summary>No secondary has a <see cref="ProblemOf">problem</see>.</summary>
+    public bool AreAllHeard => role.Mirror?.Secondaries.All(s => ProblemOf(s.ClusterId) is null) != false;
 
     /// <summary>A channel without a topic is pushed to the secondaries, and hears nothing of them while it is idle.</summary>
     private bool IsFetched => MetadataChannel.Is(log.Name) || role.PlaceOf(log.Name).Kind != ChannelKind.Plain;

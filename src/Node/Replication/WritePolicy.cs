@@ -36,6 +36,7 @@ internal enum WriteKind
 /// <code>
 /// step                                                        Client   Import   Marker   Broadcast   Configuration
 /// wait while a secondary exceeds maxLagMs                     yes      yes
+/// under RPO 0, wait until the secondaries have room           batches
 /// check the role, and write the epoch's gap if it is due      yes      yes      yes      yes
 /// the topic must be importing                                 no       yes               no
 /// stay within the small gap of a promotion under RPO 0        yes               yes      yes         yes
@@ -47,7 +48,8 @@ internal enum WriteKind
 /// An import may skip more offsets at once than the small gap has. It needs no bound, because a promotion ends it.
 /// A retry that writes nothing is checked and waits as well, so that no client is told too early that its write is safe.
 /// </remarks>
-internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, MirrorRole role, ImportGuard imports, ILogger logger)
+internal sealed partial class WritePolicy(
+    ChannelLog log, ChannelMirror mirror, MirrorRole role, MirrorAdmission admission, ImportGuard imports, ILogger logger)
 {
     private readonly SmallGapBound _gapBound = new();
 
@@ -62,9 +64,10 @@ internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, 
     /// <param name="kind">Who writes.</param>
     /// <param name="prepare">Decides.</param>
     /// <param name="deadline">Is cancelled when the caller gives up. Without one, a slow secondary soon fails the write.</param>
+    /// <param name="load">Set for a producer's batch.</param>
     /// <exception cref="ApiException">The role or the decision rejects it; the log or a secondary fails.</exception>
     public async Task<TAnswer> WriteAsync<TAnswer>(
-        WriteKind kind, Func<Moment, Prepared<TAnswer>> prepare, CancellationToken? deadline = null)
+        WriteKind kind, Func<Moment, Prepared<TAnswer>> prepare, CancellationToken? deadline = null, MirrorLoad? load = null)
         where TAnswer : class
     {
         if (kind != WriteKind.Configuration)
@@ -74,19 +77,27 @@ internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, 
 
         // A client that belongs elsewhere is told so, not kept waiting.
         var (before, hasRecords) = (role.Snapshot(), kind is WriteKind.Client or WriteKind.Import);
-        if (hasRecords && (before.Mirror?.MaxLagMs > 0 || HasRpoZero(before)) && !IsExcluded && TakesWrites)
+        var isLimited = hasRecords && (before.Mirror?.MaxLagMs > 0 || HasRpoZero(before)) && !IsExcluded && TakesWrites;
+        if (isLimited)
         {
             await mirror.Secondaries.AdmitAsync(IsAwaited);
         }
 
+        using var ticket = load is not null && isLimited && HasRpoZero(before) ? admission.Enter(load, mirror.Secondaries) : null;
+        if (ticket is { IsAdmitted: false })
+        {
+            await AwaitRoomAsync(ticket, IsAwaited, deadline.GetValueOrDefault());
+        }
+
         var (prepared, durable) = await log.WriteLockedAsync(
             () => QueueAsync(kind, (before = role.Snapshot()).Mirror, prepare), deadline.GetValueOrDefault());
+        ticket?.Written(prepared.Records.Count > 0 ? prepared.DurableLsn : null);
         await log.SettledAsync(durable);
 
         // The role is read again now that the write is durable: the barrier that confirms RPO 0 covers only what was durable before it.
         if (hasRecords && role.Mirror is not null)
         {
-            await mirror.Secondaries.ConfirmAsync(before, HasRpoZero, ack => ack.KeptLsn >= prepared.DurableLsn, IsAwaited);
+            await mirror.Secondaries.ConfirmAsync(before, HasRpoZero, ack => ack.KeptLsn >= prepared.DurableLsn, IsStillAwaited);
         }
         else if (kind == WriteKind.Marker && before.Mirror is not null && !IsExcluded)
         {
@@ -96,6 +107,12 @@ internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, 
         return prepared.Answer!;
 
         bool IsAwaited() => deadline is { IsCancellationRequested: false } && !log.Ended && TakesWrites;
+
+        bool IsStillAwaited()
+        {
+            ticket?.EndUnlessInFlight();
+            return IsAwaited();
+        }
     }
 
     /// <summary>Before a client moves the start: waits while a secondary exceeds the lag limit.</summary>
@@ -171,6 +188,27 @@ internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, 
     }
 
     private bool HasRpoZero(RoleSnapshot snapshot) => snapshot.HasRpoZero(log.Name);
+
+    private async Task AwaitRoomAsync(MirrorAdmission.Ticket ticket, Func<bool> isAwaited, CancellationToken ct)
+    {
+        if (await log.LockedAsync(() => ticket.Load.IsRepeat(log.Now), ct: ct))
+        {
+            return;
+        }
+
+        do
+        {
+            if (!await admission.WaitAsync(ticket, TimeoutStreak.Wait, ct) && !isAwaited())
+            {
+                var why = $"channel {log.Name}: producers send more than a secondary confirms under RPO 0, so nothing was written";
+                throw new ApiException(ApiErrorCode.Unavailable, why) { RetryAfterSeconds = 1 };
+            }
+
+            // A secondary that goes away frees the window too.
+            await mirror.Secondaries.AdmitAsync(isAwaited);
+        }
+        while (!ticket.IsAdmitted);
+    }
 
     private async Task<(Prepared<TAnswer> Prepared, Task Durable)> QueueAsync<TAnswer>(
         WriteKind kind, PairRole? before, Func<Moment, Prepared<TAnswer>> prepare)

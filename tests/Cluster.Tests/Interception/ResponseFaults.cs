@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using Baton.Core.Api;
 using Microsoft.AspNetCore.Http;
 
@@ -20,10 +21,25 @@ internal static class ResponseFaults
     /// <summary>The response's body arrives at this rate, as over a thin link.</summary>
     public static Func<HttpContext, RequestDelegate, Task> Trickle(VirtualProcess server, int bytesPerSecond) => async (http, next) =>
     {
-        foreach (var chunk in (await CaptureAsync(http, next)).Chunk(bytesPerSecond / 4))
+        var (body, link) = (http.Response.Body, new Pipe());
+        http.Response.Body = link.Writer.AsStream();
+        await Task.WhenAll(ServeAsync(), CarryAsync());
+
+        async Task ServeAsync()
         {
-            await server.SleepAsync(TimeSpan.FromSeconds((double)chunk.Length / bytesPerSecond));
-            await http.Response.Body.WriteAsync(chunk);
+            await using var sent = http.Response.Body;
+            await next(http);
+        }
+
+        async Task CarryAsync()
+        {
+            await using var sent = link.Reader.AsStream();
+            var chunk = new byte[bytesPerSecond / 4];
+            while (await sent.ReadAsync(chunk) is > 0 and var bytes)
+            {
+                await server.SleepAsync(TimeSpan.FromSeconds((double)bytes / bytesPerSecond));
+                await body.WriteAsync(chunk.AsMemory(0, bytes));
+            }
         }
     };
 

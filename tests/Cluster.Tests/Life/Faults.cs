@@ -1,11 +1,8 @@
-using System.Text.Json;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Platform;
 using Baton.Core.Api;
-using Baton.Core.Mirror;
 using Baton.Storage.Cluster;
-using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cluster.Tests.Life;
 
@@ -23,7 +20,7 @@ internal enum Stall
 /// <summary>The events that break something. Each ends by itself.</summary>
 internal static class Faults
 {
-    private const string MetadataRoute = "POST /mirror/metadata", RecordsRoute = "POST /mirror/fetch";
+    private const string MetadataRoute = "POST /mirror/metadata";
 
     public static void Inject(TestCluster cluster, Region region, LifeEvent fault)
     {
@@ -83,10 +80,11 @@ internal static class Faults
             return;
         }
 
-        var route = stall == Stall.Metadata ? MetadataRoute : RecordsRoute;
         foreach (var node in primary.Nodes)
         {
-            var tap = Tap.Intercept(node, route, stall == Stall.Balances ? HideBalancesAsync : ResponseFaults.LoseRequestAsync);
+            var tap = stall == Stall.Metadata
+                ? Tap.Intercept(node, MetadataRoute, ResponseFaults.LoseRequestAsync)
+                : Tap.Intercept(node, MirrorTap.Route, stall == Stall.Balances ? MirrorTap.Hide(Topics.Balances) : MirrorTap.LoseAsync);
             cluster.Clock.Schedule(duration, tap.Remove);
         }
     }
@@ -116,16 +114,6 @@ internal static class Faults
             caller.Host == node.Host && request.RequestUri!.Port == node.Region.Storage.BlobEndpoint.Port
                 ? StorageFault.ResponseLost
                 : StorageFault.None);
-
-    // The primary responds to an unknown name as it does for a partition without a leader.
-    private static async Task HideBalancesAsync(HttpContext http, RequestDelegate next)
-    {
-        var request = (await JsonSerializer.DeserializeAsync<MirrorFetchRequest>(http.Request.Body, BatonJson.Options))!;
-        request = request with { Topics = [.. request.Topics.Select(t => t.Name == Topics.Balances ? t with { Name = "unknown" } : t)] };
-        using var body = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(request, BatonJson.Options));
-        (http.Request.Body, http.Request.ContentLength) = (body, body.Length);
-        await next(http);
-    }
 
     // The node and one gateway keep each other, their clients and the logs. Only the fence in storage can tell them of the new leader.
     private static void HideFailover(TestCluster cluster, Server node, Server gateway, TimeSpan duration)

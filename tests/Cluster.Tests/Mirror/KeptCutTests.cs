@@ -1,4 +1,3 @@
-using System.Text;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Kafka;
@@ -132,19 +131,6 @@ public sealed class KeptCutTests
         });
 
     /// <summary>Has a primary take the fetches of one topic for those of an unknown one. Returns what ends that.</summary>
-    internal static async Task<Action> StallTopicAsync(Region primary, string topic)
-    {
-        var tap = Tap.Intercept(primary.Nodes[0], Records, async (http, next) =>
-        {
-            using var reader = new StreamReader(http.Request.Body);
-            var body = await reader.ReadToEndAsync();
-            http.Request.Body = new MemoryStream(
-                Encoding.UTF8.GetBytes(body.Replace($"\"{topic}\"", $"\"{new string('x', topic.Length)}\"", StringComparison.Ordinal)));
-            await next(http);
-        });
-
-        // A fetch waits half a second at most.
-        await primary.Client.Cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
-        return tap.Remove;
-    }
+    internal static async Task<Action> StallTopicAsync(Region primary, string topic) =>
+        (await MirrorTap.InterceptAsync(primary.Nodes[0], MirrorTap.Hide(topic))).Remove;
 }

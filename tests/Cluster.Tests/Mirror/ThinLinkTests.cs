@@ -14,7 +14,9 @@ public sealed class ThinLinkTests
     {
         var client = new KafkaClient(pair.Cluster, "producer", new() { PinnedTo = pair.Cluster.A });
         await new AdminClient(client).CreateTopicAsync("orders", 1);
-        await ThinAsync(pair.Cluster, "POST /mirror/fetch", bytesPerSecond: 10_000);
+        await pair.UntilEqualAsync();
+        var node = pair.Cluster.A.Nodes[0];
+        await MirrorTap.InterceptAsync(node, ResponseFaults.Trickle(node.Process, bytesPerSecond: 10_000));
 
         await new Producer(client, id: null).SendAsync("orders", 0, new Message(-1, "key", new string('x', 700_000)));
 

@@ -1,4 +1,3 @@
-using System.Text;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
@@ -58,18 +57,7 @@ public sealed class ConnectSourceTests
         }
     }
 
-    // The primary does not know the topic that the secondary now asks for, and serves only the others.
-    private static Task StallRowsAsync(TestCluster cluster)
-    {
-        var tap = Tap.Intercept(cluster.A.Nodes[0], "POST /mirror/fetch", async (http, next) =>
-        {
-            using var reader = new StreamReader(http.Request.Body);
-            var body = (await reader.ReadToEndAsync()).Replace($"\"{Rows}\"", "\"none\"", StringComparison.Ordinal);
-            http.Request.Body = new MemoryStream(Encoding.UTF8.GetBytes(body));
-            await next(http);
-        });
-        return cluster.UntilAsync("the request in flight has ended", () => tap.Count > 0);
-    }
+    private static Task<Tap> StallRowsAsync(TestCluster cluster) => MirrorTap.InterceptAsync(cluster.A.Nodes[0], MirrorTap.Hide(Rows));
 
     private static Task RunAsync(Func<Pair, Task> test) => Pair.RunAsync(Pair.Plan, async pair =>
     {

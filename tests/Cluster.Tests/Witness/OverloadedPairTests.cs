@@ -16,7 +16,7 @@ public sealed class OverloadedPairTests
     {
         var producers = await ConnectAsync(pair);
         var before = await pair.Blob.GetPropertiesAsync();
-        Tap.Intercept(pair.A.Nodes[0], Fetch, ResponseFaults.Trickle(pair.A.Nodes[0].Process, LinkBytesPerSecond));
+        await MirrorTap.InterceptAsync(pair.A.Nodes[0], ResponseFaults.Trickle(pair.A.Nodes[0].Process, LinkBytesPerSecond));
 
         await BackfillAsync(producers, batches: 4);
 
@@ -27,8 +27,11 @@ public sealed class OverloadedPairTests
     public Task A_secondary_that_fetches_the_same_backlog_again_and_again_is_unlisted() => WitnessedPair.ProtectedAsync(async pair =>
     {
         var producers = await ConnectAsync(pair);
-        var tap = Tap.Intercept(pair.A.Nodes[0], Fetch, ResponseFaults.ResetBeforeResponseAsync);
-        await pair.Cluster.UntilAsync("the fetch in flight has ended", () => tap.Count > 0);
+        await MirrorTap.InterceptAsync(pair.A.Nodes[0], (http, next) =>
+        {
+            pair.Cluster.Clock.Schedule(TimeSpan.FromMilliseconds(200), http.Abort);
+            return ResponseFaults.CaptureAsync(http, next);
+        });
 
         await BackfillAsync(producers, batches: 1);
 

@@ -67,6 +67,17 @@ public sealed class AdmissionQueueTests
         Assert.True(_queue.TryAdopt("t9", cost));
     }
 
+    [Fact]
+    public void A_light_producer_passes_one_that_fills_the_bytes_of_its_topic_and_leaves_a_reserve()
+    {
+        var (producers, small) = (new ByteShares<long>(), new WriteCost(1, 1_000));
+        Enqueue("t", 5, new WriteCost(1, 4_000));
+        producers.Add(1, 4_000 * Admit().Count);
+
+        Assert.False(_queue.TryAdmitLight("t", small, producers, producer: 1));
+        Assert.Equal(8, Enumerable.Range(2, 20).Count(other => _queue.TryAdmitLight("t", small, producers, other)));
+    }
+
     private void Enqueue(string topic, int writes, WriteCost cost)
     {
         for (var n = 0; n < writes; n++)

@@ -20,4 +20,13 @@ public sealed class BlockSizeTests
 
         Assert.InRange(next, bytes - 1, bytes);
     }
+
+    [Fact]
+    public void Storage_that_is_slow_to_respond_gets_full_blocks_beside_a_light_topic()
+    {
+        var size = new BlockSize();
+        size.Appended(1_000_000, TimeSpan.FromSeconds(1));
+
+        Assert.Equal(int.MaxValue, size.Next([("light", 1), ("bulk", 8_000_000)], TimeSpan.FromMilliseconds(40), fullBytes: 4_000_000));
+    }
 }

@@ -143,7 +143,7 @@ internal sealed partial class KafkaConnections(
             connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(noMoreRequests, stopping);
         var (begun, bytes) = (new Queue<(Task Answered, int Bytes)>(), 0);
-        var requests = new ConnectionRequests();
+        var requests = new ConnectionRequests(ids);
         var (input, longest) = (connection.Transport.Input, RequestBuffer.LimitWithin(budget));
         while (await RequestBuffer.ReadLengthAsync(input, end.Token) is { } length)
         {

@@ -53,6 +53,9 @@ internal sealed class BatchSender(
     /// <summary>Whether the batch's client still waits for it.</summary>
     public bool IsWanted(QueuedBatch batch) => !batch.Aborted.IsCancellationRequested && LeftFor(batch) > TimeSpan.Zero;
 
+    /// <summary>The time until the batch's request times out.</summary>
+    public TimeSpan LeftFor(QueuedBatch batch) => batch.Timeout - time.GetElapsedTime(batch.Arrived);
+
     /// <exception cref="ApiException">The batch has failed.</exception>
     /// <exception cref="OperationCanceledException">Its client has gone.</exception>
     public async ValueTask<AppendResponse> WriteAsync(PartitionQueue queue, QueuedBatch batch)
@@ -236,8 +239,6 @@ internal sealed class BatchSender(
             await Task.Delay(Backoff, time, ct);
         }
     }
-
-    private TimeSpan LeftFor(QueuedBatch batch) => batch.Timeout - time.GetElapsedTime(batch.Arrived);
 
     private TimeSpan RefusedFor(QueuedBatch batch) => batch.Refusal is { } refusal ? time.GetElapsedTime(refusal.Since) : TimeSpan.Zero;
 }

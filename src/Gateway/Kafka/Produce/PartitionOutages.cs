@@ -108,7 +108,7 @@ internal sealed class PartitionOutages(
     {
         using var pipeline = new Pipeline(links.To(NodeConnections.PeerOf(to)), partition, to, destination, routes, time, ct);
         using var tracked = monitor.Track(to.NodeId);
-        var sent = pipeline.Send(stamp: null, isPipelined: false, txnId: 0, ReadOnlyMemory<byte>.Empty);
+        var sent = pipeline.Send(stamp: null, isPipelined: false, txnId: 0, ReadOnlyMemory<byte>.Empty, sender: null);
         var outcome = await pipeline.OutcomeAsync(sent, QueueRules.MaxTimeout);
         ct.ThrowIfCancellationRequested();
         attempts.Record(outcome.Setback, to, destination);

@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Ids;
+using Baton.Edge.Produce;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
@@ -242,7 +243,8 @@ internal sealed class PartitionQueue(string topic, int partition, PartitionQueue
 
             var isPipelined = _inFlight > 0
                 || (batch.SequencesIn(_topicId) is { } sequences && QueueRules.MayHaveOvertaken(sequences, _last, batch.Quirks));
-            batch.Sent = _pipeline.Send(Number(batch), isPipelined, batch.TxnId.Result, batch.Records.Bytes);
+            var source = new BatchSource(connection.ProducerOf(batch.Records.Bytes.Span), sender.LeftFor(batch));
+            batch.Sent = _pipeline.Send(Number(batch), isPipelined, batch.TxnId.Result, batch.Records.Bytes, source);
             _inFlight++;
         }
     }

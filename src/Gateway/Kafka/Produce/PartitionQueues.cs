@@ -1,21 +1,27 @@
+using Baton.Core.Api;
 using Baton.Core.Ids;
+using Baton.Kafka.Records;
 
 namespace Baton.Gateway.Kafka.Produce;
 
 /// <summary>The queues of one client connection. A queue outlives its batches, so that the leader sees one producer.</summary>
-internal sealed class PartitionQueues
+internal sealed class PartitionQueues(IdSource ids)
 {
     private const int FirstSweepAt = 1_024;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Topic, int Partition), PartitionQueue> _queues = [];
     private readonly Dictionary<string, (PartitionQueue Queue, long Arrived)> _lastWrites = new(StringComparer.Ordinal);
+    private readonly long _id = KafkaStamp.FirstGatewayId | KafkaStamp.NewProducerId(ids);
     private int _sweepAt = FirstSweepAt;
 
     /// <summary>Which broker ids its batches were for.</summary>
     public SpreadState Spread { get; } = new();
 
-    public PartitionQueue Of(string topic, int partition, BatchSender sender, IdSource ids)
+    /// <summary>Whose share a batch takes. Only an idempotent producer can be recognised on several connections.</summary>
+    public long ProducerOf(ReadOnlySpan<byte> batch) => RecordBatch.ProducerIdOf(batch) is >= 0 and var id ? id : _id;
+
+    public PartitionQueue Of(string topic, int partition, BatchSender sender)
     {
         lock (_lock)
         {

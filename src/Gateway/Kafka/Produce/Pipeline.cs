@@ -41,9 +41,13 @@ internal sealed class Pipeline : IDisposable
 
     public long TopicId => _partition.TopicId;
 
-    public Task<ReadOnlyMemory<byte>> Send(KafkaStamp? stamp, bool isPipelined, long txnId, ReadOnlyMemory<byte> bytes)
+    public Task<ReadOnlyMemory<byte>> Send(KafkaStamp? stamp, bool isPipelined, long txnId, ReadOnlyMemory<byte> bytes, BatchSource? sender)
     {
-        var header = new BatchHeader(_partition.Channel, Leader.Term, stamp, isPipelined, txnId) { TopicId = _partition.TopicId };
+        var header = new BatchHeader(_partition.Channel, Leader.Term, stamp, isPipelined, txnId)
+        {
+            TopicId = _partition.TopicId,
+            Sender = _link.ReadsSenders ? sender : null,
+        };
         return _link.CallAsync(LinkApi.Produce, new FlowRequest(TopicId, ProduceMessages.Write(header, bytes)), _withdrawn.Token);
     }
 

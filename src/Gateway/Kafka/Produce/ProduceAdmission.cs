@@ -42,6 +42,7 @@ internal sealed class ProduceAdmission(
     private readonly AdmissionQueue<Ticket> _queue = new(new(settings.Value.MaxBatchesInFlight, settings.Value.MaxBatchBytesInFlight));
     private readonly AdmissionQueue<Ticket> _held = new(new(settings.Value.MaxBatchesInFlight, settings.Value.MaxBatchBytesInFlight));
     private readonly HashSet<Ticket> _admitted = [];
+    private readonly ByteShares<long> _producers = new();
     private readonly WaitMeter _batchWaits = new(time);
     private readonly WaitMeter _byteWaits = new(time);
     private long _sortedAt = time.GetTimestamp();
@@ -122,6 +123,7 @@ internal sealed class ProduceAdmission(
         {
             Queue = _queue,
             Connection = connection,
+            Producer = connection.ProducerOf(request.Topics is [{ Partitions: [{ Records: { } first }, ..] }, ..] ? first.Span : []),
             MayFailEarly = QueueRules.MayFailEarly(request.Acks != 0, !client.ProducesWithoutIdempotence, cost.Batches > 1, client.Quirks),
         };
 
@@ -143,6 +145,12 @@ internal sealed class ProduceAdmission(
         var queue = QueueFor(ticket);
         lock (_lock)
         {
+            if (queue == _queue && queue.TryAdmitLight(ticket.Topic, ticket.Cost, _producers, ticket.Producer))
+            {
+                Start(ticket);
+                return null;
+            }
+
             Place(ticket, queue);
             if (ticket.Admitted.Task.IsCompleted)
             {
@@ -229,6 +237,7 @@ internal sealed class ProduceAdmission(
         {
             if (_admitted.Remove(ticket))
             {
+                _producers.Add(ticket.Producer, -ticket.Cost.Bytes);
                 ticket.Queue.Release(ticket.Topic, ticket.Cost);
                 AdmitWaiting(ticket.Queue);
             }
@@ -249,9 +258,15 @@ internal sealed class ProduceAdmission(
     {
         while (queue.TryAdmit(out var next))
         {
-            _admitted.Add(next);
-            next.Admitted.SetResult();
+            Start(next);
         }
+    }
+
+    private void Start(Ticket ticket)
+    {
+        _admitted.Add(ticket);
+        _producers.Add(ticket.Producer, ticket.Cost.Bytes);
+        ticket.Admitted.SetResult();
     }
 
     private sealed class Ticket(ProduceAdmission admission, ProduceRequest request, string topic, WriteCost cost) : IDisposable
@@ -263,6 +278,8 @@ internal sealed class ProduceAdmission(
         public WriteCost Cost => cost;
 
         public required PartitionQueues Connection { get; init; }
+
+        public required long Producer { get; init; }
 
         public bool MayFailEarly { get; init; }
 

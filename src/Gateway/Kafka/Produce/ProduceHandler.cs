@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Core.Channels;
-using Baton.Core.Ids;
 using Baton.Core.Limits;
 using Baton.Edge.Limits;
 using Baton.Edge.Naming;
@@ -19,8 +18,7 @@ internal sealed class ProduceHandler(
     TransactionRequests transactions,
     LimitMonitor limits,
     KnownNames names,
-    TimeProvider time,
-    IdSource ids)
+    TimeProvider time)
 {
     /// <summary>What became of each batch; null where the producer does not want to know.</summary>
     /// <exception cref="KafkaFormatException">A batch has failed that the producer wants no answer for.</exception>
@@ -117,7 +115,7 @@ internal sealed class ProduceHandler(
             HasSiblings = request.Topics is not [{ Partitions.Count: 1 }],
         };
         call.Client.ProducesWithoutIdempotence |= !queued.IsIdempotent;
-        var queue = queues.Of(topic, partition.Index, sender, ids);
+        var queue = queues.Of(topic, partition.Index, sender);
         return spread.TryRedirect(queues.Spread, queue, queued, call) ? queued.Response.Task : queue.AddAsync(queued);
     }
 }

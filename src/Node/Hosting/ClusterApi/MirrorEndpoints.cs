@@ -58,11 +58,34 @@ internal static class MirrorEndpoints
         var request = await JsonBody.ReadAsync<MirrorFetchRequest>(context.Request, MaxObjects);
         CheckWait(request.WaitMs);
         CheckPositions(request.Topics);
-        return await drain.AnswerAsync(context, async ct =>
+        if (request.Ack is not null)
+        {
+            fetches.Acknowledge(request);
+            return new FetchAnswer(new MirrorFetchHead([]) { IsIncremental = true }, []);
+        }
+
+        return await drain.AnswerAsync(context, request.WantsStream ? StreamAsync : SingleFrameAsync);
+
+        async Task<IResult> SingleFrameAsync(CancellationToken ct)
         {
             var (head, batches) = await fetches.FetchAsync(request, ct);
             return new FetchAnswer(head, [.. batches]);
-        });
+        }
+
+        async Task<IResult> StreamAsync(CancellationToken ct)
+        {
+            try
+            {
+                await fetches.StreamAsync(request, frame => new FetchAnswer(frame.Head, [.. frame.Batches]).AppendAsync(context, ct), ct);
+            }
+            catch (Exception e) when (e is OperationCanceledException or TimeoutException && context.Response.HasStarted)
+            {
+                // This node stops, or the secondary no longer reads. No status can say so, and a frame may be half sent.
+                context.Abort();
+            }
+
+            return Results.Empty;
+        }
     }
 
     private static async Task<IResult> CompareAsync(HttpRequest request, CompareHandler handler)

@@ -10,16 +10,24 @@ namespace Baton.Node.Hosting.PartitionApi;
 /// </summary>
 internal sealed class FetchAnswer(object json, IReadOnlyList<ReadOnlyMemory<byte>> pieces) : IResult
 {
-    public async Task ExecuteAsync(HttpContext httpContext)
+    public Task ExecuteAsync(HttpContext httpContext) => WriteAsync(httpContext, isWhole: true, httpContext.RequestAborted);
+
+    /// <summary>Sends it as the next frame of a response that has no length.</summary>
+    public Task AppendAsync(HttpContext context, CancellationToken ct) => WriteAsync(context, isWhole: false, ct);
+
+    private async Task WriteAsync(HttpContext context, bool isWhole, CancellationToken ct)
     {
         var head = JsonSerializer.SerializeToUtf8Bytes(json, BatonJson.Options);
         var length = new byte[sizeof(int)];
         BinaryPrimitives.WriteInt32LittleEndian(length, head.Length);
-        httpContext.Response.ContentType = "application/octet-stream";
-        httpContext.Response.ContentLength = length.Length + head.Length + pieces.Sum(p => (long)p.Length);
-        var ct = httpContext.RequestAborted;
-        await httpContext.Response.StartAsync(ct);
-        var time = httpContext.RequestServices.GetRequiredService<TimeProvider>();
-        await httpContext.Response.BodyWriter.WritePiecesAsync([length, head, .. pieces], time, ct);
+        if (!context.Response.HasStarted)
+        {
+            context.Response.ContentType = "application/octet-stream";
+            context.Response.ContentLength = isWhole ? length.Length + head.Length + pieces.Sum(p => (long)p.Length) : null;
+            await context.Response.StartAsync(ct);
+        }
+
+        var time = context.RequestServices.GetRequiredService<TimeProvider>();
+        await context.Response.BodyWriter.WritePiecesAsync([length, head, .. pieces], time, ct);
     }
 }

@@ -4,6 +4,7 @@ using Baton.Edge.Bodies;
 using Baton.Edge.Limits;
 using Baton.Edge.Links;
 using Baton.Edge.Produce;
+using Baton.Kafka.Records;
 using Baton.Node.Channels;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Runtime.Metrics;
@@ -12,8 +13,8 @@ namespace Baton.Node.Hosting.PartitionApi;
 
 /// <summary>
 /// The Kafka batches of one gateway. A batch is validated, decided and queued for the journal's next block on the link's read loop, and
-/// gets its response when that block is durable. One that has to wait holds up only its own channel. The gateway does all retries.
-/// An empty batch is a probe: the gateway asks whether the partition accepts writes.
+/// gets its response when that block is durable. One that has to wait holds up only its producer's later batches for that channel.
+/// The gateway does all retries. An empty batch is a probe: the gateway asks whether the partition accepts writes.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -30,10 +31,11 @@ internal sealed class ProduceHandler(
     StateFollower follower,
     RequestMetrics metrics,
     LimitMonitor limits,
+    TimeProvider time,
     ILogger<ProduceHandler> log) : ILinkHandler
 {
-    /// <summary>Each channel's latest batch, until it is decided. Its result is the error of a channel that was not ready.</summary>
-    private readonly Dictionary<string, Task<ApiError?>> _undecided = new(StringComparer.Ordinal);
+    /// <summary>Each producer's latest batch for a channel, until it is decided. Its result is the error if that was not ready.</summary>
+    private readonly Dictionary<(string Channel, long Producer), Task<ApiError?>> _undecided = [];
 
     /// <summary>The bytes of the batches in flight, by topic id.</summary>
     private readonly Dictionary<long, long> _heldBytes = [];
@@ -51,11 +53,13 @@ internal sealed class ProduceHandler(
         var (header, batchAt) = ProduceMessages.ReadHeader(request.Span);
         var started = metrics.BatchStarted();
         var decided = new TaskCompletionSource<ApiError?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var producer = header.Stamp?.ProducerId ?? RecordBatch.ProducerIdOf(request.Span[batchAt..]);
+        var (key, sender) = ((header.Channel, producer), (header.Sender?.Id ?? producer, time.GetElapsedTime(0) + header.Sender?.TimeLeft));
         Task<ApiError?>? previous;
         lock (_lock)
         {
-            previous = _undecided.GetValueOrDefault(header.Channel);
-            _undecided[header.Channel] = decided.Task;
+            previous = _undecided.GetValueOrDefault(key);
+            _undecided[key] = decided.Task;
         }
 
         var heldBytes = Hold(header.TopicId, request.Length);
@@ -83,7 +87,8 @@ internal sealed class ProduceHandler(
             }
 
             void Deciding() => Decided(null);
-            response = new BatchResponse(await (append is null ? led.ProbeAsync(Deciding, ct) : led.AppendAsync(append, Deciding, ct)));
+            var writing = append is null ? led.ProbeAsync(Deciding, ct) : led.AppendAsync(append, Deciding, ct, sender);
+            response = new BatchResponse(await writing);
         }
         catch (Exception e)
         {
@@ -107,9 +112,9 @@ internal sealed class ProduceHandler(
         {
             lock (_lock)
             {
-                if (decided.TrySetResult(error) && _undecided.GetValueOrDefault(header.Channel) == decided.Task)
+                if (decided.TrySetResult(error) && _undecided.GetValueOrDefault(key) == decided.Task)
                 {
-                    _undecided.Remove(header.Channel);
+                    _undecided.Remove(key);
                 }
             }
         }

@@ -45,6 +45,7 @@ internal static partial class LinkEndpoint
         var log = services.GetRequiredService<ILogger<LinkServer>>();
         var server = new LinkServer(services.GetRequiredService<BodyBudget>(), services.GetRequiredService<TimeProvider>(), log);
         var isOfGateway = context.Request.Headers.Upgrade == LinkPool.GatewayProtocol;
+        context.Response.Headers[BatonHeaders.ReadsSenders] = "true";
         var stream = await UpgradeAsync(context, isOfGateway ? LinkPool.GatewayProtocol : LinkPool.Protocol);
         var end = await server.RunAsync(stream, CreateHandler, services.GetRequiredService<Drain>().Over, context.RequestAborted);
         LogEnded(log, end.Fault == LinkFault.Closed ? LogLevel.Debug : LogLevel.Warning, context.Connection.RemoteIpAddress, end.Message);

@@ -14,12 +14,19 @@ internal sealed class JournalPace(WriteBudget budget, WalOptions options, TimePr
     /// <summary>A producer can send no more until the next block is written.</summary>
     public bool IsHurried { get; set; }
 
+    /// <summary>
+    /// The next block has records that the primary has paced already. It goes at once while the journal can borrow for it. So a secondary
+    /// keeps its budget on average, and a frame that arrives a little early does not delay all later ones.
+    /// </summary>
+    public bool IsFollowing { get; set; }
+
     /// <summary>How long the next block has yet to wait; not positive if it is due.</summary>
     public TimeSpan Remaining(bool isInTable)
     {
         var pace = budget.JournalPace;
         var (intervalMs, hurriedMs) = (pace.Interval.TotalMilliseconds, pace.HurriedInterval.TotalMilliseconds);
         var paceMs = isInTable ? Math.Min(options.TablePaceMs, intervalMs)
+            : IsFollowing ? _borrowedMs - ((MaxBorrowedIntervals - 1) * intervalMs)
             : IsHurried ? hurriedMs
             : intervalMs + Math.Min(_borrowedMs, intervalMs - hurriedMs);
         return _lastBlockAt is { } at
@@ -32,7 +39,8 @@ internal sealed class JournalPace(WriteBudget budget, WalOptions options, TimePr
     {
         var intervalMs = budget.JournalPace.Interval.TotalMilliseconds;
         var earlyMs = _lastBlockAt is { } at ? intervalMs - time.GetElapsedTime(at).TotalMilliseconds : 0;
-        _borrowedMs = Math.Clamp(_borrowedMs + (IsHurried ? earlyMs : Math.Min(0, earlyMs)), 0, MaxBorrowedIntervals * intervalMs);
-        (_lastBlockAt, IsHurried) = (time.GetTimestamp(), false);
+        var borrowsMs = IsHurried || IsFollowing ? earlyMs : Math.Min(0, earlyMs);
+        _borrowedMs = Math.Clamp(_borrowedMs + borrowsMs, 0, MaxBorrowedIntervals * intervalMs);
+        (_lastBlockAt, IsHurried, IsFollowing) = (time.GetTimestamp(), false, false);
     }
 }

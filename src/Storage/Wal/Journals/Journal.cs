@@ -124,6 +124,16 @@ internal sealed partial class Journal : IAsyncDisposable
         }
     }
 
+    /// <summary>See <see cref="JournalPace.IsFollowing"/>.</summary>
+    public void FollowPace()
+    {
+        lock (_gate)
+        {
+            _pace.IsFollowing = true;
+            _full?.TrySetResult();
+        }
+    }
+
     /// <summary>Queues a state. Completes when it is durable, or never will be.</summary>
     public Task WriteStateAsync(JournalEntry state)
     {

@@ -127,6 +127,9 @@ public sealed class NodeJournal : IAsyncDisposable
     /// <param name="append">Begins appends, and waits for none.</param>
     public T Together<T>(Func<T> append) => Current is { } journal ? journal.Together(append) : append();
 
+    /// <summary>The queued appends have waited for another journal's pace, so they need not wait for this one's too.</summary>
+    public void FollowPace() => Current?.FollowPace();
+
     /// <summary>
     /// Reads back the journal segments that its channels need. If one is damaged, it flushes the channels from memory, so that no successor
     /// needs that segment, and returns the damage.

@@ -75,6 +75,22 @@ public sealed class JournalPaceTests
         Assert.Contains("Wal:WritesPerSecond", failure.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_journal_that_follows_anothers_pace_writes_early_blocks_at_once_and_keeps_its_budget()
+    {
+        var store = Store(new WalOptions { PaceMs = 30 });
+        var pace = new JournalPace(store.Budget, store.Wal.Options, _time);
+        foreach (var gapMs in new[] { 0, 10, 20, 60, 5, 55, 30 })
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(gapMs));
+            pace.IsFollowing = true;
+            Assert.True(pace.Remaining(isInTable: false) <= TimeSpan.Zero, $"It waits after {gapMs} ms.");
+            pace.Begin();
+        }
+
+        Assert.InRange(MeanIntervalMs(store, "f"), 29.7, 30);
+    }
+
     private WalStore Store(WalOptions options) => TestWalStore.On(new ModelWalStorage().Direct(), options, _time);
 
     private double MeanIntervalMs(WalStore store, string blocks, bool isInTable = false)
@@ -84,6 +100,7 @@ public sealed class JournalPaceTests
         for (var n = 0; n < 240; n++)
         {
             pace.IsHurried = blocks[n % blocks.Length] == 'h';
+            pace.IsFollowing = blocks[n % blocks.Length] == 'f';
             _time.Advance(pace.Remaining(isInTable));
             pace.Begin();
         }
