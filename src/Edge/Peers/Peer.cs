@@ -67,7 +67,7 @@ public sealed record Peer
             if (request.ReadStream is { } readAsync && response.IsSuccessStatusCode)
             {
                 var (head, stream) = (new PeerResponse(Name, response, []), await response.Content.ReadAsStreamAsync(deadline.Token));
-                await readAsync(head, new PeerStream(stream, request.Timeout, deadline, _client.MaxResponseBytes));
+                await readAsync(head, new PeerBodyReader(stream, request.Timeout, deadline, _client.MaxResponseBytes));
                 return head;
             }
 

@@ -14,7 +14,7 @@ public sealed record PeerRequest(HttpMethod Method, string Path, object? Body, T
     public bool TimesOnlySilence { get; init; }
 
     /// <summary>Gets a successful response without its body, and reads that as it arrives. The call ends when this does.</summary>
-    public Func<PeerResponse, PeerStream, Task>? ReadStream { get; init; }
+    public Func<PeerResponse, PeerBodyReader, Task>? ReadStream { get; init; }
 
     /// <summary>A GET.</summary>
     public static PeerRequest Get(string path, TimeSpan timeout) => new(HttpMethod.Get, path, Body: null, timeout);

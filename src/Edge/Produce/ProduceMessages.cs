@@ -21,9 +21,9 @@ public sealed record BatchHeader(string Channel, long Term, KafkaStamp? Stamp, b
 }
 
 /// <summary>What a leader needs to share a slow secondary between producers.</summary>
-/// <param name="Id">The client's producer id, or else one for its connection.</param>
+/// <param name="Connection">The client's connection. Its id is no client's producer id.</param>
 /// <param name="TimeLeft">Until its request times out, in whole milliseconds.</param>
-public sealed record BatchSource(long Id, TimeSpan TimeLeft);
+public sealed record BatchSource(long Connection, TimeSpan TimeLeft);
 
 /// <summary>A node's response to a batch: either <paramref name="Written"/> or <paramref name="Problem"/>.</summary>
 public sealed record BatchResponse(AppendResponse? Written, Problem? Problem = null);
@@ -32,7 +32,7 @@ public sealed record BatchResponse(AppendResponse? Written, Problem? Problem = n
 /// <remarks>
 /// <code>
 /// request    term:8 producerId:8 sequence:4 flags:1 channelLength:1 txnId:8, the channel, topicId:8 if flagged,
-///            senderId:8 timeLeftMs:4 if flagged, the record batch
+///            connection:8 timeLeftMs:4 if flagged, the record batch
 /// response   firstLsn:8 lastLsn:8 timeTick:8 term:8 startLsn:8 appendTimeMs:8, the problem as JSON
 /// </code>
 /// A request without a batch is a probe. It writes nothing, and gets the response that a valid batch would get.
@@ -68,7 +68,7 @@ public static class ProduceMessages
         if (header.Sender is { } sender)
         {
             head[FlagsAt] |= HasSender;
-            WriteInt64LittleEndian(head.AsSpan(senderAt), sender.Id);
+            WriteInt64LittleEndian(head.AsSpan(senderAt), sender.Connection);
             WriteInt32LittleEndian(head.AsSpan(senderAt + sizeof(long)), (int)sender.TimeLeft.TotalMilliseconds);
         }
 

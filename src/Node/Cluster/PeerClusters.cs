@@ -135,7 +135,7 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IDi
         var call = PeerRequest.Post("mirror/fetch", request, LongTimeout) with { ReadStream = ReadAsync };
         return SendAsync(peer, node, isNode: true, call, ct);
 
-        async Task ReadAsync(PeerResponse response, PeerStream body)
+        async Task ReadAsync(PeerResponse response, PeerBodyReader body)
         {
             Check(peer, node, isNode: true, response);
             while (await body.TryReadAsync(sizeof(int)) is { } length)

@@ -33,9 +33,9 @@ internal static class MirrorTap
     public static Func<HttpContext, RequestDelegate, Task> Hide(string topic) =>
         Change(request => request with { Topics = [.. request.Topics.Select(t => t.Name == topic ? t with { Name = "unknown" } : t)] });
 
-    public static Func<HttpContext, RequestDelegate, Task> Change(Func<MirrorFetchRequest, MirrorFetchRequest> edit) => async (http, next) =>
+    public static Func<HttpContext, RequestDelegate, Task> Change(Func<MirrorFetchRequest, MirrorFetchRequest> map) => async (http, next) =>
     {
-        using var body = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(edit(RequestOf(http)), BatonJson.Options));
+        using var body = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(map(RequestOf(http)), BatonJson.Options));
         (http.Request.Body, http.Request.ContentLength) = (body, body.Length);
         await next(http);
     };

@@ -131,6 +131,12 @@ public sealed class KeptCutTests
         });
 
     /// <summary>Has a primary take the fetches of one topic for those of an unknown one. Returns what ends that.</summary>
-    internal static async Task<Action> StallTopicAsync(Region primary, string topic) =>
-        (await MirrorTap.InterceptAsync(primary.Nodes[0], MirrorTap.Hide(topic))).Remove;
+    internal static async Task<Action> StallTopicAsync(Region primary, string topic)
+    {
+        var tap = Tap.Intercept(primary.Nodes[0], Records, MirrorTap.Hide(topic));
+
+        // An open stream ends at the first acknowledgement with the unknown name, within half a second.
+        await primary.Client.Cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
+        return tap.Remove;
+    }
 }

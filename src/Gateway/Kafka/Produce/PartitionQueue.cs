@@ -243,7 +243,7 @@ internal sealed class PartitionQueue(string topic, int partition, PartitionQueue
 
             var isPipelined = _inFlight > 0
                 || (batch.SequencesIn(_topicId) is { } sequences && QueueRules.MayHaveOvertaken(sequences, _last, batch.Quirks));
-            var source = new BatchSource(connection.ProducerOf(batch.Records.Bytes.Span), sender.LeftFor(batch));
+            var source = new BatchSource(connection.Id, sender.LeftFor(batch));
             batch.Sent = _pipeline.Send(Number(batch), isPipelined, batch.TxnId.Result, batch.Records.Bytes, source);
             _inFlight++;
         }

@@ -12,14 +12,16 @@ internal sealed class PartitionQueues(IdSource ids)
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Topic, int Partition), PartitionQueue> _queues = [];
     private readonly Dictionary<string, (PartitionQueue Queue, long Arrived)> _lastWrites = new(StringComparer.Ordinal);
-    private readonly long _id = KafkaStamp.FirstGatewayId | KafkaStamp.NewProducerId(ids);
     private int _sweepAt = FirstSweepAt;
+
+    /// <summary>Names the connection to leaders, which keep the order of its batches.</summary>
+    public long Id { get; } = KafkaStamp.FirstGatewayId | KafkaStamp.NewProducerId(ids);
 
     /// <summary>Which broker ids its batches were for.</summary>
     public SpreadState Spread { get; } = new();
 
     /// <summary>Whose share a batch takes. Only an idempotent producer can be recognised on several connections.</summary>
-    public long ProducerOf(ReadOnlySpan<byte> batch) => RecordBatch.ProducerIdOf(batch) is >= 0 and var id ? id : _id;
+    public long ProducerOf(ReadOnlySpan<byte> batch) => RecordBatch.ProducerIdOf(batch) is >= 0 and var id ? id : Id;
 
     public PartitionQueue Of(string topic, int partition, BatchSender sender)
     {

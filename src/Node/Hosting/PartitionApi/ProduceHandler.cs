@@ -13,7 +13,7 @@ namespace Baton.Node.Hosting.PartitionApi;
 
 /// <summary>
 /// The Kafka batches of one gateway. A batch is validated, decided and queued for the journal's next block on the link's read loop, and
-/// gets its response when that block is durable. One that has to wait holds up only its producer's later batches for that channel.
+/// gets its response when that block is durable. One that has to wait holds up only its connection's batches for that channel.
 /// The gateway does all retries. An empty batch is a probe: the gateway asks whether the partition accepts writes.
 /// </summary>
 /// <remarks>
@@ -34,8 +34,8 @@ internal sealed class ProduceHandler(
     TimeProvider time,
     ILogger<ProduceHandler> log) : ILinkHandler
 {
-    /// <summary>Each producer's latest batch for a channel, until it is decided. Its result is the error if that was not ready.</summary>
-    private readonly Dictionary<(string Channel, long Producer), Task<ApiError?>> _undecided = [];
+    /// <summary>A connection's latest batch for a channel, until it is decided. Its result is the error if that was not ready.</summary>
+    private readonly Dictionary<(string Channel, long Connection), Task<ApiError?>> _undecided = [];
 
     /// <summary>The bytes of the batches in flight, by topic id.</summary>
     private readonly Dictionary<long, long> _heldBytes = [];
@@ -53,12 +53,16 @@ internal sealed class ProduceHandler(
         var (header, batchAt) = ProduceMessages.ReadHeader(request.Span);
         var started = metrics.BatchStarted();
         var decided = new TaskCompletionSource<ApiError?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var producer = header.Stamp?.ProducerId ?? RecordBatch.ProducerIdOf(request.Span[batchAt..]);
-        var (key, sender) = ((header.Channel, producer), (header.Sender?.Id ?? producer, time.GetElapsedTime(0) + header.Sender?.TimeLeft));
+        var key = (header.Channel, header.Sender?.Connection ?? 0);
+        var producer = header.Stamp is { } stamp
+            ? header.Sender?.Connection ?? stamp.ProducerId
+            : RecordBatch.ProducerIdOf(request.Span[batchAt..]);
+        var sender = (producer, time.GetElapsedTime(0) + header.Sender?.TimeLeft);
         Task<ApiError?>? previous;
         lock (_lock)
         {
-            previous = _undecided.GetValueOrDefault(key);
+            // A batch that was queued before the link had opened names no connection, and may be of this one.
+            previous = _undecided.GetValueOrDefault(key) ?? _undecided.GetValueOrDefault((header.Channel, 0));
             _undecided[key] = decided.Task;
         }
 

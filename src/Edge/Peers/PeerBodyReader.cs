@@ -3,14 +3,14 @@ using Baton.Core.Time;
 namespace Baton.Edge.Peers;
 
 /// <summary>The body of a response, as it arrives. Only silence times out, and not while the caller is busy between two reads.</summary>
-public sealed class PeerStream
+public sealed class PeerBodyReader
 {
     private readonly Stream _body;
     private readonly TimeSpan _silence;
     private readonly Deadline _deadline;
     private readonly int _maxBytes;
 
-    internal PeerStream(Stream body, TimeSpan silence, Deadline deadline, int maxBytes) =>
+    internal PeerBodyReader(Stream body, TimeSpan silence, Deadline deadline, int maxBytes) =>
         (_body, _silence, _deadline, _maxBytes) = (body, silence, deadline, maxBytes);
 
     /// <summary>The next <paramref name="count"/> bytes. Its exceptions are for the call to translate.</summary>
