@@ -19,10 +19,10 @@ public sealed class OverloadedMirrorTests(ITestOutputHelper output)
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(25);
 
     [Fact]
-    public Task Producers_share_the_secondary_equally_whatever_they_keep_in_flight() => RunAsync(Pair.Plan, RpoZero, async cluster =>
+    public Task A_greedy_producer_leaves_the_others_a_share_of_the_secondary() => RunAsync(Pair.Plan, RpoZero, async cluster =>
     {
         var (from, to) = (cluster.Now + TimeSpan.FromSeconds(8), cluster.Now + Duration);
-        SteadyWriter greedy = Bulk(cluster, "greedy", 60), modest = Bulk(cluster, "modest", 12);
+        SteadyWriter greedy = Bulk(cluster, "greedy", 60), modest = Bulk(cluster, "modest", 20);
         SteadyWriter light = new(cluster, "light", "light", 100), beside = new(cluster, "beside", "bulk", 100) { InFlight = 5 };
 
         await Task.WhenAll(new[] { greedy, modest, light, beside }.Select(writer => writer.RunAsync(Duration)));
@@ -30,7 +30,7 @@ public sealed class OverloadedMirrorTests(ITestOutputHelper output)
         var (more, less) = (greedy.BytesPerSecond(from, to), modest.BytesPerSecond(from, to));
         output.WriteLine($"{more:0} and {less:0} bytes a second; {light.LatencyMs(0.5):0} and {beside.LatencyMs(0.5):0} ms");
         Assert.InRange(more + less, 3_000_000, 4_500_000);
-        Assert.InRange(more / less, 0.7, 1.7);
+        Assert.InRange(more / less, 0.7, 1.5);
         Assert.InRange(light.LatencyMs(0.9), WriteMs, 2.5 * WriteMs);
         Assert.InRange(beside.LatencyMs(0.5), WriteMs, 4.5 * WriteMs);
         Assert.All(greedy.Acknowledged.Concat(modest.Acknowledged), batch => Assert.Equal(1, batch.Delivery.Attempts));
