@@ -14,7 +14,7 @@ internal sealed class DelayedLink(TimeSpan roundTrip) : IAsyncDisposable
     private static readonly string[] SocketTables = ["/proc/net/tcp6", "/proc/net/tcp"];
 
     private readonly ConcurrentBag<TcpRelay> _relays = [];
-    private volatile LocalCluster[] _clusters = [];
+    private volatile (string ClusterId, int Id)[] _processes = [];
 
     /// <summary>The options of a cluster whose nodes the other one reaches over this link.</summary>
     public LocalClusterOptions RelayNodes(LocalClusterOptions options)
@@ -40,8 +40,9 @@ internal sealed class DelayedLink(TimeSpan roundTrip) : IAsyncDisposable
         };
     }
 
-    /// <summary>Names the two ends. Call it before the clusters learn of each other.</summary>
-    public void Connect(LocalCluster one, LocalCluster other) => _clusters = [one, other];
+    /// <summary>Names the two ends, whose processes must not restart. Call it before the clusters learn of each other.</summary>
+    public void Connect(LocalCluster one, LocalCluster other) =>
+        _processes = [.. new[] { one, other }.SelectMany(cluster => cluster.ProcessIds, (cluster, id) => (cluster.ClusterId, id))];
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_relays.Select(r => r.DisposeAsync().AsTask()));
 
@@ -66,9 +67,7 @@ internal sealed class DelayedLink(TimeSpan roundTrip) : IAsyncDisposable
                       let fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)
                       where fields[1].EndsWith(local, StringComparison.Ordinal) && fields[2].EndsWith(remote, StringComparison.Ordinal)
                       select $"socket:[{fields[9]}]";
-        return Array.Find(_clusters, c => c.ClusterId != clusterId) is { } other
-            && sockets.FirstOrDefault() is { } socket
-            && other.ProcessIds.Any(id => HasSocket(id, socket));
+        return sockets.FirstOrDefault() is { } socket && Array.Exists(_processes, p => p.ClusterId != clusterId && HasSocket(p.Id, socket));
     }
 
     private TcpRelay NewRelay(TimeSpan oneWay)
