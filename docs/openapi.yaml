@@ -4333,6 +4333,7 @@ components:
         replicationFactor: {type: integer, format: int32}
         retentionMs: {type: integer, format: int64}
         retentionBytes: {type: integer, format: int64}
+        restoreWindowMs: {type: integer, format: int64, description: The default of `file.delete.delay.ms`.}
         newTopicConfigs: {type: string, description: '`Metadata:DefaultTopicConfigs`, if it is set. Only new topics get these.'}
     MetadataCommand:
       description: A metadata change. `type` identifies the command.

@@ -33,4 +33,8 @@ public sealed record ImportPosition(long StartOffset, long EndOffset);
 /// <param name="FirstOffset">Its base offset, which need not have a record.</param>
 /// <param name="LastOffset">The offset of its last record.</param>
 /// <param name="Bytes">The batch. It may be a part of the request's buffer.</param>
-public readonly record struct ImportedBatch(long FirstOffset, long LastOffset, ReadOnlyMemory<byte> Bytes);
+public readonly record struct ImportedBatch(long FirstOffset, long LastOffset, ReadOnlyMemory<byte> Bytes)
+{
+    /// <summary>Set for a restored message of the HTTP API, since each vchannel has its own keys.</summary>
+    public string? VChannel { get; init; }
+}

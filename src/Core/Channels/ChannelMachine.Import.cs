@@ -41,7 +41,14 @@ public sealed partial class ChannelMachine
         {
             SkipTo(batch.FirstOffset);
             var positions = batch.LastOffset - batch.FirstOffset + 1;
-            Add(new() { Type = WalRecordType.KafkaBatch, TimeTick = TickAfter(positions), Positions = positions, Payload = batch.Bytes });
+            Add(new()
+            {
+                Type = WalRecordType.KafkaBatch,
+                TimeTick = TickAfter(positions),
+                Positions = positions,
+                VChannel = batch.VChannel,
+                Payload = batch.Bytes,
+            });
         }
 
         if (lsn < endOffset)
@@ -75,5 +82,14 @@ public sealed partial class ChannelMachine
             records.Add(record);
             (lsn, tick) = (lsn + record.Positions, record.TimeTick);
         }
+    }
+
+    /// <summary>Prepares a gap, so that the next message gets at least <paramref name="offset"/>. The clients' end offset stays.</summary>
+    public Prepared<WriteAnswer> PrepareSkip(long offset, Moment now)
+    {
+        var tick = Math.Max(LastTimeTick, TimeTicks.FromInstant(now.Date));
+        return offset <= LastLsn
+            ? PrepareProbe()
+            : Append(new WriteAnswer(LastLsn + 1, offset, tick), [new LogGap(LastLsn, _epochs).ToRecord(LastLsn, offset, tick)]);
     }
 }

@@ -10,6 +10,9 @@ public sealed record TopicDefaults(int Partitions, int ReplicationFactor, long R
     /// <summary><c>Metadata:DefaultTopicConfigs</c>, if it is set. Only new topics get these: see <see cref="DefaultConfigs"/>.</summary>
     public string? NewTopicConfigs { get; init; }
 
+    /// <summary><c>Wal:RetainRemovedMs</c>, the default of <c>file.delete.delay.ms</c>.</summary>
+    public long RestoreWindowMs { get; init; } = 24 * 60 * 60 * 1_000;
+
     /// <summary>The settings' own defaults. They are assumed for a node of an earlier version, which reports none.</summary>
     public static TopicDefaults Standard { get; } = new(1, 3, 7L * 24 * 60 * 60 * 1_000, RetentionBytes: -1);
 }

@@ -30,6 +30,9 @@ public sealed record TopicPolicy
     /// <summary>It is compacted, and sets <c>max.compaction.lag.ms</c>.</summary>
     public bool HasCompactionDeadline => Compacts && MaxCompactionLagMs < long.MaxValue;
 
+    /// <summary><c>file.delete.delay.ms</c>: how long removed records stay restorable.</summary>
+    public long RestoreWindowMs { get; init; }
+
     /// <summary><c>min.cleanable.dirty.ratio</c>.</summary>
     public double MinCleanableDirtyRatio { get; init; }
 
@@ -68,6 +71,7 @@ public sealed record TopicPolicy
             MinCompactionLagMs = Number("min.compaction.lag.ms"),
             MaxCompactionLagMs = Number("max.compaction.lag.ms"),
             MinCleanableDirtyRatio = double.Parse(Text("min.cleanable.dirty.ratio"), CultureInfo.InvariantCulture),
+            RestoreWindowMs = Number("file.delete.delay.ms"),
             SegmentMs = Number("segment.ms"),
             SegmentBytes = Number("internal.segment.bytes"),
             MaxMessageBytes = (int)Math.Min(Number("max.message.bytes"), ChannelLimits.LargestKafkaBatchBytes),

@@ -118,6 +118,10 @@ public readonly struct RecordBatch
             : throw Corrupt($"it is incomplete: {span.Length} bytes of {length}");
     }
 
+    /// <summary>The record count in the header that <paramref name="bytes"/> begin with; null if they are too short for one.</summary>
+    public static int? TryCount(ReadOnlySpan<byte> bytes) =>
+        bytes.Length < HeaderBytes ? null : BinaryPrimitives.ReadInt32BigEndian(bytes[CountAt..]);
+
     /// <summary>Each of the batches in <paramref name="bytes"/>, read by <see cref="First"/> when the enumeration reaches it.</summary>
     public static IEnumerable<RecordBatch> All(ReadOnlyMemory<byte> bytes)
     {

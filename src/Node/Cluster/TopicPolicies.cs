@@ -8,7 +8,8 @@ using Microsoft.Extensions.Options;
 namespace Baton.Node.Cluster;
 
 /// <summary>The policy of each channel's topic, by this node's copy of the metadata.</summary>
-internal sealed class TopicPolicies(MetadataCopy copy, ICluster cluster, IOptions<MetadataSettings> metadata, IOptions<WalOptions> wal)
+internal sealed class TopicPolicies(
+    MetadataCopy copy, ICluster cluster, IOptions<MetadataSettings> metadata, IOptions<WalOptions> wal, IOptions<NodeSettings> node)
 {
     // A topic's config is immutable, so its identity tells whether it has changed.
     private readonly ConditionalWeakTable<IReadOnlyDictionary<string, string>, TopicPolicy> _parsed = [];
@@ -18,6 +19,7 @@ internal sealed class TopicPolicies(MetadataCopy copy, ICluster cluster, IOption
         new(metadata.Value.DefaultPartitions, metadata.Value.DefaultReplicationFactor, wal.Value.RetainMs, wal.Value.RetainBytes)
         {
             NewTopicConfigs = metadata.Value.DefaultTopicConfigs is { Length: > 0 } configs ? configs : null,
+            RestoreWindowMs = wal.Value.RetainRemovedMs ?? DefaultRestoreWindowMs(node.Value),
         };
 
     /// <summary>Null where the channel is no partition, or its topic is not in the copy: not yet, or not any more.</summary>
@@ -29,4 +31,8 @@ internal sealed class TopicPolicies(MetadataCopy copy, ICluster cluster, IOption
     public bool IsPlain(string channel) =>
         !PartitionChannels.MayBePartition(channel)
         || (cluster.Known?.Channels.GetValueOrDefault(channel) is { TopicId: null } && copy.State.FindPartition(channel) is null);
+
+    // An operator who has lowered this limit relies on prompt erasure.
+    private static long DefaultRestoreWindowMs(NodeSettings node) =>
+        node.MaxCleanupDelayMs < new NodeSettings().MaxCleanupDelayMs ? node.MaxCleanupDelayMs : TopicDefaults.Standard.RestoreWindowMs;
 }

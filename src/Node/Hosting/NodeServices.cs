@@ -41,6 +41,7 @@ using Baton.Node.Log.Feed;
 using Baton.Node.Mirror;
 using Baton.Node.Mirror.Salvage;
 using Baton.Node.Partitions;
+using Baton.Node.Partitions.Restore;
 using Baton.Node.PChannels.Broadcasts;
 using Baton.Node.PChannels.Cdc;
 using Baton.Node.Repair;
@@ -273,6 +274,9 @@ internal static class NodeServices
         services.AddSingleton<PartitionPaths>();
         services.AddSingleton<BatchValidator>();
         services.AddSingleton<CleanupLimits>();
+        services.AddSingleton<RestoreWindows>();
+        services.AddSingleton<ILogEnds, LogEnds>();
+        services.AddSingleton<PastLogs>();
         services.AddJobs<LogCleaner>();
         services.AddJobs<LogPaging>();
         services.AddSingleton<MetadataMetrics>();

@@ -55,6 +55,7 @@ internal sealed partial class ChannelLog : IWalBatchObserver, IAsyncDisposable
         Storage = storage;
         var store = dependencies.Store;
         Index = new ChannelTimeIndex(index, storage, store.Pages, (from, through, ct) => store.ReadCompactedAsync(Name, from, through, ct));
+        Removals = new ChannelRemovals(storage, Index, store, dependencies.Time);
         _dependencies = dependencies;
         _termCheck = new(() => dependencies.Store.ReadTermAsync(Name, CancellationToken.None), dependencies.Time);
         _publishedLsn = _lastBatchLsn = storage.LastDurableLsn;
@@ -75,6 +76,9 @@ internal sealed partial class ChannelLog : IWalBatchObserver, IAsyncDisposable
 
     /// <summary>The records by time.</summary>
     public ChannelTimeIndex Index { get; }
+
+    /// <summary>Moves the start, and keeps removed records restorable.</summary>
+    public ChannelRemovals Removals { get; }
 
     /// <summary>Is pulsed at each change of what can be read, and at the end of the leadership.</summary>
     public Signal Progress { get; } = new();

@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Topics;
 using Baton.Core.Wal;
+using Baton.Kafka.Records;
 
 namespace Baton.Node.Mirror;
 
@@ -49,6 +50,15 @@ internal sealed class FrameAppender(
         return Task.WhenAll(writes);
     }
 
+    /// <summary>Whether the record stands for messages that the primary has deleted or compacted.</summary>
+    private static bool LacksRecords(long lsn, WalRecord record) => record.Type switch
+    {
+        WalRecordType.Hole => true,
+        WalRecordType.Gap => record.TimeTick == 0 && !LogGap.Of(record).Epochs.Any(start => start.Lsn == lsn),
+        WalRecordType.KafkaBatch => RecordBatch.TryCount(record.Payload.Span) < record.Positions,
+        _ => false,
+    };
+
     private DateTimeOffset TimeOf(MirrorFetchHead head) => asked.At.AddMilliseconds(head.ElapsedMs);
 
     private void NoteUnchanged(MirrorFetchHead head)
@@ -85,6 +95,11 @@ internal sealed class FrameAppender(
             for (; !batches.IsEmpty; batches = batches[WalBatchCodec.SizeOf(batches.Span)..])
             {
                 var batch = WalBatchCodec.Decode(batches[..WalBatchCodec.SizeOf(batches.Span)]);
+                if (batch.Entries.Any(e => LacksRecords(e.Lsn, e.Record)))
+                {
+                    await led.Mirror.NoteMissedRecordsAsync(source.Version);
+                }
+
                 writes.Add(await led.Writes.AppendMirroredAsync(batch, source.Version));
             }
         }

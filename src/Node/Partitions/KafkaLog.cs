@@ -10,7 +10,6 @@ using Baton.Node.Readers;
 using Baton.Node.Replication;
 using Baton.Node.Runtime;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Partitions;
 
@@ -263,8 +262,7 @@ internal sealed class KafkaLog(
     /// <summary>Stores a later start, and fails as <see cref="MoveStartAsync"/> does.</summary>
     public async Task SetStartAsync(LogStart start)
     {
-        // The write is not cancellable: this leader must know what the storage has accepted.
-        await log.Storage.GiveUpBelowAsync(start, CancellationToken.None);
+        await log.Removals.MoveStartAsync(start);
         log.Progress.Pulse();
         role.News.Pulse();
     }

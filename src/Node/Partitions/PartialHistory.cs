@@ -3,7 +3,6 @@ using Baton.Core.Topics;
 using Baton.Core.Wal;
 using Baton.Node.Log;
 using Baton.Node.Replication;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Partitions;
 
@@ -87,7 +86,7 @@ internal sealed class PartialHistory(ChannelLog log, ChannelMirror mirror, Kafka
         var last = await log.AllRecordsAsync(lsn, lsn, ct).Select(entry => entry.Record).ToListAsync(ct);
         if (last is [{ Type: WalRecordType.Gap } record] && LogGap.Of(record) is { OmitsHistory: true } gap)
         {
-            await log.Storage.GiveUpBelowAsync((gap.Start ?? LogStart.At(lsn + 1)) with { IsPartial = true }, CancellationToken.None);
+            await log.Removals.MoveStartAsync((gap.Start ?? LogStart.At(lsn + 1)) with { IsPartial = true });
             log.Progress.Pulse();
         }
 

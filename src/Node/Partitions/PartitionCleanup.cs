@@ -295,8 +295,9 @@ internal sealed partial class PartitionCleanup(
 
     private bool OpenSegmentHasDeleted => log.Storage.OpenSegment.FirstLsn < KeptFromLsn;
 
-    private bool HasObsolete(long neededFromLsn, long keptFromLsn) => log.Storage.ObsoleteThroughLsn(neededFromLsn, keptFromLsn) > 0
-        || log.Storage.Manifest.Compacted?.Segments[0].FirstEndLsn < Math.Min(neededFromLsn, keptFromLsn);
+    private bool HasObsolete(long neededFromLsn, long keptFromLsn) => !log.Removals.IsFull
+        && (log.Storage.ObsoleteThroughLsn(neededFromLsn, keptFromLsn) > 0
+            || log.Storage.Manifest.Compacted?.Segments[0].FirstEndLsn < Math.Min(neededFromLsn, keptFromLsn));
 
     private async Task DeleteAsync(TopicPolicy policy, CleanupBounds bounds, bool erases, CancellationToken ct)
     {

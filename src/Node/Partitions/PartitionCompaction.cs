@@ -118,6 +118,7 @@ internal sealed class PartitionCompaction(
 
         var tombstones = pass.LastTombstoneLsn > cleanLsn ? new TombstoneMark(cleanLsn + 1, NowMs).AddTo(marks) : marks;
         var partlyCompacted = StoredSegments().Find(s => s.FirstLsn <= throughLsn && throughLsn < s.LastLsn);
+        await log.Removals.RecordPassAsync(throughLsn, ct);
         await output.ListAsync(tombstones, pass.RemovedTombstoneLsn, partlyCompacted?.FirstAppendMs, ct);
         shared.Metrics.Compacted(output.WrittenBytes);
         return true;

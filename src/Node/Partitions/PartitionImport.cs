@@ -27,11 +27,32 @@ internal sealed class PartitionImport(ChannelLog log, WritePolicy writes, KafkaL
         var startLsn = Math.Min(write.Start, written.LastLsn) + 1;
         if (startLsn > log.StartLsn)
         {
-            await MoveStartAsync(startLsn);
+            // Every offset below the source's start counts as a deleted message, so a consumer there is out of range, as it was.
+            await MoveStartAsync(LogStart.At(startLsn));
         }
 
         return new ImportPosition(Math.Min(log.StartLsn - 1, written.LastLsn), written.LastLsn);
     }
+
+    /// <summary>For a restore: appends what the log lacks of batches that continue it, and returns its durable end offset.</summary>
+    /// <exception cref="ApiException">Conflict: the restore is over, or something else has taken offsets.</exception>
+    public async Task<long> AppendAsync(IReadOnlyList<ImportedBatch> batches, long endOffset, LogStart start)
+    {
+        var written = await writes.WriteAsync(WriteKind.Import, now => FindLostOffsets() is { } what
+            ? throw new ApiException(ApiErrorCode.Conflict, $"the restore into channel {log.Name} cannot continue, because {what}")
+            : log.Machine.PrepareImport(SourceBatches.From(batches, Math.Max(log.Machine.LastLsn, start.Lsn - 1)), endOffset, now));
+        if (start.Lsn > log.StartLsn && start.Lsn <= written.LastLsn + 1)
+        {
+            await MoveStartAsync(start);
+        }
+
+        return written.LastLsn;
+    }
+
+    /// <summary>After a restore's last batch: the next message gets at least <paramref name="offset"/>. It can be repeated.</summary>
+    /// <exception cref="ApiException">Conflict: the restore is over.</exception>
+    public Task SkipToAsync(long offset, CancellationToken ct) =>
+        writes.WriteAsync(WriteKind.Import, now => log.Machine.PrepareSkip(offset, now)).WaitAsync(ct);
 
     private async Task AwaitEndAsync(long offset, CancellationToken ct)
     {
@@ -81,14 +102,9 @@ internal sealed class PartitionImport(ChannelLog log, WritePolicy writes, KafkaL
     private string? FindInterference(long shownLsn)
     {
         var machine = log.Machine;
-        if (machine.Epoch > 0)
+        if (FindLostOffsets() is { } what)
         {
-            return "a forced promotion or a detach has skipped offsets";
-        }
-
-        if (log.Storage.Manifest.RepairGaps?.Any(gap => gap.LastLsn >= log.StartLsn) == true)
-        {
-            return "a repair has given up records";
+            return what;
         }
 
         // A secondary of an older version does not know imports, and accepts producers while it is the primary.
@@ -102,12 +118,21 @@ internal sealed class PartitionImport(ChannelLog log, WritePolicy writes, KafkaL
             : "a repair or a replicate configuration has taken offsets";
     }
 
-    // Every offset below the source's start counts as a deleted message, so a consumer that stands there is out of range, as it was there.
-    private async Task MoveStartAsync(long lsn)
+    private string? FindLostOffsets()
+    {
+        if (log.Machine.Epoch > 0)
+        {
+            return "a forced promotion or a detach has skipped offsets";
+        }
+
+        return log.Storage.Manifest.RepairGaps?.Any(gap => gap.LastLsn >= log.StartLsn) == true ? "a repair has given up records" : null;
+    }
+
+    private async Task MoveStartAsync(LogStart start)
     {
         try
         {
-            await log.SettledAsync(kafka.SetStartAsync(LogStart.At(lsn)));
+            await log.SettledAsync(kafka.SetStartAsync(start));
         }
         catch (ObjectDisposedException)
         {

@@ -47,19 +47,19 @@ internal sealed class TransactionOutcomes(ReadLog log, long through, RecentOutco
         return outcome.EndLsn <= through ? outcome.IsCommitted : null;
     }
 
-    /// <summary>The outcome that <paramref name="later"/> gives the transaction; null where it does not end it.</summary>
-    private static TransactionOutcome? EndOf(WalEntry of, WalEntry later)
+    /// <summary>Whether <paramref name="record"/> ends an open transaction.</summary>
+    public static bool Ends(WalRecord record, long txnId) => record.Type switch
     {
-        var (txnId, record) = (of.Record.TxnId, later.Record);
-        var ends = record.Type switch
-        {
-            WalRecordType.AlterReplicateConfig => ConfigurationRecord.EndsTransaction(record)(txnId),
-            WalRecordType.Gap => LogGap.Of(record).Open?.Any(t => t.TxnId == txnId) != true,
-            WalRecordType.TxnCommit or WalRecordType.TxnRollback or WalRecordType.TxnBegin => record.TxnId == txnId,
-            _ => false,
-        };
-        return ends ? new TransactionOutcome(of.FirstLsn, later.Lsn, record.Type == WalRecordType.TxnCommit) : null;
-    }
+        WalRecordType.AlterReplicateConfig => ConfigurationRecord.EndsTransaction(record)(txnId),
+        WalRecordType.Gap => LogGap.Of(record).Open?.Any(t => t.TxnId == txnId) != true,
+        WalRecordType.TxnCommit or WalRecordType.TxnRollback or WalRecordType.TxnBegin => record.TxnId == txnId,
+        _ => false,
+    };
+
+    /// <summary>The outcome that <paramref name="later"/> gives the transaction; null where it does not end it.</summary>
+    private static TransactionOutcome? EndOf(WalEntry of, WalEntry later) => Ends(later.Record, of.Record.TxnId)
+        ? new TransactionOutcome(of.FirstLsn, later.Lsn, later.Record.Type == WalRecordType.TxnCommit)
+        : null;
 
     private TransactionOutcome? FindAhead(WalEntry of) => _ahead.FindIndex(e => e.FirstLsn == of.Lsn + 1) is >= 0 and var at
         ? _ahead.Skip(at).Select(later => EndOf(of, later)).FirstOrDefault(end => end is not null)

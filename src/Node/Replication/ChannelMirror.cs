@@ -14,6 +14,7 @@ internal sealed class ChannelMirror : IChannelObserver
 {
     private readonly ChannelLog _log;
     private readonly MirrorRole _role;
+    private long? _missedAtVersion;
 
     public ChannelMirror(ChannelLog log, PendingCommits pending, MirrorRole role, IPeerRoles peers, TimeProvider time)
     {
@@ -110,6 +111,19 @@ internal sealed class ChannelMirror : IChannelObserver
         }
     }
 
+    /// <summary>
+    /// Before a secondary appends a batch from which the primary has removed records: no earlier time can be restored here. A primary
+    /// removes nothing that an attached secondary lacks, so that is stored once for each configuration.
+    /// </summary>
+    public async Task NoteMissedRecordsAsync(long version)
+    {
+        if (_missedAtVersion != version)
+        {
+            await _log.SettledAsync(_log.Removals.RestartAsync(CancellationToken.None));
+            _missedAtVersion = version;
+        }
+    }
+
     /// <summary>Stores how far ahead the primary is, so that any leader's gap skips its offsets.</summary>
     public async Task NotePrimaryBaseAsync(long lsn)
     {
@@ -127,7 +141,7 @@ internal sealed class ChannelMirror : IChannelObserver
         var start = ofPrimary.Within(_log.LastDurableLsn);
         if (start.Lsn != _log.Storage.WantedFromLsn || start.IsPartial != _log.Storage.Manifest.Start.IsPartial)
         {
-            await _log.SettledAsync(_log.Storage.BeginAtAsync(start, CancellationToken.None));
+            await _log.SettledAsync(_log.Removals.MoveStartAsync(start, mayGoBack: true));
             _log.Progress.Pulse();
         }
     }

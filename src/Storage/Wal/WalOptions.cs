@@ -92,6 +92,9 @@ public sealed class WalOptions
     /// <summary>Age, in milliseconds since its sealing, from which a segment that nobody needs may go.</summary>
     public long RetainMs { get; set; } = 7L * 24 * 60 * 60 * 1_000;
 
+    /// <summary>How long the records that a topic removes stay restorable, in milliseconds. Null leaves the default.</summary>
+    public long? RetainRemovedMs { get; set; }
+
     /// <summary>Bytes of sealed segments above which those that nobody needs go whatever their age; -1 for no limit.</summary>
     public long RetainBytes { get; set; } = -1;
 
@@ -135,6 +138,7 @@ public sealed class WalOptions
         Require(MaxSnapshotBytes, 1, Core.Wal.WalSnapshotCodec.MaxContentSizeBytes, nameof(MaxSnapshotBytes));
         Require(SnapshotsKept, 1, 100, nameof(SnapshotsKept));
         Require(RetainMs, 0, 100L * 366 * 24 * 60 * 60 * 1_000, nameof(RetainMs));
+        Require(RetainRemovedMs ?? 0, 0, 100L * 366 * 24 * 60 * 60 * 1_000, nameof(RetainRemovedMs));
         Require(RetainBytes, -1, long.MaxValue, nameof(RetainBytes));
         Require(MaxPinMs, 1, 366L * 24 * 60 * 60 * 1_000, nameof(MaxPinMs));
     }

@@ -24,6 +24,7 @@ public sealed class TopicConfigPageTests
     {
         "retention.ms" => "`Wal:RetainMs`",
         "retention.bytes" => "`Wal:RetainBytes`",
+        "file.delete.delay.ms" => "`Wal:RetainRemovedMs`",
         _ => config.Default(TopicDefaults.Standard) switch { "" => "empty", "9223372036854775807" => "2⁶³ − 1", var value => value },
     };
 }

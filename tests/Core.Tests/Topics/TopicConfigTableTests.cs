@@ -18,7 +18,7 @@ public sealed class TopicConfigTableTests
         ("compression.zstd.level", Integer32, "3", "-131072|0|22", "-131073|23"),
         ("delete.retention.ms", Integer64, "86400000", $"0|{MaxLong}", "-1"),
         ("errors.deadletterqueue.group.enable", Flag, "false", "true|False", "1"),
-        ("file.delete.delay.ms", Integer64, "60000", $"0|{MaxLong}", "-1"),
+        ("file.delete.delay.ms", Integer64, "86400000", $"0|{MaxLong}", "-1"),
         ("flush.messages", Integer64, MaxLong, "1", "0"),
         ("flush.ms", Integer64, MaxLong, "0", "-1"),
         ("follower.replication.throttled.replicas", List, "", "*|0:1|0:1, 1:2,", "1|*,0:1|a:b"),

@@ -71,6 +71,6 @@ public sealed class CompactionDeadlineTests(NodeFixture fixture) : IClassFixture
     private static Task CheckAsync(PartitionScene scene, int minutes)
     {
         scene.Time.Skew += TimeSpan.FromMinutes(minutes);
-        return scene.Led.Partition!.Cleanup.CheckAsync(() => scene.Policy, CancellationToken.None);
+        return scene.CheckAsync();
     }
 }

@@ -29,7 +29,7 @@ public sealed class CompactionFaultTests(NodeFixture fixture) : IClassFixture<No
         await using var scene = await PartitionScene.StartAsync(fixture, ("Wal:RetryDelayMs", "0"));
         scene.Configure("cleanup.policy=compact segment.ms=1 min.cleanable.dirty.ratio=0");
         var calls = await RunAsync(scene, fault, nth: int.MaxValue);
-        Assert.InRange(calls, 20, 50);
+        Assert.InRange(calls, 20, 60);
 
         // Each fault samples other calls.
         foreach (var nth in Sampled.Every(4, Enumerable.Range(1, calls).Skip(Sampled.Count((int)fault, all: 0))))

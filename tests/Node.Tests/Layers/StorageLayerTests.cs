@@ -21,6 +21,7 @@ public sealed class StorageLayerTests
         "Wal.Cache",
         "Wal.Reads",
         "Wal.Writers",
+        "Wal.Removals",
         "Wal.Unflushed",
         "Wal.JournalWrites",
         "Wal.Journals",

@@ -95,6 +95,6 @@ public sealed class PacedCleanupTests(NodeFixture fixture) : IClassFixture<NodeF
     private static async Task CheckAsync(PartitionScene scene, int seconds)
     {
         await scene.Time.PauseAsync(TimeSpan.FromSeconds(seconds));
-        await scene.Led.Partition!.Cleanup.CheckAsync(() => scene.Policy, CancellationToken.None);
+        await scene.CheckAsync();
     }
 }

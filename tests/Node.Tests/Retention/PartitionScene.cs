@@ -6,6 +6,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Topics;
 using Baton.Node.Channels;
+using Baton.Node.Partitions.Restore;
 using Baton.Node.Runtime.Settings;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
@@ -23,6 +24,9 @@ namespace Baton.Node.Tests.Retention;
 /// </summary>
 internal sealed class PartitionScene : IAsyncDisposable
 {
+    /// <summary>Without a restore window, so that tests see erasure at once.</summary>
+    private static readonly TopicDefaults Defaults = TopicDefaults.Standard with { RestoreWindowMs = 0 };
+
     private readonly TestControlPlane _plane;
     private readonly IWalStorage _storage;
     private readonly List<(TestNode Node, StorageCalls Calls)> _nodes = [];
@@ -34,7 +38,7 @@ internal sealed class PartitionScene : IAsyncDisposable
 
     public string Channel { get; private set; } = "";
 
-    public TopicPolicy Policy { get; private set; } = TopicPolicy.Of(new Dictionary<string, string>(), TopicDefaults.Standard);
+    public TopicPolicy Policy { get; private set; } = TopicPolicy.Of(new Dictionary<string, string>(), Defaults);
 
     public TestNode Leader => _nodes[(int)(_term % 2)].Node;
 
@@ -71,7 +75,7 @@ internal sealed class PartitionScene : IAsyncDisposable
 
     /// <summary>Sets the topic's configs, as in <c>retention.ms=1000 cleanup.policy=compact</c>.</summary>
     public void Configure(string configs) => Policy = TopicPolicy.Of(
-        configs.Split(' ').Select(c => c.Split('=')).ToDictionary(c => c[0], c => c[1], StringComparer.Ordinal), TopicDefaults.Standard);
+        configs.Split(' ').Select(c => c.Split('=')).ToDictionary(c => c[0], c => c[1], StringComparer.Ordinal), Defaults);
 
     public Task NewLogAsync(string suffix = "x")
     {
@@ -109,7 +113,18 @@ internal sealed class PartitionScene : IAsyncDisposable
     /// <summary>A term for somebody else to open the log with.</summary>
     public long SkipTerms() => _term += 2;
 
-    public Task CleanAsync() => Led.Partition!.Cleanup.RunAsync(() => Policy, CancellationToken.None);
+    public async Task CleanAsync()
+    {
+        var (led, windows) = (Led.Partition!, Leader.Services.GetRequiredService<RestoreWindows>());
+        await windows.CleanAsync(led, () => Policy, () => led.Cleanup.RunAsync(() => Policy, default), default);
+    }
+
+    /// <summary>As <see cref="CleanAsync"/> on a paced node without budget.</summary>
+    public async Task CheckAsync()
+    {
+        var (led, windows) = (Led.Partition!, Leader.Services.GetRequiredService<RestoreWindows>());
+        await windows.CleanAsync(led, () => Policy, () => led.Cleanup.CheckAsync(() => Policy, default), default);
+    }
 
     public Task<AppendResponse> ProduceAsync(params Message[] messages) => ProduceAsync(TestBatches.Of(messages));
 

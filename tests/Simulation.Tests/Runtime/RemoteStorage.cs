@@ -10,6 +10,8 @@ internal sealed class RemoteStorage(World world, Actor caller, Actor server, IWa
 {
     public ICheckpointRows Checkpoints => field ??= new Rows(this, account.Checkpoints);
 
+    public IRemovalRows Removals => account.Removals;
+
     public IAppendBlobs Segments => field ??= new Blobs(this, account.Segments);
 
     public IAppendBlobs TableSegments => field ??= new Blobs(this, account.TableSegments);

@@ -17,6 +17,8 @@ internal sealed class HeldStorage(IWalStorage inner) : IWalStorage, IAppendBlobs
 
     public ICheckpointRows Checkpoints => inner.Checkpoints;
 
+    public IRemovalRows Removals => inner.Removals;
+
     public IAppendBlobs Segments => this;
 
     public IAppendBlobs TableSegments => inner.TableSegments;

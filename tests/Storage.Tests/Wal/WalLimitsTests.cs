@@ -146,6 +146,8 @@ public sealed class WalLimitsTests
 
         public ICheckpointRows Checkpoints => _model.Checkpoints;
 
+        public IRemovalRows Removals => _model.Removals;
+
         public IAppendBlobs Segments => Blobs;
 
         public IAppendBlobs TableSegments => _model.TableSegments;

@@ -45,6 +45,8 @@ public sealed class WalUncertainListingTests
 
         public ICheckpointRows Checkpoints => inner.Checkpoints;
 
+        public IRemovalRows Removals => inner.Removals;
+
         public IAppendBlobs Segments => _segments;
 
         public IAppendBlobs TableSegments => inner.TableSegments;

@@ -41,6 +41,8 @@ internal sealed class InterceptedLogs(IWalStorage inner, ILogInterceptor? interc
 {
     public ICheckpointRows Checkpoints => new Rows(this, inner.Checkpoints);
 
+    public IRemovalRows Removals => new RemovalRows(this, inner.Removals);
+
     public IAppendBlobs Segments => new Blobs(this, inner.Segments);
 
     public IAppendBlobs TableSegments => new Blobs(this, inner.TableSegments);
@@ -87,6 +89,18 @@ internal sealed class InterceptedLogs(IWalStorage inner, ILogInterceptor? interc
         public Task WriteAsync(long journal, CheckpointRow? row, CancellationToken cancellationToken) => logs.CallAsync(
             LogCallKind.WriteRow, JournalFormat.Folder,
             () => Blobs.DoneAsync(rows.WriteAsync(journal, row, cancellationToken)), cancellationToken);
+    }
+
+    private sealed class RemovalRows(InterceptedLogs logs, IRemovalRows rows) : IRemovalRows
+    {
+        public Task<VersionedRemovals?> ReadAsync(string channel, CancellationToken ct) =>
+            logs.CallAsync(LogCallKind.ReadRow, $"{channel}/removals", () => rows.ReadAsync(channel, ct), ct);
+
+        public Task<bool> WriteAsync(string channel, WalRemovals row, ETag? expected, CancellationToken ct) =>
+            logs.CallAsync(LogCallKind.WriteRow, $"{channel}/removals", () => rows.WriteAsync(channel, row, expected, ct), ct);
+
+        public Task DeleteAsync(string channel, CancellationToken ct) =>
+            logs.CallAsync(LogCallKind.WriteRow, $"{channel}/removals", () => Blobs.DoneAsync(rows.DeleteAsync(channel, ct)), ct);
     }
 
     private sealed class Blobs(InterceptedLogs logs, IAppendBlobs blobs) : IAppendBlobs

@@ -10,6 +10,8 @@ internal class InterceptedStorage(IWalStorage inner) : IWalStorage, IAppendBlobs
 {
     public virtual ICheckpointRows Checkpoints => inner.Checkpoints;
 
+    public IRemovalRows Removals => inner.Removals;
+
     public IAppendBlobs Segments => this;
 
     public virtual IAppendBlobs TableSegments => inner.TableSegments;

@@ -39,6 +39,7 @@ internal sealed class ModelWalStorage
     private readonly Dictionary<string, Segment> _segments = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, List<PendingCall>> _pending = new(StringComparer.Ordinal);
     private readonly Dictionary<long, CheckpointRow?> _checkpoints = [];
+    private readonly Dictionary<string, VersionedRemovals> _removals = new(StringComparer.Ordinal);
     private readonly List<Action> _late = [];
     private readonly HashSet<string> _live = [];
     private readonly HashSet<string> _killed = [];
@@ -272,9 +273,32 @@ internal sealed class ModelWalStorage
             model.Call(actor, $"write checkpoint {journal} {row?.Place}", writes: true, () => model._checkpoints[journal] = row);
     }
 
+    private sealed class ActorRemovals(ModelWalStorage model, string? actor) : IRemovalRows
+    {
+        public Task<VersionedRemovals?> ReadAsync(string channel, CancellationToken ct) =>
+            model.Call(actor, "read removals", writes: false, () => model._removals.GetValueOrDefault(channel));
+
+        public Task<bool> WriteAsync(string channel, WalRemovals row, ETag? expected, CancellationToken ct) =>
+            model.Call(actor, "write removals", writes: true, () =>
+            {
+                if (model._removals.GetValueOrDefault(channel)?.ETag != expected)
+                {
+                    return false;
+                }
+
+                model._removals[channel] = new(row, new ETag((++model._version).ToString(CultureInfo.InvariantCulture)));
+                return true;
+            });
+
+        public Task DeleteAsync(string channel, CancellationToken ct) =>
+            model.Call(actor, "delete removals", writes: true, () => model._removals.Remove(channel));
+    }
+
     private sealed class ActorStorage(ModelWalStorage model, string? actor) : IWalStorage
     {
         public ICheckpointRows Checkpoints { get; } = new ActorCheckpoints(model, actor);
+
+        public IRemovalRows Removals { get; } = new ActorRemovals(model, actor);
 
         public IAppendBlobs Segments { get; } = new ActorBlobs(model, actor, "wal/");
 

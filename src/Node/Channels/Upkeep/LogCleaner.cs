@@ -6,6 +6,7 @@ using Baton.Core.Transactions;
 using Baton.Edge.Jobs;
 using Baton.Node.Cluster;
 using Baton.Node.Partitions;
+using Baton.Node.Partitions.Restore;
 using Baton.Node.Runtime.Metrics;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
@@ -17,6 +18,7 @@ namespace Baton.Node.Channels.Upkeep;
 internal sealed partial class LogCleaner(
     ChannelTable channels,
     TopicPolicies policies,
+    RestoreWindows windows,
     MetadataCopy metadata,
     NodeMetrics metrics,
     IOptions<NodeSettings> node,
@@ -85,15 +87,7 @@ internal sealed partial class LogCleaner(
         {
             health.Began();
             await led.Transactions.ExpireProducersAsync(time.GetUtcNow().AddMilliseconds(-node.Value.ProducerIdExpirationMs), sinceTxnId);
-            await led.Cleanup.PrepareAsync(Policy(), ct);
-            if (isGranted)
-            {
-                await led.Cleanup.RunAsync(Policy, ct);
-            }
-            else
-            {
-                await led.Cleanup.CheckAsync(Policy, ct);
-            }
+            await windows.CleanAsync(led, Policy, ApplyPolicyAsync, ct);
 
             // Work that waits for the budget has not been tried again.
             health.Paused();
@@ -118,6 +112,12 @@ internal sealed partial class LogCleaner(
         }
 
         TopicPolicy? Policy() => CurrentPolicy(led.Name);
+
+        async Task ApplyPolicyAsync()
+        {
+            await led.Cleanup.PrepareAsync(Policy(), ct);
+            await (isGranted ? led.Cleanup.RunAsync(Policy, ct) : led.Cleanup.CheckAsync(Policy, ct));
+        }
     }
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "Stopped cleaning channel {Channel}, and its next leader continues: {Reason}")]

@@ -9,7 +9,7 @@ using Baton.Storage.Wal.JournalFormats;
 namespace Baton.Storage.Wal.Calls;
 
 /// <summary>The log's storage calls on Azure Storage: append blobs in one container, manifests in one table.</summary>
-internal sealed class AzureWalStorage : IWalStorage
+internal sealed partial class AzureWalStorage : IWalStorage
 {
     internal const string SegmentsContainer = "wal";
     private const string SnapshotsContainer = "snapshots";

@@ -22,6 +22,9 @@ internal interface IWalStorage
     /// <summary>Where the journals' incremental checkpoints are.</summary>
     public ICheckpointRows Checkpoints { get; }
 
+    /// <summary>What partitions keep for their restore windows.</summary>
+    public IRemovalRows Removals { get; }
+
     /// <summary>The manifest with its version, or null when the channel has none.</summary>
     public Task<VersionedManifest?> ReadManifestAsync(string channel, CancellationToken cancellationToken);
 

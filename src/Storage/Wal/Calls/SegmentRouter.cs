@@ -14,6 +14,8 @@ internal sealed class SegmentRouter(IWalStorage inner, Func<string, bool> isInTa
 
     public ICheckpointRows Checkpoints => inner.Checkpoints;
 
+    public IRemovalRows Removals => inner.Removals;
+
     /// <summary>
     /// Routes by the newest known directory. A reader learns of a segment from the directory, and so knows its kind. A table segment that
     /// the directory has dropped since is obsolete, and counts as deleted.

@@ -193,7 +193,7 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, WalCompatibi
     /// <param name="held">The manifest as its holder last knew it; may be old.</param>
     /// <param name="change">Pure; returns the manifest that it was given when that needs no change, or has it already.</param>
     /// <param name="cancellationToken">Gives up, as a crash would: the change comes in or not.</param>
-    /// <param name="foldAsync">Writes the pages of the changed manifest, before each attempt.</param>
+    /// <param name="foldAsync">Writes what the changed manifest relies on, such as its pages, before each attempt.</param>
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
     public Task<WalChange> ChangeAsync(

@@ -24,7 +24,7 @@ namespace Baton.Storage.Wal.Manifests;
 /// </code>
 /// <para>No name is ever used again, so a deletion that comes late deletes nothing else.</para>
 /// </remarks>
-internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader pages)
+internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader pages, RemovalsClient removals)
 {
     /// <summary>Sweeps one channel. Returns how many blobs were deleted.</summary>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
@@ -43,9 +43,19 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader p
             .ConfigureAwait(false);
         var (oldSegments, oldSnapshots) =
             Litter(manifest, segments.Except(opened.Select(page => page.BlobName(channel)), StringComparer.Ordinal), snapshots);
-        await DeleteAsync(storage.Segments, oldSegments, cancellationToken).ConfigureAwait(false);
+        var deleted = await DeleteUnlessKeptAsync(channel, oldSegments, cancellationToken).ConfigureAwait(false);
         await DeleteAsync(storage.Snapshots, oldSnapshots, cancellationToken).ConfigureAwait(false);
-        return oldSegments.Count + oldSnapshots.Count;
+        return deleted + oldSnapshots.Count;
+    }
+
+    /// <summary>Deletes blobs that have left the manifest, except those that the restore window keeps. Returns how many.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task<int> DeleteUnlessKeptAsync(string channel, IReadOnlyList<string> blobs, CancellationToken ct)
+    {
+        var row = blobs.Count == 0 ? WalRemovals.None : await removals.ReadAsync(channel, ct).ConfigureAwait(false);
+        var unneeded = blobs.Except(row.Blobs.Select(s => s.BlobName(channel)), StringComparer.Ordinal).ToList();
+        await DeleteAsync(storage.Segments, unneeded, ct).ConfigureAwait(false);
+        return unneeded.Count;
     }
 
     /// <summary>Deletes what one change of the manifest dropped from it.</summary>
@@ -59,7 +69,7 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader p
                 .Concat(paged?.DroppedBy(now, list) ?? []))
             .Select(s => s.BlobName(channel));
         var snapshots = change.From.Snapshots.Select(s => s.BlobName(channel)).Except(change.Now.Manifest.Snapshots.Select(s => s.BlobName(channel)), StringComparer.Ordinal);
-        await DeleteAsync(storage.Segments, segments, cancellationToken).ConfigureAwait(false);
+        await DeleteUnlessKeptAsync(channel, [.. segments], cancellationToken).ConfigureAwait(false);
         var copies = change.From.FirstLsn > 1 ? snapshots.Select(name => name + WalSnapshots.CopySuffix) : [];
         await DeleteAsync(storage.Snapshots, snapshots.Concat(copies), cancellationToken).ConfigureAwait(false);
     }

@@ -173,7 +173,7 @@ internal sealed partial class WalLogReader(
 
     /// <summary>The batches of <paramref name="segment"/> from the one that holds <paramref name="fromLsn"/>; for a sealed segment, through its end.</summary>
     /// <exception cref="WalDamagedException">One cannot be read, or a sealed segment ends too early.</exception>
-    private async IAsyncEnumerable<WalRawBatch> SegmentAsync(
+    public async IAsyncEnumerable<WalRawBatch> SegmentAsync(
         WalReadKind kind, string channel, WalSegment segment, long fromLsn, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var (blob, places) = (segment.BlobName(channel), Index.Of(channel, segment));

@@ -8,6 +8,7 @@ using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Manifests;
 using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Reads;
+using Baton.Storage.Wal.Removals;
 using Baton.Storage.Wal.Repair;
 using Baton.Storage.Wal.Segments;
 using Baton.Storage.Wal.Takeover;
@@ -58,8 +59,10 @@ public sealed class WalStore
         Pages = new LogPages(_reader, PageWriter, rebuild);
         var snapshots = new WalSnapshots(storage, retry);
         _recovery = new WalRecovery(storage, retry, _reader.Index, snapshots, pages, options.ReadRangeBytes, Wal.Logger);
-        _sweep = new WalSweep(storage, retry, pages);
-        var history = new WalHistoryKeeper(storage, retry, _fence, _reader, snapshots, _sweep, PageWriter, options, time);
+        var removals = new RemovalsClient(storage.Removals, retry);
+        _sweep = new WalSweep(storage, retry, pages, removals);
+        Removed = new RemovedRecords(Wal, removals, _reader, _sweep);
+        var history = new WalHistoryKeeper(storage, retry, _fence, _reader, snapshots, _sweep, PageWriter, removals, options, time);
         _segments = new SegmentLogs(Wal, _fence, _reader, _recovery, history);
         _discard = new WalDiscard(storage, _sweep, Directory, retry, time);
     }
@@ -87,6 +90,9 @@ public sealed class WalStore
 
     /// <summary>The pages of led logs.</summary>
     public LogPages Pages { get; }
+
+    /// <summary>The records that partitions keep for their restore windows.</summary>
+    public RemovedRecords Removed { get; }
 
     internal PageWriter PageWriter { get; }
 
@@ -265,6 +271,22 @@ public sealed class WalStore
         return manifest.IsJournalled
             ? throw new WalJournalledException(channel)
             : (await _recovery.ReplayAsync(manifest, replay, before: null, cancellationToken).ConfigureAwait(false)).NextLsn - 1;
+    }
+
+    /// <summary>As <see cref="ReplayAsync"/>, but also for a log whose end is in a journal. That may take a scan of the journal.</summary>
+    public async Task ReplayWholeAsync(string channel, WalReplay replay, CancellationToken ct)
+    {
+        ArgumentNullException.ThrowIfNull(replay);
+        if (await ReadManifestAsync(channel, ct).ConfigureAwait(false) is not { } manifest)
+        {
+            return;
+        }
+
+        var own = await _recovery.ReplayAsync(manifest, replay, before: null, ct).ConfigureAwait(false);
+        await foreach (var entry in ReadAsync(channel, own.NextLsn, long.MaxValue, ct).ConfigureAwait(false))
+        {
+            await replay.OnRecord(entry).ConfigureAwait(false);
+        }
     }
 
     /// <summary>The last LSN that the newest snapshot covers of those that verify, or null when none does.</summary>

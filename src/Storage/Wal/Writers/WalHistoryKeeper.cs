@@ -18,6 +18,7 @@ internal sealed class WalHistoryKeeper(
     WalSnapshots snapshots,
     WalSweep sweep,
     PageWriter pages,
+    RemovalsClient removals,
     WalOptions options,
     TimeProvider time)
 {
@@ -74,13 +75,30 @@ internal sealed class WalHistoryKeeper(
         }
 
         var lastGone = await LastGoneAsync(there.Manifest, trimmed, cancellationToken).ConfigureAwait(false);
-        var change = await fence.ChangeAsync(there, manifest => WithLastGone(Trim(manifest), lastGone), cancellationToken)
-            .ConfigureAwait(false);
+        var from = there.Manifest;
+        var change = await fence.ChangeAsync(there, Change, cancellationToken, byAgeAndSize ? null : KeepAsync).ConfigureAwait(false);
         await sweep.DeleteDroppedAsync(change, cancellationToken, paged).ConfigureAwait(false);
-        var firstLsn = change.Now.Manifest.FirstLsn;
-        var gone = change.From.Segments.Concat(paged.DroppedBy(change.Now.Manifest, SegmentList.Written))
-            .Where(s => s.Page is null && s.FirstLsn < firstLsn).ToList();
-        return (new WalTrim(gone.Count, gone.Sum(s => s.LengthBytes ?? 0), firstLsn), change.Now);
+        var gone = Dropped(change.From, change.Now.Manifest);
+        return (new WalTrim(gone.Count, gone.Sum(s => s.Bytes), change.Now.Manifest.FirstLsn), change.Now);
+
+        WalManifest Change(WalManifest manifest)
+        {
+            from = manifest;
+            return WithLastGone(Trim(manifest), lastGone);
+        }
+
+        async Task<WalManifest> KeepAsync(WalManifest next)
+        {
+            await removals.ChangeAsync(next.Channel, row => row.WithSegments(from, Dropped(from, next)), cancellationToken)
+                .ConfigureAwait(false);
+            return next;
+        }
+
+        List<KeptSegment> Dropped(WalManifest before, WalManifest after) =>
+        [
+            .. before.Segments.Concat(paged.DroppedBy(after, SegmentList.Written))
+                .Where(s => s.Page is null && s.FirstLsn < after.FirstLsn).Select(KeptSegment.Of),
+        ];
 
         WalManifest Trim(WalManifest manifest) => paged.Trim(manifest, m => WalRetention.Trim(m, neededFromLsn, limits, now, heldFromLsn));
     }

@@ -36,6 +36,9 @@ public static class WalWriterHistory
         return await segments.TrimAsync(neededFromLsn, heldFromLsn, byAgeAndSize: false, ct).ConfigureAwait(false);
     }
 
+    /// <summary>Brings all durable records into the log's own segments, so that other processes need not scan a journal.</summary>
+    public static Task FlushToSegmentsAsync(this IWalWriter writer, CancellationToken ct) => writer.SegmentsAsync(isWhole: true, ct);
+
     /// <summary>Begins a pass of compaction. One at a time.</summary>
     public static async Task<WalCompaction> BeginCompactionAsync(this IWalWriter writer, CancellationToken ct)
     {

@@ -1,0 +1,33 @@
+using Baton.Core.Replication;
+using Baton.Node.Channels.Recovery;
+using Baton.Node.Partitions.Restore;
+using Baton.Node.Runtime.Settings;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Writers;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Channels;
+
+/// <summary>Takes a led log's end from memory, and flushes the log. Any other log is replayed from its snapshot.</summary>
+internal sealed class LogEnds(ChannelTable channels, WalStore store, IOptions<ClusterSettings> cluster, ILogger<LogEnds> logger) : ILogEnds
+{
+    public async Task<(long LastLsn, IReadOnlyList<LsnRange> Voids, long OpenBytes)> ReadAsync(string channel, CancellationToken ct)
+    {
+        if (channels.Find(channel)?.Log is not { } log)
+        {
+            var recovery = new ChannelRecovery(cluster.Value.Id, channel, logger);
+            await store.ReplayWholeAsync(channel, recovery.Replay, ct);
+            return (recovery.Machine.LastLsn, recovery.Machine.Voids, recovery.PayloadBytes);
+        }
+
+        var (lastLsn, voids, durable) = await log.LockedAsync(() => (log.Machine.LastLsn, log.Voids, log.Tail), ct: ct);
+        await log.SettledAsync(durable);
+        await log.ConfirmTermAsync(ct);
+        if (lastLsn > 0)
+        {
+            await log.Storage.FlushToSegmentsAsync(ct);
+        }
+
+        return (lastLsn, voids, log.Storage.OpenSegment.LengthBytes ?? 0);
+    }
+}

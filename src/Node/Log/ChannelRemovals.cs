@@ -1,0 +1,129 @@
+using Baton.Core.Topics;
+using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Writers;
+
+namespace Baton.Node.Log;
+
+/// <summary>
+/// The restore window of a led partition. It records each removal before the manifest changes, and erases the records when their window
+/// ends. docs/design/restore.md has the crash table. Its methods fail as those of <see cref="WalWriterHistory"/> do.
+/// </summary>
+internal sealed class ChannelRemovals(IWalWriter log, ChannelTimeIndex index, WalStore store, TimeProvider time)
+{
+    private readonly Lock _gate = new();
+    private Task _changing = Task.CompletedTask;
+    private volatile RestoreWindow _window = new(TopicDefaults.Standard.RestoreWindowMs);
+
+    /// <summary>Null until the row is read, and after a failure. A log that has removed nothing needs no read.</summary>
+    private volatile Summary? _known = log.Manifest is { FirstWantedLsn: 1, Compacted: null } ? new([], (1, 1, 0), 0, 0, false) : null;
+    private bool _mayHaveOrphans;
+
+    /// <summary>What only the window keeps, as of the last change; null if that is nothing.</summary>
+    public (long FromLsn, long Bytes, DateTimeOffset Until)? Kept => _known is { Bytes: > 0, Removals.Length: > 0 } known
+        ? (known.FromLsn, known.Bytes, DateTimeOffset.FromUnixTimeMilliseconds(known.Removals.Max(_window.EndMs)))
+        : null;
+
+    /// <inheritdoc cref="WalRemovals.IsFull"/>
+    public bool IsFull => _known is { IsFull: true };
+
+    private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private long WindowMs => Math.Min(_window.LengthMs, _window.DeadlineMs ?? long.MaxValue);
+
+    /// <summary>Moves the start. Nothing here is cancellable: this leader must know what the storage has accepted.</summary>
+    /// <param name="start">The new start.</param>
+    /// <param name="mayGoBack">For a mirrored log, which begins where its source does.</param>
+    public async Task MoveStartAsync(LogStart start, bool mayGoBack = false)
+    {
+        if (start.Lsn > log.FirstWantedLsn)
+        {
+            await ChangeAsync(() => store.Removed.RecordStartAsync(log, start.Lsn, NewRemoval(), WindowMs, CancellationToken.None));
+        }
+
+        await (mayGoBack ? log.BeginAtAsync(start, CancellationToken.None) : log.GiveUpBelowAsync(start, CancellationToken.None));
+    }
+
+    /// <summary>Call it before a pass of compaction through <paramref name="lsn"/> is listed.</summary>
+    public Task RecordPassAsync(long lsn, CancellationToken ct) =>
+        ChangeAsync(() => store.Removed.RecordPassAsync(log, lsn, NewRemoval(), WindowMs, ct));
+
+    /// <summary>Makes now the earliest time that can be restored.</summary>
+    public Task RestartAsync(CancellationToken ct) => ChangeAsync(() => store.Removed.RestartAsync(log, ct));
+
+    /// <summary>Takes the topic's current window, and returns whether <see cref="ExpireAsync"/> has work. It costs no call.</summary>
+    public bool Follow(RestoreWindow window)
+    {
+        _window = window;
+        var nowMs = NowMs;
+        return _known is not { } known || known.Listed != ListedBy(log.Manifest) || known.Removals.Any(r => window.IsOver(r, nowMs));
+    }
+
+    /// <summary>Erases the records whose window has ended.</summary>
+    public Task ExpireAsync(CancellationToken ct) => EraseAsync(removal => _window.IsOver(removal, NowMs), ct);
+
+    /// <summary>Ends the window of all removals so far, and returns the size of the blobs that only it had kept.</summary>
+    public async Task<long> EraseAllAsync(CancellationToken ct)
+    {
+        var before = await EraseAsync(_ => false, ct);
+        await EraseAsync(_ => true, ct);
+        return before.Bytes;
+    }
+
+    // These change with every trim and pass.
+    private static (long, long, long) ListedBy(WalManifest manifest) => (manifest.FirstLsn, manifest.FirstStoredLsn, manifest.CompactedLsn);
+
+    private Task<Summary> EraseAsync(Func<Removal, bool> isOver, CancellationToken ct) => ChangeAsync(async () =>
+    {
+        if (_mayHaveOrphans)
+        {
+            await store.SweepAsync(log.Channel, ct);
+        }
+
+        _mayHaveOrphans = true;
+        var row = await store.Removed.EraseAsync(log, isOver, ct);
+        _mayHaveOrphans = false;
+        return row;
+    });
+
+    private Removal NewRemoval()
+    {
+        var (manifest, nowMs) = (log.Manifest, NowMs);
+        var dirtyLsn = Math.Max(manifest.CompactedLsn + 1, manifest.FirstWantedLsn);
+        var dirtyMs = index.Read(i => i.From(dirtyLsn).Where(r => !r.IsGap).Select(r => r.FirstAppendMs).FirstOrDefault(nowMs));
+        return new Removal(nowMs, Math.Min(dirtyMs, manifest.Compacted?.UnerasedSinceMs ?? nowMs));
+    }
+
+    /// <summary>One at a time, so that the summary is that of the last change.</summary>
+    private Task<Summary> ChangeAsync(Func<Task<WalRemovals>> change)
+    {
+        lock (_gate)
+        {
+            var next = AfterAsync(_changing);
+            _changing = next;
+            return next;
+        }
+
+        async Task<Summary> AfterAsync(Task previous)
+        {
+            await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+            Summary? summary = null;
+            try
+            {
+                var manifest = log.Manifest;
+                var row = await change();
+                var kept = await store.Removed.UnlistedAsync(manifest, [.. row.Blobs], CancellationToken.None);
+                var fromLsn = kept.Select(s => s.FirstLsn).DefaultIfEmpty().Min();
+                summary = new Summary([.. row.All], ListedBy(manifest), fromLsn, kept.Sum(s => s.Bytes), row.IsFull);
+                return summary;
+            }
+            finally
+            {
+                _known = _mayHaveOrphans ? null : summary;
+            }
+        }
+    }
+
+    /// <summary>What a leader remembers of the row. The lists of segments stay in storage.</summary>
+    private sealed record Summary(Removal[] Removals, (long, long, long) Listed, long FromLsn, long Bytes, bool IsFull);
+}

@@ -1,0 +1,150 @@
+using Baton.Core.Api;
+using Baton.Core.Replication;
+using Baton.Core.Restore;
+using Baton.Core.Topics;
+using Baton.Core.Wal;
+using Baton.Kafka;
+using Baton.Node.Log;
+using Baton.Storage.Wal;
+using Baton.Storage.Wal.Removals;
+using Baton.Storage.Wal.Store;
+
+namespace Baton.Node.Partitions.Restore;
+
+/// <summary>Gives the end of any log, whether or not this node leads it.</summary>
+internal interface ILogEnds
+{
+    /// <summary>Its last durable LSN, its void tails, and the size of its open segment if that is known.</summary>
+    public Task<(long LastLsn, IReadOnlyList<LsnRange> Voids, long OpenBytes)> ReadAsync(string channel, CancellationToken ct);
+}
+
+/// <summary>Reads partitions as they were at a time. It needs only storage, so their topic may be deleted.</summary>
+/// <remarks>Each method throws <see cref="ApiException"/>. Conflict is final, and the others are worth a retry.</remarks>
+internal sealed class PastLogs(WalStore store, ILogEnds ends) : IDisposable
+{
+    private readonly SemaphoreSlim _copies = new(2);
+    private readonly SemaphoreSlim _plans = new(8);
+
+    /// <summary>The earliest time that can be restored; the Unix epoch if the log lacks nothing.</summary>
+    public Task<DateTimeOffset> EarliestAsync(string channel, CancellationToken ct) =>
+        ReadAsync(_plans, channel, DateTimeOffset.MaxValue, past => Task.FromResult(past.Earliest), ct);
+
+    /// <summary>The next offset that the log would give.</summary>
+    public Task<long> EndOffsetAsync(string channel, CancellationToken ct) =>
+        ReadAsync(_plans, channel, DateTimeOffset.MaxValue, async _ => (await ends.ReadAsync(channel, ct)).LastLsn, ct);
+
+    /// <summary>
+    /// Finds what the partition had at a time. Call it at the partition's leader, if there is one. That flushes the log, whereas any other
+    /// node must scan the leader's whole journal, here and in each step of the copy.
+    /// </summary>
+    public Task<PastPartition> PlanAsync(string channel, DateTimeOffset at, CancellationToken ct)
+    {
+        return ReadAsync(_plans, channel, at, FindAsync, ct);
+
+        async Task<PastPartition> FindAsync(PastLog past)
+        {
+            var (lastLsn, voids, openBytes) = await ends.ReadAsync(channel, ct);
+            var endLsn = await FindEndAsync(past, WithoutVoids(past, voids), lastLsn, at.ToUnixTimeMilliseconds(), ct);
+            var bytes = past.EstimateBytes(endLsn) + (endLsn >= past.Manifest.FirstLsnAfterSealed ? openBytes : 0);
+            return new PastPartition(channel, at, past.Start.Lsn - 1, endLsn, bytes, past.Manifest.FirstWantedLsn - 1, lastLsn, voids);
+        }
+    }
+
+    /// <summary>Copies the next part of <paramref name="source"/>. Steps may be repeated, and may overlap.</summary>
+    public Task<CopyProgress> CopyAsync(PastPartition source, Partition target, CancellationToken ct) =>
+        CopyAsync(source, target.Import.AppendAsync, ct);
+
+    /// <inheritdoc cref="CopyAsync(PastPartition, Partition, CancellationToken)"/>
+    public Task<CopyProgress> CopyAsync(PastPartition source, AppendRestored appendAsync, CancellationToken ct)
+    {
+        return ReadAsync(_copies, source.Channel, source.At, StepAsync, ct);
+
+        Task<CopyProgress> StepAsync(PastLog past)
+        {
+            var startLsn = source.StartOffset + 1;
+            var start = past.Start.Lsn == startLsn ? past.Start with { IsPartial = false } : LogStart.At(startLsn);
+            return new PartitionCopy(WithoutVoids(past, source.Voids), start, source.EndOffset, appendAsync).RunAsync(ct);
+        }
+    }
+
+    public void Dispose()
+    {
+        _copies.Dispose();
+        _plans.Dispose();
+    }
+
+    private static ReadLog WithoutVoids(PastLog past, IReadOnlyList<LsnRange> voids) =>
+        (fromLsn, throughLsn, ct) => VoidFilter.ReadAsync(past.ReadAsync, voids, fromLsn, throughLsn, ct);
+
+    /// <summary>The last record that was appended by a time. Times rise along a log, except in gaps, so a bisection finds it.</summary>
+    private static async Task<long> FindEndAsync(PastLog past, ReadLog log, long lastLsn, long atMs, CancellationToken ct)
+    {
+        var (low, high) = (Math.Max(past.Start.Lsn - 1, past.CompactedLsn), lastLsn);
+        while (low < high)
+        {
+            var cheap = past.UnindexedLsns.Where(lsn => low < lsn && lsn <= high).ToList();
+            var probe = cheap.Count > 0 ? cheap[cheap.Count / 2] : low + ((high - low + 1) / 2);
+            var next = await log(probe, high, ct).Where(e => e.Record.Type != WalRecordType.Gap).Take(1).ToArrayAsync(ct);
+            if (next is not [var entry])
+            {
+                high = probe - 1;
+            }
+            else if (MessageTimes.AppendMs(entry.Record) <= atMs)
+            {
+                low = entry.Lsn;
+            }
+            else
+            {
+                high = Math.Min(probe, entry.FirstLsn) - 1;
+            }
+        }
+
+        return low;
+    }
+
+    private async Task<T> ReadAsync<T>(
+        SemaphoreSlim slots, string channel, DateTimeOffset at, Func<PastLog, Task<T>> readAsync, CancellationToken ct)
+    {
+        await slots.WaitAsync(ct);
+        try
+        {
+            var past = await OpenAsync(channel, at, ct);
+            try
+            {
+                return await readAsync(past);
+            }
+            catch (Exception e) when (e is WalTrimmedException or WalDamagedException)
+            {
+                if (!past.HasSameSegments(await OpenAsync(channel, at, ct)))
+                {
+                    throw new ApiException(ApiErrorCode.Unavailable, $"channel {channel} was cleaned up during the read");
+                }
+
+                throw;
+            }
+        }
+        catch (Exception e) when (e is WalTrimmedException or WalDamagedException or KafkaFormatException)
+        {
+            throw new ApiException(ApiErrorCode.Conflict, $"channel {channel} cannot be restored: {e.Message}");
+        }
+        catch (Exception e) when (e is WalFaultedException or WalFencedException or ObjectDisposedException)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, $"channel {channel} cannot be read: {e.Message}") { RetryAfterSeconds = 1 };
+        }
+        finally
+        {
+            slots.Release();
+        }
+    }
+
+    private async Task<PastLog> OpenAsync(string channel, DateTimeOffset at, CancellationToken ct)
+    {
+        var past = await store.Removed.OpenAsync(channel, at, ct);
+        return at >= past.Earliest
+            ? past
+            : throw new ApiException(
+                ApiErrorCode.Conflict,
+                FormattableString.Invariant(
+                    $"channel {channel} has erased records of that time. The earliest is {past.Earliest:yyyy-MM-ddTHH:mm:ss.fff}Z"));
+    }
+}
