@@ -160,13 +160,13 @@ public sealed record WalRemovals
     private Removal InOrder(Removal removal) => removal with { AtMs = All.Select(r => r.AtMs).Append(removal.AtMs).Max() };
 
     /// <summary>
-    /// A generation costs a copy of the table, and lets the segments before it go earlier. So two are kept in each window, or up to sixteen
-    /// where those segments are much larger than the table.
+    /// Each generation costs a copy of the table, and the segments between two wait for the later one. Their sum is least where the two
+    /// are equal. That gives 2 to 32 generations in a window.
     /// </summary>
     private bool IsWorthKeeping(Generation last, KeptSegment[] compacted, long nowMs, long windowMs)
     {
         var (ageMs, writtenBytes) = (nowMs - last.KeptAtMs, Segments.Where(s => s.LastLsn > last.LastLsn).Sum(s => s.Bytes));
-        return ageMs >= windowMs / 2 || (ageMs >= windowMs / 16 && writtenBytes >= 16 * compacted.Sum(s => s.Bytes));
+        return ageMs >= windowMs / 2 || (ageMs >= windowMs / 32 && (double)writtenBytes * ageMs / windowMs >= compacted.Sum(s => s.Bytes));
     }
 }
 

@@ -52,7 +52,8 @@ public sealed class NodeJobsTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         var node = await scene.AddConfiguredAsync(
             "n1", b => b.Services.AddSingleton<ILogInterceptor>(fault), ("Wal:MaxAttempts", "1"), ("Node:CleanupIntervalMs", "20"));
         await scene.KnownByAllAsync();
-        await CatalogueScene.WriteAsync(node, new CreateTopic("t", 1, 1, new Dictionary<string, string> { ["retention.ms"] = "1" }));
+        var configs = new Dictionary<string, string> { ["retention.ms"] = "1", ["file.delete.delay.ms"] = "100" };
+        await CatalogueScene.WriteAsync(node, new CreateTopic("t", 1, 1, configs));
         await node.AppendAsync("t-0", "one");
 
         Assert.Contains("on node n1 for t-0: ", (await ReportedAsync(node, "retention-compaction")).Cause, StringComparison.Ordinal);

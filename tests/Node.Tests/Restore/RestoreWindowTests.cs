@@ -173,8 +173,8 @@ public sealed class RestoreWindowTests(NodeFixture fixture) : IClassFixture<Node
         Assert.InRange(with.Writes, 1, without.Writes * 1.01);
         Assert.Equal(without.Segments, with.Segments);
 
-        // A table's records go with their generation, up to half a window later. Three generations are kept besides.
-        Assert.InRange((with.MaxBytes - without.MaxBytes) / 10_500.0, 23, configs == Table ? 24 + 12 + 3 : 24);
+        // This table gets a generation every five or six hours, and its records go with their generation.
+        Assert.InRange((with.MaxBytes - without.MaxBytes) / 10_500.0, 23, configs == Table ? 24 + 6 + 6 : 24);
     }
 
     private async Task<(int Writes, long Segments, int MaxBytes)> RewriteHourlyAsync(string configs)
