@@ -64,7 +64,7 @@ public sealed class GatewayWriter(ClusterClient client, Uri gateway, string chan
     private Task UntilAsync(string what, Func<bool> holds) => ClusterClient.UntilAsync(
         what,
         () => Volatile.Read(ref _failure) is { } failure
-            ? throw new InvalidOperationException("A client saw an error.", failure)
+            ? throw new InvalidOperationException($"A write failed: {failure.Message}", failure)
             : Task.FromResult(holds()),
         OneCluster.Patience,
         CancellationToken.None);

@@ -10,7 +10,7 @@ namespace Baton.DevHost.Tests.ReleasedPrograms;
 /// A cluster with today's control plane, two nodes and a gateway of a released version, and one channel. A node of today's can be started
 /// beside them.
 /// </summary>
-public sealed class ReleasedCluster() : OneCluster("released-programs")
+public class ReleasedCluster() : OneCluster("released-programs")
 {
     /// <summary>The channel, with a copy on two nodes.</summary>
     public const string Channel = "a-ch0";
@@ -93,9 +93,11 @@ public sealed class ReleasedCluster() : OneCluster("released-programs")
             await scenario(writer);
             await writer.MoreAsync();
         }
-        catch (TimeoutException e)
+        catch (Exception e)
         {
-            throw new TimeoutException($"{e.Message}\n{Output()}", e);
+            // The gate prints only the start of a message. The inner exception has the whole cause.
+            var cause = e.Message[..Math.Min(e.Message.Length, 140)];
+            throw new InvalidOperationException($"{cause}\nTimeline, newest first: {await TimelineAsync()}\n{Output()}", e);
         }
         finally
         {
@@ -144,6 +146,18 @@ public sealed class ReleasedCluster() : OneCluster("released-programs")
         ["ControlPlane__Key"] = Cluster.Secrets.FunctionKey,
         ["ExitWhenStdinCloses"] = "true",
     };
+
+    private async Task<string> TimelineAsync()
+    {
+        try
+        {
+            return string.Join('\n', (await Client.TimelineAsync(20, CancellationToken.None)).Select(e => $"{e.At:HH:mm:ss} {e.Summary}"));
+        }
+        catch (Exception e) when (e is ApiAnswerException or HttpRequestException or TaskCanceledException)
+        {
+            return $"unavailable ({e.Message})";
+        }
+    }
 
     private void Keep(string line)
     {

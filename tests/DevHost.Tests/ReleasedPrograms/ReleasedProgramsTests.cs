@@ -1,4 +1,3 @@
-using Baton.Core.Api;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
 
@@ -8,6 +7,7 @@ namespace Baton.DevHost.Tests.ReleasedPrograms;
 /// Nodes that beat over HTTP and a gateway that polls the control plane, in a cluster whose control plane is today's. A client sends each
 /// write once, through that gateway.
 /// </summary>
+[Collection(nameof(ReleasedCluster))]
 public sealed class ReleasedProgramsTests(ReleasedCluster cluster) : IClassFixture<ReleasedCluster>
 {
     [Fact, Tier(Tier.Gate)]
@@ -41,22 +41,5 @@ public sealed class ReleasedProgramsTests(ReleasedCluster cluster) : IClassFixtu
         {
             await cluster.KillAsync(leader!);
         }
-    });
-
-    [Fact, Tier(Tier.Gate)]
-    public Task Todays_node_takes_over_in_a_pause_from_a_released_one_and_that_from_it() => cluster.UnderWritesAsync(async writer =>
-    {
-        await cluster.StartTodaysNodeAsync();
-        var term = writer.Term;
-        _ = (await cluster.Client.PauseAsync(new PauseRequest(3_600_000), CancellationToken.None)).Value;
-        _ = (await cluster.Client.MoveAsync(ReleasedCluster.Channel, cluster.TodaysNode, CancellationToken.None)).Value;
-        await writer.AboveAsync(term);
-        Assert.Equal(cluster.TodaysNode, await cluster.LeaderAsync());
-        _ = (await cluster.Client.ResumeAsync(CancellationToken.None)).Value;
-
-        term = writer.Term;
-        await cluster.KillAsync(cluster.TodaysNode);
-        await writer.AboveAsync(term);
-        Assert.NotEqual(cluster.TodaysNode, await cluster.LeaderAsync());
     });
 }

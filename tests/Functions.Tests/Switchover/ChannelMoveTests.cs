@@ -201,6 +201,20 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
     }
 
     [Fact]
+    public async Task An_accepted_move_fails_and_changes_nothing_if_the_target_then_misses_its_heartbeats()
+    {
+        await using var plane = await StartAsync();
+        var before = await plane.StateAsync();
+        plane.Engine.BeforeActivity = name =>
+            name == nameof(PlanMove) ? TestMachine.AdvanceAsync(TimeSpan.FromSeconds(3)) : Task.CompletedTask;
+
+        var operation = await AskAndWaitAsync(plane, "ch1", "n2");
+
+        Assert.Equal((OperationStatus.Failed, "Conflict"), (operation.Status, operation.Error!.Code));
+        Assert.Equal(before.Version, (await plane.StateAsync()).Version);
+    }
+
+    [Fact]
     public async Task A_slow_read_of_the_heartbeats_does_not_count_as_silence_of_the_target()
     {
         await using var plane = await StartAsync();
