@@ -17,6 +17,10 @@ public sealed class GrowingIdsTests() : OneCluster("growing-ids")
 {
     private const int Partitions = 300;
 
+    /// <summary>Gateways that disagree about a producer show it 16 ids for up to five minutes.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(6);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
+
     private readonly TcpRelay _balancer = new();
     private readonly List<ChildProcess> _gateways = [];
     private volatile Uri[] _targets = [];
@@ -37,32 +41,42 @@ public sealed class GrowingIdsTests() : OneCluster("growing-ids")
         var wrong = new ConcurrentQueue<string>();
         var load = ProduceAsync();
 
-        await UntilBrokersAsync(64, timesInARow: 20);
+        try
+        {
+            await UntilBrokersAsync(64, timesInARow: 20);
 
-        _program = (await ReleasedProgram.PutTogetherAsync(BuiltApps.Gateway, Path.Combine(Folder, "gateway"), "ef99eb71")).AssemblyPath;
-        _targets = [_targets[0], await StartGatewayAsync()];
-        await _gateways[1].TerminateAsync(default);
-        await UntilBrokersAsync(16, timesInARow: 20);
+            var released = await ReleasedProgram.PutTogetherAsync(BuiltApps.Gateway, Path.Combine(Folder, "gateway"), "ef99eb71");
+            _program = released.AssemblyPath;
+            _targets = [_targets[0], await StartGatewayAsync()];
+            await _gateways[1].TerminateAsync(default);
+            await UntilBrokersAsync(16, timesInARow: 20);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await load;
+        }
 
-        await stop.CancelAsync();
-        await load;
-        Assert.Equal(0, producer.Flush(Patience));
+        Assert.Equal(0, producer.Flush(Timeout));
         Assert.Empty(wrong);
 
         // Each response also moves the producer's partitions.
         async Task UntilBrokersAsync(int count, int timesInARow)
         {
-            using var timeout = new CancellationTokenSource(Patience);
-            for (var times = 0; times < timesInARow; await Task.Delay(100, timeout.Token))
+            using var timeout = new CancellationTokenSource(Timeout);
+            var last = "";
+            for (var times = 0; times < timesInARow && !load.IsFaulted; await Task.Delay(100))
             {
+                Assert.False(timeout.IsCancellationRequested, $"The producer did not settle on {count} brokers. Last response: {last}");
                 try
                 {
-                    times = admin.GetMetadata("wide", Patience).Brokers.Count == count ? times + 1 : 0;
+                    var brokers = admin.GetMetadata("wide", RequestTimeout).Brokers.Count;
+                    (times, last) = (brokers == count ? times + 1 : 0, $"{brokers} brokers");
                 }
                 catch (KafkaException e) when (e.Error is { IsLocalError: true, IsFatal: false })
                 {
                     // The request's connection was closed, or its broker is no longer listed.
-                    times = 0;
+                    (times, last) = (0, e.Message);
                 }
             }
         }
