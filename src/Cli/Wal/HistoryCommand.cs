@@ -112,7 +112,7 @@ internal static class HistoryCommand
                 segment.Sealed ? Lines.Number(segment.LengthBytes ?? 0) : Lines.Number(head.TailBytes),
                 segment switch
                 {
-                    { Page: not null } => $"page of {Lines.Number(segment.Count)} segments",
+                    WalPage => $"page of {Lines.Number(segment.Count)} segments",
                     { Pass: > 0 } => "compacted",
                     { Sealed: false } => "open",
                     { SealedAt: { } at } => $"sealed {Time(at)}",

@@ -248,7 +248,8 @@ internal sealed class ReplicaActions(ClusterStateStore states, WalStore logs, Re
 
         // A rebuild is what a release leads to: it is bounded by its budget alone, or it would be released and begun again for ever.
         if (options.MaxRetainedBytes > 0 && run.Next.Kind == RecoveryActionKind.CatchUp && await logs.ReadManifestAsync(channel, ct) is { } manifest
-            && RetentionBound.Release([new RetentionHold(run.Sender, from, manifest.SealedBytesFrom(from))], options.MaxRetainedBytes) is [{ Event: { } escalated }])
+            && RetentionBound.Release([new RetentionHold(run.Sender, from, manifest.EstimateSealedBytesFrom(from))], options.MaxRetainedBytes)
+                is [{ Event: { } escalated }])
         {
             return new RecoveryAnswer(RecoveryResult.HoldsTooMuch, escalated.Detail);
         }

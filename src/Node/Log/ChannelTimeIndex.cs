@@ -57,14 +57,14 @@ internal sealed class ChannelTimeIndex(TimeIndex index, IWalWriter writer, LogPa
         FollowManifest();
 
         // Of the segment in which the index begins, the size is known only as far as a snapshot has noted an offset.
-        TimeRange Unread(WalSegment s) => s.LastLsn < indexedLsn
+        TimeRange Unread(WalExtent s) => s.LastLsn < indexedLsn
             ? new(s.FirstLsn, s.LastLsn.Value, s.LengthBytes ?? 0, 0, s.SealedAt?.ToUnixTimeMilliseconds() ?? indexedMs, long.MaxValue)
             {
                 IsCoarse = true,
             }
             : new(s.FirstLsn, indexedLsn - 1, NotedOffset(s), 0, indexedMs, long.MaxValue) { IsCoarse = true };
 
-        long NotedOffset(WalSegment s) =>
+        long NotedOffset(WalExtent s) =>
             manifest.Snapshots.LastOrDefault(n => n.NextBatchLsn > s.FirstLsn && n.NextBatchLsn <= indexedLsn)?.NextBatchOffset ?? 0;
     }
 
@@ -74,7 +74,7 @@ internal sealed class ChannelTimeIndex(TimeIndex index, IWalWriter writer, LogPa
         lock (_gate)
         {
             var manifest = writer.Manifest;
-            var paged = manifest.Segments.TakeWhile(s => s.Page is not null).Select(SegmentTimes.Whole);
+            var paged = manifest.Segments.TakeWhile(s => s is WalPage).Select(SegmentTimes.Whole);
             List<TimeRange> listed =
             [
                 .. (manifest.Compacted?.Segments ?? []).Select(SegmentTimes.Whole),
@@ -97,12 +97,12 @@ internal sealed class ChannelTimeIndex(TimeIndex index, IWalWriter writer, LogPa
     }
 
     /// <summary>Whether pages can tell more about a coarse range.</summary>
-    public bool IsPaged(TimeRange range) => writer.Manifest.AllSegments.Any(s => s.Page is not null && s.LastLsn >= range.LastLsn);
+    public bool IsPaged(TimeRange range) => writer.Manifest.AllSegments.Any(s => s is WalPage && s.LastLsn >= range.LastLsn);
 
     /// <summary>Refines the paged and uncompacted ranges that <paramref name="isNeeded"/> picks, until it picks none.</summary>
     public async Task RefinePagedAsync(Func<TimeRange, bool> isNeeded, CancellationToken ct)
     {
-        while (writer.Manifest is { Segments: [{ Page: not null } root, ..], CompactedLsn: var compactedLsn }
+        while (writer.Manifest is { Segments: [WalPage root, ..], CompactedLsn: var compactedLsn }
             && Read(i => i.From(compactedLsn + 1).FirstOrDefault(r => r.IsCoarse && r.LastLsn <= root.LastLsn && isNeeded(r)))
                 is { IsCoarse: true } coarse)
         {

@@ -256,7 +256,7 @@ internal sealed partial class PartitionCleanup(
 
         _dueAt ??= shared.Time.GetTimestamp();
         var throughLsn = log.Storage.ObsoleteThroughLsn(bounds.NeededFromLsn, KeptFromLsn);
-        var sealedBytes = log.Storage.Manifest.Segments.Sum(s => s.BytesBelow(throughLsn + 1));
+        var sealedBytes = log.Storage.Manifest.Segments.Sum(s => s.EstimateBytesBelow(throughLsn + 1));
         var erasableBytes = sealedBytes + (OpenSegmentHasDeleted ? log.Storage.OpenSegment.LengthBytes ?? 0 : 0);
         return new CleanupRequest(
             Math.Max(runs * CleanupBudget.RunWrites, CleanupBudget.SweepWrites),

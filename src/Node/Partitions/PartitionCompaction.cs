@@ -80,7 +80,7 @@ internal sealed class PartitionCompaction(
                     s.FirstLsn, s.LastLsn!.Value, FirstAppendMs(s), RangeAt(s.LastLsn.Value).LastAppendMs, s.FirstLsn < open.FirstLsn)),
         ];
 
-        long FirstAppendMs(WalSegment segment) => segment.FirstLsn <= manifest.CompactedLsn && manifest.Compacted?.UnerasedSinceMs is { } ms
+        long FirstAppendMs(WalExtent segment) => segment.FirstLsn <= manifest.CompactedLsn && manifest.Compacted?.UnerasedSinceMs is { } ms
             ? ms
             : RangeAt(Math.Max(fromLsn, segment.FirstLsn)).FirstAppendMs;
     }
@@ -103,7 +103,7 @@ internal sealed class PartitionCompaction(
 
         TombstoneMark[] marks = [.. (output.From.Compacted?.Tombstones ?? []).SkipWhile(m => m.IsExpired(policy, nowMs))];
         var (expiredThroughLsn, hasOutput) = (marks is [var oldest, ..] ? oldest.FirstLsn - 1 : cleanLsn, false);
-        var reusable = new ReusableSegments(output.From.Compacted?.Segments ?? [], throughLsn);
+        var reusable = new ReusableSegments(output.CompactedSegments, throughLsn);
         var writer = new PassWriter(output, reusable, ReadAsync, pass.DirtyBytes);
         await foreach (var entry in pass.RewriteAsync(startLsn, throughLsn, expiredThroughLsn, reusable, ct))
         {

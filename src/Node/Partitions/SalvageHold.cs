@@ -43,6 +43,6 @@ internal sealed class SalvageHold(ChannelLog log, PartitionSalvage salvage, Clea
 
     private bool IsHeld(LostTail tail) =>
         shared.Time.GetUtcNow().ToUnixTimeMilliseconds() - tail.WrittenAtMs < shared.Limits.RetainSalvageMs
-        && log.Storage.Manifest.Segments.Sum(s => s.SegmentsBelow(log.Storage.WantedFromLsn) - s.SegmentsBelow(tail.FromLsn))
+        && log.Storage.Manifest.Segments.Where(s => s.FirstEndLsn >= tail.FromLsn && s.LastLsn < log.Storage.WantedFromLsn).Sum(s => s.Count)
             <= MaxHeldSegments;
 }

@@ -5,7 +5,7 @@ namespace Baton.Storage.Wal;
 /// <summary>The compacted beginning of a log. The latest pass wrote its last segment; the others may be from earlier passes.</summary>
 /// <param name="Segments">At least one, in the format of all segments and without a gap. Holes take the LSNs of what was removed.</param>
 /// <param name="Tombstones">Since when the tombstones in them have been compacted.</param>
-public sealed record WalCompacted(IReadOnlyList<WalSegment> Segments, IReadOnlyList<TombstoneMark> Tombstones)
+public sealed record WalCompacted(IReadOnlyList<WalExtent> Segments, IReadOnlyList<TombstoneMark> Tombstones)
 {
     /// <summary>
     /// Where the pass ended inside a segment: when that segment's first record was appended. <c>max.compaction.lag.ms</c> counts from here,

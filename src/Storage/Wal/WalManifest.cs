@@ -13,7 +13,7 @@ namespace Baton.Storage.Wal;
 /// </param>
 /// <param name="OpenId">Which opening that was: tells an opener whose answer was lost that the entity is its own.</param>
 /// <param name="Segments">The segments in order of their LSNs. All but the last are sealed. The first may be a page.</param>
-public sealed record WalManifest(string Channel, long Term, string Owner, string OpenId, IReadOnlyList<WalSegment> Segments)
+public sealed record WalManifest(string Channel, long Term, string Owner, string OpenId, IReadOnlyList<WalExtent> Segments)
 {
     /// <summary>The <see cref="Version"/> that an opening writes.</summary>
     public const int PresentVersion = 2;
@@ -66,7 +66,7 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
 
     /// <summary>The compacted segments, then the others.</summary>
     [JsonIgnore]
-    public IEnumerable<WalSegment> AllSegments => (Compacted?.Segments ?? []).Concat(Segments);
+    public IEnumerable<WalExtent> AllSegments => (Compacted?.Segments ?? []).Concat(Segments);
 
     /// <summary>The bytes of all sealed segments, compacted or not.</summary>
     [JsonIgnore]
@@ -78,7 +78,7 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
 
     /// <summary>One of its lists begins with a page.</summary>
     [JsonIgnore]
-    public bool HasPages => Segments is [{ Page: not null }, ..] || Compacted?.Segments[0].Page is not null;
+    public bool HasPages => Segments is [WalPage, ..] || Compacted?.Segments[0] is WalPage;
 
     /// <summary>Rises with every change: of two copies, the one with the higher revision is the newer.</summary>
     public long Revision { get; init; }
@@ -122,7 +122,7 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
 
     /// <summary>The segment that is not sealed yet, if there is one.</summary>
     [JsonIgnore]
-    public WalSegment? Tail => Segments is [.., { Sealed: false } last] ? last : null;
+    public WalSegment? Tail => Segments is [.., WalSegment { Sealed: false } last] ? last : null;
 
     /// <summary>The last LSN that the current snapshot covers; 0 when there is none.</summary>
     [JsonIgnore]
@@ -132,96 +132,9 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     [JsonIgnore]
     public long FirstLsnAfterSealed => Segments.LastOrDefault(s => s.Sealed)?.LastLsn + 1 ?? FirstLsn;
 
-    /// <summary>Bytes of the sealed segments that hold <paramref name="lsn"/> or anything above it: what keeping the log from there on keeps.</summary>
-    public long SealedBytesFrom(long lsn) =>
-        Segments.Where(s => s.LastLsn >= lsn).Sum(s => s.LengthBytes - s.BytesBelow(lsn) ?? 0);
+    /// <summary>About the bytes of the sealed segments from the one with <paramref name="lsn"/> on. Only for scheduling.</summary>
+    public long EstimateSealedBytesFrom(long lsn) => Segments.Sum(s => s.LengthBytes - s.EstimateBytesBelow(lsn) ?? 0);
 }
-
-/// <summary>One blob of a channel's log; or a <see cref="Page"/>, which stands for many with their sums and their newest term.</summary>
-/// <param name="Term">Term of its writer.</param>
-/// <param name="FirstLsn">LSN of its first record.</param>
-/// <param name="LastLsn">LSN of its last record, once sealed.</param>
-/// <param name="LengthBytes">Its length, once sealed.</param>
-public sealed record WalSegment(long Term, long FirstLsn, long? LastLsn = null, long? LengthBytes = null)
-{
-    /// <summary>When it was sealed; retention by age counts from here.</summary>
-    public DateTimeOffset? SealedAt { get; init; }
-
-    /// <summary>
-    /// The version that its header says. Absent where it is the first: earlier programs know no other, and drop this when they rewrite the
-    /// manifest.
-    /// </summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public ushort FormatVersion { get; init; }
-
-    /// <summary>The earlier term at which its records were journalled, where they were flushed by a later leader.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public long InheritedTerm { get; init; }
-
-    /// <summary>The term at which its records were appended.</summary>
-    [JsonIgnore]
-    public long RecordTerm => InheritedTerm > 0 ? InheritedTerm : Term;
-
-    /// <summary>In a compacted segment: the pass of its term that wrote it, from 1.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public long Pass { get; init; }
-
-    /// <summary>The times of its records, if it is compacted or paged.</summary>
-    public WalTimes? Times { get; init; }
-
-    /// <summary>Its seek index: the LSN and offset of a batch in every 4 MiB. Versions before 0.4.0 write none, and drop it.</summary>
-    public string? Places { get; init; }
-
-    /// <summary>In a page: its time index, as base64. Null if its records were never indexed.</summary>
-    public string? Ranges { get; init; }
-
-    /// <summary>Set if this entry stands for the segments that a page lists.</summary>
-    public WalPage? Page { get; init; }
-
-    /// <summary>How many segments it stands for.</summary>
-    [JsonIgnore]
-    public long Count => Page?.Segments ?? 1;
-
-    /// <summary>The last LSN of the first of them.</summary>
-    [JsonIgnore]
-    public long? FirstEndLsn => Page?.FirstEndLsn ?? LastLsn;
-
-    /// <summary>It can grow no more, and its end is written here.</summary>
-    [JsonIgnore]
-    public bool Sealed => LastLsn is not null;
-
-    /// <summary>Name of its blob: the term first, so that a list shows who wrote last.</summary>
-    public string BlobName(string channel) => this switch
-    {
-        { Page: { } page } => $"{channel}/{page.Name}",
-        { Pass: 0 } => string.Create(CultureInfo.InvariantCulture, $"{channel}/{Term:D10}-{FirstLsn:D20}.seg"),
-        _ => string.Create(CultureInfo.InvariantCulture, $"{channel}/{Term:D10}-{Pass:D10}-{FirstLsn:D20}.cmp"),
-    };
-
-    /// <summary>How many of its segments end below <paramref name="lsn"/>. Inside a page that is an estimate.</summary>
-    public long SegmentsBelow(long lsn)
-    {
-        if (!(FirstEndLsn < lsn) || LastLsn < lsn)
-        {
-            return LastLsn < lsn ? Count : 0;
-        }
-
-        return Math.Max(1, (long)(Count * (double)(lsn - FirstLsn) / (LastLsn!.Value + 1 - FirstLsn)));
-    }
-
-    /// <summary>Their bytes.</summary>
-    public long BytesBelow(long lsn) => (long)((double)SegmentsBelow(lsn) / Count * (LengthBytes ?? 0));
-
-    /// <summary>Bytes before its first batch.</summary>
-    internal int HeaderSizeBytes(string channel) =>
-        new Core.Wal.WalSegmentHeader(channel, Term, FirstLsn, DateTimeOffset.UnixEpoch).Encode().Length;
-}
-
-/// <summary>An immutable blob that lists sealed segments, or further pages. Those below its entry's first LSN are deleted.</summary>
-/// <param name="Name">Its blob, in the channel's folder.</param>
-/// <param name="Segments">How many segments are below it.</param>
-/// <param name="FirstEndLsn">The last LSN of the first of them, so that retention need not read it to see that nothing is due.</param>
-public sealed record WalPage(string Name, long Segments, long FirstEndLsn);
 
 /// <summary>A snapshot that the manifest lists.</summary>
 /// <param name="Lsn">The last LSN that it covers.</param>

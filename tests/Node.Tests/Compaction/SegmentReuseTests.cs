@@ -14,7 +14,7 @@ public sealed class SegmentReuseTests(NodeFixture fixture) : IClassFixture<NodeF
 
     private PartitionScene _scene = null!;
 
-    private IReadOnlyList<WalSegment> Segments => _scene.Led.Log.Storage.Manifest.Compacted?.Segments ?? [];
+    private IReadOnlyList<WalExtent> Segments => _scene.Led.Log.Storage.Manifest.Compacted?.Segments ?? [];
 
     private CleanupLimits Limits => _scene.Leader.Services.GetRequiredService<CleanupLimits>();
 
@@ -96,7 +96,7 @@ public sealed class SegmentReuseTests(NodeFixture fixture) : IClassFixture<NodeF
         var log = _scene.Led.Log;
         var last = Assert.Single(await log.RecordsAsync(11, 20, default).ToListAsync());
         var pass = await log.Storage.BeginCompactionAsync(default);
-        await pass.ReuseAsync(Segments[0], default);
+        await pass.ReuseAsync((WalSegment)Segments[0], default);
         await pass.AddAsync(last.Lsn, last.Record, 0, default);
         await _scene.Led.Partition!.Kafka.DeleteMessagesAsync(beforeLsn: 11, default);
         await log.Storage.TrimAsync(long.MaxValue, default);
@@ -112,7 +112,7 @@ public sealed class SegmentReuseTests(NodeFixture fixture) : IClassFixture<NodeF
         await LoadAsync(batches: 2);
         await CleanAsync();
         var pass = await _scene.Led.Log.Storage.BeginCompactionAsync(default);
-        await pass.ReuseAsync(Segments[0], default);
+        await pass.ReuseAsync((WalSegment)Segments[0], default);
 
         await pass.AbandonAsync(default);
 

@@ -39,7 +39,7 @@ internal sealed class TamperedLog
         await log.WriteAsync(1, batches.Take(batches.Count - inTail));
         await log.WriteAsync(2, batches.TakeLast(inTail));
         log.Manifest = (await log.NewVerifier().ReadManifestAsync(Channel, CancellationToken.None))!;
-        (log.Sealed, log.Tail) = (log.Manifest.Segments[0], log.Manifest.Segments[1]);
+        (log.Sealed, log.Tail) = ((WalSegment)log.Manifest.Segments[0], (WalSegment)log.Manifest.Segments[1]);
         return log;
     }
 

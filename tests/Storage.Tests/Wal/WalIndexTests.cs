@@ -92,7 +92,7 @@ public sealed class WalIndexTests
         var full = Segment with { Places = places.Encode(256 * 1024 * 1024) };
         var listed = WalSegmentIndex.WithinLimit([.. Enumerable.Repeat(full, 4_000)]);
 
-        Assert.InRange(listed.SkipWhile(s => s.Places is null).Count(), 500, 600);
+        Assert.InRange(listed.SkipWhile(s => s is WalSegment { Places: null }).Count(), 500, 600);
     }
 
     [Theory]

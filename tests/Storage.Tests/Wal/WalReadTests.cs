@@ -207,7 +207,7 @@ public sealed class WalReadTests(StorageFixture fixture) : IClassFixture<Storage
         return read.Manifest;
     }
 
-    private async Task DeleteAsync(WalSegment segment) =>
+    private async Task DeleteAsync(WalExtent segment) =>
         await fixture.Open().Blobs.GetBlobContainerClient("wal").GetAppendBlobClient(segment.BlobName(_channel)).DeleteAsync();
 
     /// <summary>Breaks the body of one download in the middle.</summary>

@@ -115,7 +115,7 @@ public sealed class WalRetentionTests
         }
     }
 
-    private static bool MayGo(WalManifest log, WalSegment segment, long needed) =>
+    private static bool MayGo(WalManifest log, WalExtent segment, long needed) =>
         segment.LastLsn is { } last
         && last < needed
         && log.Snapshots.Count > 0

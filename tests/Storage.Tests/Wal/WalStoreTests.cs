@@ -105,7 +105,7 @@ public sealed class WalStoreTests(StorageFixture fixture) : IClassFixture<Storag
 
         await Task.WhenAll(writer.Append(big).Durable, writer.Append(big).Durable, writer.Append(big).Durable);
         var last = (await store.ReadManifestAsync(_channel, CancellationToken.None))!.Tail!;
-        var batches = await ReadBatchesAsync(fixture, _channel, last);
+        var batches = await ReadBatchesAsync(fixture, _channel, (WalSegment)last);
 
         Assert.Equal([50, 50, 50], batches.Select(b => b.Records.Count));
     }

@@ -80,17 +80,19 @@ internal sealed class AgedLog
     }
 
     /// <summary>The entries that stand for the leaf pages.</summary>
-    public IEnumerable<WalSegment> Leaves()
+    public IEnumerable<WalPage> Leaves()
     {
         for (var first = 0L; first < PagedSegments; first += PageFormat.LeafEntries)
         {
             var count = Math.Min(PageFormat.LeafEntries, PagedSegments - first);
             var sums = Segment(first, count);
             var name = new PageName(Revision: 0, SegmentList.Written, Level: 0, sums.FirstLsn, sums.LastLsn!.Value, Checksum: 0);
-            yield return sums with
+            var blob = new WalPageBlob(name.ToString(), count, sums.FirstLsn + History.SegmentMessages - 1);
+            yield return new WalPage(Term, sums.FirstLsn, sums.LastLsn, sums.LengthBytes, blob)
             {
+                SealedAt = sums.SealedAt,
+                FormatVersion = sums.FormatVersion,
                 Times = SegmentTimes.Of([Range(name.FirstLsn, name.LastLsn)]),
-                Page = new WalPage(name.ToString(), count, sums.FirstLsn + History.SegmentMessages - 1),
             };
         }
     }

@@ -29,7 +29,7 @@ internal sealed class AgedLogWriter(
     /// <summary>Writes the snapshot, the pages above the leaves, and the manifest, which it returns.</summary>
     public async Task<WalManifest> WriteManifestAsync(AgedLog log, CancellationToken ct)
     {
-        var segments = await WriteInnerPagesAsync(log, ct);
+        List<WalExtent> segments = [.. await WriteInnerPagesAsync(log, ct)];
         List<TimeRange> ranges = [];
         for (var number = log.PagedSegments; number < log.History.Segments; number++)
         {
@@ -121,12 +121,12 @@ internal sealed class AgedLogWriter(
     }
 
     /// <summary>Returns the root, if there are pages.</summary>
-    private async Task<List<WalSegment>> WriteInnerPagesAsync(AgedLog log, CancellationToken ct)
+    private async Task<List<WalPage>> WriteInnerPagesAsync(AgedLog log, CancellationToken ct)
     {
         var pages = log.Leaves().ToList();
         for (var level = 1; pages.Count > 1; level++)
         {
-            List<WalSegment> above = [];
+            List<WalPage> above = [];
             foreach (var some in pages.Chunk(PageFormat.InnerEntries))
             {
                 var name = new PageName(Revision: 0, SegmentList.Written, level, some[0].FirstLsn, some[^1].LastLsn!.Value, Checksum: 0);

@@ -18,7 +18,7 @@ internal sealed class TailReader(Partition led, Isolation isolation)
     private LogTail _tail = LogTail.At(0);
 
     // Compaction and a failback remove messages that the tail may have.
-    private (WalSegment? Compacted, IReadOnlyList<LsnRange> Voids) _rewrites;
+    private (WalExtent? Compacted, IReadOnlyList<LsnRange> Voids) _rewrites;
 
     /// <inheritdoc cref="LogTail.GapsOf"/>
     public static IReadOnlyList<LsnRange> GapsOf(Partition partition) =>

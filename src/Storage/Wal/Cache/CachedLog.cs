@@ -94,7 +94,7 @@ internal sealed class CachedLog(ILedLog writer, IJournalledReads? journalled, Bl
 
                 _paged = paged ?? _paged;
                 var segment = SegmentAt(lsn, batches);
-                if (segment?.Page is not null)
+                if (segment is WalPage)
                 {
                     return [];
                 }
@@ -162,7 +162,7 @@ internal sealed class CachedLog(ILedLog writer, IJournalledReads? journalled, Bl
     }
 
     /// <summary>A page if the segment is not known yet; null if the LSN is not flushed.</summary>
-    private WalSegment? SegmentAt(long lsn, CachedBatches batches)
+    private WalExtent? SegmentAt(long lsn, CachedBatches batches)
     {
         if (lsn > StoredLsn && Journalled?.HasLeftJournal(lsn) != true)
         {
@@ -173,7 +173,7 @@ internal sealed class CachedLog(ILedLog writer, IJournalledReads? journalled, Bl
             ? paged
             : ListOf(batches).Of(_manifest).LastOrDefault(Holds);
 
-        bool Holds(WalSegment segment) => segment.FirstLsn <= lsn && !(segment.LastLsn < lsn);
+        bool Holds(WalExtent segment) => segment.FirstLsn <= lsn && !(segment.LastLsn < lsn);
     }
 
     private SegmentList ListOf(CachedBatches batches) => batches == Batches ? SegmentList.Written : SegmentList.Compacted;
@@ -186,7 +186,7 @@ internal sealed class CachedLog(ILedLog writer, IJournalledReads? journalled, Bl
         {
             batches = BatchesAt(lsn, compacted);
             manifest = _manifest;
-            if (SegmentAt(lsn, batches)?.Page is null)
+            if (SegmentAt(lsn, batches) is not WalPage)
             {
                 return _paged;
             }
@@ -233,14 +233,15 @@ internal sealed class CachedLog(ILedLog writer, IJournalledReads? journalled, Bl
     private Pending? Begin(CachedBatches batches, long lsn, long throughLsn, long bytes, long runBytes, bool isContinued)
     {
         (throughLsn, bytes) = (Math.Min(throughLsn, batches.MissingThrough(lsn)), Math.Min(bytes, ranges.MaxBytes));
-        if (throughLsn < lsn || _loads.Count >= MaxLoads || SegmentAt(lsn, batches)?.Page is not null)
+        var extent = SegmentAt(lsn, batches);
+        if (throughLsn < lsn || _loads.Count >= MaxLoads || extent is WalPage)
         {
             return null;
         }
 
         // A replica has no compacted records, stopped when this node began to lead, and may have records that a repair gave up.
         var asksReplica = batches == Batches && lsn <= _openedLsn && _manifest.RepairGaps is null;
-        var load = new RangeLoad(ranges, Channel, SegmentAt(lsn, batches), lsn, throughLsn, (int)bytes) { RunBytes = runBytes + bytes };
+        var load = new RangeLoad(ranges, Channel, (WalSegment?)extent, lsn, throughLsn, (int)bytes) { RunBytes = runBytes + bytes };
         _loads.Add(new Pending(load, batches, RunAsync(load, batches, asksReplica, isContinued)));
         return _loads[^1];
     }

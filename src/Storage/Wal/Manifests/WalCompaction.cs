@@ -61,6 +61,9 @@ public sealed class WalCompaction
     /// <summary>The manifest that the pass starts from, with its compacted segments unfolded.</summary>
     public WalManifest From { get; internal init; } = null!;
 
+    /// <summary>Those segments.</summary>
+    public IEnumerable<WalSegment> CompactedSegments => (From.Compacted?.Segments ?? []).Cast<WalSegment>();
+
     internal PageWriter Pages { private get; init; } = null!;
 
     /// <summary>The size of the segments that this pass has written and ended.</summary>

@@ -96,7 +96,7 @@ internal sealed class WalRecovery(
             ThrowIfGap(manifest);
         }
 
-        return [.. manifest.Segments.Where(s => s == manifest.Tail || s.LastLsn >= lsn)];
+        return [.. manifest.Segments.Where(s => s == manifest.Tail || s.LastLsn >= lsn).Cast<WalSegment>()];
     }
 
     private async Task<WalSnapshotEntry?> RestoreAsync(WalManifest manifest, WalReplay replay, List<WalSnapshotEntry> damaged, CancellationToken cancellationToken)

@@ -49,7 +49,7 @@ internal static class WalRetention
 
     private static WalCompacted? Trim(WalCompacted? compacted, long keptFromLsn)
     {
-        var removed = compacted?.Segments.TakeWhile(s => s.Page is null && s.LastLsn < keptFromLsn).Count() ?? 0;
+        var removed = compacted?.Segments.TakeWhile(s => s is WalSegment && s.LastLsn < keptFromLsn).Count() ?? 0;
         if (removed == 0)
         {
             return compacted;
@@ -70,13 +70,13 @@ internal static class WalRetention
         var keptFrom = pins.Select(p => p.FromLsn).Append(neededFromLsn).Append(oldest.Lsn + 1).Min();
         var bytes = manifest.Segments.Sum(s => s.LengthBytes ?? 0);
         var removed = 0;
-        foreach (var segment in manifest.Segments)
+        foreach (var segment in manifest.Segments.TakeWhile(s => s is WalSegment))
         {
             var isOverLimit = options is not null
                 && (now - segment.SealedAt >= TimeSpan.FromMilliseconds(options.RetainMs)
                     || (options.RetainBytes >= 0 && bytes > options.RetainBytes));
             var isRetained = !isOverLimit && segment.LastLsn >= ObsoleteBelowLsn(manifest);
-            if (segment.LastLsn is not { } last || last >= keptFrom || isRetained || segment.Page is not null)
+            if (segment.LastLsn is not { } last || last >= keptFrom || isRetained)
             {
                 break;
             }

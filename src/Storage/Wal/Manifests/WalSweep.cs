@@ -38,7 +38,7 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader p
             return 0;
         }
 
-        List<WalSegment> opened = [];
+        List<WalPage> opened = [];
         var manifest = await pages.UnfoldAsync(read.Manifest, new() { NeedsIndexes = false, Opened = opened }, cancellationToken)
             .ConfigureAwait(false);
         var (oldSegments, oldSnapshots) =
@@ -65,7 +65,7 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader p
         var channel = change.From.Channel;
         var now = change.Now.Manifest;
         var segments = SegmentLists.Both
-            .SelectMany(list => list.Of(change.From).Where(s => s.Page is null && list.HasDropped(now, s))
+            .SelectMany(list => list.Of(change.From).Where(s => s is WalSegment && list.HasDropped(now, s))
                 .Concat(paged?.DroppedBy(now, list) ?? []))
             .Select(s => s.BlobName(channel));
         var snapshots = change.From.Snapshots.Select(s => s.BlobName(channel)).Except(change.Now.Manifest.Snapshots.Select(s => s.BlobName(channel)), StringComparer.Ordinal);

@@ -11,7 +11,7 @@ internal sealed class OldestPages
         var oldest = new OldestPages();
         foreach (var list in SegmentLists.Both)
         {
-            List<WalSegment> opened = [];
+            List<WalPage> opened = [];
             if (list.RootOf(manifest) is { } root
                 && await reader.TryUnfoldAsync(manifest.Channel, root, new(root.FirstLsn, root.FirstLsn) { Opened = opened }, ct)
                     .ConfigureAwait(false) is { } entries)
@@ -33,15 +33,15 @@ internal sealed class OldestPages
     }
 
     /// <summary>The segments and pages that lie below the beginning of their list in a later manifest.</summary>
-    public IEnumerable<WalSegment> DroppedBy(WalManifest now, SegmentList list) => _fronts.Where(front => front.List == list)
-        .SelectMany(front => front.Entries.Where(entry => entry.Page is null).Concat(front.Opened))
+    public IEnumerable<WalExtent> DroppedBy(WalManifest now, SegmentList list) => _fronts.Where(front => front.List == list)
+        .SelectMany(front => front.Entries.Where(entry => entry is WalSegment).Concat(front.Opened))
         .Where(entry => list.HasDropped(now, entry));
 
     private static WalManifest Refold(WalManifest manifest, Front front)
     {
         var left = front.List.Of(manifest).TakeWhile(entry => entry.LastLsn <= front.Root.LastLsn).ToList();
-        return left.Count == 0 ? manifest : front.List.Replace(manifest, left.Count, [PageFormat.EntryFor(front.Root.Page!.Name, left)]);
+        return left.Count == 0 ? manifest : front.List.Replace(manifest, left.Count, [PageFormat.EntryFor(front.Root.Blob.Name, left)]);
     }
 
-    private sealed record Front(SegmentList List, WalSegment Root, List<WalSegment> Entries, List<WalSegment> Opened);
+    private sealed record Front(SegmentList List, WalPage Root, List<WalExtent> Entries, List<WalPage> Opened);
 }

@@ -10,7 +10,7 @@ internal sealed class PageBlobs(IAppendBlobs blobs, WalRetry retry)
     private const int ReadBytes = 384 * 1024;
 
     /// <summary>Null if the page is missing or damaged.</summary>
-    public async Task<WalSegment[]?> TryReadAsync(string blob, CancellationToken ct)
+    public async Task<WalExtent[]?> TryReadAsync(string blob, CancellationToken ct)
     {
         try
         {

@@ -14,7 +14,7 @@ internal static class PageFormat
     public const int LeafEntries = 128;
     public const int InnerEntries = 512;
 
-    public static byte[] Encode(IReadOnlyList<WalSegment> entries)
+    public static byte[] Encode(IReadOnlyList<WalExtent> entries)
     {
         var stream = new MemoryStream();
         stream.Write(new byte[sizeof(uint)]);
@@ -29,7 +29,7 @@ internal static class PageFormat
     }
 
     /// <summary>Null if the bytes are damaged.</summary>
-    public static WalSegment[]? TryDecode(ReadOnlySpan<byte> bytes)
+    public static WalExtent[]? TryDecode(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length <= sizeof(uint) || ChecksumOf(bytes) != Crc32C.Compute(bytes[sizeof(uint)..]))
         {
@@ -37,38 +37,38 @@ internal static class PageFormat
         }
 
         using var brotli = new BrotliStream(new MemoryStream(bytes[sizeof(uint)..].ToArray()), CompressionMode.Decompress);
-        return JsonSerializer.Deserialize<WalSegment[]>(brotli, BatonJson.Options);
+        return JsonSerializer.Deserialize<WalExtent[]>(brotli, BatonJson.Options);
     }
 
     public static uint ChecksumOf(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt32LittleEndian(bytes);
 
     /// <summary>The entry for the page of this name, of which <paramref name="entries"/> are not deleted.</summary>
-    public static WalSegment EntryFor(string name, IReadOnlyList<WalSegment> entries)
+    public static WalPage EntryFor(string name, IReadOnlyList<WalExtent> entries)
     {
         var (term, pass) = entries.Max(entry => (entry.Term, entry.Pass));
         var ranges = entries.Select(SegmentTimes.Whole).ToList();
-        return new WalSegment(term, entries[0].FirstLsn, entries[^1].LastLsn, entries.Sum(entry => entry.LengthBytes))
+        var blob = new WalPageBlob(name, entries.Sum(entry => entry.Count), entries[0].FirstEndLsn!.Value);
+        return new WalPage(term, entries[0].FirstLsn, entries[^1].LastLsn, entries.Sum(entry => entry.LengthBytes), blob)
         {
             Pass = pass,
             InheritedTerm = entries[^1].RecordTerm,
             SealedAt = entries[^1].SealedAt,
             FormatVersion = entries.Max(entry => entry.FormatVersion),
             Times = SegmentTimes.Of(ranges),
-            Page = new WalPage(name, entries.Sum(entry => entry.Count), entries[0].FirstEndLsn!.Value),
         };
     }
 
     /// <summary>The stored entries that are not deleted. A page that is partly deleted gets what the others leave of the sums.</summary>
-    public static List<WalSegment> Live(WalSegment page, IEnumerable<WalSegment> stored)
+    public static List<WalExtent> Live(WalPage page, IEnumerable<WalExtent> stored)
     {
         var entries = stored.SkipWhile(entry => entry.LastLsn < page.FirstLsn).ToList();
-        if (entries is [{ Page: not null } first, .. var others] && first.FirstLsn < page.FirstLsn)
+        if (entries is [WalPage first, .. var others] && first.FirstLsn < page.FirstLsn)
         {
             entries[0] = first with
             {
                 FirstLsn = page.FirstLsn,
                 LengthBytes = page.LengthBytes - others.Sum(entry => entry.LengthBytes),
-                Page = page.Page! with { Name = first.Page.Name, Segments = page.Count - others.Sum(entry => entry.Count) },
+                Blob = page.Blob with { Name = first.Blob.Name, Segments = page.Count - others.Sum(entry => entry.Count) },
                 Times = first.Times! with
                 {
                     FirstAppendMs = page.Times!.FirstAppendMs,
@@ -90,7 +90,7 @@ internal static class PageFormat
 /// <param name="Checksum">Keeps apart two writers that start from the same revision.</param>
 internal sealed record PageName(long Revision, SegmentList List, int Level, long FirstLsn, long LastLsn, long Checksum)
 {
-    public static PageName Of(WalSegment page) => TryParse("", page.BlobName(""))!;
+    public static PageName Of(WalPage page) => TryParse("", page.BlobName(""))!;
 
     public static PageName? TryParse(string channel, string blob) =>
         BlobNames.Numbers(channel, blob, BlobNames.PageSuffix) is [var revision, var list, var level, var first, var last, var checksum]

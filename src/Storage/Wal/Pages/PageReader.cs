@@ -21,10 +21,10 @@ internal sealed class PageReader(WalDependencies wal, PageRebuild rebuild)
     private const int MaxRereads = 8;
 
     private readonly PageBlobs _blobs = new(wal.Storage.Segments, wal.Retry);
-    private readonly ClassicLru<string, Lazy<Task<WalSegment[]?>>> _pages = new(CachedPages);
+    private readonly ClassicLru<string, Lazy<Task<WalExtent[]?>>> _pages = new(CachedPages);
 
     /// <summary>The entries of a page. Null if a later manifest has replaced it.</summary>
-    public async Task<List<WalSegment>?> TryOpenAsync(string channel, WalSegment page, CancellationToken ct)
+    public async Task<List<WalExtent>?> TryOpenAsync(string channel, WalPage page, CancellationToken ct)
     {
         // A load belongs to no reader, so a rebuild goes on when they give up.
         var blob = page.BlobName(channel);
@@ -41,16 +41,16 @@ internal sealed class PageReader(WalDependencies wal, PageRebuild rebuild)
     }
 
     /// <summary>The entries below a page, with segments in place of the pages that have any of the LSNs. Null as above.</summary>
-    public async Task<List<WalSegment>?> TryUnfoldAsync(string channel, WalSegment root, Unfolding wanted, CancellationToken ct)
+    public async Task<List<WalExtent>?> TryUnfoldAsync(string channel, WalPage root, Unfolding wanted, CancellationToken ct)
     {
         // From the end, since those pages are the next to be replaced.
-        List<WalSegment> entries = [];
-        var left = new Stack<WalSegment>([root]);
+        List<WalExtent> entries = [];
+        var left = new Stack<WalExtent>([root]);
         while (left.TryPop(out var entry))
         {
-            if (entry.Page is null || entry.LastLsn < wanted.FromLsn || entry.FirstLsn > wanted.ThroughLsn)
+            if (entry is not WalPage page || entry.LastLsn < wanted.FromLsn || entry.FirstLsn > wanted.ThroughLsn)
             {
-                entries.Add(wanted.NeedsIndexes ? entry : entry with { Places = null, Ranges = null, Times = null });
+                entries.Add(entry is WalSegment s && !wanted.NeedsIndexes ? s with { Places = null, Ranges = null, Times = null } : entry);
                 continue;
             }
 
@@ -60,12 +60,12 @@ internal sealed class PageReader(WalDependencies wal, PageRebuild rebuild)
                     $"Channel '{channel}' has more than {MaxUnfolded} segments, so it cannot be compacted, verified or repaired whole.");
             }
 
-            if (await TryOpenAsync(channel, entry, ct).ConfigureAwait(false) is not { } below)
+            if (await TryOpenAsync(channel, page, ct).ConfigureAwait(false) is not { } below)
             {
                 return null;
             }
 
-            wanted.Opened?.Add(entry);
+            wanted.Opened?.Add(page);
             below.ForEach(left.Push);
         }
 
@@ -96,7 +96,8 @@ internal sealed class PageReader(WalDependencies wal, PageRebuild rebuild)
 
     /// <summary>The segment that holds an LSN; null if that is deleted by now.</summary>
     public async Task<WalSegment?> FindAsync(WalManifest manifest, SegmentList list, long lsn, CancellationToken ct) =>
-        list.Of(await UnfoldAsync(manifest, new(lsn, lsn, list), ct).ConfigureAwait(false)).LastOrDefault(s => s.FirstLsn <= lsn);
+        list.Of(await UnfoldAsync(manifest, new(lsn, lsn, list), ct).ConfigureAwait(false))
+            .LastOrDefault(s => s.FirstLsn <= lsn) as WalSegment;
 
     /// <summary>Whether a manifest lists a segment, itself or in a page.</summary>
     public async Task<bool> ListsAsync(WalManifest manifest, WalSegment segment, CancellationToken ct) =>
@@ -112,7 +113,7 @@ internal sealed class PageReader(WalDependencies wal, PageRebuild rebuild)
         {
             var list = coarse.LastLsn <= from.CompactedLsn ? SegmentList.Compacted : SegmentList.Written;
             var entries = list.Of(from).Where(Overlaps).ToList();
-            while (entries is [{ Page: not null } page])
+            while (entries is [WalPage page])
             {
                 entries = (await TryOpenAsync(from.Channel, page, ct).ConfigureAwait(false))?.FindAll(Overlaps);
             }
@@ -121,12 +122,12 @@ internal sealed class PageReader(WalDependencies wal, PageRebuild rebuild)
             {
                 null => null,
                 [] or [.., { Sealed: false }] => [],
-                [var segment] => TimeIndex.Within(SegmentTimes.Fine(segment) ?? [], coarse.FirstLsn, coarse.LastLsn),
+                [WalSegment segment] => TimeIndex.Within(SegmentTimes.Fine(segment) ?? [], coarse.FirstLsn, coarse.LastLsn),
                 _ => TimeIndex.Within(entries.Select(SegmentTimes.Whole), coarse.FirstLsn, coarse.LastLsn),
             };
         }
 
-        bool Overlaps(WalSegment entry) => entry.FirstLsn <= coarse.LastLsn && !(entry.LastLsn < coarse.FirstLsn);
+        bool Overlaps(WalExtent entry) => entry.FirstLsn <= coarse.LastLsn && !(entry.LastLsn < coarse.FirstLsn);
     }
 
     private async Task<T> ByNewestAsync<T>(WalManifest manifest, Func<WalManifest, Task<T?>> tryRead, CancellationToken ct)
@@ -145,7 +146,7 @@ internal sealed class PageReader(WalDependencies wal, PageRebuild rebuild)
         throw new WalFaultedException($"The pages of channel '{manifest.Channel}' keep changing.");
     }
 
-    private async Task<WalSegment[]?> LoadAsync(string channel, WalSegment page)
+    private async Task<WalExtent[]?> LoadAsync(string channel, WalPage page)
     {
         if (await _blobs.TryReadAsync(page.BlobName(channel), CancellationToken.None).ConfigureAwait(false) is { } stored)
         {
@@ -160,18 +161,19 @@ internal sealed class PageReader(WalDependencies wal, PageRebuild rebuild)
     }
 
     /// <summary>The page's present entry, or none. It opens only higher levels, so no two loads wait for each other.</summary>
-    private async Task<List<WalSegment>?> TryFindPageAsync(WalManifest manifest, WalSegment page)
+    private async Task<List<WalPage>?> TryFindPageAsync(WalManifest manifest, WalPage page)
     {
         var name = PageName.Of(page);
-        var entries = name.List.Of(manifest).Where(HasItsEnd).ToList();
+        var entries = name.List.Of(manifest).OfType<WalPage>().Where(HasItsEnd).ToList();
         while (entries is [var above] && PageName.Of(above).Level > name.Level)
         {
-            entries = (await TryOpenAsync(manifest.Channel, above, CancellationToken.None).ConfigureAwait(false))?.FindAll(HasItsEnd);
+            var below = await TryOpenAsync(manifest.Channel, above, CancellationToken.None).ConfigureAwait(false);
+            entries = below?.OfType<WalPage>().Where(HasItsEnd).ToList();
         }
 
-        return entries?.FindAll(entry => entry.Page!.Name == page.Page!.Name);
+        return entries?.FindAll(entry => entry.Blob.Name == page.Blob.Name);
 
-        bool HasItsEnd(WalSegment entry) => entry.Page is not null && entry.FirstLsn <= page.LastLsn && page.LastLsn <= entry.LastLsn;
+        bool HasItsEnd(WalPage entry) => entry.FirstLsn <= page.LastLsn && page.LastLsn <= entry.LastLsn;
     }
 }
 
@@ -182,7 +184,7 @@ internal sealed record Unfolding(long FromLsn = 1, long ThroughLsn = long.MaxVal
     public bool NeedsIndexes { get; init; } = true;
 
     /// <summary>Gets the pages that were opened.</summary>
-    public List<WalSegment>? Opened { get; init; }
+    public List<WalPage>? Opened { get; init; }
 
-    public bool Covers(WalSegment entry) => FromLsn <= entry.FirstLsn && entry.LastLsn <= ThroughLsn;
+    public bool Covers(WalExtent entry) => FromLsn <= entry.FirstLsn && entry.LastLsn <= ThroughLsn;
 }

@@ -26,7 +26,7 @@ internal sealed class PageRebuild(WalDependencies wal, bool writes)
 
     /// <exception cref="WalDamagedException">A segment of the page is damaged too.</exception>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
-    public async Task<WalSegment[]> RunAsync(string channel, WalSegment page, CancellationToken ct)
+    public async Task<WalExtent[]> RunAsync(string channel, WalPage page, CancellationToken ct)
     {
         var blob = page.BlobName(channel);
         await _rebuilding.WaitAsync(ct).ConfigureAwait(false);
@@ -66,7 +66,7 @@ internal sealed class PageRebuild(WalDependencies wal, bool writes)
             : null;
     }
 
-    private async Task<WalSegment[]> FindEntriesAsync(string channel, WalSegment page, CancellationToken ct)
+    private async Task<WalExtent[]> FindEntriesAsync(string channel, WalPage page, CancellationToken ct)
     {
         var lost = PageName.Of(page);
         var names = await wal.Retry.RunAsync("list blobs", token => wal.Storage.Segments.ListAsync(channel + "/", token), ct)
@@ -80,7 +80,7 @@ internal sealed class PageRebuild(WalDependencies wal, bool writes)
             .Where(s => s.FirstLsn >= page.FirstLsn && s.FirstLsn <= page.LastLsn)
             .Where(s => (s.Term, s.Pass).CompareTo((page.Term, page.Pass)) <= 0)
             .OrderByDescending(s => (s.Pass == 0, s.Term, s.Pass)).ToLookup(s => s.FirstLsn);
-        List<WalSegment> entries = [];
+        List<WalExtent> entries = [];
         for (var lsn = page.FirstLsn; lsn <= page.LastLsn; lsn = entries[^1].LastLsn!.Value + 1)
         {
             var below = pages.FindAll(p => p.FirstLsn == lsn || (entries.Count == 0 && p.FirstLsn < lsn && lsn <= p.LastLsn));
@@ -98,7 +98,7 @@ internal sealed class PageRebuild(WalDependencies wal, bool writes)
             entries[i] = entries[i] with { InheritedTerm = nextTerm };
         }
 
-        var found = PageFormat.EntryFor(page.Page!.Name, PageFormat.Live(page, entries));
+        var found = PageFormat.EntryFor(page.Blob.Name, PageFormat.Live(page, entries));
         return (found.LastLsn, found.Count, found.LengthBytes) == (page.LastLsn, page.Count, page.LengthBytes)
             ? [.. entries]
             : throw Damaged("the segments do not add up to it");
@@ -107,7 +107,7 @@ internal sealed class PageRebuild(WalDependencies wal, bool writes)
             channel, page.BlobName(channel), 0, page.FirstLsn, page.LastLsn, $"the page is lost, and {problem}; undelete these blobs");
     }
 
-    private async Task<WalSegment?> FirstPageAsync(string channel, List<PageName> candidates, CancellationToken ct)
+    private async Task<WalExtent?> FirstPageAsync(string channel, List<PageName> candidates, CancellationToken ct)
     {
         foreach (var name in candidates)
         {
@@ -121,7 +121,7 @@ internal sealed class PageRebuild(WalDependencies wal, bool writes)
     }
 
     private async Task<WalSegment?> FirstSegmentAsync(
-        string channel, WalSegment page, IEnumerable<WalSegment> candidates, CancellationToken ct)
+        string channel, WalPage page, IEnumerable<WalSegment> candidates, CancellationToken ct)
     {
         foreach (var segment in candidates)
         {
@@ -135,7 +135,7 @@ internal sealed class PageRebuild(WalDependencies wal, bool writes)
     }
 
     /// <summary>Null if it has no record. Damage inside it is left to its readers.</summary>
-    private async Task<WalSegment?> ScanAsync(string channel, WalSegment page, WalSegment segment, CancellationToken ct)
+    private async Task<WalSegment?> ScanAsync(string channel, WalPage page, WalSegment segment, CancellationToken ct)
     {
         var places = new SegmentPlaces(segment.FirstLsn);
         var index = new TimeIndex();

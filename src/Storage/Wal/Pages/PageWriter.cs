@@ -57,7 +57,7 @@ internal sealed class PageWriter(WalDependencies wal, PageReader reader, WalComp
             return read;
         }
 
-        List<WalSegment> replaced = [];
+        List<WalPage> replaced = [];
         var next = read.Manifest with { Revision = read.Manifest.Revision + 1 };
         foreach (var list in SegmentLists.Both)
         {
@@ -87,11 +87,12 @@ internal sealed class PageWriter(WalDependencies wal, PageReader reader, WalComp
         return entries.Count == 0 ? folded : list.Replace(folded, entries.Count, WalSegmentIndex.WithinLimit(entries));
     }
 
-    private static int Capacity(List<WalSegment> entries) => entries[^1].Page is null ? PageFormat.LeafEntries : PageFormat.InnerEntries;
+    private static int Capacity(IReadOnlyList<WalExtent> entries) =>
+        entries[^1] is WalSegment ? PageFormat.LeafEntries : PageFormat.InnerEntries;
 
     private List<WalSegment> Due(WalManifest manifest, SegmentList list, long throughLsn)
     {
-        var segments = list.Of(manifest).SkipLast(1).Where(s => s.Page is null && s.LastLsn <= throughLsn).ToList();
+        var segments = list.Of(manifest).SkipLast(1).OfType<WalSegment>().Where(s => s.LastLsn <= throughLsn).ToList();
         var isLarge = segments.Count >= DueSegments || segments.Sum(s => s.LengthBytes) >= DueBytes;
         return isLarge && (manifest.HasPages || compatibility.MayWritePages?.Invoke() != false) ? segments : [];
     }
@@ -106,7 +107,7 @@ internal sealed class PageWriter(WalDependencies wal, PageReader reader, WalComp
         var root = fold.List.RootOf(fold.Next);
 
         // A tree shrinks when retention has left one branch.
-        while (root is not null && await OpenAsync(fold, root, ct).ConfigureAwait(false) is [{ Page: not null } only])
+        while (root is not null && await OpenAsync(fold, root, ct).ConfigureAwait(false) is [WalPage only])
         {
             fold.Replaced.Add(root);
             root = only;
@@ -123,13 +124,13 @@ internal sealed class PageWriter(WalDependencies wal, PageReader reader, WalComp
     }
 
     /// <summary>The pages that replace one, at its level. A full one stays if nothing below it changes.</summary>
-    private async Task<List<WalSegment>> ExtendAsync(Fold fold, WalSegment page, List<WalSegment> segments, CancellationToken ct)
+    private async Task<List<WalPage>> ExtendAsync(Fold fold, WalPage page, List<WalSegment> segments, CancellationToken ct)
     {
         var level = PageName.Of(page).Level;
         var old = await OpenAsync(fold, page, ct).ConfigureAwait(false);
-        List<WalSegment> entries = old[^1].Page is null
+        List<WalExtent> entries = old[^1] is not WalPage last
             ? [.. old, .. segments]
-            : [.. old.SkipLast(1), .. await ExtendAsync(fold, old[^1], segments, ct).ConfigureAwait(false)];
+            : [.. old.SkipLast(1), .. await ExtendAsync(fold, last, segments, ct).ConfigureAwait(false)];
         if (old.Count == Capacity(old) && entries[old.Count - 1] == old[^1])
         {
             return [page, .. await WriteLevelAsync(fold, level, entries[old.Count..], ct).ConfigureAwait(false)];
@@ -139,9 +140,9 @@ internal sealed class PageWriter(WalDependencies wal, PageReader reader, WalComp
         return await WriteLevelAsync(fold, level, entries, ct).ConfigureAwait(false);
     }
 
-    private async Task<List<WalSegment>> WriteLevelAsync(Fold fold, int level, List<WalSegment> entries, CancellationToken ct)
+    private async Task<List<WalPage>> WriteLevelAsync(Fold fold, int level, IReadOnlyList<WalExtent> entries, CancellationToken ct)
     {
-        List<WalSegment> pages = [];
+        List<WalPage> pages = [];
         foreach (var together in entries.Chunk(Capacity(entries)).Chunk(PagesAtOnce))
         {
             pages.AddRange(await Task.WhenAll(together.Select(some => WritePageAsync(fold, level, some, ct))).ConfigureAwait(false));
@@ -150,7 +151,7 @@ internal sealed class PageWriter(WalDependencies wal, PageReader reader, WalComp
         return pages;
     }
 
-    private async Task<WalSegment> WritePageAsync(Fold fold, int level, WalSegment[] entries, CancellationToken ct)
+    private async Task<WalPage> WritePageAsync(Fold fold, int level, WalExtent[] entries, CancellationToken ct)
     {
         var bytes = PageFormat.Encode(entries);
         var name = new PageName(
@@ -160,11 +161,11 @@ internal sealed class PageWriter(WalDependencies wal, PageReader reader, WalComp
         return isWritten ? page : throw fold.Overtaken();
     }
 
-    private async Task<List<WalSegment>> OpenAsync(Fold fold, WalSegment page, CancellationToken ct) =>
+    private async Task<List<WalExtent>> OpenAsync(Fold fold, WalPage page, CancellationToken ct) =>
         await reader.TryOpenAsync(fold.Next.Channel, page, ct).ConfigureAwait(false) ?? throw fold.Overtaken();
 
     /// <summary>The change of one list. <paramref name="Next"/> has the revision that it will be written with.</summary>
-    private sealed record Fold(WalManifest Next, SegmentList List, List<WalSegment> Replaced)
+    private sealed record Fold(WalManifest Next, SegmentList List, List<WalPage> Replaced)
     {
         public WalFaultedException Overtaken() => new($"The manifest of channel '{Next.Channel}' changed while its pages were written.");
     }

@@ -7,7 +7,7 @@ namespace Baton.Storage.Wal.Pages;
 public static class SegmentTimes
 {
     /// <summary>One coarse range. Of a segment that was never indexed, only the time of its end is known.</summary>
-    public static TimeRange Whole(WalSegment entry)
+    public static TimeRange Whole(WalExtent entry)
     {
         ArgumentNullException.ThrowIfNull(entry);
         var times = entry.Times ?? new WalTimes(0, (entry.SealedAt ?? DateTimeOffset.MaxValue).ToUnixTimeMilliseconds(), long.MaxValue);

@@ -40,8 +40,11 @@ internal sealed partial class WalLogReader(
     }
 
     /// <summary>A batch at or before <paramref name="lsn"/>, in the last segment that begins at or before it.</summary>
-    public WalSegmentPlace PlaceOf(WalManifest manifest, long lsn) =>
-        Index.Of(manifest.Channel, manifest.Segments.Last(s => s.FirstLsn <= lsn)).Before(lsn);
+    public WalSegmentPlace PlaceOf(WalManifest manifest, long lsn) => manifest.Segments.Last(s => s.FirstLsn <= lsn) switch
+    {
+        WalSegment segment => Index.Of(manifest.Channel, segment).Before(lsn),
+        var page => new WalSegmentPlace(page.FirstLsn, 0),
+    };
 
     /// <summary>A batch at or before an LSN and its offset, as far as this process knows; zeros below the segments.</summary>
     public (long Lsn, long Offset) PlaceBefore(WalManifest manifest, long lsn) =>
@@ -53,7 +56,7 @@ internal sealed partial class WalLogReader(
     public void NotePlace(WalManifest manifest, long lsn, long offset)
     {
         // A place with a segment's first LSN may be the end of the segment before it.
-        if (manifest.Segments.LastOrDefault(s => s.FirstLsn <= lsn) is { Page: null } segment && segment.FirstLsn < lsn)
+        if (manifest.Segments.LastOrDefault(s => s.FirstLsn <= lsn) is WalSegment segment && segment.FirstLsn < lsn)
         {
             Index.Of(manifest.Channel, segment).Note(new WalSegmentPlace(lsn, offset), always: true);
         }
@@ -223,7 +226,7 @@ internal sealed partial class WalLogReader(
 
         return list == SegmentList.Written
             ? SegmentOf(unfolded, manifest.Channel, lsn)
-            : list.Of(unfolded).LastOrDefault(s => s.FirstLsn <= lsn)
+            : (WalSegment?)list.Of(unfolded).LastOrDefault(s => s.FirstLsn <= lsn)
                 ?? throw new WalTrimmedException(manifest.Channel, lsn, manifest.FirstStoredLsn);
     }
 
@@ -244,7 +247,7 @@ internal sealed partial class WalLogReader(
         var found = at >= 0 && (manifest.Segments[at].LastLsn is not { } last || last >= lsn) ? manifest.Segments[at] : null;
         return found is null && at + 1 < manifest.Segments.Count
             ? throw new WalDamagedException(channel, manifest.Segments[at + 1].BlobName(channel), 0, lsn, manifest.Segments[at + 1].FirstLsn - 1, "the manifest has a gap before this segment")
-            : found;
+            : (WalSegment?)found;
     }
 
     private async Task<WalManifest?> RefreshAsync(string channel, CancellationToken cancellationToken)

@@ -49,7 +49,8 @@ public sealed class PastLog
     /// <summary>The size of the sealed segments from its start through an LSN, for progress reports.</summary>
     public long EstimateBytes(long throughLsn)
     {
-        var listed = Manifest.SealedBytesFrom(Math.Max(Start.Lsn, CompactedLsn + 1)) - Manifest.SealedBytesFrom(throughLsn + 1);
+        var fromLsn = Math.Max(Start.Lsn, CompactedLsn + 1);
+        var listed = Manifest.Segments.Sum(s => s.EstimateBytesBelow(throughLsn + 1) - s.EstimateBytesBelow(fromLsn));
         var kept = _compacted.Concat(_written).Where(s => s.LastLsn >= Start.Lsn && s.FirstLsn <= throughLsn);
         return Math.Max(0, listed) + kept.Sum(s => s.Bytes);
     }

@@ -80,7 +80,8 @@ public sealed class RemovedRecords
         return new PastLog(_reader, manifest, CompactedOf(manifest), row, at.ToUnixTimeMilliseconds());
     }
 
-    private static KeptSegment[] CompactedOf(WalManifest unfolded) => [.. (unfolded.Compacted?.Segments ?? []).Select(KeptSegment.Of)];
+    private static KeptSegment[] CompactedOf(WalManifest unfolded) =>
+        [.. (unfolded.Compacted?.Segments ?? []).Cast<WalSegment>().Select(KeptSegment.Of)];
 
     private Task<WalManifest> UnfoldAsync(WalManifest manifest, CancellationToken ct) =>
         _reader.Pages.UnfoldAsync(manifest, new(List: SegmentList.Compacted) { NeedsIndexes = false }, ct);

@@ -28,8 +28,8 @@ public sealed class LogRemains
         var term = Math.Max(manifest.JournalTerm, manifest.Segments is [.., var last] ? last.RecordTerm : 1);
         Parts =
         [
-            .. (manifest.Compacted?.Segments ?? []).Select(s => new LogPart(s, isCompacted: true)),
-            .. manifest.Segments.Where(s => s.Sealed).Select(s => new LogPart(s, isCompacted: false)),
+            .. (manifest.Compacted?.Segments ?? []).Cast<WalSegment>().Select(s => new LogPart(s, isCompacted: true)),
+            .. manifest.Segments.Cast<WalSegment>().Where(s => s.Sealed).Select(s => new LogPart(s, isCompacted: false)),
             new LogPart(manifest.Tail ?? new WalSegment(term, manifest.FirstLsnAfterSealed), isCompacted: false),
         ];
     }

@@ -18,13 +18,16 @@ internal sealed class WalSegmentIndex(int maxSegments = 1_024)
     private readonly ClassicLru<string, (WalSegment Segment, SegmentPlaces Places)> _open = new(MaxLogs);
 
     /// <summary>The segments as a manifest may list them: the oldest of a huge log lose their places.</summary>
-    public static WalSegment[] WithinLimit(IReadOnlyList<WalSegment> segments)
+    public static WalExtent[] WithinLimit(IReadOnlyList<WalExtent> segments)
     {
         var (listed, chars) = (segments.ToArray(), 0);
         for (var i = listed.Length - 1; i >= 0; i--)
         {
-            chars += listed[i].Places?.Length ?? 0;
-            listed[i] = chars > MaxStoredChars ? listed[i] with { Places = null } : listed[i];
+            if (listed[i] is WalSegment { Places: { } places } segment)
+            {
+                chars += places.Length;
+                listed[i] = chars > MaxStoredChars ? segment with { Places = null } : segment;
+            }
         }
 
         return listed;

@@ -3,11 +3,11 @@ namespace Baton.Storage.Wal.Verification;
 /// <summary>Checks what holds across a whole log: segments follow each other, terms never fall, time ticks rise.</summary>
 internal sealed class WalOrder(WalManifest manifest)
 {
-    private WalSegment? _previous;
+    private WalExtent? _previous;
     private long? _lastTick;
 
     /// <summary>What is wrong with the place of <paramref name="segment"/> behind the one given before.</summary>
-    public IEnumerable<WalScanned> Next(WalSegment segment)
+    public IEnumerable<WalScanned> Next(WalExtent segment)
     {
         var previous = _previous;
         _previous = segment;
@@ -65,10 +65,10 @@ internal sealed class WalOrder(WalManifest manifest)
         return wrong;
     }
 
-    private WalScanned Wrong(WalSegment segment, long lsn, bool missing, string problem)
+    private WalScanned Wrong(WalExtent segment, long lsn, bool missing, string problem)
     {
         var damage = new WalDamage(
             missing ? WalDamageKind.Unreadable : WalDamageKind.Order, manifest.Channel, segment.BlobName(manifest.Channel), 0, missing ? lsn : null, missing ? segment.FirstLsn - 1 : null, problem);
-        return new WalScanned(segment, lsn, 0, 0, null, damage);
+        return new WalScanned(segment as WalSegment ?? new WalSegment(segment.Term, segment.FirstLsn), lsn, 0, 0, null, damage);
     }
 }

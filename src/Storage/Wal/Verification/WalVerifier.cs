@@ -217,9 +217,9 @@ public sealed class WalVerifier
         WalManifest manifest, long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var order = new WalOrder(manifest);
-        foreach (var segment in manifest.Segments)
+        foreach (var extent in manifest.Segments)
         {
-            foreach (var wrong in order.Next(segment))
+            foreach (var wrong in order.Next(extent))
             {
                 if (Concerns(wrong, fromLsn, throughLsn))
                 {
@@ -227,11 +227,12 @@ public sealed class WalVerifier
                 }
             }
 
-            if (segment.FirstLsn > throughLsn || segment.LastLsn < fromLsn)
+            if (extent.FirstLsn > throughLsn || extent.LastLsn < fromLsn)
             {
                 continue;
             }
 
+            var segment = (WalSegment)extent;
             var scan = new WalSegmentScan(_storage, _retry, manifest.Channel, segment);
             await foreach (var scanned in scan.RunAsync(cancellationToken).ConfigureAwait(false))
             {

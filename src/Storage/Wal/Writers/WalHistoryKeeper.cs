@@ -97,7 +97,7 @@ internal sealed class WalHistoryKeeper(
         List<KeptSegment> Dropped(WalManifest before, WalManifest after) =>
         [
             .. before.Segments.Concat(paged.DroppedBy(after, SegmentList.Written))
-                .Where(s => s.Page is null && s.FirstLsn < after.FirstLsn).Select(KeptSegment.Of),
+                .OfType<WalSegment>().Where(s => s.FirstLsn < after.FirstLsn).Select(KeptSegment.Of),
         ];
 
         WalManifest Trim(WalManifest manifest) => paged.Trim(manifest, m => WalRetention.Trim(m, neededFromLsn, limits, now, heldFromLsn));
