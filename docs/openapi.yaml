@@ -3193,6 +3193,7 @@ components:
         restored: {type: array, items: {$ref: '#/components/schemas/RestoredRange'}}
         lost: {type: array, items: {$ref: '#/components/schemas/LsnRange'}}
         skipped: {$ref: '#/components/schemas/LsnRange'}
+        uncheckedKeys: {$ref: '#/components/schemas/LsnRange'}
         aborted: {type: array, items: {$ref: '#/components/schemas/LsnRange'}}
         unreachable: {type: array, items: {type: string}}
         term: {type: integer, format: int64}

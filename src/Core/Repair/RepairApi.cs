@@ -57,6 +57,9 @@ public sealed record ChannelRepair(string Channel, RepairStatus Status)
     /// <summary>The readable parts of transactions that the loss aborts.</summary>
     public IReadOnlyList<LsnRange> Aborted { get; init; } = [];
 
+    /// <summary>Where values of deleted keys may return, because the other cluster's log could not be compared far enough.</summary>
+    public LsnRange? UncheckedKeys { get; init; }
+
     /// <summary>Nodes and clusters that may have a copy and could not be asked, with the reason.</summary>
     public IReadOnlyList<string> Unreachable { get; init; } = [];
 
@@ -70,18 +73,21 @@ public sealed record ChannelRepair(string Channel, RepairStatus Status)
     public string? Error { get; init; }
 
     /// <summary>Whether the repair gives up records, or may.</summary>
-    public bool LosesRecords() => Lost.Count > 0 || Skipped is not null || Aborted.Count > 0;
+    public bool LosesRecords() => Lost.Count > 0 || Skipped is not null || Aborted.Count > 0 || UncheckedKeys is not null;
 
     /// <summary>What the repair does, losses first, in Kafka's offsets or else in LSNs.</summary>
     public IEnumerable<string> Effects(bool inOffsets)
     {
         var (unit, shift) = inOffsets ? ("offset", 1) : ("LSN", 0);
         LsnRange[] skipped = Skipped is null ? [] : [Skipped];
+        LsnRange[] uncheckedKeys = UncheckedKeys is null ? [] : [UncheckedKeys];
         return
         [
             .. Lost.Select(r => $"loses {Range(r.FirstLsn, r.LastLsn)}"),
             .. skipped.Select(r => $"loses any records from {One(r.FirstLsn)} on, and continues at {One(r.LastLsn + 1)}"),
             .. Aborted.Select(r => $"aborts the transaction at {Range(r.FirstLsn, r.LastLsn)}"),
+            .. uncheckedKeys.Select(r => $"may bring back deleted keys at {Range(r.FirstLsn, r.LastLsn)}: "
+                + "their tombstones may have expired, and the other cluster's log could not be compared far enough"),
             .. Restored.Select(r => $"restores {Range(r.FirstLsn, r.LastLsn)} from {r.From}"),
         ];
 

@@ -17,6 +17,7 @@ internal sealed class RepairPlan(RecordSources sources)
     private readonly List<LsnRange> _lost = [];
     private IReadOnlyDictionary<LsnRange, WalRecord> _gaps = new Dictionary<LsnRange, WalRecord>();
     private LsnRange? _skipped;
+    private DeletedKeys _deleted = null!;
 
     /// <summary>The state to go on from, if not the stored one.</summary>
     public WalSnapshot? State { get; init; }
@@ -24,11 +25,13 @@ internal sealed class RepairPlan(RecordSources sources)
     public async Task<ChannelRepair> ScanAsync(LogRemains remains, ChannelMachine state, CancellationToken ct)
     {
         var (log, gaps, manifest) = (new RestoredLog(remains, state, sources), new GapPlanner(state), remains.Manifest);
+        _deleted = new DeletedKeys(remains, state);
         foreach (var part in remains.Parts)
         {
             var before = (part.Segment.FirstLsn <= manifest.CompactedLsn && !part.IsCompacted ? 0 : log.Tick, log.Epochs);
             await foreach (var piece in log.ReadAsync(part, ct))
             {
+                _deleted.Add(part, piece);
                 Report(piece, Math.Max(manifest.FirstWantedLsn, part.IsCompacted ? 0 : manifest.CompactedLsn + 1));
                 foreach (var (lsn, record) in piece.Batch?.Entries ?? [])
                 {
@@ -47,6 +50,7 @@ internal sealed class RepairPlan(RecordSources sources)
             }
         }
 
+        await _deleted.FindAsync(log.Epochs, ct);
         _gaps = gaps.Gaps();
         return new ChannelRepair(manifest.Channel, RepairStatus.Damaged)
         {
@@ -55,7 +59,8 @@ internal sealed class RepairPlan(RecordSources sources)
             Lost = _lost,
             Skipped = _skipped,
             Aborted = [.. gaps.Aborted.Where(range => range.LastLsn >= manifest.FirstWantedLsn)],
-            Unreachable = log.Unreachable,
+            UncheckedKeys = _deleted.Unchecked,
+            Unreachable = [.. log.Unreachable, .. _deleted.Failures],
         };
     }
 
@@ -64,17 +69,20 @@ internal sealed class RepairPlan(RecordSources sources)
     public async Task<long> WriteAsync(LogRewrite rewrite, ChannelMachine state, CancellationToken ct)
     {
         var (log, firstLsn) = (new RestoredLog(rewrite.Remains, state, sources), 0L);
+        rewrite.RemovedTombstoneLsn = _deleted.RemovedTombstoneLsn;
         foreach (var part in rewrite.Remains.Parts)
         {
-            if (!_damagedParts.TryGetValue((part.IsCompacted, part.Segment.FirstLsn), out var before) && part.Segment.Sealed)
+            if (!_damagedParts.TryGetValue((part.IsCompacted, part.Segment.FirstLsn), out var before) && part.Segment.Sealed
+                && !_deleted.RemovesFrom(part))
             {
                 continue;
             }
 
             (log.Tick, log.Epochs) = (before.Tick, before.Epochs ?? log.Epochs);
-            await foreach (var (term, range, batch, _, isSkip) in log.ReadAsync(part, ct))
+            await foreach (var piece in log.ReadAsync(part, ct))
             {
-                if (batch is null && (isSkip ? range != _skipped : !_gaps.ContainsKey(range)))
+                var (term, range, batch, _, isSkip) = piece;
+                if ((batch is null && (isSkip ? range != _skipped : !_gaps.ContainsKey(range))) || !_deleted.HasChecked(part, piece))
                 {
                     throw new InvalidDataException("The damage or the copies have changed since the scan. Run the repair again.");
                 }
@@ -91,7 +99,8 @@ internal sealed class RepairPlan(RecordSources sources)
                 }
                 else if (range.LastLsn >= range.FirstLsn)
                 {
-                    await rewrite.AddAsync(part, term, batch ?? new WalBatch(range.FirstLsn, [_gaps[range]]), ct);
+                    var kept = batch is null ? new WalBatch(range.FirstLsn, [_gaps[range]]) : _deleted.Filter(batch);
+                    await rewrite.AddAsync(part, term, kept, ct);
                 }
             }
         }
@@ -111,7 +120,7 @@ internal sealed class RepairPlan(RecordSources sources)
             var joins = _lost is [.., var last] && last.LastLsn + 1 == firstLsn;
             Put(_lost, new LsnRange(joins ? _lost[^1].FirstLsn : firstLsn, lastLsn), joins);
         }
-        else if (firstLsn <= lastLsn && piece.From is { } from)
+        else if (firstLsn <= lastLsn && piece.Source?.Name is { } from)
         {
             var joins = _restored is [.., var last] && last.LastLsn + 1 == firstLsn && last.From == from;
             Put(_restored, new RestoredRange(joins ? _restored[^1].FirstLsn : firstLsn, lastLsn, from), joins);

@@ -15,9 +15,9 @@ namespace Baton.Node.Repair;
 /// <param name="Term">Their term.</param>
 /// <param name="Range">The LSNs. Only a skip may be empty.</param>
 /// <param name="Batch">Their records; null if they are lost.</param>
-/// <param name="From">Where the records were found, if not in the log.</param>
+/// <param name="Source">Where the records were found, if not in the log.</param>
 /// <param name="IsSkip">They follow an unknown end, so they may never have been used.</param>
-internal sealed record LogPiece(long Term, LsnRange Range, WalBatch? Batch = null, string? From = null, bool IsSkip = false);
+internal sealed record LogPiece(long Term, LsnRange Range, WalBatch? Batch = null, RecordSource? Source = null, bool IsSkip = false);
 
 /// <summary>A log with every LSN accounted for: read from storage, restored from a copy, or lost. One caller at a time.</summary>
 internal sealed class RestoredLog(LogRemains remains, ChannelMachine state, RecordSources sources)
@@ -54,7 +54,7 @@ internal sealed class RestoredLog(LogRemains remains, ChannelMachine state, Reco
                 yield return piece;
             }
 
-            yield return Take(term, batch, from: null);
+            yield return Take(term, batch, source: null);
         }
 
         await foreach (var piece in RestoreAsync(part, part.HasUnknownEnd ? Math.Max(part.LastLsn, state.LastLsn) : part.LastLsn, ct))
@@ -109,7 +109,7 @@ internal sealed class RestoredLog(LogRemains remains, ChannelMachine state, Reco
                 var record = entry.Record.Type == WalRecordType.Hole
                     ? entry.Record with { TimeTick = Tick + entry.Record.Positions }
                     : entry.Record;
-                yield return Take(source.IsReplica ? entry.Term : _term, new WalBatch(entry.FirstLsn, [record]), source.Name);
+                yield return Take(source.IsReplica ? entry.Term : _term, new WalBatch(entry.FirstLsn, [record]), source);
             }
         }
     }
@@ -156,7 +156,7 @@ internal sealed class RestoredLog(LogRemains remains, ChannelMachine state, Reco
         (!source.IsReplica || (part.Segment.Sealed ? entry.Term == _term : entry.Term >= _term))
         && (entry.Record.Type is WalRecordType.Gap or WalRecordType.Hole || entry.Record.TimeTick >= Tick + entry.Record.Positions);
 
-    private LogPiece Take(long term, WalBatch batch, string? from)
+    private LogPiece Take(long term, WalBatch batch, RecordSource? source)
     {
         (_term, _nextLsn, Tick) = (term, batch.LastLsn + 1, batch.Records[^1].TimeTick);
         foreach (var gap in batch.Records.Where(r => r.Type == WalRecordType.Gap).Select(LogGap.Of))
@@ -167,7 +167,7 @@ internal sealed class RestoredLog(LogRemains remains, ChannelMachine state, Reco
             }
         }
 
-        return new LogPiece(term, new LsnRange(batch.FirstLsn, batch.LastLsn), batch, from);
+        return new LogPiece(term, new LsnRange(batch.FirstLsn, batch.LastLsn), batch, source);
     }
 
     private LogPiece Lose(long throughLsn)

@@ -63,6 +63,9 @@ public sealed class LogRewrite
     /// <summary>The log, which no longer changes.</summary>
     public LogRemains Remains { get; }
 
+    /// <summary>Raises <see cref="WalManifest.RemovedTombstoneLsn"/>, for records from a log that was compacted further.</summary>
+    public long RemovedTombstoneLsn { get; set; }
+
     private WalManifest Manifest => _held.Manifest;
 
     /// <summary>Step 2: the next batch of a part's replacement. The log's end must be replaced, damaged or not.</summary>
@@ -118,6 +121,7 @@ public sealed class LogRewrite
             FirstLsn = firstLsn,
             Segments = segments,
             Snapshots = snapshots,
+            RemovedTombstoneLsn = Math.Max(there.RemovedTombstoneLsn, RemovedTombstoneLsn),
             RepairGaps = [.. _gaps.Union(there.RepairGaps ?? []).OrderByDescending(g => g.LastLsn - g.FirstLsn).Take(GapsListed)],
             Compacted = there.Compacted is { } compacted ? compacted with { Segments = [.. Segments(isCompacted: true)] } : null,
             JournalTerm = there.IsJournalled ? there.Term : 0,
