@@ -31,12 +31,12 @@ public sealed record RetentionPlan(long StartLsn, TimeRange? ToRefine)
                 var isOverdue = ExcessMs(range.FirstAppendMs) >= Slack(policy.RetentionMs, MaxSlackMs)
                     || bytes - policy.RetentionBytes >= Slack(policy.RetentionBytes, MaxSlackBytes);
                 isDue |= isOverdue;
-                if (!isDue || range.LastLsn >= neededFromLsn || (range.IsGap && range == index.Ranges[^1]))
+                if (!isDue || Math.Max(range.FirstLsn, startLsn) >= neededFromLsn || (range.IsGap && range == index.Ranges[^1]))
                 {
                     break;
                 }
 
-                if (!(ExcessMs(range.LastAppendMs) >= 0 || bytes - range.Bytes >= policy.RetentionBytes))
+                if (range.LastLsn >= neededFromLsn || !(ExcessMs(range.LastAppendMs) >= 0 || bytes - range.Bytes >= policy.RetentionBytes))
                 {
                     return new RetentionPlan(nextLsn, isOverdue && range.IsCoarse ? range : null);
                 }

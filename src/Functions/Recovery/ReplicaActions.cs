@@ -247,11 +247,15 @@ internal sealed class ReplicaActions(ClusterStateStore states, WalStore logs, Re
         var (channel, from) = (run.Sender.Replica.Channel, run.Next.FromLsn);
 
         // A rebuild is what a release leads to: it is bounded by its budget alone, or it would be released and begun again for ever.
-        if (options.MaxRetainedBytes > 0 && run.Next.Kind == RecoveryActionKind.CatchUp && await logs.ReadManifestAsync(channel, ct) is { } manifest
-            && RetentionBound.Release([new RetentionHold(run.Sender, from, manifest.EstimateSealedBytesFrom(from))], options.MaxRetainedBytes)
-                is [{ Event: { } escalated }])
+        if (options.MaxRetainedBytes > 0 && run.Next.Kind == RecoveryActionKind.CatchUp
+            && await logs.ReadManifestAsync(channel, ct) is { } manifest)
         {
-            return new RecoveryAnswer(RecoveryResult.HoldsTooMuch, escalated.Detail);
+            var held = (await logs.Pages.UnfoldAtAsync(manifest, [from], ct)).Segments.Where(s => s.LastLsn >= from);
+            var hold = new RetentionHold(run.Sender, from, held.Sum(s => s.LengthBytes ?? 0));
+            if (RetentionBound.Release([hold], options.MaxRetainedBytes) is [{ Event: { } escalated }])
+            {
+                return new RecoveryAnswer(RecoveryResult.HoldsTooMuch, escalated.Detail);
+            }
         }
 
         return await PinAsync(run, ct) is { Result: not RecoveryResult.Done } failed ? failed : null;

@@ -126,22 +126,15 @@ internal sealed partial class ChannelLog : IWalBatchObserver, IAsyncDisposable
     }
 
     /// <summary>The lowest LSN that a reader or an observer needs; null if nothing may be deleted. Call it under the lock.</summary>
-    public long? NeededFromLsn()
-    {
+    public long? NeededFromLsn() => ErasureRule.NeededFromLsn(Holds());
+
+    /// <summary>What readers and observers need, and why. Call it under the lock.</summary>
+    public IReadOnlyList<ErasureHold> Holds() =>
+    [
         // Committed readers read an open transaction from its first record.
-        var needed = Math.Min(Machine.LastConfirmedLsn, Math.Min(ConfirmedLsn, LastDurableLsn)) + 1;
-        foreach (var observer in _observers)
-        {
-            if (observer.NeededFromLsn() is not { } lsn)
-            {
-                return null;
-            }
-
-            needed = Math.Min(needed, lsn);
-        }
-
-        return needed;
-    }
+        new(KeepReason.Transaction, Math.Min(Machine.LastConfirmedLsn, Math.Min(ConfirmedLsn, LastDurableLsn)) + 1),
+        .. _observers.SelectMany(observer => observer.Holds()),
+    ];
 
     public ApiException NotLeader() => _dependencies.NotLeader(Name);
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Baton.Core.Channels;
+using Baton.Core.Topics;
 using Baton.Core.Wal;
 
 namespace Baton.Node.Log;
@@ -38,6 +39,6 @@ internal interface IChannelObserver
     {
     }
 
-    /// <summary>The lowest LSN that retention must keep for this observer; null if nothing may be deleted now.</summary>
-    public long? NeededFromLsn() => long.MaxValue;
+    /// <summary>What cleanup must keep for this observer.</summary>
+    public IEnumerable<ErasureHold> Holds() => [];
 }

@@ -4,6 +4,7 @@ using Baton.Core.Channels;
 using Baton.Core.Limits;
 using Baton.Core.Replication;
 using Baton.Core.Time;
+using Baton.Core.Topics;
 using Baton.Edge.Limits;
 using Baton.Node.Log;
 using Baton.Node.Partitions;
@@ -190,15 +191,16 @@ internal sealed class PChannel : IChannelObserver
     /// A broadcast stays until the control plane has its ack, and other clusters need what they lack. A channel that has just become a
     /// secondary keeps everything: its new source sends the first record only after it has read this log up to that change.
     /// </summary>
-    long? IChannelObserver.NeededFromLsn()
+    IEnumerable<ErasureHold> IChannelObserver.Holds()
     {
         if (_log.Machine is { Role: ClusterRole.Secondary, Checkpoint.TimeTick: 0 }
             || Cdc.NeededFromLsn(_log.Machine.Configuration) is not { } shipped)
         {
-            return null;
+            return [ErasureHold.Everything(KeepReason.Secondary)];
         }
 
-        return Acks.Owed() is [var oldest, ..] ? Math.Min(shipped, oldest.Lsn) : shipped;
+        var unackedLsn = Acks.Owed() is [var oldest, ..] ? oldest.Lsn : long.MaxValue;
+        return [new(KeepReason.Secondary, Math.Max(1, shipped)), new(KeepReason.Reader, unackedLsn)];
     }
 
     void IChannelObserver.OnEnded(LeadershipEnd reason) => Cdc.Stop();

@@ -42,6 +42,9 @@ internal sealed class LostTail(ChannelLog log, Fork fork, long firstLsn)
     /// <summary>The lowest LSN that its messages need.</summary>
     public long FromLsn { get; private set; } = Math.Max(firstLsn, fork.KeptLsn + 1);
 
+    /// <summary>Where it ends.</summary>
+    public long LastLsn => fork.LastLsn;
+
     /// <summary>When the last of its records was appended.</summary>
     public long WrittenAtMs { get; private set; }
 

@@ -39,6 +39,9 @@ internal sealed partial class PartitionCleanup(
     /// <summary>With a longer tolerance, topics that set a short one would always go first.</summary>
     private const long MaxToleranceMs = 60 * 60 * 1_000;
 
+    /// <summary>A trim ends at the end of a page. So many cover what one plan of compaction sees.</summary>
+    private const int MaxTrimmedPages = 9;
+
     /// <summary>
     /// A sweep has followed the last change. An earlier leader may have died between the two, and a quiet partition takes no snapshot.
     /// </summary>
@@ -94,26 +97,6 @@ internal sealed partial class PartitionCleanup(
 
     public void OnAppended(IReadOnlyList<WalRecord> records) => Interlocked.Add(ref _appendedBytes, records.Sum(r => r.Payload.Length));
 
-    /// <summary>
-    /// Loads the paged ranges of the time index in which a plan may end: at the first needed record, at the first uncompacted one, and at
-    /// the minimum lag.
-    /// </summary>
-    public async Task PrepareAsync(TopicPolicy? policy, CancellationToken ct)
-    {
-        if (policy is null || !log.Storage.Manifest.HasPages || await BoundsAsync() is not { NeededFromLsn: var neededLsn })
-        {
-            return;
-        }
-
-        var firstLsn = Math.Max(log.Storage.Manifest.CompactedLsn + 1, log.StartLsn);
-        var readyMs = shared.Time.GetUtcNow().ToUnixTimeMilliseconds() - policy.MinCompactionLagMs;
-        await log.Index.RefinePagedAsync(r => r.LastLsn >= firstLsn && (IsPartlyNeeded(r) || (policy.Compacts && BoundsPass(r))), ct);
-
-        bool IsPartlyNeeded(TimeRange range) => range.FirstLsn < neededLsn && neededLsn <= range.LastLsn;
-
-        bool BoundsPass(TimeRange range) => range.FirstLsn <= firstLsn || (range.FirstAppendMs <= readyMs && readyMs < range.LastAppendMs);
-    }
-
     /// <summary>The payload that was appended since the last call.</summary>
     public long TakeAppendedBytes() => Interlocked.Exchange(ref _appendedBytes, 0);
 
@@ -123,7 +106,7 @@ internal sealed partial class PartitionCleanup(
     /// </summary>
     public async Task CheckAsync(Func<TopicPolicy?> currentPolicy, CancellationToken ct)
     {
-        if (await ReadAsync(currentPolicy) is not var (policy, bounds))
+        if (await ReadAsync(currentPolicy, ct) is not var (policy, bounds))
         {
             Waiting = null;
             return;
@@ -239,11 +222,47 @@ internal sealed partial class PartitionCleanup(
         }
 
         async Task<(TopicPolicy, CleanupBounds)?> DueAsync() =>
-            await ReadAsync(currentPolicy) is { } now && isDue(now.Policy, now.Bounds) ? now : null;
+            await ReadAsync(currentPolicy, ct) is { } now && isDue(now.Policy, now.Bounds) ? now : null;
     }
 
-    private async Task<(TopicPolicy Policy, CleanupBounds Bounds)?> ReadAsync(Func<TopicPolicy?> currentPolicy) =>
-        IsReady && await BoundsAsync() is { } bounds && currentPolicy() is { } policy ? (policy, bounds) : null;
+    private async Task<(TopicPolicy Policy, CleanupBounds Bounds)?> ReadAsync(Func<TopicPolicy?> currentPolicy, CancellationToken ct)
+    {
+        if (!IsReady)
+        {
+            return null;
+        }
+
+        await salvage.CountAsync(ct);
+        await LoadPagesAsync(currentPolicy(), ct);
+        return await BoundsAsync() is { } bounds && currentPolicy() is { } policy ? (policy, bounds) : null;
+    }
+
+    /// <summary>
+    /// Loads the pages whose sums would mislead a plan: at the first needed record, at the first uncompacted one, at the minimum lag,
+    /// and where the active segment may begin. Paging folds the index again, so this precedes every plan.
+    /// </summary>
+    private async Task LoadPagesAsync(TopicPolicy? policy, CancellationToken ct)
+    {
+        var manifest = log.Storage.Manifest;
+        if (policy is null || !manifest.HasPages || await BoundsAsync() is not { NeededFromLsn: var neededLsn })
+        {
+            return;
+        }
+
+        var firstLsn = Math.Max(manifest.CompactedLsn + 1, log.StartLsn);
+        var readyMs = shared.Time.GetUtcNow().ToUnixTimeMilliseconds() - policy.MinCompactionLagMs;
+        await (policy.Compacts ? Compaction.PrepareAsync(ct) : Task.CompletedTask);
+        await log.Index.RefinePagedAsync(
+            r => r.LastLsn >= firstLsn && (IsPartlyNeeded(r) || HasEstimatedSize(r) || (policy.Compacts && BoundsPass(r))), ct);
+
+        bool IsPartlyNeeded(TimeRange range) => range.FirstLsn < neededLsn && neededLsn <= range.LastLsn;
+
+        bool HasEstimatedSize(TimeRange range) => manifest.FirstLsn < range.FirstLsn && range.FirstLsn == manifest.CompactedLsn + 1;
+
+        bool BoundsPass(TimeRange range) => range.FirstLsn <= firstLsn
+            || (range.FirstAppendMs <= readyMs && readyMs < range.LastAppendMs)
+            || (range.LastLsn == manifest.Segments[0].LastLsn && range.Bytes > policy.SegmentBytes);
+    }
 
     private CleanupRequest? Request(TopicPolicy policy, CleanupBounds bounds, CompactionPlan pass)
     {
@@ -291,13 +310,19 @@ internal sealed partial class PartitionCleanup(
             : new RetentionPlan(log.StartLsn, null);
     }
 
-    private long KeptFromLsn => Math.Min(log.Storage.WantedFromLsn, salvage.FromLsn);
+    private ErasureRule RuleWith(params IEnumerable<ErasureHold> holds) =>
+        log.Storage.Manifest.ErasureRuleAt(shared.Time.GetUtcNow(), holds.Concat(salvage.Holds));
+
+    private long KeptFromLsn => RuleWith().RetainedFromLsn;
 
     private bool OpenSegmentHasDeleted => log.Storage.OpenSegment.FirstLsn < KeptFromLsn;
 
-    private bool HasObsolete(long neededFromLsn, long keptFromLsn) => !log.Removals.IsFull
-        && (log.Storage.ObsoleteThroughLsn(neededFromLsn, keptFromLsn) > 0
-            || log.Storage.Manifest.Compacted?.Segments[0].FirstEndLsn < Math.Min(neededFromLsn, keptFromLsn));
+    private bool HasObsolete(long neededFromLsn, long keptFromLsn)
+    {
+        var rule = RuleWith(new ErasureHold(KeepReason.Reader, neededFromLsn)) with { StartLsn = keptFromLsn };
+        return !log.Removals.IsFull && (log.Storage.ObsoleteThroughLsn(neededFromLsn, keptFromLsn) > 0
+            || log.Storage.Manifest.Compacted?.Segments[0].FirstEndLsn < rule.ErasableBelowLsn(isCompacted: true));
+    }
 
     private async Task DeleteAsync(TopicPolicy policy, CleanupBounds bounds, bool erases, CancellationToken ct)
     {
@@ -336,7 +361,7 @@ internal sealed partial class PartitionCleanup(
         // Read first: a later start may have come with a void tail that the hold has not seen.
         var startLsn = log.Storage.WantedFromLsn;
         await salvage.RefreshAsync(ct);
-        var keptFromLsn = Math.Min(startLsn, salvage.FromLsn);
+        var keptFromLsn = (RuleWith() with { StartLsn = startLsn }).RetainedFromLsn;
         if (OpenSegmentHasDeleted)
         {
             await log.Storage.RollAsync();
@@ -349,10 +374,15 @@ internal sealed partial class PartitionCleanup(
             await writeSnapshotAsync(ct);
         }
 
-        if (HasObsolete(neededFromLsn, keptFromLsn))
+        for (var pages = 0; pages < MaxTrimmedPages && HasObsolete(neededFromLsn, keptFromLsn); pages++)
         {
+            var before = (log.Storage.Manifest.FirstLsn, log.FirstLsn);
             await log.Storage.EraseAsync(neededFromLsn, keptFromLsn, ct);
             log.Index.FollowManifest();
+            if (before == (log.Storage.Manifest.FirstLsn, log.FirstLsn))
+            {
+                break;
+            }
         }
 
         if (!wasSwept)

@@ -5,6 +5,7 @@ using Baton.Node.Partitions.Compaction;
 using Baton.Node.Replication;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Manifests;
+using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Partitions;
@@ -13,6 +14,10 @@ namespace Baton.Node.Partitions;
 internal sealed class PartitionCompaction(
     ChannelLog log, ChannelMirror mirror, KafkaLog kafka, PartitionTransactionLog transactions, CleanupDependencies shared)
 {
+    /// <summary>A plan sees so many paged segments, and the next plan the following ones.</summary>
+    private const int MaxPlannedSegments = 1_024;
+
+    private (WalPage? Root, long FromLsn, IReadOnlyList<WalSegment> Segments) _paged = (null, 0, []);
     private long _attemptedLsn;
 
     /// <summary>How far the secondaries were when a pass stopped at a transaction whose marker they lacked.</summary>
@@ -24,6 +29,20 @@ internal sealed class PartitionCompaction(
     private long NowMs => shared.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     private long DirtyFromLsn => Math.Max(log.Storage.Manifest.CompactedLsn + 1, log.StartLsn);
+
+    /// <summary>Loads the uncompacted segments that pages list, if those have changed. A plan sees no page.</summary>
+    public async Task PrepareAsync(CancellationToken ct)
+    {
+        var (manifest, fromLsn) = (log.Storage.Manifest, DirtyFromLsn);
+        if (manifest.Segments is not [WalPage root, ..] || root.LastLsn < fromLsn)
+        {
+            _paged = (null, 0, []);
+        }
+        else if ((_paged.Root, _paged.FromLsn) != (root, fromLsn))
+        {
+            _paged = (root, fromLsn, await shared.Store.Pages.SegmentsFromAsync(manifest, fromLsn, MaxPlannedSegments, ct));
+        }
+    }
 
     /// <summary>What is due now. It costs no call.</summary>
     public CompactionPlan Plan(TopicPolicy policy, long neededFromLsn)
@@ -72,20 +91,29 @@ internal sealed class PartitionCompaction(
     private List<StoredSegment> StoredSegments()
     {
         var (open, manifest, fromLsn) = (log.Storage.OpenSegment, log.Storage.Manifest, DirtyFromLsn);
+        var loadedLsn = _paged.Segments is [.., var last] ? last.LastLsn : 0;
         return
         [
-            .. manifest.Segments.Where(s => s.Sealed && s.FirstLsn < open.FirstLsn).Append(open)
+            .. _paged.Segments.Concat(manifest.Segments.OfType<WalSegment>().Where(s => s.FirstLsn > loadedLsn))
+                .Where(s => s.Sealed && s.FirstLsn < open.FirstLsn).Append(open)
                 .Where(s => s.LastLsn >= Math.Max(fromLsn, s.FirstLsn))
                 .Select(s => new StoredSegment(
-                    s.FirstLsn, s.LastLsn!.Value, FirstAppendMs(s), RangeAt(s.LastLsn.Value).LastAppendMs, s.FirstLsn < open.FirstLsn)),
+                    s.FirstLsn, s.LastLsn!.Value, FirstAppendMs(s), RangeAt(s, s.LastLsn.Value).LastAppendMs, s.FirstLsn < open.FirstLsn)),
         ];
 
-        long FirstAppendMs(WalExtent segment) => segment.FirstLsn <= manifest.CompactedLsn && manifest.Compacted?.UnerasedSinceMs is { } ms
+        long FirstAppendMs(WalSegment segment) => segment.FirstLsn <= manifest.CompactedLsn && manifest.Compacted?.UnerasedSinceMs is { } ms
             ? ms
-            : RangeAt(Math.Max(fromLsn, segment.FirstLsn)).FirstAppendMs;
+            : RangeAt(segment, Math.Max(fromLsn, segment.FirstLsn)).FirstAppendMs;
     }
 
-    private TimeRange RangeAt(long lsn) => log.Index.Read(index => index.From(lsn).FirstOrDefault());
+    // A coarse range may have the times of a whole page.
+    private TimeRange RangeAt(WalSegment segment, long lsn)
+    {
+        var range = log.Index.Read(index => index.From(lsn).FirstOrDefault());
+        return range.IsCoarse && (range.FirstLsn < segment.FirstLsn || range.LastLsn > segment.LastLsn) && log.Index.IsPaged(range)
+            ? SegmentTimes.Whole(segment)
+            : range;
+    }
 
     private async Task<bool> PassAsync(
         WalCompaction output, long wantedLsn, SalvageHold salvage, TopicPolicy policy, Func<TopicPolicy?> currentPolicy,
@@ -111,6 +139,7 @@ internal sealed class PartitionCompaction(
             hasOutput = true;
         }
 
+        await PrepareAsync(ct);
         if (!hasOutput || currentPolicy() != policy)
         {
             return false;

@@ -1,4 +1,5 @@
 using Baton.Core.Mirror;
+using Baton.Core.Topics;
 using Baton.Core.Transactions;
 using Baton.Core.Wal;
 using Baton.Node.Cluster;
@@ -35,7 +36,7 @@ internal sealed class PartitionSalvage(
         UnmarkedCommits.In(role.Metadata, role.Standing is { Superseded: not null } or { Role: PairRole.Secondary });
 
     /// <summary>Nothing is deleted while the log's end may be a lost tail.</summary>
-    public long? NeededFromLsn() => AwaitsGap ? null : long.MaxValue;
+    public IEnumerable<ErasureHold> Holds() => AwaitsGap ? [ErasureHold.Everything(KeepReason.Salvage)] : [];
 
     /// <summary>The outcomes for one read with <c>salvage=true</c>.</summary>
     public SalvageOutcomes NewOutcomes() => new(log, Unmarked.ToHashSet());

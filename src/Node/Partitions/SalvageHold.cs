@@ -1,3 +1,4 @@
+using Baton.Core.Topics;
 using Baton.Kafka;
 using Baton.Node.Log;
 using Baton.Storage.Wal;
@@ -15,8 +16,16 @@ internal sealed class SalvageHold(ChannelLog log, PartitionSalvage salvage, Clea
 
     private List<LostTail> _tails = [];
 
+    /// <summary>The tails that had few enough deleted segments behind them when the log started at <see cref="_countedAtLsn"/>.</summary>
+    private List<LostTail> _held = [];
+    private long? _countedAtLsn;
+
+    /// <summary>The holds in force.</summary>
+    public IEnumerable<ErasureHold> Holds => _held.Select(t => new ErasureHold(KeepReason.Salvage, t.FromLsn, EndOf(t)))
+        .Where(hold => hold.Until > shared.Time.GetUtcNow());
+
     /// <summary>The lowest LSN that is held; <see cref="long.MaxValue"/> for none.</summary>
-    public long FromLsn => _tails.Where(IsHeld).Select(t => t.FromLsn).Append(long.MaxValue).Min();
+    public long FromLsn => Holds.Select(h => h.FromLsn).Append(long.MaxValue).Min();
 
     /// <summary>Transactions that are aborted for readers, and whose messages the salvage lists.</summary>
     public IEnumerable<long> TxnIds => _tails.SelectMany(t => t.TxnIds);
@@ -39,10 +48,34 @@ internal sealed class SalvageHold(ChannelLog log, PartitionSalvage salvage, Clea
         }
 
         _tails = tails.FindAll(t => t.Ranges.Any());
+        _countedAtLsn = null;
+        await CountAsync(ct);
     }
 
-    private bool IsHeld(LostTail tail) =>
-        shared.Time.GetUtcNow().ToUnixTimeMilliseconds() - tail.WrittenAtMs < shared.Limits.RetainSalvageMs
-        && log.Storage.Manifest.Segments.Where(s => s.FirstEndLsn >= tail.FromLsn && s.LastLsn < log.Storage.WantedFromLsn).Sum(s => s.Count)
-            <= MaxHeldSegments;
+    /// <summary>Counts the deleted segments behind each tail, if the log's start has moved.</summary>
+    public async Task CountAsync(CancellationToken ct)
+    {
+        var manifest = log.Storage.Manifest;
+        var startLsn = manifest.WantedFromLsn;
+        if (startLsn == _countedAtLsn)
+        {
+            return;
+        }
+
+        List<LostTail> held = [];
+        foreach (var tail in _tails.Where(t => EndOf(t) > shared.Time.GetUtcNow()))
+        {
+            var nextLsn = tail.LastLsn + 1;
+            var unfolded = await shared.Store.Pages.UnfoldAtAsync(manifest, [nextLsn, startLsn], ct);
+            if (unfolded.Segments.Where(s => s.FirstLsn >= nextLsn && s.LastLsn < startLsn).Sum(s => s.Count) <= MaxHeldSegments)
+            {
+                held.Add(tail);
+            }
+        }
+
+        (_held, _countedAtLsn) = (held, startLsn);
+    }
+
+    private DateTimeOffset EndOf(LostTail tail) => DateTimeOffset.FromUnixTimeMilliseconds(
+        tail.WrittenAtMs + Math.Min(shared.Limits.RetainSalvageMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() - tail.WrittenAtMs));
 }

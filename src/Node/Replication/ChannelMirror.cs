@@ -53,7 +53,7 @@ internal sealed class ChannelMirror : IChannelObserver
     /// <summary>The last tombstone that its log lacks.</summary>
     public long RemovedTombstoneLsn => _log.Storage.Manifest.RemovedTombstoneLsn;
 
-    private long NeededByCut => Cut.Bounds()?.StableLsn + 1 ?? long.MaxValue;
+    private ErasureHold CutHold => new(KeepReason.Cut, Cut.Bounds()?.StableLsn + 1 ?? long.MaxValue);
 
     public void OnApplied(in AppliedRecord applied) => Cut.Apply(applied);
 
@@ -69,13 +69,16 @@ internal sealed class ChannelMirror : IChannelObserver
     public void OnEnded(LeadershipEnd reason) => _role.News.Pulse();
 
     /// <summary>The lowest LSN that mirroring needs; null where nothing may be deleted.</summary>
-    public long? NeededFromLsn() => (_role.PlaceOf(_log.Name).Kind, _role.Mirror) switch
+    public long? NeededFromLsn() => ErasureRule.NeededFromLsn(Holds());
+
+    public IEnumerable<ErasureHold> Holds() => (_role.PlaceOf(_log.Name).Kind, _role.Mirror) switch
     {
-        (ChannelKind.Unknown or ChannelKind.Retired, _) => null,
+        (ChannelKind.Unknown or ChannelKind.Retired, _) => [ErasureHold.Everything(KeepReason.Secondary)],
         (ChannelKind.Mirrored, not PairRole.Secondary and { Peers: var peers }) =>
-            peers.Select(p => Secondaries.Of(p.ClusterId) is { } ack ? Math.Min(ack.Lsn, ack.Cut.StableLsn) + 1 : 1)
-                .Append(NeededByCut).Min(),
-        _ => NeededByCut,
+            peers.SelectMany<MirrorPeer, ErasureHold>(p => Secondaries.Of(p.ClusterId) is { } ack
+                ? [new(KeepReason.Secondary, ack.Lsn + 1), new(KeepReason.Cut, Math.Min(ack.Lsn, ack.Cut.StableLsn) + 1)]
+                : [new(KeepReason.Secondary, 1)]).Append(CutHold),
+        _ => [CutHold],
     };
 
     /// <summary>

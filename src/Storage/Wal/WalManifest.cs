@@ -132,8 +132,11 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     [JsonIgnore]
     public long FirstLsnAfterSealed => Segments.LastOrDefault(s => s.Sealed)?.LastLsn + 1 ?? FirstLsn;
 
-    /// <summary>About the bytes of the sealed segments from the one with <paramref name="lsn"/> on. Only for scheduling.</summary>
-    public long EstimateSealedBytesFrom(long lsn) => Segments.Sum(s => s.LengthBytes - s.EstimateBytesBelow(lsn) ?? 0);
+    /// <summary>What may be erased of the log, with these holds and its own pins.</summary>
+    public ErasureRule ErasureRuleAt(DateTimeOffset now, IEnumerable<ErasureHold> holds) => new(
+        WantedFromLsn,
+        CompactedLsn,
+        [.. holds, .. Pins.Where(p => p.ExpiresAt > now).Select(p => new ErasureHold(KeepReason.Pin, p.FromLsn))]);
 }
 
 /// <summary>A snapshot that the manifest lists.</summary>

@@ -1,6 +1,8 @@
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Compaction;
 
@@ -61,6 +63,37 @@ public sealed class CompactionDeadlineTests(NodeFixture fixture) : IClassFixture
         await CheckAsync(scene, minutes: 0);
 
         Assert.False(await IsStoredAsync(scene));
+    }
+
+    [Theory]
+    [InlineData(14)]
+    [InlineData(300)]
+    public async Task A_later_transaction_in_the_same_page_does_not_delay_the_deadline(int segments)
+    {
+        await using var scene = await PartitionScene.StartAsync(fixture);
+        scene.Leader.Services.GetRequiredService<WalStore>().Compatibility.MayWritePages = () => true;
+        scene.Configure(Deadline);
+        await RollAsync(segments);
+        await scene.ProduceAsync(new("a", "secret"), new("a", null));
+        await RollAsync(1);
+        scene.Time.Skew += TimeSpan.FromMinutes(29);
+        await scene.AppendAsync("c", "open", await scene.BeginAsync());
+        await RollAsync(14);
+        await scene.Led.Log.Index.PageAsync(default);
+        Assert.True(scene.Led.Log.Storage.Manifest.Segments[0].Count > segments + 1);
+
+        await CheckAsync(scene, minutes: 1);
+
+        Assert.False(await IsStoredAsync(scene));
+
+        async Task RollAsync(int count)
+        {
+            for (var i = 0; i < count; i++)
+            {
+                await scene.ProduceAsync(new Message("b", "1"));
+                await scene.Led.Log.Storage.RollAsync();
+            }
+        }
     }
 
     private static async Task<bool> IsReadableAsync(PartitionScene scene) => (await scene.ConsumeAsync()).Exists(m => m.Value == "secret");

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Baton.Core.Api;
 using Baton.Core.Channels;
+using Baton.Core.Topics;
 using Baton.Node.Channels;
 using Baton.Node.Log;
 using Baton.Node.Tests.Harness;
@@ -116,7 +117,7 @@ public sealed class ChannelLogTests(NodeFixture fixture) : IClassFixture<NodeFix
 
     void IChannelObserver.OnApplied(in AppliedRecord applied) => _applied.Add(applied.Lsn);
 
-    long? IChannelObserver.NeededFromLsn() => _needed;
+    IEnumerable<ErasureHold> IChannelObserver.Holds() => [new(KeepReason.Reader, _needed ?? 0)];
 
     void IWalBatchObserver.Durable(WalRawBatch batch) => _replicated.Add(batch.LastLsn);
 

@@ -10,6 +10,7 @@ using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Transactions;
+using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Salvage;
@@ -134,6 +135,35 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         await Eventually.HoldsAsync(() => _atB.Led.Mirror.NeededFromLsn() > _atB.Led.Log.LastDurableLsn, "a has acknowledged all");
         await CleanAsync(_atB, "compact");
         Assert.NotEqual(0, _atB.Led.Mirror.RemovedTombstoneLsn);
+    }
+
+    [Fact]
+    public async Task Lost_messages_in_a_page_stay_until_over_256_deleted_segments_follow_them()
+    {
+        _a.Leader.Services.GetRequiredService<WalStore>().Compatibility.MayWritePages = () => true;
+        await _a.Leader.AppendAsync(_atA.Channel, "arrived");
+        await PromoteAsync();
+        await _a.Leader.AppendAsync(_atA.Channel, "lost");
+        await _atA.Led.Log.Storage.RollAsync();
+        await SupersedeAsync();
+        await FailBackAsync();
+        List<long> lsns = [];
+        while (lsns.Count < 300)
+        {
+            lsns.Add((await _b.Leader.AppendAsync(_atB.Channel, "new")).LastLsn);
+            await CaughtUpAsync();
+            await _atA.Led.Log.Storage.RollAsync();
+        }
+
+        await _atA.Led.Log.Index.PageAsync(default);
+        Assert.True(_atA.Led.Log.Storage.Manifest.Segments[0].Count > 280);
+        foreach (var (deleted, listed) in new[] { (3, "lost"), (256, "lost"), (257, "") })
+        {
+            await _atB.Led.Partition!.Kafka.MoveStartAsync(lsns[deleted], default);
+            await Eventually.HoldsAsync(() => _atA.Led.Log.StartLsn == lsns[deleted], "a starts where b does");
+            await CleanAsync(_atA, "delete");
+            Assert.Equal(listed, await SalvageAsync(_atA));
+        }
     }
 
     private static MirrorRole Role(CatalogueScene cluster) => cluster.Leader.Services.GetRequiredService<MirrorRole>();

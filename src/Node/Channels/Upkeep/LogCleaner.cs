@@ -113,11 +113,7 @@ internal sealed partial class LogCleaner(
 
         TopicPolicy? Policy() => CurrentPolicy(led.Name);
 
-        async Task ApplyPolicyAsync()
-        {
-            await led.Cleanup.PrepareAsync(Policy(), ct);
-            await (isGranted ? led.Cleanup.RunAsync(Policy, ct) : led.Cleanup.CheckAsync(Policy, ct));
-        }
+        Task ApplyPolicyAsync() => isGranted ? led.Cleanup.RunAsync(Policy, ct) : led.Cleanup.CheckAsync(Policy, ct);
     }
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "Stopped cleaning channel {Channel}, and its next leader continues: {Reason}")]

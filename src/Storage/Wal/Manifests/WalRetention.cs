@@ -1,3 +1,5 @@
+using Baton.Core.Topics;
+
 namespace Baton.Storage.Wal.Manifests;
 
 /// <summary>
@@ -17,9 +19,9 @@ internal static class WalRetention
         WalManifest manifest, long neededFromLsn, WalOptions? options, DateTimeOffset now, long heldFromLsn = long.MaxValue)
     {
         var pins = manifest.Pins.Where(p => p.ExpiresAt > now).ToList();
-        var keptFromLsn = Math.Min(neededFromLsn, Math.Max(heldFromLsn, manifest.CompactedLsn + 1));
-        var removed = CountOfRemovable(manifest, pins, keptFromLsn, manifest.Compacted is null ? options : null, now);
-        var compacted = Trim(manifest.Compacted, Math.Min(neededFromLsn, Math.Min(heldFromLsn, manifest.WantedFromLsn)));
+        var rule = RuleOf(manifest, neededFromLsn, heldFromLsn, now);
+        var removed = CountOfRemovable(manifest, rule, manifest.Compacted is null ? options : null, now);
+        var compacted = Trim(manifest.Compacted, rule.ErasableBelowLsn(isCompacted: true));
         if (removed == 0 && pins.Count == manifest.Pins.Count && ReferenceEquals(compacted, manifest.Compacted))
         {
             return manifest;
@@ -37,15 +39,16 @@ internal static class WalRetention
     /// <summary>The last LSN of the segments that are given up or compacted, and that only snapshots keep; 0 for none.</summary>
     public static long ObsoleteThroughLsn(WalManifest manifest, long neededFromLsn, long heldFromLsn, DateTimeOffset now)
     {
-        var keptFrom = manifest.Pins.Where(p => p.ExpiresAt > now).Select(p => p.FromLsn)
-            .Append(neededFromLsn).Append(Math.Max(heldFromLsn, manifest.CompactedLsn + 1)).Append(ObsoleteBelowLsn(manifest)).Min();
+        var keptFrom = RuleOf(manifest, neededFromLsn, heldFromLsn, now).ErasableBelowLsn(isCompacted: false);
 
         // Inside a page the segment's end is not known, and a later LSN only asks more of the snapshot.
         var obsolete = manifest.Segments.TakeWhile(s => s.FirstEndLsn < keptFrom).LastOrDefault();
         return obsolete is null ? 0 : Math.Min(obsolete.LastLsn!.Value, keptFrom - 1);
     }
 
-    private static long ObsoleteBelowLsn(WalManifest manifest) => Math.Max(manifest.WantedFromLsn, manifest.CompactedLsn + 1);
+    // The leader has reduced its holds to the lowest of each effect. LSN 0 would mean that they are unknown.
+    private static ErasureRule RuleOf(WalManifest manifest, long neededFromLsn, long heldFromLsn, DateTimeOffset now) =>
+        manifest.ErasureRuleAt(now, [new(KeepReason.Reader, neededFromLsn), new(KeepReason.Salvage, Math.Max(1, heldFromLsn))]);
 
     private static WalCompacted? Trim(WalCompacted? compacted, long keptFromLsn)
     {
@@ -58,8 +61,7 @@ internal static class WalRetention
         return removed == compacted!.Segments.Count ? null : compacted with { Segments = [.. compacted.Segments.Skip(removed)] };
     }
 
-    private static int CountOfRemovable(
-        WalManifest manifest, List<WalPin> pins, long neededFromLsn, WalOptions? options, DateTimeOffset now)
+    private static int CountOfRemovable(WalManifest manifest, ErasureRule rule, WalOptions? options, DateTimeOffset now)
     {
         // Below the oldest snapshot, not the newest: if the newest turns out damaged, the older one and what follows it are all there is.
         if (manifest.Snapshots is not [var oldest, ..])
@@ -67,7 +69,7 @@ internal static class WalRetention
             return 0;
         }
 
-        var keptFrom = pins.Select(p => p.FromLsn).Append(neededFromLsn).Append(oldest.Lsn + 1).Min();
+        var keptFrom = Math.Min(rule.HeldFromLsn(isCompacted: false), oldest.Lsn + 1);
         var bytes = manifest.Segments.Sum(s => s.LengthBytes ?? 0);
         var removed = 0;
         foreach (var segment in manifest.Segments.TakeWhile(s => s is WalSegment))
@@ -75,7 +77,7 @@ internal static class WalRetention
             var isOverLimit = options is not null
                 && (now - segment.SealedAt >= TimeSpan.FromMilliseconds(options.RetainMs)
                     || (options.RetainBytes >= 0 && bytes > options.RetainBytes));
-            var isRetained = !isOverLimit && segment.LastLsn >= ObsoleteBelowLsn(manifest);
+            var isRetained = !isOverLimit && segment.LastLsn >= rule.RemovedBelowLsn(isCompacted: false);
             if (segment.LastLsn is not { } last || last >= keptFrom || isRetained)
             {
                 break;

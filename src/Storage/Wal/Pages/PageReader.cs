@@ -48,7 +48,7 @@ internal sealed class PageReader(WalDependencies wal, PageRebuild rebuild)
         var left = new Stack<WalExtent>([root]);
         while (left.TryPop(out var entry))
         {
-            if (entry is not WalPage page || entry.LastLsn < wanted.FromLsn || entry.FirstLsn > wanted.ThroughLsn)
+            if (entry is not WalPage page || !wanted.Opens(page))
             {
                 entries.Add(entry is WalSegment s && !wanted.NeedsIndexes ? s with { Places = null, Ranges = null, Times = null } : entry);
                 continue;
@@ -186,5 +186,11 @@ internal sealed record Unfolding(long FromLsn = 1, long ThroughLsn = long.MaxVal
     /// <summary>Gets the pages that were opened.</summary>
     public List<WalPage>? Opened { get; init; }
 
-    public bool Covers(WalExtent entry) => FromLsn <= entry.FirstLsn && entry.LastLsn <= ThroughLsn;
+    /// <summary>If set, only the pages that have one of these LSNs and the LSN before it.</summary>
+    public IReadOnlyList<long>? Boundaries { get; init; }
+
+    public bool Opens(WalPage page) =>
+        page.LastLsn >= FromLsn && page.FirstLsn <= ThroughLsn && Boundaries?.Any(b => page.FirstLsn < b && b <= page.LastLsn) != false;
+
+    public bool Covers(WalExtent entry) => Boundaries is null && FromLsn <= entry.FirstLsn && entry.LastLsn <= ThroughLsn;
 }

@@ -40,6 +40,28 @@ public sealed class LogPages
     public Task<IReadOnlyList<TimeRange>> SplitAsync(WalManifest manifest, TimeRange coarse, CancellationToken ct) =>
         _reader.Pages.SplitAsync(manifest, coarse, ct);
 
+    /// <summary>The manifest, or a later one, in which each page lies wholly below or wholly from each of these LSNs on.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public Task<WalManifest> UnfoldAtAsync(WalManifest manifest, IReadOnlyList<long> lsns, CancellationToken ct) =>
+        _reader.Pages.UnfoldAsync(manifest, new() { Boundaries = lsns, NeedsIndexes = false }, ct);
+
+    /// <summary>The first sealed segments that end at or after an LSN, without their indexes. Compacted ones are not among them.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task<IReadOnlyList<WalSegment>> SegmentsFromAsync(WalManifest manifest, long fromLsn, int max, CancellationToken ct)
+    {
+        ArgumentNullException.ThrowIfNull(manifest);
+        List<WalSegment> segments = [];
+        for (long? next = fromLsn; next is { } lsn && segments.Count < max;)
+        {
+            var unfolded = await _reader.Pages.UnfoldAsync(manifest, new(lsn, lsn, SegmentList.Written), ct).ConfigureAwait(false);
+            var rest = unfolded.Segments.Where(s => s.LastLsn >= lsn).ToList();
+            segments.AddRange(rest.TakeWhile(s => s is WalSegment).Select(s => (WalSegment)s with { Places = null, Ranges = null }));
+            next = rest.Find(s => s is WalPage)?.FirstLsn;
+        }
+
+        return [.. segments.Take(max)];
+    }
+
     // Outside a journal a takeover replays what follows the snapshot, and should need no page for that.
     private static long Pageable(IWalWriter log, long throughLsn) =>
         log.Manifest.IsJournalled ? throughLsn : Math.Min(throughLsn, log.Manifest.SnapshotLsn);
