@@ -2282,6 +2282,27 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/DeletedMessages'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /channels/{channel}/erase:
+    servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: eraseRemovedRecords
+      summary: Erases a partition's removed records now, for `baton topics erase`.
+      description: >-
+        Ends their restore window on this cluster, also on a secondary. It needs Delete on the topic. Repeat the request until the
+        response has a result: an erasure stops if nobody asks for it for 30 s. 404 if the channel belongs to another topic.
+      tags: [messages]
+      security: [clientSecret: [], user: []]
+      parameters:
+        - {$ref: '#/components/parameters/channel'}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/EraseRequest'}}}
+      responses:
+        '200':
+          description: What was erased, and what is kept.
+          content: {application/json: {schema: {$ref: '#/components/schemas/EraseResponse'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /groups/join:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
@@ -3806,6 +3827,33 @@ components:
       properties:
         firstLsn: {type: integer, format: int64}
         unaware: {type: array, items: {type: string}, description: The secondaries whose promotion would undo this removal.}
+    EraseRequest:
+      type: object
+      required: [topicId]
+      properties:
+        topicId: {type: integer, format: int64}
+        dryRun: {type: boolean}
+        id: {type: integer, format: int64, description: A random number that is the same in each repetition.}
+    EraseResponse:
+      type: object
+      properties:
+        result: {$ref: '#/components/schemas/ErasureResult'}
+    ErasureResult:
+      type: object
+      required: [erasedBytes, kept, startLsn, isPartial, compactedLsn]
+      properties:
+        erasedBytes: {type: integer, format: int64}
+        kept: {type: array, items: {$ref: '#/components/schemas/KeptBytes'}}
+        startLsn: {type: integer, format: int64}
+        isPartial: {type: boolean, description: This copy never had the records before its start.}
+        compactedLsn: {type: integer, format: int64}
+    KeptBytes:
+      type: object
+      required: [reason, bytes]
+      properties:
+        reason: {type: string, enum: [salvage, cut, secondary, transaction, reader, pin, liveRecords, restoreWindow, cleanup]}
+        bytes: {type: integer, format: int64, description: The size of the blobs that have removed records.}
+        until: {type: string, format: date-time}
     DeletedTopicChannels:
       type: object
       required: [version, deleted]

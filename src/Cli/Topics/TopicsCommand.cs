@@ -27,6 +27,7 @@ internal static class TopicsCommand
         TopicChangeCommands.Alter(),
         TopicChangeCommands.Delete(),
         RestoreCommand.Create(),
+        EraseCommand.Create(),
         ProduceCommand.Create(),
         TailCommand.Create());
 

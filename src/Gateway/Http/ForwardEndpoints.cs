@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Status;
+using Baton.Core.Topics;
 using Baton.Edge.Audit;
 using Baton.Edge.Bodies;
 using Baton.Edge.Status;
@@ -43,6 +44,10 @@ internal static class ForwardEndpoints
             "/channels/{channel}/import",
             (string channel, HttpContext context, ClientForwarder forwarder) =>
                 ForwardAsync(context, forwarder, channel, slack: ImportWrite.PredecessorWait));
+        routes.MapPost(
+            "/channels/{channel}/erase",
+            (string channel, HttpContext context, ClientForwarder forwarder) =>
+                ForwardAsync(context, forwarder, channel, slack: EraseRequest.Wait, isAudited: true));
         routes.MapPost("/channels/offsets", ForwardOffsetsAsync);
 
         // Any node can say it, and their leader is asked first: all pages that are open ask one.
@@ -117,7 +122,7 @@ internal static class ForwardEndpoints
 
     private static async Task ForwardAsync(
         HttpContext context, ClientForwarder forwarder, string? channel, bool isAppend = false, PartitionPaths? paths = null,
-        TimeSpan slack = default)
+        TimeSpan slack = default, bool isAudited = false)
     {
         var request = context.Request;
         var body = context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true
@@ -130,7 +135,7 @@ internal static class ForwardEndpoints
             {
                 IsAppend = isAppend,
                 Slack = slack,
-                Author = channel is null && !isGet ? AuthorHeaders.Of(request) with { Principal = null } : null,
+                Author = isAudited || (channel is null && !isGet) ? AuthorHeaders.Of(request) with { Principal = null } : null,
                 ClientStamp = isAppend && request.Headers[BatonHeaders.Producer].ToString() is { Length: > 0 } stamp ? stamp : null,
 
                 // Of what takes no stamp, nothing says whether it was done already.

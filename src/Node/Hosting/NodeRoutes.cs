@@ -52,6 +52,7 @@ internal static class NodeRoutes
         app.MapOffsets();
         app.MapRecords();
         app.MapDeleteRecords();
+        app.MapErase();
         app.MapImport();
         app.MapTransactions();
         app.MapControl();

@@ -62,6 +62,9 @@ internal sealed class ChannelRemovals(IWalWriter log, ChannelTimeIndex index, Wa
     /// <summary>Erases the records whose window has ended.</summary>
     public Task ExpireAsync(CancellationToken ct) => EraseAsync(removal => _window.IsOver(removal, NowMs), ct);
 
+    /// <summary>Brings <see cref="Kept"/> up to date.</summary>
+    public Task RefreshAsync(CancellationToken ct) => EraseAsync(_ => false, ct);
+
     /// <summary>Ends the window of all removals so far, and returns the size of the blobs that only it had kept.</summary>
     public async Task<long> EraseAllAsync(CancellationToken ct)
     {

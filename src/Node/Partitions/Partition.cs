@@ -38,6 +38,7 @@ internal sealed class Partition
         var hold = new SalvageHold(log, Salvage, dependencies);
         var compaction = new PartitionCompaction(log, mirror, Kafka, Transactions, dependencies);
         Cleanup = new PartitionCleanup(log, mirror, Kafka, compaction, hold, writeSnapshotAsync, dependencies);
+        Erasure = new PartitionErasure(log, Cleanup, hold, dependencies);
         Import = new PartitionImport(log, writes, Kafka, dependencies.Time);
         OpenTransactions = new OpenTransactionTracker(log, dependencies.Time);
         RecentWrites = new PartitionWrites(log, dependencies.Time);
@@ -72,6 +73,9 @@ internal sealed class Partition
 
     /// <summary>Its retention and compaction.</summary>
     public PartitionCleanup Cleanup { get; }
+
+    /// <summary>Erasure at an operator's request.</summary>
+    public PartitionErasure Erasure { get; }
 
     /// <summary>The writes of <c>baton import</c>.</summary>
     public PartitionImport Import { get; }

@@ -141,6 +141,23 @@ internal sealed partial class PartitionCleanup(
         await CompactAsync(currentPolicy, ct);
     }
 
+    /// <summary>Trims what is removed already, whatever the topic's policy is.</summary>
+    public async Task EraseNowAsync(CancellationToken ct)
+    {
+        await shared.Limits.Deletions.WaitAsync(ct);
+        try
+        {
+            if (await BoundsAsync() is { } bounds)
+            {
+                await EraseAsync(bounds.NeededFromLsn, ct);
+            }
+        }
+        finally
+        {
+            shared.Limits.Deletions.Release();
+        }
+    }
+
     /// <summary>Runs the passes that one plan needs. Each queues for a slot anew, so that other partitions get in between.</summary>
     private async Task CompactAsync(Func<TopicPolicy?> currentPolicy, CancellationToken ct)
     {

@@ -77,6 +77,7 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
         new("GET /channels/{channel}/checksum", With(Topic, Read)),
         new("GET /channels/{channel}/status", Describing(Topic)),
         new("POST /channels/{channel}/messages", With(Topic, Write), Messages),
+        new("POST /channels/{channel}/erase", With(Topic, Delete), """{"topicId":0}"""),
         new("POST /channels/{channel}/messages/delete", With(Topic, Delete), """{"beforeLsn":1}"""),
         new("POST /channels/{channel}/transactions/", With(Topic, Write)),
         new("POST /channels/{channel}/transactions/{id:long}/messages", With(Topic, Write), Messages),

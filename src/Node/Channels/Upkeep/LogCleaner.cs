@@ -51,6 +51,21 @@ internal sealed partial class LogCleaner(
         },
     ];
 
+    /// <summary>Runs an operator's request in place of a partition's next cleanup, with its topic's restore window in force.</summary>
+    /// <exception cref="ApiException">Unavailable.</exception>
+    public async Task<ErasureResult> RunAsync(Partition led, Func<Task<ErasureResult>> requestAsync, CancellationToken ct)
+    {
+        if (!led.Cleanup.IsReady || CurrentPolicy(led.Name) is null)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, $"channel {led.Name} is still opening, or its leader's metadata is stale");
+        }
+
+        ErasureResult? result = null;
+        await led.Erasure.LockedAsync(
+            () => windows.CleanAsync(led, () => CurrentPolicy(led.Name), async () => result = await requestAsync(), ct), ct);
+        return result!;
+    }
+
     private async Task ScheduleAsync(JobRun run)
     {
         await channels.YieldToClientsAsync(run.Token);
@@ -87,7 +102,7 @@ internal sealed partial class LogCleaner(
         {
             health.Began();
             await led.Transactions.ExpireProducersAsync(time.GetUtcNow().AddMilliseconds(-node.Value.ProducerIdExpirationMs), sinceTxnId);
-            await windows.CleanAsync(led, Policy, ApplyPolicyAsync, ct);
+            await led.Erasure.LockedAsync(() => windows.CleanAsync(led, Policy, ApplyPolicyAsync, ct), ct);
 
             // Work that waits for the budget has not been tried again.
             health.Paused();

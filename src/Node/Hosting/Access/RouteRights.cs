@@ -16,6 +16,7 @@ internal static class RouteRights
         [("GET", "/channels/{channel}/checksum")] = OnChannel(AclOperation.Read),
         [("GET", "/channels/{channel}/status")] = OnChannel(AclOperation.Describe),
         [("POST", "/channels/{channel}/messages/delete")] = OnChannel(AclOperation.Delete),
+        [("POST", "/channels/{channel}/erase")] = OnChannel(AclOperation.Delete),
         [("POST", "/channels/{channel}/transactions/")] = OnChannel(AclOperation.Write),
         [("POST", "/channels/{channel}/transactions/{id:long}/messages")] = OnChannel(AclOperation.Write),
         [("POST", "/channels/{channel}/transactions/{id:long}/commit")] = OnChannel(AclOperation.Write),

@@ -43,6 +43,7 @@ public sealed class CredentialTests
     [
         ("POST /channels/{channel}/messages", "channels/ch/messages", Append),
         ("GET /channels/{channel}/messages", "channels/ch/messages", null),
+        ("POST /channels/{channel}/erase", "channels/ch/erase", """{"topicId":1}"""),
         ("GET /channels/{channel}/checksum", "channels/ch/checksum", null),
         ("POST /channels/{channel}/transactions/{id}/messages", "channels/ch/transactions/1/messages", Append),
         ("POST /channels/{channel}/transactions/{**rest}", "channels/ch/transactions/1/commit", "{}"),
