@@ -69,7 +69,7 @@ public sealed class PagedLogTests
     [Theory]
     [InlineData(0, null)]
     [InlineData(200, null)]
-    [InlineData(200, 210)]
+    [InlineData(200, 201)]
     public Task Compaction_reaches_its_minimum_lag_and_erases_the_paged_segments(int minDays, int? maxDays) => RunAsync(Plan, async topic =>
     {
         var dueBy = maxDays is null ? "segment.ms=1000" : $"max.compaction.lag.ms={maxDays * DayMs}";
