@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.Globalization;
+using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.Settings;
 
@@ -29,8 +29,6 @@ internal sealed record ResetTarget(long? Timestamp, long Offset = 0, bool IsShif
     private static readonly Option<long?> ShiftBy =
         new("--shift-by") { Description = "Forward by this many messages, or back if it is negative.", HelpName = "n" };
 
-    private static readonly string[] TimeFormats = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"];
-
     /// <summary>The options, of which exactly one must be given.</summary>
     public static IReadOnlyList<Option> Options { get; } = [ToEarliest, ToLatest, ToDateTime, ByDuration, ToOffset, ShiftBy];
 
@@ -41,7 +39,7 @@ internal sealed record ResetTarget(long? Timestamp, long Offset = 0, bool IsShif
         [
             parsed.GetValue(ToEarliest) ? new(ChannelTime.Earliest) : null,
             parsed.GetValue(ToLatest) ? new(ChannelTime.Latest) : null,
-            parsed.GetValue(ToDateTime) is { } time ? At(ParseTime(time)) : null,
+            parsed.GetValue(ToDateTime) is { } time ? At(TimeText.Parse(ToDateTime.Name, time).ToUnixTimeMilliseconds()) : null,
             parsed.GetValue(ByDuration) is { } duration ? At(Machine.Time.GetUtcNow().ToUnixTimeMilliseconds() - ParseMs(duration)) : null,
             parsed.GetValue(ToOffset) is { } offset ? new(null, offset) : null,
             parsed.GetValue(ShiftBy) is { } shift ? new(null, shift, IsShift: true) : null,
@@ -78,12 +76,6 @@ internal sealed record ResetTarget(long? Timestamp, long Offset = 0, bool IsShif
     }
 
     private static ResetTarget At(long unixMs) => new(Math.Max(0, unixMs));
-
-    // A space may stand for the T, as in the times that baton prints.
-    private static long ParseTime(string text) => DateTimeOffset.TryParseExact(
-        text.Trim().Replace(' ', 'T'), TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
-        ? time.ToUnixTimeMilliseconds()
-        : throw Invalid(ToDateTime, text, "give a time such as 2026-12-24T08:00 or 2026-12-24T09:00:00.000+01:00.");
 
     private static long ParseMs(string text) =>
         DurationText.TryParse(text, null, out var ms, out var fix) ? ms : throw Invalid(ByDuration, text, fix);
