@@ -1,6 +1,7 @@
 using Baton.Node.Channels.Recovery;
 using Baton.Node.Cluster;
 using Baton.Node.Log;
+using Baton.Node.Metadata;
 using Baton.Node.Partitions;
 using Baton.Node.PChannels.Broadcasts;
 using Baton.Node.Replication;
@@ -18,6 +19,7 @@ internal sealed class ChannelDependencies(
     MirrorRole role,
     IPeerRoles peers,
     MetadataCopy metadata,
+    HistoryRetention history,
     TopicPolicies policies,
     ImportGuard imports,
     CleanupLimits cleanup,
@@ -41,6 +43,8 @@ internal sealed class ChannelDependencies(
     public IPeerRoles Peers => peers;
 
     public MetadataCopy Metadata => metadata;
+
+    public HistoryRetention History => history;
 
     public TopicPolicies Policies => policies;
 

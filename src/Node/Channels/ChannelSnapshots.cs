@@ -83,7 +83,10 @@ internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependenci
         if (!await _log.Storage.TrySaveStateAsync().WaitAsync(ct) && _log.Storage.LastDurableLsn > 0)
         {
             await _log.Storage.RollAsync();
-            await WriteAsync(ct);
+            if (await WriteAsync(ct) is not null)
+            {
+                await PruneHistoryAsync(mayHaveOrphans: false, ct);
+            }
         }
     }
 
@@ -111,10 +114,12 @@ internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependenci
             return null;
         }
 
+        var historyLsn = await PruneHistoryAsync(mayHaveOrphans: !wasSwept, ct);
+
         // Partitions are trimmed by their topic's policy: see PartitionCleanup.
         if (shared.Policies.IsPlain(led.Name) && await _log.LockedAsync(_log.NeededFromLsn, ct: ct) is { } neededFromLsn)
         {
-            var trim = await _log.Storage.TrimAsync(neededFromLsn, ct);
+            var trim = await _log.Storage.TrimAsync(Math.Min(neededFromLsn, historyLsn), ct);
             if (trim.Segments > 0)
             {
                 _log.Index.FollowManifest();
@@ -131,6 +136,9 @@ internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependenci
         _isSwept = true;
         return size;
     }
+
+    private Task<long> PruneHistoryAsync(bool mayHaveOrphans, CancellationToken ct) =>
+        led.Metadata is { } metadata ? shared.History.PruneAsync(metadata, mayHaveOrphans, ct) : Task.FromResult(long.MaxValue);
 
     /// <summary>Captures the state under the lock, which blocks appends for some milliseconds. Null if the channel has ended.</summary>
     private Task<Capture?> CaptureAsync(CancellationToken ct) => _log.LockedAsync<Capture?>(CaptureLocked, ifEnded: () => null, ct);

@@ -38,6 +38,7 @@ using Baton.Node.Hosting.Status;
 using Baton.Node.Leadership;
 using Baton.Node.Log;
 using Baton.Node.Log.Feed;
+using Baton.Node.Metadata;
 using Baton.Node.Mirror;
 using Baton.Node.Mirror.Salvage;
 using Baton.Node.Partitions;
@@ -269,6 +270,10 @@ internal static class NodeServices
     private static void AddMetadata(IServiceCollection services)
     {
         services.AddSingleton<MetadataCopy>();
+        services.AddSingleton(s => MetadataSnapshots.DecoderFor(s.GetRequiredService<IOptions<ClusterSettings>>().Value.Id));
+        services.AddSingleton<ReplayStarts>();
+        services.AddSingleton<HistoryRetention>();
+        services.AddSingleton<MetadataHistory>();
         services.AddSingleton<TopicPolicies>();
         services.AddSingleton<TopicGuard>();
         services.AddSingleton<PartitionPaths>();

@@ -1,4 +1,9 @@
+using Baton.Core.Channels;
+using Baton.Core.Cluster;
 using Baton.Core.Metadata;
+using Baton.Core.Topics;
+using Baton.Node.Metadata;
+using Baton.Storage.Wal;
 
 namespace Baton.Node.Channels.Recovery;
 
@@ -21,5 +26,21 @@ internal static class MetadataSnapshots
         }
 
         return state;
+    }
+
+    /// <summary>Decodes a cluster's snapshots for the metadata's history.</summary>
+    public static DecodeReplayStart DecoderFor(string clusterId) => snapshot => TryDecodeStart(clusterId, snapshot);
+
+    private static ReplayStart? TryDecodeStart(string clusterId, WalSnapshot snapshot)
+    {
+        if (ChannelSnapshot.TryDecode(snapshot.Content.Span, out _) is not { } content
+            || ChannelMachine.TryRestore(clusterId, MetadataChannel.Name, content.Machine, out _) is not { } machine
+            || TryDecode(content, snapshot.Lsn, out _) is not { } state)
+        {
+            return null;
+        }
+
+        var place = TimeIndex.TryDecode(content.TimeIndex ?? [])?.PlaceBefore(snapshot.Lsn);
+        return new ReplayStart(state, machine.LastTimeTick, place.GetValueOrDefault());
     }
 }

@@ -1,3 +1,4 @@
+using Baton.Core.Cluster;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Segments;
@@ -31,7 +32,7 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader p
     public async Task<int> SweepAsync(string channel, CancellationToken cancellationToken)
     {
         var segments = await ListAsync(storage.Segments, channel, cancellationToken).ConfigureAwait(false);
-        var snapshots = await ListAsync(storage.Snapshots, channel, cancellationToken).ConfigureAwait(false);
+        var snapshots = KeepsHistory(channel) ? [] : await ListAsync(storage.Snapshots, channel, cancellationToken).ConfigureAwait(false);
         var read = await retry.RunAsync("read the manifest", token => storage.ReadManifestAsync(channel, token), cancellationToken).ConfigureAwait(false);
         if (read is null)
         {
@@ -71,7 +72,8 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader p
         var snapshots = change.From.Snapshots.Select(s => s.BlobName(channel)).Except(change.Now.Manifest.Snapshots.Select(s => s.BlobName(channel)), StringComparer.Ordinal);
         await DeleteUnlessKeptAsync(channel, [.. segments], cancellationToken).ConfigureAwait(false);
         var copies = change.From.FirstLsn > 1 ? snapshots.Select(name => name + WalSnapshots.CopySuffix) : [];
-        await DeleteAsync(storage.Snapshots, snapshots.Concat(copies), cancellationToken).ConfigureAwait(false);
+        await DeleteAsync(storage.Snapshots, KeepsHistory(channel) ? copies : snapshots.Concat(copies), cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Which of the blobs that were listed before the unfolded <paramref name="manifest"/> was read may go.</summary>
@@ -96,6 +98,9 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader p
         bool IsPastPage(string name) => PageName.TryParse(channel, name)?.Revision < manifest.Revision;
         bool IsPast(long term, long lsn, long endLsn) => term < manifest.Term || (term == manifest.Term && lsn < endLsn);
     }
+
+    // The metadata leader deletes these snapshots itself, through MetadataArchive.
+    private static bool KeepsHistory(string channel) => MetadataChannel.Is(channel);
 
     private Task<IReadOnlyList<string>> ListAsync(IAppendBlobs blobs, string channel, CancellationToken cancellationToken) =>
         retry.RunAsync("list blobs", token => blobs.ListAsync(channel + "/", token), cancellationToken);

@@ -19,6 +19,9 @@ internal enum WalReadKind
 
     /// <summary>One record, with which a replica is compared. It starts no load, since a load may read that replica.</summary>
     Position,
+
+    /// <summary>The records of a log with many small blocks. Azure takes milliseconds for each, so ranges are read in parallel.</summary>
+    Replay,
 }
 
 /// <content>A log's leader reads it through the cache. Any other process reads the segments, and scans the journals for the end.</content>

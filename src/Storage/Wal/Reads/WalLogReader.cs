@@ -13,6 +13,7 @@ internal sealed partial class WalLogReader(
     IWalStorage storage, WalRetry retry, JournalReader journals, PageReader pages, WalOptions options, TimeProvider time)
 {
     private const int MaxManifests = 4_096;
+    private const int ReplayRangesAhead = 16;
 
     private readonly ClassicLru<string, WalManifest> _manifests = new(MaxManifests);
     private readonly Lock _noting = new();
@@ -181,7 +182,11 @@ internal sealed partial class WalLogReader(
     {
         var (blob, places) = (segment.BlobName(channel), Index.Of(channel, segment));
         var form = kind == WalReadKind.Batches ? WalBatchForm.Raw : WalBatchForm.Checked;
-        var reader = new WalSegmentReader(storage, retry, channel, segment, places.Before(fromLsn), options.ReadRangeBytes);
+        var reader = new WalSegmentReader(storage, retry, channel, segment, places.Before(fromLsn), options.ReadRangeBytes)
+        {
+            MaxRangesAhead = kind == WalReadKind.Replay ? ReplayRangesAhead : 1,
+            NextRangeBytes = kind == WalReadKind.Replay ? () => WalRangeReader.FirstRangeBytes : null,
+        };
         await using var closing = reader.ConfigureAwait(false);
         while (await reader.NextAsync(form, cancellationToken).ConfigureAwait(false) is { } batch)
         {

@@ -96,6 +96,25 @@ internal sealed class WalSnapshots(IWalStorage storage, WalRetry retry)
         }
     }
 
+    /// <summary>Reads a snapshot whose length only its header tells; null if neither it nor its second blob verifies.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task<WalSnapshot?> TryReadUnlistedAsync(string channel, WalSnapshotEntry entry, CancellationToken ct, string suffix = "")
+    {
+        try
+        {
+            var (blob, start) = (entry.BlobName(channel) + suffix, new byte[WalSnapshotHeader.MaxSizeBytes]);
+            var read = await retry.RunAsync("read a snapshot", token => storage.Snapshots.ReadAsync(blob, 0, start, token), ct)
+                .ConfigureAwait(false);
+            var (header, size) = DecodeHeader(start[..read]);
+            return await ReadAsync(channel, entry with { LengthBytes = WalSnapshotCodec.SizeOf(header, size) }, ct, suffix)
+                .ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is WalFormatException or WalBlobMissingException)
+        {
+            return suffix == CopySuffix ? null : await TryReadUnlistedAsync(channel, entry, ct, CopySuffix).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Gives a snapshot its second blob, unless it has one.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond, or the snapshot cannot be read.</exception>
     public async Task CopyAsync(string channel, WalSnapshotEntry entry, CancellationToken ct)

@@ -58,6 +58,7 @@ public sealed class WalStore
         _reader = new WalLogReader(storage, retry, Journals, pages, options, time);
         Pages = new LogPages(_reader, PageWriter, rebuild);
         var snapshots = new WalSnapshots(storage, retry);
+        MetadataArchive = new MetadataArchive(Wal, snapshots, _reader);
         _recovery = new WalRecovery(storage, retry, _reader.Index, snapshots, pages, options.ReadRangeBytes, Wal.Logger);
         var removals = new RemovalsClient(storage.Removals, retry);
         _sweep = new WalSweep(storage, retry, pages, removals);
@@ -84,6 +85,9 @@ public sealed class WalStore
 
     /// <summary>Batches of the logs that this process leads.</summary>
     public BlockCache Cache => _reader.Cache;
+
+    /// <summary>The metadata log's earlier snapshots.</summary>
+    public MetadataArchive MetadataArchive { get; }
 
     /// <summary>Reads and rewrites damaged logs.</summary>
     public DamagedLogs Damaged => new(Wal, _fence, _reader, Journals, Directory, _sweep, PageWriter, Ids);

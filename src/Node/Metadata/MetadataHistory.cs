@@ -1,0 +1,134 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.Core.Time;
+using Baton.Storage.Wal;
+using Baton.Storage.Wal.Store;
+
+namespace Baton.Node.Metadata;
+
+/// <summary>The metadata as of an earlier time. It reads only storage, so it works on every node.</summary>
+internal sealed class MetadataHistory(WalStore store, ReplayStarts starts, TimeProvider time) : IDisposable
+{
+    /// <summary>The log before the oldest snapshot is replayed only up to this length, which is a minute or so of reading.</summary>
+    private const long MaxRecordsFromBeginning = 250_000;
+
+    private readonly ReplayQueue _replays = new(time);
+
+    /// <summary>The state with every command that was appended up to that millisecond.</summary>
+    /// <param name="at">The time, by the metadata leader's clock.</param>
+    /// <param name="ct">Ends the wait, not the replay. A retry with the same time gets its result.</param>
+    /// <exception cref="ApiException">InvalidArgument: in the future. Conflict: too early, or damaged. Unavailable: retry.</exception>
+    public async Task<MetadataState> AtAsync(DateTimeOffset at, CancellationToken ct)
+    {
+        if (time.GetUtcNow() is var now && at > now)
+        {
+            throw new ApiException(
+                ApiErrorCode.InvalidArgument,
+                $"{InWords.Time(at)} is in the future: the cluster's time is {InWords.Time(now)}. A time without a zone is UTC.");
+        }
+
+        return await _replays.RunAsync(at, stop => WithApiErrorsAsync(ReplayAsync(at, stop)), ct);
+    }
+
+    /// <summary>The earliest time that <see cref="AtAsync"/> accepts, rounded up to a second.</summary>
+    /// <exception cref="ApiException">Unavailable: retry.</exception>
+    public Task<DateTimeOffset> EarliestAsync(CancellationToken ct) => WithApiErrorsAsync(FindEarliestAsync(ct));
+
+    public void Dispose() => _replays.Dispose();
+
+    private static async Task<T> WithApiErrorsAsync<T>(Task<T> read)
+    {
+        try
+        {
+            return await read;
+        }
+        catch (Exception e) when (e is WalFaultedException or WalTrimmedException)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, $"Failed to read the metadata's history: {e.Message} Retry.");
+        }
+        catch (WalDamagedException e)
+        {
+            throw new ApiException(
+                ApiErrorCode.Conflict, $"The metadata's history is damaged. {e.Message} Undelete the blob, or give another time.");
+        }
+    }
+
+    private async Task<DateTimeOffset> FindEarliestAsync(CancellationToken ct)
+    {
+        var (manifest, snapshots) = await ListAsync(ct);
+        DateTimeOffset? earliest = null;
+        for (var i = 0; i < snapshots.Count && earliest is null; i++)
+        {
+            earliest = await starts.TimeOfAsync(manifest, snapshots[i], ct);
+        }
+
+        return DateTimeOffset.FromUnixTimeSeconds((earliest ?? time.GetUtcNow()).AddMilliseconds(999).ToUnixTimeSeconds());
+    }
+
+    private async Task<MetadataState> ReplayAsync(DateTimeOffset at, CancellationToken ct)
+    {
+        var (manifest, snapshots) = await ListAsync(ct);
+        var (state, tick, place) = await FindStartAsync(manifest, snapshots, at, ct) ?? throw new ApiException(
+            ApiErrorCode.Conflict,
+            $"The metadata's history does not reach back to {InWords.Time(at)}. The earliest possible time is "
+            + $"{InWords.Time(await FindEarliestAsync(ct))}. Wal:RetainRemovedMs sets how long it is kept.");
+        await foreach (var (lsn, record) in store.MetadataArchive.ReadAsync(manifest, state.LastLsn + 1, place, ct))
+        {
+            // An append is atomic. Its ticks are consecutive, and those of a large one run into the next milliseconds.
+            if (TimeTicks.ToInstant(record.TimeTick) > at && record.TimeTick > tick + 1)
+            {
+                break;
+            }
+
+            (state, tick) = (state.Apply(lsn, record), record.TimeTick);
+        }
+
+        return state;
+    }
+
+    /// <summary>The newest readable snapshot that is not after <paramref name="at"/>, by binary search.</summary>
+    private async Task<ReplayStart?> FindStartAsync(
+        WalManifest manifest, List<SnapshotId> snapshots, DateTimeOffset at, CancellationToken ct)
+    {
+        // The first `older` are not after that time.
+        for (var older = 0; older < snapshots.Count;)
+        {
+            var middle = (older + snapshots.Count) / 2;
+            var takenAt = await starts.TimeOfAsync(manifest, snapshots[middle], ct);
+            if (takenAt <= at)
+            {
+                older = middle + 1;
+            }
+            else
+            {
+                snapshots.RemoveRange(middle, takenAt is null ? 1 : snapshots.Count - middle);
+            }
+        }
+
+        // The leader may have deleted one since the listing.
+        foreach (var id in Enumerable.Reverse(snapshots))
+        {
+            if (await starts.LoadAsync(id, ct) is { } start)
+            {
+                return start;
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<(WalManifest Manifest, List<SnapshotId> Snapshots)> ListAsync(CancellationToken ct)
+    {
+        var stored = await store.MetadataArchive.ListAsync(ct);
+        var manifest = await store.ReadManifestAsync(MetadataChannel.Name, ct)
+            ?? throw new ApiException(ApiErrorCode.Unavailable, "The cluster has no metadata yet. Retry.");
+        var snapshots = HistorySnapshots.Replayable(stored, manifest.FirstLsn).Where(s => s.Lsn <= manifest.SnapshotLsn).ToList();
+        if (manifest.FirstLsn == 1 && snapshots is [] or [{ Lsn: <= MaxRecordsFromBeginning }, ..])
+        {
+            snapshots.Insert(0, ReplayStarts.Beginning);
+        }
+
+        return (manifest, snapshots);
+    }
+}

@@ -1,0 +1,81 @@
+using System.Runtime.CompilerServices;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.Core.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Segments;
+
+namespace Baton.Storage.Wal.Reads;
+
+/// <summary>The metadata log's snapshots, whether its manifest lists them or not, and the records after them.</summary>
+/// <remarks>Every method throws <see cref="WalFaultedException"/> if the storage does not respond.</remarks>
+public sealed class MetadataArchive
+{
+    private const string Channel = MetadataChannel.Name;
+
+    private readonly WalDependencies _wal;
+    private readonly WalSnapshots _snapshots;
+    private readonly WalLogReader _reader;
+
+    internal MetadataArchive(WalDependencies wal, WalSnapshots snapshots, WalLogReader reader) =>
+        (_wal, _snapshots, _reader) = (wal, snapshots, reader);
+
+    /// <summary>All snapshots, including any that a crash has left incomplete. Azure bills a listing as a write.</summary>
+    public async Task<IReadOnlyList<SnapshotId>> ListAsync(CancellationToken ct)
+    {
+        var names = await _wal.Retry.RunAsync("list blobs", token => _wal.Storage.Snapshots.ListAsync(Channel + "/", token), ct)
+            .ConfigureAwait(false);
+        return [.. names.Select(IdOf).OfType<SnapshotId>().Distinct()];
+    }
+
+    /// <summary>Null if it is missing, incomplete or damaged.</summary>
+    public Task<WalSnapshot?> TryReadAsync(SnapshotId id, CancellationToken ct) =>
+        _snapshots.TryReadUnlistedAsync(Channel, EntryOf(id), ct);
+
+    /// <summary>Deletes a snapshot with its copy.</summary>
+    public async Task DeleteAsync(SnapshotId id, CancellationToken ct)
+    {
+        var name = EntryOf(id).BlobName(Channel);
+        foreach (var blob in (string[])[name + WalSnapshots.CopySuffix, name])
+        {
+            await _wal.Retry.RunAsync("delete a blob", token => _wal.Storage.Snapshots.DeleteAsync(blob, token), ct).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The records from <paramref name="fromLsn"/> to the log's end. They bypass the leader's cache.</summary>
+    /// <param name="manifest">A recent manifest.</param>
+    /// <param name="fromLsn">The first LSN.</param>
+    /// <param name="place">A batch at or before it, as a snapshot has noted it; zeros for none.</param>
+    /// <param name="ct">Gives up.</param>
+    /// <exception cref="WalTrimmedException">The next record is deleted.</exception>
+    /// <exception cref="WalDamagedException">The next record cannot be read.</exception>
+    public async IAsyncEnumerable<(long Lsn, WalRecord Record)> ReadAsync(
+        WalManifest manifest, long fromLsn, (long Lsn, long Offset) place, [EnumeratorCancellation] CancellationToken ct)
+    {
+        _reader.Note(manifest);
+
+        // A repair moves batches.
+        if (manifest.RepairGaps is null)
+        {
+            _reader.NotePlace(manifest, place.Lsn, place.Offset);
+        }
+
+        await foreach (var batch in _reader.StoredBatchesAsync(WalReadKind.Replay, Channel, fromLsn, long.MaxValue, ct)
+            .ConfigureAwait(false))
+        {
+            foreach (var (lsn, record) in WalBatchCodec.RecordsFrom(batch.Bytes, fromLsn))
+            {
+                yield return (lsn, record);
+            }
+        }
+    }
+
+    private static WalSnapshotEntry EntryOf(SnapshotId id) => new(id.Lsn, id.Term, LengthBytes: 0, NextBatchLsn: 0, NextBatchOffset: 0);
+
+    private static SnapshotId? IdOf(string name)
+    {
+        var numbers = BlobNames.Numbers(Channel, name, BlobNames.SnapshotSuffix)
+            ?? BlobNames.Numbers(Channel, name, BlobNames.SnapshotSuffix + WalSnapshots.CopySuffix);
+        return numbers is [var lsn, var term] ? new SnapshotId(lsn, term) : null;
+    }
+}
