@@ -150,7 +150,7 @@ public sealed class PagedLogTests
 
     [Fact]
     public Task The_metadata_log_is_paged_survives_lost_pages_and_is_trimmed() => TestCluster.RunAsync(
-        RollingPlan with { Nodes = 2, Settings = [.. RollingPlan.Settings, "Wal:RetainMs=40000"] },
+        RollingPlan with { Nodes = 2, Settings = [.. RollingPlan.Settings, "Wal:RetainMs=40000", "Wal:RetainRemovedMs=0"] },
         async cluster =>
         {
             var stored = new StoredLogs(cluster, cluster.A);
