@@ -1247,6 +1247,23 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/OffsetResetResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /metadata/past-offsets:
+    servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: readPastOffsets
+      summary: Reads what a group had committed at a time.
+      description: 400 for a future time. 409 if the group had no offsets then, or if the history does not reach back that far.
+      tags: [catalogue]
+      security: [clientSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/PastOffsetsRequest'}}}
+      responses:
+        '200':
+          description: The offsets, or an empty object while the history is being read.
+          content: {application/json: {schema: {$ref: '#/components/schemas/PastOffsetsResponse'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /metadata/abort-transaction:
     servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
     post:
@@ -4877,6 +4894,7 @@ components:
         ifOffset: {type: integer, format: int64, description: 'Applies only if this is the committed offset; -1 for none.'}
         topicId: {type: integer, format: int64, description: Applies only if this is the topic's id.}
         metadata: {type: string, description: The consumer's text to store with the offset.}
+        delete: {type: boolean, default: false, description: 'Deletes this offset, given as -1. Nodes up to 0.7.0 reject it.'}
     OffsetResetRequest:
       type: object
       required: [group, offsets]
@@ -5034,6 +5052,34 @@ components:
       properties:
         partitions: {type: object, additionalProperties: {$ref: '#/components/schemas/PartitionTransactions'}}
         errors: {type: object, additionalProperties: {type: string}}
+    PastOffset:
+      type: object
+      required: [partition, offset]
+      properties:
+        partition: {type: integer, format: int32}
+        offset: {type: integer, format: int64, description: Kafka's offset. It may be outside the log by now.}
+        metadata: {type: string, description: The consumer's text.}
+        committedAt: {type: string, format: date-time, description: 'Absent if it is no commit, but where the group began.'}
+    PastOffsetsRequest:
+      type: object
+      required: [group, at]
+      additionalProperties: false
+      properties:
+        group: {type: string, description: Its Kafka name. It need not exist any more.}
+        at: {type: string, format: date-time}
+    PastOffsetsResponse:
+      type: object
+      properties:
+        topics: {type: array, items: {$ref: '#/components/schemas/PastTopicOffsets'}, description: 'If absent, repeat the request.'}
+        mirroredFrom: {type: string, description: 'The primary, if this cluster was a secondary then.'}
+    PastTopicOffsets:
+      type: object
+      required: [topic, offsets]
+      properties:
+        topic: {type: string, description: Its present Kafka name.}
+        topicId: {type: integer, format: int64, description: 'Its present id, unless it is skipped.'}
+        offsets: {type: array, items: {$ref: '#/components/schemas/PastOffset'}}
+        skipped: {type: string, description: Why no offset of that time applies to the topic.}
     PauseRequest:
       type: object
       required: [forMs]

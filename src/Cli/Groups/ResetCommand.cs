@@ -38,14 +38,17 @@ internal static class ResetCommand
     {
         var (name, target, named) = (asked.Parsed.GetValue(Group)!, ResetTarget.Of(asked.Parsed), ResetScope.NamedIn(asked.Parsed));
         var group = await GroupListing.FindAsync(asked.Cluster, name, ct);
-        if (group is null && named.Length == 0)
+        if (group is null && named.Length == 0 && target.AsOf is null)
         {
             var missing = await GroupListing.NotFoundAsync(asked.Cluster, name, ct);
             throw new RefusedException($"{missing.Message} To create it, name its topics with --topic.");
         }
 
         name = group?.KafkaName() ?? name;
-        var rows = await PlanAsync(asked.Cluster, group, target, named, ct);
+        var past = target.AsOf is { } at ? await PastGroup.ReadAsync(asked.Cluster, name, at, ct) : null;
+        var rows = past is null
+            ? await PlanAsync(asked.Cluster, group, target, named, ct)
+            : await PlanAsync(asked.Cluster, group, past, named, ct);
         var request = new OffsetResetRequest(name, rows.ConvertAll(row => row.Reset));
         var lag = new GroupLag((await SendAsync(asked.Cluster, request with { DryRun = true }, ct)).Lag ?? [], note: null);
         if (!asked.Json)
@@ -53,9 +56,11 @@ internal static class ResetCommand
             Print(asked.Output, rows, lag);
         }
 
+        var notes = past?.Notes(named).ToList();
+        notes?.ForEach(asked.Say);
         if (group is null)
         {
-            asked.Say($"Group {name} does not exist yet. The reset creates it.");
+            asked.Say($"Group {name} does not exist {(past is null ? "yet" : "any more")}. The reset creates it.");
         }
 
         var (isDryRun, subject) = (asked.Parsed.GetValue(DryRun), $"{Lines.Count(rows.Count, "offset")} of group {name}");
@@ -80,12 +85,26 @@ internal static class ResetCommand
             row.Note,
         });
         asked.Print(
-            new { Group = name, DryRun = isDryRun, Offsets = offsets },
+            new { Group = name, DryRun = isDryRun, Offsets = offsets, target.AsOf, Notes = notes },
             () => asked.Say(isDryRun ? "Dry run: nothing was changed." : $"Reset {subject}."));
         return ExitCode.Clean;
     }
 
-    private static async Task<List<Row>> PlanAsync(
+    private static async Task<List<ResetRow>> PlanAsync(
+        ClusterApi cluster, GroupView? group, PastGroup past, string[] named, CancellationToken ct)
+    {
+        var (partitions, committed) = (past.Select((await TopicListing.ReadAsync(cluster, ct)).Topics, named), group.CommittedOffsets());
+        var starts = await LookUpAsync(cluster, partitions, ChannelTime.Earliest, ct);
+        var ends = await LookUpAsync(cluster, partitions, ChannelTime.Latest, ct);
+        var rows = partitions.Select(p => past.RowOf(p, OffsetIn(p), starts[p.Key], Offsets.Of(ends[p.Key].Lsn)));
+        return rows.OfType<ResetRow>().ToList() is [_, ..] some
+            ? some
+            : throw new RefusedException("the group had no offset in these partitions then, and has none now.");
+
+        long OffsetIn(SelectedPartition p) => committed.GetValueOrDefault(p.Key)?.Committed() ?? CommittedOffset.None.Offset;
+    }
+
+    private static async Task<List<ResetRow>> PlanAsync(
         ClusterApi cluster, GroupView? group, ResetTarget target, string[] named, CancellationToken ct)
     {
         var partitions = ResetScope.Select((await TopicListing.ReadAsync(cluster, ct)).Topics, named, group);
@@ -109,7 +128,7 @@ internal static class ResetCommand
         var starts = await LookUpAsync(cluster, partitions, ChannelTime.Earliest, ct);
         var ends = await LookUpAsync(cluster, partitions, ChannelTime.Latest, ct);
         var atTime = target.Timestamp >= 0 ? await LookUpAsync(cluster, partitions, target.Timestamp.Value, ct) : null;
-        var (shift, rows) = (new OffsetShift(cluster), new List<Row>());
+        var (shift, rows) = (new OffsetShift(cluster), new List<ResetRow>());
         foreach (var chunk in partitions.Chunk(ConcurrentShifts))
         {
             rows.AddRange(await Task.WhenAll(chunk.Select(RowOfAsync)));
@@ -117,13 +136,13 @@ internal static class ResetCommand
 
         return rows;
 
-        async Task<Row> RowOfAsync(SelectedPartition p)
+        async Task<ResetRow> RowOfAsync(SelectedPartition p)
         {
             var (start, endLsn) = (starts[p.Key], ends[p.Key].Lsn);
             (long, string?)? shifted = target.IsShift ? await shift.FindAsync(p, OffsetIn(p), target.Offset, start, endLsn, ct) : null;
             long? found = atTime is null ? null : Offsets.Of(atTime[p.Key].Lsn);
             var (offset, note) = target.Resolve(shifted, Offsets.Of(start.Lsn), Offsets.Of(endLsn), found);
-            return new Row(new OffsetReset(p.TopicName, p.Number, offset, OffsetIn(p), p.Topic.TopicId), Offsets.Of(endLsn), note);
+            return new ResetRow(new OffsetReset(p.TopicName, p.Number, offset, OffsetIn(p), p.Topic.TopicId), Offsets.Of(endLsn), note);
         }
 
         long OffsetIn(SelectedPartition p) => committed.GetValueOrDefault(p.Key)?.Committed() ?? CommittedOffset.None.Offset;
@@ -177,7 +196,7 @@ internal static class ResetCommand
         }
     }
 
-    private static void Print(Output output, List<Row> rows, GroupLag lag)
+    private static void Print(Output output, List<ResetRow> rows, GroupLag lag)
     {
         var table = Lines.Columns("TOPIC", "PARTITION", "OLD OFFSET", "NEW OFFSET", "END", "NEW LAG", "NOTE");
         foreach (var (reset, end, note) in rows)
@@ -186,7 +205,7 @@ internal static class ResetCommand
                 Printable.Cell(reset.Topic),
                 Lines.Number(reset.Partition),
                 reset.IfOffset is { } old && old != CommittedOffset.None.Offset ? Lines.Number(old) : "-",
-                Lines.Number(reset.Offset),
+                reset.Delete ? "-" : Lines.Number(reset.Offset),
                 Lines.Number(end),
                 GroupLag.Messages(lag.Find(reset.Topic, reset.Partition)),
                 note ?? "");
@@ -194,6 +213,4 @@ internal static class ResetCommand
 
         output.Rows(table, "offset");
     }
-
-    private sealed record Row(OffsetReset Reset, long End, string? Note);
 }

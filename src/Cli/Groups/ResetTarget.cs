@@ -29,8 +29,17 @@ internal sealed record ResetTarget(long? Timestamp, long Offset = 0, bool IsShif
     private static readonly Option<long?> ShiftBy =
         new("--shift-by") { Description = "Forward by this many messages, or back if it is negative.", HelpName = "n" };
 
+    private static readonly Option<string?> AsOfTime = new("--as-of")
+    {
+        Description = "To what the group had committed at this time, such as 10:30, even if it was deleted since.",
+        HelpName = "time",
+    };
+
     /// <summary>The options, of which exactly one must be given.</summary>
-    public static IReadOnlyList<Option> Options { get; } = [ToEarliest, ToLatest, ToDateTime, ByDuration, ToOffset, ShiftBy];
+    public static IReadOnlyList<Option> Options { get; } = [ToEarliest, ToLatest, ToDateTime, ByDuration, ToOffset, ShiftBy, AsOfTime];
+
+    /// <summary>Set if the target is what the group had committed then: see <see cref="PastGroup"/>.</summary>
+    public DateTimeOffset? AsOf { get; private init; }
 
     /// <exception cref="CannotLookException">There is no target, more than one, or an invalid one.</exception>
     public static ResetTarget Of(ParseResult parsed)
@@ -43,6 +52,7 @@ internal sealed record ResetTarget(long? Timestamp, long Offset = 0, bool IsShif
             parsed.GetValue(ByDuration) is { } duration ? At(Machine.Time.GetUtcNow().ToUnixTimeMilliseconds() - ParseMs(duration)) : null,
             parsed.GetValue(ToOffset) is { } offset ? new(null, offset) : null,
             parsed.GetValue(ShiftBy) is { } shift ? new(null, shift, IsShift: true) : null,
+            parsed.GetValue(AsOfTime) is { } past ? new(Timestamp: null) { AsOf = TimeText.Parse(AsOfTime.Name, past) } : null,
         ];
         return targets.OfType<ResetTarget>().ToList() is [var target]
             ? target
@@ -67,6 +77,12 @@ internal sealed record ResetTarget(long? Timestamp, long Offset = 0, bool IsShif
         }
 
         var (wanted, note) = shifted ?? (Offset, null);
+        return Limit(wanted, start, end, note);
+    }
+
+    /// <summary>The wanted offset with its note, or the nearest one in the log.</summary>
+    public static (long Offset, string? Note) Limit(long wanted, long start, long end, string? note = null)
+    {
         if (wanted < start)
         {
             return (start, "raised to the earliest offset");

@@ -25,7 +25,12 @@ public sealed record OffsetResetRequest(string Group, IReadOnlyList<OffsetReset>
 /// <param name="Metadata">The consumer's text to store with the offset.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record OffsetReset(
-    string Topic, int Partition, long Offset, long? IfOffset = null, long? TopicId = null, string? Metadata = null);
+    string Topic, int Partition, long Offset, long? IfOffset = null, long? TopicId = null, string? Metadata = null)
+{
+    /// <summary>Deletes this offset, which is given as −1, in a request that sets others. Nodes up to 0.7.0 reject it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Delete { get; init; }
+}
 
 /// <summary>Its 200.</summary>
 /// <param name="Lag">For a dry run: the lag that the group would have on the named topics.</param>

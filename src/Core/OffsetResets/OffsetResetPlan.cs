@@ -49,13 +49,10 @@ public sealed class OffsetResetPlan
             throw Invalid($"A reset takes 1 to {MetadataLimits.MaxOffsetsPerGroup} offsets, each with a topic and a partition.");
         }
 
-        // A group that an HTTP client has created has no other name than its id.
-        var groupId = !state.Groups.ContainsKey(KafkaNames.GroupOf(name)) && state.Groups.GetValueOrDefault(name) is { Name: null }
-            ? name
-            : KafkaNames.GroupOf(name);
+        var groupId = GroupIdOf(state, name);
         var group = state.Groups.GetValueOrDefault(groupId);
-        var changes = offsets.Select(o => (Reset: o, Command: CommandOf(state, groupId, o, request.Delete)))
-            .Where(o => !request.Delete || group?.OffsetOf(o.Command.Topic, o.Command.Partition) is not null)
+        var changes = offsets.Select(o => (Reset: o, Command: CommandOf(state, groupId, o, request.Delete || o.Delete)))
+            .Where(o => o.Reset.Offset >= 0 || group?.OffsetOf(o.Command.Topic, o.Command.Partition) is not null)
             .ToList();
         return changes.Count > 0
             ? new(name, groupId, changes, isNew: group is null) { Deletes = request.Delete }
@@ -135,6 +132,12 @@ public sealed class OffsetResetPlan
         var moves = _offsets.ConvertAll(o => $"{NameOf(o.Reset)} from {Shown(OffsetIn(group, o.Command))} to {Shown(o.Reset.Offset)}");
         return new MetadataChange("Reset", "group", $"{Names.Shown(Name)} ({InWords.Few(moves)})");
     }
+
+    // A group that an HTTP client has created has no other name than its id.
+    internal static string GroupIdOf(MetadataState state, string name) =>
+        !state.Groups.ContainsKey(KafkaNames.GroupOf(name)) && state.Groups.GetValueOrDefault(name) is { Name: null }
+            ? name
+            : KafkaNames.GroupOf(name);
 
     private static CommitOffset CommandOf(MetadataState state, string groupId, OffsetReset reset, bool deletes)
     {

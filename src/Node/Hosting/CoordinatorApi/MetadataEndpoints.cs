@@ -35,6 +35,7 @@ internal static class MetadataEndpoints
         routes.MapGet("/metadata/deleted-topics", ListDeletedAsync).Takes(Caller.Client).TakesQuery("local", "minLsn");
         routes.MapUsers();
         routes.MapOffsetResets();
+        routes.MapPastOffsets();
         Lists(
             routes,
             "topics",

@@ -1,0 +1,48 @@
+using Baton.Core.Api;
+using Baton.Core.OffsetResets;
+using Baton.Core.Time;
+using Baton.Edge.Bodies;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.Requests;
+using Baton.Node.Metadata;
+using Baton.Node.Runtime.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Hosting.CoordinatorApi;
+
+/// <summary><c>POST /metadata/past-offsets</c>. The coordinator serves it, so that a repeated request finds its replay.</summary>
+internal static class PastOffsetsEndpoint
+{
+    public static void MapPastOffsets(this IEndpointRouteBuilder routes) =>
+        routes.MapPost("/metadata/past-offsets", ReadAsync).Takes(Caller.Client);
+
+    private static async Task<IResult> ReadAsync(
+        HttpContext context, CoordinatorRoutes routes, MetadataHistory history, IOptions<NodeSettings> node, TimeProvider time)
+    {
+        if (!context.Request.HasJsonContentType())
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, "this path requires content type application/json");
+        }
+
+        var body = await RequestBody.ReadAsync(context.Request);
+        var request = JsonBody.Parse<PastOffsetsRequest>(body.Span, maxObjects: 1);
+        if (string.IsNullOrEmpty(request.Group))
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, "The group's name is empty.");
+        }
+
+        return await routes.AtCoordinatorAsync(context, body, async (coordinator, ct) =>
+        {
+            using var wait = new Deadline(TimeSpan.FromMilliseconds(node.Value.SlowReadMs), time, ct);
+            try
+            {
+                var then = await history.AtAsync(request.At, wait.Token);
+                return Results.Json(PastOffsets.Of(request, then, coordinator.Store.Cached), BatonJson.Options);
+            }
+            catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+            {
+                return Results.Json(new PastOffsetsResponse(), BatonJson.Options);
+            }
+        });
+    }
+}

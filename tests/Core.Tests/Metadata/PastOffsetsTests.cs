@@ -1,0 +1,49 @@
+using Baton.Core.Metadata;
+using Baton.Core.OffsetResets;
+
+namespace Baton.Core.Tests.Metadata;
+
+public sealed class PastOffsetsTests
+{
+    private static readonly MetadataState Then = After(
+        MetadataState.Empty, new CreateTopic("orders", 2, 1), new CreateConsumerGroup("g"), new CommitOffset("g", "orders", 0, 5));
+
+    [Theory]
+    [InlineData("orders", "orders:1", "orders 0=4")]
+    [InlineData("orders", "other:3,orders:1", "orders 0=4")]
+    [InlineData("orders", "orders:11", "orders it was deleted and created again since")]
+    [InlineData("copy", "orders:1", "orders it was deleted since")]
+    public void Offsets_apply_to_a_copy_that_has_replaced_their_topic(string name, string restoredFrom, string expected)
+    {
+        var config = new Dictionary<string, string>(StringComparer.Ordinal) { ["baton.restored.from"] = restoredFrom };
+
+        Assert.Equal(expected, Describe(Then, After(Then, new DeleteTopic("orders"), new CreateTopic(name, 2, 1, config))));
+    }
+
+    [Fact]
+    public void A_partition_without_a_commit_gets_where_the_group_began_and_a_later_one_its_start()
+    {
+        var then = After(Then, new CommitOffset("g", "orders", 1, 0, StartPosition.Note(8)));
+
+        Assert.Equal("orders 0=4 1=7 2=0", Describe(then, After(then, new GrowTopic("orders", 3))));
+    }
+
+    [Theory]
+    [InlineData(-2, "orders 0=4 1=0")]
+    [InlineData(-1, "orders 0=4")]
+    public void A_negative_commit_keeps_its_meaning(long offset, string expected)
+    {
+        var then = After(Then, new CommitOffset("g", "orders", 1, 0, new CommittedOffset(offset, null, -1).EncodeNote()));
+
+        Assert.Equal(expected, Describe(then, then));
+    }
+
+    private static MetadataState After(MetadataState state, params MetadataCommand[] commands) =>
+        commands.Aggregate(state, (next, command) => next.Apply(next.LastLsn + 1, DateTimeOffset.UnixEpoch, command));
+
+    private static string Describe(MetadataState then, MetadataState now)
+    {
+        var topic = Assert.Single(PastOffsets.Of(new("g", DateTimeOffset.UnixEpoch), then, now).Topics!);
+        return $"{topic.Topic} {topic.Skipped}{string.Join(' ', topic.Offsets.Select(o => $"{o.Partition}={o.Offset}"))}";
+    }
+}
