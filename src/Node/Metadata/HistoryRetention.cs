@@ -1,4 +1,5 @@
 using Baton.Core.Metadata;
+using Baton.Core.Restore;
 using Baton.Core.Topics;
 using Baton.Node.Cluster;
 using Baton.Node.Runtime.Settings;
@@ -95,6 +96,9 @@ internal sealed class HistoryRetention(
             .Concat(state.Topics.Values.Select(t => TopicPolicy.Of(t.Config, policies.Defaults).RestoreWindowMs))
             .Append(policies.Defaults.RestoreWindowMs)
             .Max();
-        return time.GetUtcNow().ToUnixTimeMilliseconds() - Math.Min(windowMs, (long)controlPlane.RetainDeleted.TotalMilliseconds);
+        var fromMs = time.GetUtcNow().ToUnixTimeMilliseconds() - Math.Min(windowMs, (long)controlPlane.RetainDeleted.TotalMilliseconds);
+
+        // A running restore may still need the metadata of its time.
+        return state.Importing().Select(t => RestoreSource.Of(t.Config)?.At.ToUnixTimeMilliseconds() ?? fromMs).Append(fromMs).Min();
     }
 }

@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Repair;
+using Baton.Core.Restore;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Metadata;
@@ -45,6 +46,21 @@ public sealed class MetadataHistoryTests(NodeFixture fixture) : IClassFixture<No
         Assert.Equal(2, manifest.Snapshots.Count);
         Assert.True(manifest.FirstLsn > _past[15].State.LastLsn);
         Assert.InRange((await SnapshotsAsync(scene)).Count, 15, 18);
+    }
+
+    [Fact]
+    public async Task A_running_restore_keeps_its_time_beyond_the_window()
+    {
+        await using var scene = await CatalogueScene.StartAsync(
+            fixture, 1, OftenSnapshots, ("Wal:RetainMs", "0"), ("Wal:MaxSegmentBlocks", "3"), ("Wal:RetainRemovedMs", "3000"));
+        await WriteAsync(scene, seconds: 5);
+        var source = new RestoreSource(new TopicLogs("orders", 1), _past[4].At);
+        var config = new Dictionary<string, string>(StringComparer.Ordinal) { [TopicImport.Setting] = source.ToString() };
+        await CatalogueScene.WriteAsync(scene.Leader, new CreateTopic("before", 1, 1, config));
+
+        await WriteAsync(scene, seconds: 15);
+
+        await AssertExactAsync(scene.Leader, [_past[4]]);
     }
 
     [Fact]
