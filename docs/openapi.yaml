@@ -225,6 +225,41 @@ paths:
         '202': {$ref: '#/components/responses/Accepted'}
         default: {$ref: '#/components/responses/Problem'}
 
+  /api/topics/restore:
+    post:
+      operationId: restoreTopic
+      summary: Restores a topic to a point in time, or reports what would return. From 0.8.0 on.
+      description: A repeated request joins the running operation. Deleting the unfinished topic cancels it.
+      tags: [clusters]
+      security: [adminKey: []]
+      parameters:
+        - {$ref: '#/components/parameters/dryRun'}
+      requestBody:
+        description: Up to 16 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/TopicRestoreRequest'}}}
+      responses:
+        '200':
+          description: 'With `dryRun`, or if the same request without `replace` has finished before.'
+          content: {application/json: {schema: {$ref: '#/components/schemas/RestorePreview'}}}
+        '202': {$ref: '#/components/responses/Accepted'}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /api/channels/{name}/past:
+    get:
+      operationId: readPastPartition
+      summary: Returns the offsets that a partition had at a time. From 0.8.0 on.
+      tags: [clusters]
+      security: [functionKey: []]
+      parameters:
+        - {name: name, in: path, required: true, description: The channel., schema: {$ref: '#/components/schemas/Id'}}
+        - {name: at, in: query, required: true, description: The time., schema: {type: string, format: date-time}}
+      responses:
+        '200':
+          description: Its offsets then and now.
+          content: {application/json: {schema: {$ref: '#/components/schemas/PastPartition'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /api/switchover:
     get:
       operationId: readSwitchover
@@ -2981,6 +3016,166 @@ paths:
         '200':
           description: The result for each of them.
           content: {application/json: {schema: {$ref: '#/components/schemas/BarrierResponse'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /restore/preview:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: restorePreview
+      summary: Checks a restore.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/RestoreTopicStep'}}}
+      responses:
+        '200':
+          description: The step is done. Repeat it after a 503.
+          content: {application/json: {schema: {$ref: '#/components/schemas/RestorePreview'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /restore/create:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: restoreCreate
+      summary: Creates a restore's copy.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/RestoreTopicStep'}}}
+      responses:
+        '200':
+          description: The step is done. Repeat it after a 503.
+          content: {application/json: {schema: {$ref: '#/components/schemas/RestoreCopy'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /restore/confirm:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: restoreConfirm
+      summary: Checks that a restore can continue.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/RestoreTopicStep'}}}
+      responses:
+        '200':
+          description: The step is done. Repeat it after a 503.
+          content: {application/json: {schema: {$ref: '#/components/schemas/RestoreCopy'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /restore/swap:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: restoreSwap
+      summary: Gives a restore's copy its final name.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/RestoreTopicStep'}}}
+      responses:
+        '200':
+          description: The step is done. Repeat it after a 503.
+          content: {application/json: {schema: {$ref: '#/components/schemas/RestoreCopy'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /restore/finish:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: restoreFinish
+      summary: Opens a restored topic to clients.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/RestoreTopicStep'}}}
+      responses:
+        '200':
+          description: The step is done. Repeat it after a 503.
+          content: {application/json: {schema: {$ref: '#/components/schemas/RestoreEnd'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /restore/remove:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: restoreRemove
+      summary: Deletes a failed restore's copy.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/RestoreTopicStep'}}}
+      responses:
+        '200':
+          description: The step is done. Repeat it after a 503.
+          content: {application/json: {schema: {$ref: '#/components/schemas/RestoreEnd'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /restore/plan:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: restorePlan
+      summary: Finds what a partition had at a time.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/RestorePlanStep'}}}
+      responses:
+        '200':
+          description: The step is done. Repeat it after a 503.
+          content: {application/json: {schema: {$ref: '#/components/schemas/PastPartition'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /restore/copy:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: restoreCopy
+      summary: Copies the next part of a partition.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/RestoreCopyStep'}}}
+      responses:
+        '200':
+          description: The step is done. Repeat it after a 503.
+          content: {application/json: {schema: {$ref: '#/components/schemas/RestoreCopyProgress'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /restore/end:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: restoreEnd
+      summary: Returns the next offset that a log would give.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/RestoreEndStep'}}}
+      responses:
+        '200':
+          description: The step is done. Repeat it after a 503.
+          content: {application/json: {schema: {type: integer, format: int64}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /restore/skip:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: restoreSkip
+      summary: Makes a restored partition skip to an offset.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/RestoreSkipStep'}}}
+      responses:
+        '200':
+          description: The step is done. Repeat it after a 503.
+          content: {application/json: {schema: {type: integer, format: int64}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /mirror/sync-topics:
@@ -6032,8 +6227,8 @@ components:
       type: object
       required: [kind, subject, cause, fix]
       properties:
-        kind: {type: string, description: 'channel, group, limit, overloaded, storage, node, job, import, transaction, or pending for what
-          is normal for some seconds.'}
+        kind: {type: string, description: 'channel, group, limit, overloaded, storage, node, job, import, restore, transaction, or pending
+          for what is normal for some seconds.'}
         subject: {type: string}
         cause: {type: string}
         fix: {type: string}
@@ -6374,6 +6569,118 @@ components:
         patterns: {type: array, items: {type: string}}
         confirmed: {type: array, items: {type: string}}
         confirmedUnder: {type: integer, format: int64}
+    TopicRestoreRequest:
+      type: object
+      required: [topic, at]
+      additionalProperties: false
+      properties:
+        topic: {type: string}
+        at: {type: string, format: date-time}
+        newName: {type: string}
+        replace: {type: boolean, default: false}
+        dryRun: {type: boolean, default: false}
+    RestorePreview:
+      type: object
+      required: [channels, configs, groups, warnings]
+      properties:
+        channels: {type: array, items: {type: string}}
+        configs: {type: array, items: {$ref: '#/components/schemas/RestoredConfig'}}
+        groups: {type: array, items: {type: string}}
+        warnings: {type: array, items: {type: string}}
+        replaces: {type: boolean, default: false}
+        isDone: {type: boolean, default: false}
+    RestoredConfig:
+      type: object
+      required: [name]
+      properties:
+        name: {type: string}
+        then: {type: string}
+        now: {type: string}
+    RestoreRun:
+      type: object
+      required: [topic, at, target, replaces, startedMs]
+      properties:
+        topic: {type: string}
+        at: {type: string, format: date-time}
+        target: {type: string}
+        replaces: {type: boolean}
+        startedMs: {type: integer, format: int64}
+    RestoreTopicStep:
+      type: object
+      required: [run]
+      properties:
+        run: {$ref: '#/components/schemas/RestoreRun'}
+        skipsAbsent: {type: boolean, default: false}
+    RestoreCopy:
+      type: object
+      required: [name, topicId, own, predecessors]
+      properties:
+        name: {type: string}
+        topicId: {type: integer, format: int64}
+        own: {$ref: '#/components/schemas/RestoreLogs'}
+        predecessors: {type: array, items: {$ref: '#/components/schemas/RestoreLogs'}}
+        source: {$ref: '#/components/schemas/RestoreLogs'}
+        replacedId: {type: integer, format: int64}
+    RestoreLogs:
+      type: object
+      required: [logs, partitions]
+      properties:
+        logs: {$ref: '#/components/schemas/TopicLogs'}
+        partitions: {type: integer, format: int32}
+    TopicLogs:
+      type: object
+      required: [name, generation]
+      properties:
+        name: {type: string}
+        generation: {type: integer, format: int64}
+    RestoreEnd:
+      type: object
+      properties:
+        warning: {type: string}
+    RestorePlanStep:
+      type: object
+      required: [channel, at]
+      properties:
+        channel: {type: string}
+        at: {type: string, format: date-time}
+    RestoreCopyStep:
+      type: object
+      required: [channel, topicId, source]
+      properties:
+        channel: {type: string}
+        topicId: {type: integer, format: int64}
+        source: {$ref: '#/components/schemas/PastPartition'}
+    RestoreEndStep:
+      type: object
+      required: [channel]
+      properties:
+        channel: {type: string}
+    RestoreSkipStep:
+      type: object
+      required: [channel, topicId, offset]
+      properties:
+        channel: {type: string}
+        topicId: {type: integer, format: int64}
+        offset: {type: integer, format: int64}
+    PastPartition:
+      type: object
+      required: [channel, at, startOffset, endOffset, bytes, currentStartOffset, currentEndOffset, voids]
+      properties:
+        channel: {type: string}
+        at: {type: string, format: date-time}
+        startOffset: {type: integer, format: int64}
+        endOffset: {type: integer, format: int64}
+        bytes: {type: integer, format: int64}
+        currentStartOffset: {type: integer, format: int64}
+        currentEndOffset: {type: integer, format: int64}
+        voids: {type: array, items: {$ref: '#/components/schemas/LsnRange'}}
+    RestoreCopyProgress:
+      type: object
+      required: [nextOffset, bytes, isComplete]
+      properties:
+        nextOffset: {type: integer, format: int64}
+        bytes: {type: integer, format: int64}
+        isComplete: {type: boolean}
     SyncTopicsChange:
       type: object
       required: [patterns, isChosen]

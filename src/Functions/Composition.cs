@@ -23,6 +23,7 @@ using Baton.Functions.Rebalance;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Recovery;
 using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.Restore;
 using Baton.Functions.Retention;
 using Baton.Functions.Settings;
 using Baton.Functions.Switchover;
@@ -131,6 +132,7 @@ internal static class Composition
         services.AddSingleton<OperationWait>();
         services.AddSingleton<IGivenUp, RemovalGivenUp>();
         services.AddSingleton<IGivenUp, RebalanceGivenUp>();
+        services.AddSingleton<IGivenUp, AdvanceRestore>();
         services.AddSingleton<ReplicaRepair>();
         services.AddSingleton<RebalanceCancellation>();
         services.AddSingleton<RebalanceWatch>();

@@ -85,7 +85,7 @@ internal static class AbortCommand
     }
 
     private static async Task<List<TopicView>> ImportingAsync(ImportTarget target, CancellationToken ct) =>
-        [.. (await target.TopicsAsync(ct)).Topics.Where(topic => TopicImport.SourceOf(topic.Config) is not null)];
+        [.. (await target.TopicsAsync(ct)).Topics.Where(topic => TopicImport.IsImport(topic.Config))];
 
     private static string NamesOf(List<TopicView> topics) =>
         $"{Lines.Count(topics.Count, "topic")} ({InWords.Few(topics.ConvertAll(KafkaNames.Of))})";

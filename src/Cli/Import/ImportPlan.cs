@@ -49,7 +49,7 @@ internal sealed record PlannedTopic(string Name, SourceTopic? Source, TopicView?
     /// <summary>The source does not show the topic that Baton's was copied from, nor a successor of it.</summary>
     public bool IsSourceUnknown => Source is null || (Mark is { } mark && SourceTopic.ClusterIdIn(mark) != Source.ClusterId);
 
-    private string? Mark => Target is null ? null : TopicImport.SourceOf(Target.Config);
+    private string? Mark => TopicImport.IsImport(Target?.Config) ? TopicImport.SourceOf(Target?.Config) : null;
 
     public bool HasInBaton(SourcePartition partition) => partition.Index < Target?.Partitions.Count;
 }
@@ -74,6 +74,7 @@ internal sealed record ImportPlan(IReadOnlyList<PlannedTopic> Topics, TopicDefau
         var sources = SourceTopic.AllOf(metadata).ToDictionary(topic => topic.Name, StringComparer.Ordinal);
         var targets = listing.Topics.ToLookup(KafkaNames.Of, StringComparer.Ordinal);
         var importedFromHere = listing.Topics
+            .Where(topic => TopicImport.IsImport(topic.Config))
             .Where(topic => TopicImport.SourceOf(topic.Config) is { } mark && SourceTopic.ClusterIdIn(mark) == (metadata.ClusterId ?? ""));
         var topics = sources.Keys.Union(importedFromHere.Select(KafkaNames.Of), StringComparer.Ordinal)
             .Where(session.Filter.Matches)

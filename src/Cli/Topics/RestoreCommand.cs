@@ -6,6 +6,7 @@ using Baton.Cli.Partitions;
 using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Restore;
 using Baton.Core.Topics;
 using Spectre.Console;
 
@@ -24,17 +25,28 @@ internal static class RestoreCommand
     private static readonly Option<bool> Replace =
         new("--replace") { Description = "Delete the topic that has the name now, in the same step. It can be restored too." };
 
+    private static readonly Option<string?> At = new("--at")
+    {
+        Description = "Copy the topic as it was at this time, such as 10:30 or 2026-12-24T08:00. UTC, unless it has a zone.",
+        HelpName = "time",
+    };
+
+    private static readonly Option<bool> DryRun = new("--dry-run") { Description = "With --at: only show what would return." };
+
     public static Command Create() => ClusterCommand.Create(
         "restore",
-        "Restore a deleted or retired topic with its records, configs and group offsets. `baton topics --deleted` lists them.",
-        RestoreAsync,
+        "Restore a topic with its records, configs and group offsets: to a point in time, or one that `baton topics --deleted` lists.",
+        RunAsync,
         Topic,
+        At,
         NewName,
         Id,
         Replace,
+        DryRun,
         PartitionNamesReader.Internals,
         Confirmation.Yes,
-        ClusterCommand.Reason);
+        ClusterCommand.Reason,
+        OperationCommands.Wait);
 
     /// <summary>Lists the topics that can be restored: all, or those of one name.</summary>
     public static async Task<int> ListAsync(Asked asked, string? name, CancellationToken ct)
@@ -62,6 +74,23 @@ internal static class RestoreCommand
             asked.Output.Rows(table, "deleted topic");
         });
         return ExitCode.Clean;
+    }
+
+    private static Task<int> RunAsync(Asked asked, CancellationToken ct)
+    {
+        var parsed = asked.Parsed;
+        if (parsed.GetValue(At) is not { } at)
+        {
+            return parsed.GetValue(DryRun)
+                ? throw new CannotLookException("--dry-run needs --at.", "`baton topics --deleted` lists the deleted topics.")
+                : RestoreAsync(asked, ct);
+        }
+
+        var request = new TopicRestoreRequest(
+            parsed.GetValue(Topic)!, TimeText.Parse(At.Name, at), parsed.GetValue(NewName), parsed.GetValue(Replace));
+        return parsed.GetValue(Id) is null
+            ? new PointInTimeRestore(asked, request with { DryRun = parsed.GetValue(DryRun) }).RunAsync(ct)
+            : throw new CannotLookException("--at chooses the topic that had the name at that time.", "Leave --id out.");
     }
 
     private static async Task<int> RestoreAsync(Asked asked, CancellationToken ct)

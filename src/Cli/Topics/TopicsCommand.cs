@@ -77,26 +77,33 @@ internal static class TopicsCommand
             }
 
             asked.Output.Rows(table, "topic");
-            var importing = topics.Where(t => TopicImport.SourceOf(t.Config) is not null).Select(KafkaNames.Of).ToList();
-            if (importing.Count > 0)
+            foreach (var same in topics.GroupBy(Filling, KafkaNames.Of, StringComparer.Ordinal).Where(g => g.Key is not null))
             {
-                asked.Output.Line(Printable.Plain($"{Importing}: {string.Join(", ", importing.Order(StringComparer.Ordinal))}"));
+                asked.Output.Line(Printable.Plain($"{same.Key}: {string.Join(", ", same.Order(StringComparer.Ordinal))}"));
             }
         });
         return ExitCode.Clean;
     }
+
+    private static string? Filling(TopicView topic) =>
+        RestoreRun.Unfinished(topic.Config) is { } run ? $"being restored by `{run.Command()}`"
+        : TopicImport.IsImport(topic.Config) ? Importing
+        : null;
+
+    private static bool IsHidden(TopicView topic, string key) => key == KafkaNames.Setting || DefaultConfigs.IsMarker(key)
+        || RestoreRun.IsMarker(key) || (key == TopicImport.Setting && !TopicImport.IsImport(topic.Config));
 
     private static void Print(Asked asked, TopicView topic, TopicDefaults? defaults, PartitionLogs logs, PartitionLogs ends)
     {
         var (output, hasInternals) = (asked.Output, asked.Parsed.GetValue(PartitionNamesReader.Internals));
         output.Line(Printable.Plain($"{KafkaNames.Of(topic)}  id {topic.TopicId}, since {InWords.Time(topic.CreatedAt)}"));
         output.Line($"size {Size(logs.SizeOf(topic))}  retention {Retention(topic, defaults)}  cleanup {Cleanup(topic, defaults)}");
-        if (TopicImport.SourceOf(topic.Config) is not null)
+        if (Filling(topic) is { } filling)
         {
-            output.Line(Importing);
+            output.Line(Printable.Plain(filling));
         }
 
-        var configs = topic.Config.Where(c => hasInternals || !(c.Key == KafkaNames.Setting || DefaultConfigs.IsMarker(c.Key)));
+        var configs = topic.Config.Where(c => hasInternals || !IsHidden(topic, c.Key));
         foreach (var (key, value) in configs)
         {
             var isInvalid = TopicConfigTable.Find(key)?.Accepts(value) == false;
@@ -132,7 +139,7 @@ internal static class TopicsCommand
         json["retentionMs"] = policy is null ? null : policy.RetentionMs ?? -1;
         json["retentionBytes"] = policy is null ? null : policy.RetentionBytes ?? -1;
         json["cleanupPolicy"] = CleanupPolicy(topic, defaults);
-        json["importing"] = TopicImport.SourceOf(topic.Config) is not null;
+        json["importing"] = TopicImport.IsImport(topic.Config);
         foreach (var (partition, member) in topic.Partitions.Zip(json["partitions"]!.AsArray()))
         {
             member!["sizeBytes"] = logs.Find(partition)?.SizeBytes;

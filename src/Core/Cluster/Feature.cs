@@ -75,6 +75,9 @@ public sealed record Feature(string Name, FeatureLevel Level)
     /// <summary>A cut for only some topics. An older node drops its scope, so its metadata would differ from its leader's.</summary>
     public static Feature ScopedCuts { get; } = new("cuts for some topics", FeatureLevel.Version08);
 
+    /// <summary><c>topics restore --at</c>. An older node lacks its steps, and erases removed records at once.</summary>
+    public static Feature PointInTimeRestores { get; } = new("point-in-time restores", FeatureLevel.Version08);
+
     /// <summary>The ids of the members below <see cref="Level"/>, running ones first.</summary>
     public IReadOnlyList<string> FindOlderNodes(ClusterState state)
     {

@@ -43,8 +43,10 @@ public static class Subscribers
         return all;
     }
 
-    // An earlier request may have deleted the other topic.
+    // An earlier request may have deleted the other topic. A request that deletes the restored topic itself renames it.
     private static bool Replaces(MetadataState state, RestoreTopic restore) =>
-        state.Restorable.Find(restore.TopicId) is { } kept && kept.Name == restore.Name && (state.Topics.ContainsKey(restore.Target())
-            || (state.Deleted.TryGetValue(restore.Target(), out var last) && last.Lsn != kept.DeletedLsn));
+        state.Restorable.Find(restore.TopicId) is { } kept
+            ? kept.Name == restore.Name && (state.Topics.ContainsKey(restore.Target())
+                || (state.Deleted.TryGetValue(restore.Target(), out var last) && last.Lsn != kept.DeletedLsn))
+            : state.Topics.GetValueOrDefault(restore.Name)?.TopicId == restore.TopicId && restore.Name != restore.Target();
 }

@@ -13,7 +13,7 @@ public static class TopicImport
     public const string Setting = "baton.import";
 
     /// <summary>Why a client cannot set or remove the config.</summary>
-    public const string Reserved = $"{Setting} marks a topic that is being imported: only `baton import` sets and removes it.";
+    public const string Reserved = $"{Setting} marks a topic that is being restored, or filled by `baton import`. It is read-only.";
 
     /// <summary>Follows the source in the config's value while the topic <see cref="IsEnding"/>.</summary>
     private const string Ending = " (ending)";
@@ -31,9 +31,13 @@ public static class TopicImport
     public static ImmutableSortedDictionary<string, string> MirroredConfig(TopicState topic) =>
         IsEnding(topic) ? topic.Config.Remove(Setting) : topic.Config;
 
-    /// <summary>The importing topics.</summary>
+    /// <summary>Whether <c>baton import</c> is filling a topic with these configs, and not a <see cref="RestoreRun"/>.</summary>
+    public static bool IsImport(IReadOnlyDictionary<string, string>? config) =>
+        SourceOf(config) is not null && RestoreRun.Of(config) is null;
+
+    /// <summary>The topics that <c>baton import</c> is filling.</summary>
     public static IEnumerable<TopicState> Importing(this MetadataState state) =>
-        state.Topics.Values.Where(topic => topic.Config.ContainsKey(Setting));
+        state.Topics.Values.Where(topic => IsImport(topic.Config));
 
     /// <summary>The importing topic that <paramref name="command"/> would make writable; null if there is none.</summary>
     public static TopicState? FindFinishedBy(this MetadataState state, MetadataCommand command) =>
@@ -67,9 +71,11 @@ public static class TopicImport
     public static UpdateTopicConfig Finish(string name, long topicId) =>
         new(name, new Dictionary<string, string?>(StringComparer.Ordinal) { [Setting] = null }) { ImportId = topicId };
 
-    /// <summary>The error for anybody else who would change the topic's partitions.</summary>
-    public static ApiError ReadOnly(TopicState topic) => ApiError.Conflict(
-        $"topic {KafkaNames.Of(topic.Name, topic.Config)} is being imported, and is read-only until `baton import cutover`");
+    /// <summary>The error for anybody else who would change the topic's partitions. A replaced topic's producers must retry.</summary>
+    public static ApiError ReadOnly(TopicState topic) => RestoreRun.Of(topic.Config) is { } run
+        ? new(run.IsStaged() ? ApiErrorCode.Unavailable : ApiErrorCode.Conflict, $"topic {run.Target} is being restored: retry after that")
+        : ApiError.Conflict(
+            $"topic {KafkaNames.Of(topic.Name, topic.Config)} is being imported, and is read-only until `baton import cutover`");
 
     /// <summary>Why a command that fits <paramref name="state"/> is rejected for the sake of an import; null if it is not.</summary>
     internal static ApiError? Check(MetadataState state, MetadataCommand command) => command switch

@@ -21,7 +21,9 @@ public sealed record TopicFilter(IReadOnlyList<string> Include, IReadOnlyList<st
     public static TopicFilter All { get; } = new(["*"], []);
 
     /// <summary>Whether the topic that Kafka clients call <paramref name="name"/> is mirrored.</summary>
-    public bool Matches(string name) => MatchesAny(Include, name) && !MatchesAny(Exclude, name);
+    /// <remarks>The temporary copy of a topic that is not mirrored stays in its region too.</remarks>
+    public bool Matches(string name) => MatchesAny(Include, name) && !MatchesAny(Exclude, name)
+        && (!name.StartsWith(RestoreRun.StagingPrefix, StringComparison.Ordinal) || Matches(name[RestoreRun.StagingPrefix.Length..]));
 
     /// <summary>Whether <paramref name="name"/> matches one of the patterns.</summary>
     public static bool MatchesAny(IReadOnlyList<string> patterns, string name) => patterns.Any(p => Matches(p, name));

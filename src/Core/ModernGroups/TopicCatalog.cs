@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Baton.Core.Groups;
+using Baton.Core.Metadata;
 using Baton.Core.Users;
 
 namespace Baton.Core.ModernGroups;
@@ -91,6 +92,7 @@ public sealed class TopicCatalog(IEnumerable<CatalogTopic> topics, UserDirectory
         }
 
         var rights = RightsOf(subscription.Principals);
-        return _topics.Values.Where(t => regex.IsMatch(t.Name) && rights.Allow(AclOperation.Describe, AclResource.Topic, t.Name));
+        return _topics.Values.Where(t => !RestoreRun.IsStagingName(t.Name))
+            .Where(t => regex.IsMatch(t.Name) && rights.Allow(AclOperation.Describe, AclResource.Topic, t.Name));
     }
 }

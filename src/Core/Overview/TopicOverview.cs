@@ -67,6 +67,7 @@ public sealed class TopicOverview(MetadataState state, Rights rights, UsageSurve
         var known = TopicConfigTable.All.Where(c => !c.IsInternal || c.Own(stored) is not null)
             .Select(c => new EffectiveConfig(c.Name, c.InForce(stored, defaults), !IsSet(c), c.Effect is not null));
         var free = stored.Where(c => c.Key != KafkaNames.Setting && TopicConfigTable.Find(c.Key) is null && !DefaultConfigs.IsMarker(c.Key))
+            .Where(c => !RestoreRun.IsMarker(c.Key))
             .Select(c => new EffectiveConfig(
                 c.Key, c.Value, IsDefault: false, HasEffect: c.Key is TopicImport.Setting or CutoverResult.Setting));
         return [.. known, .. free];

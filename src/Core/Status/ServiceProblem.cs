@@ -33,6 +33,9 @@ public sealed record ServiceProblem(string Kind, string Subject, string Cause, s
     /// <summary>An import cannot continue, and its topic stays read-only.</summary>
     public const string Import = "import";
 
+    /// <summary>A point-in-time restore cannot continue until its command is repeated.</summary>
+    public const string Restore = "restore";
+
     /// <summary>Background work keeps failing or hangs. Clients may still be served.</summary>
     public const string Job = "job";
 

@@ -79,6 +79,7 @@ public static class TopicConfigRules
     private static string? Problem(IReadOnlyDictionary<string, string> stored, string key, string? value) =>
         key == KafkaNames.Setting ? $"{key} is the topic's name, which does not change."
         : key == TopicImport.Setting && value != stored.GetValueOrDefault(key) ? TopicImport.Reserved
+        : RestoreRun.IsMarker(key) && value != stored.GetValueOrDefault(key) ? $"{key} is set by a restore, and does not change."
         : key == CutoverResult.Setting ? CutoverResult.CheckChange(stored.GetValueOrDefault(key), value)
         : value is null ? null
         : value.Length > MetadataLimits.MaxConfigValueLength

@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Operations;
+using Baton.Core.Restore;
 using Baton.Core.Retries;
 using Baton.Edge.Connections;
 using Baton.Edge.Tls;
@@ -64,6 +65,10 @@ public sealed class ClusterClient : IDisposable
     /// <summary><c>DELETE /api/pause</c>.</summary>
     public Task<ApiAnswer<PauseView>> ResumeAsync(CancellationToken cancellationToken) =>
         ControlPlaneAsync<PauseView>(HttpMethod.Delete, "api/pause", null, _secrets.AdminKey, cancellationToken);
+
+    /// <summary>Starts a point-in-time restore.</summary>
+    public Task<ApiAnswer<OperationAccepted>> RestoreAsync(TopicRestoreRequest request, CancellationToken cancellationToken) =>
+        ControlPlaneAsync<OperationAccepted>(HttpMethod.Post, "api/topics/restore", Json(request), _secrets.AdminKey, cancellationToken);
 
     /// <summary><c>GET /api/replicate-configuration</c>.</summary>
     public async Task<ReplicateConfigurationView> ReplicateConfigurationAsync(CancellationToken cancellationToken) =>

@@ -92,6 +92,7 @@ internal sealed class PromotionDemo
         await new ReturnOfThePrimary(_narrator, _a, _b, kafka, _cancellation).TellAsync();
         await kafka.FailBackAsync();
         await kafka.CheckAsync();
+        await new UndoneMistake(_narrator, _a, _b, _cancellation).TellAsync();
     }
 
     private async Task ReplicateFromAToBAsync()

@@ -159,6 +159,11 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
     public async Task<RepairView> RepairAsync(Uri endpoint, RepairRequest body, CancellationToken cancellationToken) =>
         Read<RepairView>(await SendAsync(HttpMethod.Post, endpoint, "repair", body, ControlTimeout, cancellationToken));
 
+    /// <summary>A step of a point-in-time restore.</summary>
+    /// <exception cref="NodeCallException">It failed, or its outcome is unknown.</exception>
+    public async Task<T> RestoreAsync<T>(Uri endpoint, string step, object body, CancellationToken cancellationToken) =>
+        Read<T>(await SendAsync(HttpMethod.Post, endpoint, $"restore/{step}", body, ControlTimeout, cancellationToken));
+
     /// <summary>A step of a recovery session.</summary>
     /// <param name="endpoint">The node.</param>
     /// <param name="channel">The channel of which it has a replica.</param>

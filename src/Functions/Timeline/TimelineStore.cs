@@ -71,6 +71,9 @@ internal static class TimelineKinds
     /// <summary>Copies and leaderships were evened out over the nodes.</summary>
     public const string Rebalanced = "rebalanced";
 
+    /// <summary>A topic was restored to a point in time.</summary>
+    public const string TopicRestored = "topicRestored";
+
     /// <summary>A pass of reconciliation.</summary>
     public const string Reconciled = "reconciled";
 

@@ -34,6 +34,13 @@ internal sealed class TopicGuard(ChannelTable channels, MetadataCopy copy, IClus
         return led is not null || error?.Code == ApiErrorCode.NotFound ? error : null;
     }
 
+    /// <summary>Null unless a restore is still filling the channel. Otherwise it completes when that may have changed.</summary>
+    public Task? PendingRestore(string channel)
+    {
+        var moved = copy.Moved;
+        return RestoreRun.Of(copy.State.FindImporting(channel)?.Config) is null ? null : moved;
+    }
+
     private static void ThrowIf(ApiError? error)
     {
         if (error is not null)

@@ -1,6 +1,8 @@
+using Baton.Core.Restore;
 using Baton.Core.Status;
 using Baton.Core.Transactions;
 using Baton.Node.Coordination.Groups;
+using Baton.Node.Coordination.Restore;
 using Baton.Node.Coordination.Store;
 using Baton.Node.Coordination.Topics;
 using Baton.Node.Coordination.Transactions;
@@ -33,6 +35,7 @@ internal sealed class Coordinator
         GroupAdmin = Create<GroupAdmin>(Store, Sessions, ClassicGroups, ConsumerGroups, Starts);
         _cutover = Create<ImportCutover>(Store, log);
         Commands = Create<CommandWriter>(Store, initializer, GroupAdmin, Create<RestoreFence>(Store, ClassicGroups), _cutover, Factors);
+        Restores = Create<RestoreWriter>(Store, Commands, _cutover);
         Commits = Create<UnchangedCommits>();
         Transactions = Create<TransactionDecisions>(Store);
         Finisher = Create<TransactionFinisher>(Store, Transactions);
@@ -49,6 +52,9 @@ internal sealed class Coordinator
 
     /// <summary>The commands of <c>POST /metadata/commands</c>: topics, users, ACLs.</summary>
     public CommandWriter Commands { get; }
+
+    /// <summary>The steps of point-in-time restores.</summary>
+    public RestoreWriter Restores { get; }
 
     /// <summary>Has changed replication factors applied.</summary>
     public ReplicationFactorSync Factors { get; }
@@ -82,7 +88,8 @@ internal sealed class Coordinator
 
     public TransactionAdmin TransactionAdmin { get; }
 
-    public IEnumerable<ServiceProblem> Problems() => Store.Eviction.Problems().Concat(Sessions.Problems()).Concat(_cutover.Problems());
+    public IEnumerable<ServiceProblem> Problems() =>
+        [.. Store.Eviction.Problems(), .. Sessions.Problems(), .. _cutover.Problems(), .. RestoreTarget.Problems(Store.Cached)];
 
     /// <summary>Expires idle groups and transactional ids. A secondary gets the deletions from its primary.</summary>
     public async Task SweepAsync()

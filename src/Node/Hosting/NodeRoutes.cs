@@ -60,6 +60,7 @@ internal static class NodeRoutes
         app.MapFeed();
         app.MapRecovery();
         app.MapRepair();
+        app.MapRestoreSteps();
         app.MapMetadata();
         app.MapGroups();
         app.MapKafkaTransactions();

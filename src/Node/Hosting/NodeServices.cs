@@ -172,6 +172,7 @@ internal static class NodeServices
         services.AddSingleton<CannotLead>();
         services.AddSingleton<ChannelTable>();
         services.AddRepair();
+        services.AddRestoreSteps();
         AddReplicas(services);
         services.AddSingleton<EarlyBeat>();
         services.AddSingleton<StateFollower>();

@@ -47,6 +47,7 @@ public sealed class ChangedBodyTests(ModelAccounts storage) : IClassFixture<Mode
         ["POST nodes/n1/drill"] = """{"outageMs":5000,"dryRun":true}""",
         ["POST nodes/n1/repair"] = """{"id":"r1","scan":["ch1"],"apply":["ch1"]}""",
         ["POST mirror/sync-topics"] = """{"patterns":["orders"],"isChosen":true}""",
+        ["POST topics/restore"] = """{"topic":"orders","at":"2026-01-01T00:00:00Z","newName":"before","replace":true,"dryRun":true}""",
         ["PUT mirror/suspended"] = """{"maxLagMs":0,"witness":{"uri":"https://w.example/witness/pair"},"isRestoring":true}""",
         ["PUT drills/drill-1"] = """
             {"nodeId":"n1","channel":"ch1","newLeader":"n2","acknowledged":100,"longestGapMs":400,"errors":0,"lost":0,"doubled":0,
@@ -92,7 +93,7 @@ public sealed class ChangedBodyTests(ModelAccounts storage) : IClassFixture<Mode
 
         // A repair request is accepted when it is passed on to the node. A choice of topics would go to a metadata leader.
         var isForNode = plane.Network.RequestsTo("n1", "/repair").Count == 1 || (request, first.Status) is ("POST mirror/sync-topics", 503);
-        var needsTopics = (request, first.Status) is ("PUT mirror/suspended", 409);
+        var needsTopics = (request, first.Status) is ("PUT mirror/suspended", 409) or ("POST topics/restore", 409 or 503);
         Assert.True(first.Status < 300 || isForNode || needsTopics, $"{first.Status}: {first.Body}");
         var number = 1;
         foreach (var body in BodyMistakes.Of(whole))

@@ -10,6 +10,7 @@ const KINDS = {
   nodeRemoved: 'Node removed',
   nodeRefused: 'Node refused',
   rebalanced: 'Rebalance',
+  topicRestored: 'Restore',
   promotionStarted: 'Promotion started',
   promotionFinished: 'Promotion finished',
   configurationApplied: 'Replication changed',

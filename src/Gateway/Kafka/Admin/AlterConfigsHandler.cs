@@ -117,7 +117,7 @@ internal sealed class AlterConfigsHandler(
 
         var (values, problem) = Resolve(resource, ConfigDescriptions.OfTopic(topic.Config, defaults));
         var removable = topic.Config.Keys.Where(key => key is not (KafkaNames.Setting or TopicImport.Setting or CutoverResult.Setting))
-            .Where(key => !DefaultConfigs.IsMarker(key));
+            .Where(key => !DefaultConfigs.IsMarker(key) && !RestoreRun.IsMarker(key));
         foreach (var key in resource.RemovesOthers ? removable : [])
         {
             values.TryAdd(key, null);

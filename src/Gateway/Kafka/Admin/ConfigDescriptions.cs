@@ -29,7 +29,7 @@ internal static class ConfigDescriptions
     public static IEnumerable<DescribedConfig> OfTopic(IReadOnlyDictionary<string, string> stored, TopicDefaults defaults) =>
         TopicConfigTable.All.Where(c => !c.IsInternal || c.Own(stored) is not null).Select(c => OfTopic(c, stored, defaults)).Concat(
             stored.Where(c => c.Key is not (KafkaNames.Setting or CutoverResult.Setting) && TopicConfigTable.Find(c.Key) is null)
-                .Where(c => !DefaultConfigs.IsMarker(c.Key))
+                .Where(c => !DefaultConfigs.IsMarker(c.Key) && !RestoreRun.IsMarker(c.Key))
                 .Select(c => OfOtherKey(c.Key, c.Value)));
 
     /// <summary>All are read-only: they follow from Baton's settings.</summary>

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Metadata;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Metadata;
@@ -86,7 +87,8 @@ internal sealed class MetadataHandler(
             view = await brokers.ReadAsync(ct);
         }
 
-        return (found, view);
+        // Regex subscribers must not join the temporary copy of a restore.
+        return (request.Topics is null ? Array.FindAll(found, t => !RestoreRun.IsStagingName(t.Name ?? "")) : found, view);
     }
 
     private IEnumerable<PartitionMetadata> PartitionsOf(FoundTopic topic, BrokerView view, KafkaClient client)

@@ -133,7 +133,12 @@ internal sealed class CommandWriter(
         await deletedChannels.RemovePredecessorsAsync(store.Term, commands.SelectMany(NamesTakenBy), ct);
         var deleted = commands.OfType<DeleteTopic>().Select(c => store.Cached.Topics.GetValueOrDefault(c.Name ?? ""));
         await secondary.CheckDeleteAsync([.. deleted.OfType<TopicState>()], ct);
-        await cutover.PrepareAsync(commands, ct);
+        if (commands.Select(store.Cached.FindFinishedBy).FirstOrDefault(t => RestoreRun.Of(t?.Config) is not null) is { } restoring)
+        {
+            throw new ApiException(ApiErrorCode.Conflict, TopicImport.ReadOnly(restoring).Detail);
+        }
+
+        await cutover.PrepareAsync(commands, skipped: [], ct);
     }
 
     private async Task CheckGroupConfigsAsync(List<UpdateGroupConfig> commands, CancellationToken ct)

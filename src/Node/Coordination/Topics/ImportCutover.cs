@@ -39,9 +39,9 @@ internal sealed class ImportCutover(
 
     private volatile Awaited _awaited = new(0, []);
 
-    /// <summary>Returns when the imports that these commands end may end.</summary>
+    /// <summary>Returns when the imports that these commands end may end. It does not wait for the skipped secondaries.</summary>
     /// <exception cref="ApiException">SecondaryBehind; as <see cref="MetadataStore.WriteAsync"/>.</exception>
-    public async Task PrepareAsync(IReadOnlyList<MetadataCommand> commands, CancellationToken ct)
+    public async Task PrepareAsync(IReadOnlyList<MetadataCommand> commands, IReadOnlyList<string> skipped, CancellationToken ct)
     {
         if (store.Cached.Mirror is null || !commands.Any(command => store.Cached.FindFinishedBy(command) is not null))
         {
@@ -49,7 +49,7 @@ internal sealed class ImportCutover(
         }
 
         var configuration = await ReadConfigurationAsync(ct);
-        var secondaries = ReplicateRoles.TargetsOf(configuration, settings.Value.Id);
+        var secondaries = ReplicateRoles.TargetsOf(configuration, settings.Value.Id).Except(skipped, StringComparer.Ordinal).ToList();
         if (secondaries.Count == 0 || TopicsIn(store.Cached).Count == 0)
         {
             return;
@@ -83,11 +83,29 @@ internal sealed class ImportCutover(
                 await WaitForRecordsAsync(topics, secondary);
                 if (!await WaitForMetadataAsync(lsn, secondary, limit, ct))
                 {
-                    throw Behind(secondary, $"{what} of {InWords.Few(topics.ConvertAll(NameOf))}");
+                    throw Behind(topics, secondary, $"{what} of {InWords.Few(topics.ConvertAll(NameOf))}");
                 }
             }
         }
     }
+
+    /// <summary>Returns when a secondary has the metadata of a restore's copy, and its records if they are mirrored.</summary>
+    /// <exception cref="ApiException">SecondaryBehind.</exception>
+    public async Task WaitForCopyAsync(TopicState copy, bool isMirrored, string secondary, CancellationToken ct)
+    {
+        if (isMirrored)
+        {
+            await WaitForRecordsAsync([copy], secondary);
+        }
+
+        if (!await WaitForMetadataAsync(copy.TopicId, secondary, new TimeLimit(Timeout, time), ct) || IsAbsent(secondary))
+        {
+            throw Behind([copy], secondary, "the copy");
+        }
+    }
+
+    /// <summary>Whether a secondary has stopped mirroring the metadata.</summary>
+    public bool IsAbsent(string secondary) => log.Mirror.Secondaries.ProblemOf(secondary) is not null;
 
     /// <summary>The imports that wait for an operator. A secondary leaves them to its primary.</summary>
     public IEnumerable<ServiceProblem> Problems()
@@ -116,10 +134,12 @@ internal sealed class ImportCutover(
 
     private static string NameOf(TopicState topic) => KafkaNames.Of(topic.Name, topic.Config);
 
-    private static ApiException Behind(string secondary, string what) => new(
+    private static ApiException Behind(List<TopicState> topics, string secondary, string what) => new(
         ApiErrorCode.SecondaryBehind,
-        $"cluster {secondary} has not confirmed {what}. Imported topics stay read-only until it has. `baton status` shows why it is "
-        + $"behind. If it is gone, run `baton detach {secondary}`. Then run this command again, which continues.");
+        topics.Exists(topic => RestoreRun.Of(topic.Config) is not null)
+            ? $"cluster {secondary} has not confirmed the copy. `baton status` shows why. If it is gone, run `baton detach {secondary}`."
+            : $"cluster {secondary} has not confirmed {what}. Imported topics stay read-only until it has. `baton status` shows why it is "
+                + $"behind. If it is gone, run `baton detach {secondary}`. Then run this command again, which continues.");
 
     private async Task<ReplicateConfiguration?> ReadConfigurationAsync(CancellationToken ct)
     {
@@ -157,7 +177,8 @@ internal sealed class ImportCutover(
         // A secondary without a whole cut may have given up a log that it had acknowledged.
         if (!await tryPassAsync(barrier, secondary, needsNewAcks: log.Mirror.Secondaries.Of(secondary)?.Coverage != CutCoverage.AllTopics))
         {
-            throw Behind(secondary, $"the imported records of {InWords.Few([.. barrier.Left.Keys.Select(channel => names[channel])])}");
+            var left = InWords.Few([.. barrier.Left.Keys.Select(channel => names[channel])]);
+            throw Behind(topics, secondary, $"the imported records of {left}");
         }
     }
 

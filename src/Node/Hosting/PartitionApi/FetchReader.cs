@@ -100,6 +100,13 @@ internal sealed class FetchReader(FetchRequest request, int roomBytes, TopicGuar
             return Failed(led is null ? ApiErrorCode.NotLeader : ApiErrorCode.Unavailable);
         }
 
+        // A consumer's offset may lie beyond what is copied or skipped so far, and "out of range" would reset it.
+        if (topics.PendingRestore(part.Wanted.Channel) is { } restore)
+        {
+            part.Pending = restore;
+            return Failed(ApiErrorCode.Unavailable);
+        }
+
         if (led.Visible.Limits(from) is null)
         {
             part.Pending = led.Log.Progress.Moved;

@@ -26,6 +26,11 @@ internal static class ImportEndpoint
         return await drain.AnswerAsync(context, async ct =>
         {
             var partition = topics.Partition(channel, write.TopicId);
+            if (topics.PendingRestore(channel) is not null)
+            {
+                throw new ApiException(ApiErrorCode.Conflict, $"channel {channel} is being restored, not imported");
+            }
+
             try
             {
                 var batches = SourceBatches.Parse(MemoryMarshal.AsMemory(body), write.To);

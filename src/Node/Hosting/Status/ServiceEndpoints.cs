@@ -21,7 +21,7 @@ internal static class ServiceEndpoints
     private static readonly string[] Kinds =
     [
         ServiceProblem.Channel, ServiceProblem.Group, ServiceProblem.Limit, ServiceProblem.Storage, ServiceProblem.Import,
-        ServiceProblem.Pending,
+        ServiceProblem.Restore, ServiceProblem.Pending,
     ];
 
     public static void AddServiceCheck(this IServiceCollection services) => services

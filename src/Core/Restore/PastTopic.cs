@@ -1,0 +1,110 @@
+using System.Globalization;
+using Baton.Core.Api;
+using Baton.Core.Groups;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Core.Topics;
+
+namespace Baton.Core.Restore;
+
+/// <summary>The source of a restore, and the commands that bring its metadata back.</summary>
+/// <param name="then">The metadata at the time of the restore.</param>
+/// <param name="source">The topic in it.</param>
+/// <param name="run">The restore.</param>
+public sealed class PastTopic(MetadataState then, TopicState source, RestoreRun run)
+{
+    /// <summary>So many of the longest entries fit a config's value.</summary>
+    private const int MaxSources = 32;
+
+    /// <summary>Its logs.</summary>
+    public RestoreLogs Logs { get; } = new(source.Logs, source.PartitionCount);
+
+    /// <summary>Its channels, by partition.</summary>
+    public IReadOnlyList<string> Channels { get; } = [.. Enumerable.Range(0, source.PartitionCount).Select(source.ChannelOf)];
+
+    /// <summary>The configs of the topic that has its logs now, deleted or not. Null if the logs are no longer retained.</summary>
+    public IReadOnlyDictionary<string, string>? ConfigIn(MetadataState now) =>
+        now.FindPartition(Channels[0])?.Topic.Config ?? now.Restorable.All.FirstOrDefault(topic => topic.Logs == source.Logs)?.Config;
+
+    /// <summary>Creates the copy. A replacement keeps today's partitions, because running clients expect no fewer.</summary>
+    public CreateTopic Create(MetadataState now, TopicFilter? mirrored)
+    {
+        var (name, present) = (RestoreTarget.CopyName(run, mirrored), RestoreTarget.FindPresent(now, run));
+        var sources = (source.Config.GetValueOrDefault(RestoreRun.SourcesSetting)?.Split(',') ?? [])
+            .Append(string.Create(CultureInfo.InvariantCulture, $"{source.Logs.Name}:{source.Logs.Generation}"));
+        var config = source.Config.RemoveRange([KafkaNames.Setting, CutoverResult.Setting])
+            .SetItem(TopicImport.Setting, new RestoreSource(source.Logs, run.At).ToString())
+            .SetItem(RestoreRun.Setting, run.ToString())
+            .SetItem(RestoreRun.SourcesSetting, string.Join(',', sources.TakeLast(MaxSources)));
+        var stored = KafkaNames.TopicOf(name);
+        return new CreateTopic(
+            stored,
+            Math.Max(source.PartitionCount, present?.PartitionCount ?? 0),
+            (present ?? source).ReplicationFactor,
+            stored == name ? config : config.SetItem(KafkaNames.Setting, name));
+    }
+
+    /// <summary>Commits the groups' offsets to <paramref name="copy"/>, and creates the groups that were deleted since.</summary>
+    public IEnumerable<MetadataCommand> Commits(MetadataState now, TopicState copy)
+    {
+        foreach (var group in GroupsOf(then, source.Name))
+        {
+            if (!now.Groups.ContainsKey(group.GroupId))
+            {
+                yield return group.Name is null
+                    ? new CreateConsumerGroup(group.GroupId, group.Protocol)
+                    : new SetGroupMembership(group.GroupId, group.Name, new GroupMembership(0, group.Protocol, null, null, []));
+            }
+
+            foreach (var (partition, offset) in group.Offsets[source.Name].Where(o => CommittedOffset.Of(o.Value) is not null))
+            {
+                if (now.Groups.GetValueOrDefault(group.GroupId)?.OffsetOf(copy.Name, partition) is null)
+                {
+                    yield return new CommitOffset(group.GroupId, copy.Name, partition, offset.Offset, offset.Note, copy.TopicId);
+                }
+            }
+        }
+    }
+
+    /// <summary>For the dry run.</summary>
+    public RestorePreview Preview(MetadataState now, TopicFilter? mirrored)
+    {
+        var replaced = run.Replaces ? RestoreTarget.FindPresent(now, run) : null;
+        var today = replaced?.Config ?? ConfigIn(now) ?? source.Config;
+        var configs = TopicConfigTable.All
+            .Select(c => new RestoredConfig(c.Name, source.Config.GetValueOrDefault(c.Name), today.GetValueOrDefault(c.Name)));
+        List<string> groups = [.. GroupsOf(then, source.Name).Select(NameOf)];
+        return new RestorePreview(Channels, [.. configs.Where(c => c.Then != c.Now)], groups, [.. Warnings()], replaced is not null);
+
+        IEnumerable<string> Warnings()
+        {
+            if (replaced is not null
+                && GroupsOf(now, replaced.Name).Select(NameOf).Except(groups, StringComparer.Ordinal).ToList() is [_, ..] later)
+            {
+                yield return $"These groups had no offsets then, and will start by auto.offset.reset: {InWords.Few(later)}.";
+            }
+
+            if (replaced?.PartitionCount > source.PartitionCount)
+            {
+                yield return $"The topic keeps its {replaced.PartitionCount} partitions. Those from {source.PartitionCount} on are empty.";
+            }
+
+            if (mirrored?.Matches(run.Target) == false && mirrored.Matches(run.Topic))
+            {
+                yield return $"Topic {run.Target} will not be mirrored: the pair mirrors {mirrored}.";
+            }
+
+            if (mirrored?.Matches(run.Target) == true && !mirrored.Matches(RestoreTarget.CopyName(run, mirrored)))
+            {
+                yield return $"Clients of {run.Target} will wait while the secondary copies it. "
+                    + $"To avoid that, first add {RestoreRun.StagingPrefix}* to the mirrored topics.";
+            }
+        }
+    }
+
+    private static string NameOf(ConsumerGroup group) => group.Name ?? group.GroupId;
+
+    private static IEnumerable<ConsumerGroup> GroupsOf(MetadataState state, string topic) =>
+        (state.GroupsOfTopic.GetValueOrDefault(topic) ?? []).Select(id => state.Groups[id])
+            .Where(group => group.Offsets[topic].Values.Any(offset => CommittedOffset.Of(offset) is not null));
+}

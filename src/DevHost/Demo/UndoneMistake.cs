@@ -1,0 +1,47 @@
+using System.Text;
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.DevHost.Chaos;
+using Baton.DevHost.Clusters;
+using Baton.DevHost.Mirror;
+
+namespace Baton.DevHost.Demo;
+
+/// <summary>The last chapter: a topic's records are deleted by mistake, and a point-in-time restore brings them back.</summary>
+internal sealed class UndoneMistake(Narrator narrator, LocalCluster primary, LocalCluster secondary, CancellationToken ct)
+{
+    private const string Topic = "customers";
+    private const int Rows = 100;
+
+    /// <summary>Tells it.</summary>
+    public async Task TellAsync()
+    {
+        narrator.Chapter("Somebody deletes the records of the wrong topic, and a restore undoes that");
+        await PostAsync("metadata/commands", new MetadataCommandsRequest([new CreateTopic(Topic, 1, DemoRun.Nodes)]));
+        var rows = Enumerable.Range(1, Rows).Select(row => new MessageBody(Encoding.UTF8.GetBytes($"customer {row}")));
+        await PostAsync($"channels/{Topic}-0/messages", new AppendRequest([.. rows]));
+
+        // The time lies between two reads, so that it is in another millisecond than the write and the mistake.
+        narrator.Observe($"Messages in {Topic}", Rows, (await ReadAsync(primary)).Count);
+        var at = DateTimeOffset.UtcNow;
+        var before = await ReadAsync(primary);
+        await PostAsync($"channels/{Topic}-0/messages/delete", new DeleteMessagesRequest(DeleteMessagesRequest.All));
+        var read = await primary.Client.LeaderAsync<ReadResponse>(HttpMethod.Get, $"{Topic}-0", "messages?from=1", null, false, ct);
+        narrator.Observe("Reading them after DeleteRecords", "416 RangeNotSatisfiable", $"{read.Status} {read.Problem?.Code}");
+
+        narrator.Say(FormattableString.Invariant($"baton topics restore {Topic} --at {at:HH:mm:ss.fff} --replace"));
+        var started = await primary.Client.RestoreAsync(new(Topic, at, Replace: true), ct);
+        var operation = await primary.Client.OperationEndedAsync(started.Value.OperationId, TwoClusters.Patience, ct);
+        narrator.ObserveSucceeded($"Operation {operation.Id}", operation);
+        foreach (var cluster in new[] { primary, secondary })
+        {
+            var restored = await ReadAsync(cluster);
+            narrator.Observe($"Messages at their old offsets in {cluster.ClusterId}", Rows, restored.Count(before.Contains));
+        }
+    }
+
+    private Task<IReadOnlyList<KafkaMessage>> ReadAsync(LocalCluster cluster) => new TopicLog(cluster, Topic).ReadAsync(ct);
+
+    private async Task PostAsync<T>(string path, T body) =>
+        _ = (await primary.Client.NodeAsync<object>(primary.Gateway, HttpMethod.Post, path, ClusterClient.Json(body), false, ct)).Value;
+}

@@ -1,0 +1,87 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Restore;
+using Baton.Node.Metadata;
+using Baton.Node.Partitions.Restore;
+
+namespace Baton.Node.Coordination.Restore;
+
+/// <summary>Finds the topic that had a name at a time, or else the earliest time at which it can be restored.</summary>
+internal sealed class PastTopics(MetadataHistory history, PastLogs logs, TimeProvider time)
+{
+    /// <exception cref="ApiException">InvalidArgument or Conflict: it cannot be restored. Unavailable: retry.</exception>
+    public async Task<PastTopic> FindAsync(MetadataState now, RestoreRun run, CancellationToken ct)
+    {
+        var name = KafkaNames.TopicOf(run.Topic);
+        var (earliest, why) = (run.At, "");
+        Raise(await history.EarliestAsync(ct), "the cluster's history begins later (Wal:RetainRemovedMs)");
+
+        // A new cluster's earliest time is rounded up, perhaps into the future.
+        var then = earliest > run.At && earliest > time.GetUtcNow() ? now : await history.AtAsync(earliest, ct);
+        if (!then.Topics.TryGetValue(name, out var topic))
+        {
+            topic = await FindNextAsync(now, run, earliest, ct);
+            Raise(topic.CreatedAt, "it did not exist then");
+        }
+
+        var past = new PastTopic(then, topic, run);
+        if (past.ConfigIn(now) is not { } config)
+        {
+            var next = now.Topics.GetValueOrDefault(name);
+            throw Refusal(run, "it was deleted, and its logs are no longer retained (Wal:RetainDeletedMs)", next?.CreatedAt);
+        }
+
+        if (TopicImport.SourceOf(config) is not null)
+        {
+            throw Refusal(run, "the import or restore that created it has not finished", earliest: null);
+        }
+
+        if (earliest <= time.GetUtcNow() && IsFilling(earliest == run.At ? then : await history.AtAsync(earliest, ct), topic))
+        {
+            Raise(await FindFinishAsync(topic, earliest, ct), "the import or restore that created it had not finished");
+        }
+
+        Raise(
+            (await Task.WhenAll(past.Channels.Select(channel => logs.EarliestAsync(channel, ct)))).Max(),
+            "records of that time have left the restore window (file.delete.delay.ms, Wal:RetainRemovedMs), or were erased");
+        return earliest == run.At && then.Topics.ContainsKey(name) ? past : throw Refusal(run, why, earliest);
+
+        void Raise(DateTimeOffset limit, string reason) => (earliest, why) = limit > earliest ? (limit, reason) : (earliest, why);
+    }
+
+    private static bool IsFilling(MetadataState state, TopicState topic) => state.FindImporting(topic.ChannelOf(0)) is not null;
+
+    private static ApiException Refusal(RestoreRun run, string why, DateTimeOffset? earliest) => new(
+        ApiErrorCode.Conflict,
+        $"Topic {run.Topic} cannot be restored to that time: {why}."
+        + (earliest is { } at ? $" The earliest possible time is {InWords.Time(at.AddTicks(TimeSpan.TicksPerSecond - 1))}." : ""));
+
+    /// <summary>The first topic that got the name after <paramref name="after"/>.</summary>
+    private async Task<TopicState> FindNextAsync(MetadataState now, RestoreRun run, DateTimeOffset after, CancellationToken ct)
+    {
+        var name = KafkaNames.TopicOf(run.Topic);
+        var deleted = now.Restorable.All.Where(topic => topic.Name == name).ToList();
+        var state = deleted.Find(topic => topic.DeletedAt > after) is { } next
+            ? await history.AtAsync(next.DeletedAt.AddMilliseconds(-1), ct)
+            : now;
+        return state.Topics.GetValueOrDefault(name) ?? throw new ApiException(
+            ApiErrorCode.Conflict,
+            $"There was no topic {run.Topic} at that time. " + (deleted is [.., var last]
+                ? $"It was deleted at {InWords.Time(last.DeletedAt)}. Give an earlier time, or leave --at out."
+                : "`baton topics` and `baton topics --deleted` list the topics."));
+    }
+
+    /// <summary>The metadata does not store when an import ended, so a bisection finds the second.</summary>
+    private async Task<DateTimeOffset> FindFinishAsync(TopicState topic, DateTimeOffset fillingAt, CancellationToken ct)
+    {
+        var (filling, finished) = (fillingAt.ToUnixTimeSeconds(), time.GetUtcNow().ToUnixTimeSeconds() + 1);
+        while (filling + 1 < finished)
+        {
+            var middle = (filling + finished) / 2;
+            var state = await history.AtAsync(DateTimeOffset.FromUnixTimeSeconds(middle), ct);
+            (filling, finished) = IsFilling(state, topic) ? (middle, finished) : (filling, middle);
+        }
+
+        return DateTimeOffset.FromUnixTimeSeconds(finished);
+    }
+}

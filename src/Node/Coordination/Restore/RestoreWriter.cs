@@ -1,0 +1,168 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Core.Restore;
+using Baton.Node.Cluster;
+using Baton.Node.Coordination.Store;
+using Baton.Node.Coordination.Topics;
+
+namespace Baton.Node.Coordination.Restore;
+
+/// <summary>The metadata leader's steps of a point-in-time restore. Each can be repeated: docs/design/restore-operation.md.</summary>
+/// <remarks>They leave no audit entries, since the operation writes one for all of them.</remarks>
+internal sealed class RestoreWriter(
+    MetadataStore store,
+    CommandWriter commands,
+    ImportCutover cutover,
+    PastTopics pastTopics,
+    DeletedChannels deletedChannels,
+    ClusterFeatures features,
+    MirrorRole role,
+    ControlPlaneClient controlPlane)
+{
+    /// <summary>The swap deletes both topics, and needs the logs of both afterwards.</summary>
+    private static readonly TimeSpan MinRetainDeleted = TimeSpan.FromMinutes(1);
+
+    private TopicFilter? Mirrored => role.Mirror?.Topics;
+
+    /// <summary>Makes the checks of <see cref="CreateAsync"/>, and changes nothing.</summary>
+    public async Task<RestorePreview> PreviewAsync(RestoreRun run, CancellationToken ct)
+    {
+        var state = await ReadAtPrimaryAsync(run, ct);
+        return RestoreTarget.IsDone(state, run)
+            ? new RestorePreview([], [], [], [], IsDone: true)
+            : (await CheckAsync(state, run, ct)).Preview(state, Mirrored);
+    }
+
+    public async Task<RestoreCopy> CreateAsync(RestoreRun run, CancellationToken ct)
+    {
+        var state = await ReadAtPrimaryAsync(run, ct);
+        var past = await CheckAsync(state, run, ct);
+        if (RestoreTarget.FindCopy(state, run) is null)
+        {
+            await DeleteCopiesAsync(run, other => other.StartedMs < run.StartedMs, ct);
+            await commands.WriteAsync([past.Create(state, Mirrored)], producer: null, author: null, ct);
+        }
+
+        // Before the records, because the metadata of that time may leave the window during a long copy.
+        var copy = RequireCopy(store.Cached, run);
+        var commits = MetadataWrite.Decided(head => MetadataBatches.Of(past.Commits(head, copy)).FirstOrDefault() ?? []);
+        while (past.Commits(store.Cached, copy).Any())
+        {
+            await store.WriteAsync(commits with { Level = WriteLevel.Durable }, ct);
+        }
+
+        return RestoreTarget.Describe(store.Cached, copy) with { Source = past.Logs };
+    }
+
+    /// <summary>Returns when the copy has its final name, and no earlier topic of that name accepts writes.</summary>
+    public async Task<RestoreCopy> SwapAsync(RestoreTopicStep step, CancellationToken ct)
+    {
+        var run = step.Run;
+        var state = await ReadAtPrimaryAsync(run, ct);
+        var (copy, present) = (RequireCopy(state, run), RestoreTarget.FindPresent(state, run));
+        if (copy.TopicId != present?.TopicId)
+        {
+            ThrowIf(RestoreTarget.CheckNames(state, run));
+            if (present?.PartitionCount > copy.PartitionCount)
+            {
+                var grow = new GrowTopic(copy.Name, present.PartitionCount) { ImportId = copy.TopicId };
+                await commands.WriteAsync([grow], producer: null, author: null, ct);
+            }
+
+            // The present topic still serves during this wait, which makes the one in Finish short.
+            foreach (var secondary in SecondariesOf(run).Except(Skipped(step), StringComparer.Ordinal))
+            {
+                await cutover.WaitForCopyAsync(copy, isMirrored: Mirrored?.Matches(copy) == true, secondary, ct);
+            }
+
+            await commands.WriteAsync(RestoreTarget.Swap(present, copy, run), producer: null, author: null, ct);
+        }
+
+        await deletedChannels.RemovePredecessorsAsync(store.Term, [KafkaNames.TopicOf(run.Target)], ct);
+        return RestoreTarget.Describe(store.Cached, RequireCopy(store.Cached, run));
+    }
+
+    public async Task<RestoreEnd> FinishAsync(RestoreTopicStep step, CancellationToken ct)
+    {
+        var (copy, skipped) = (RequireCopy(await ReadAtPrimaryAsync(step.Run, ct), step.Run), Skipped(step));
+        var finish = TopicImport.Finish(copy.Name, copy.TopicId);
+        await cutover.PrepareAsync([finish], skipped, ct);
+        await store.WriteAsync(MetadataWrite.Of(finish), ct);
+        return new RestoreEnd(skipped.Count == 0
+            ? null
+            : $"Cluster {InWords.Few(skipped)} is not mirroring. If it is promoted before it has caught up, restore the topic there too.");
+    }
+
+    public async Task<RestoreEnd> RemoveAsync(RestoreRun run, CancellationToken ct)
+    {
+        await DeleteCopiesAsync(run, other => other == run, ct);
+        return new RestoreEnd(RestoreRun.Unfinished(RestoreTarget.FindCopy(store.Cached, run)?.Config) is null
+            ? null
+            : $"Clients cannot use topic {run.Target} until you repeat the command, or run `baton topics restore {run.Target} --replace`.");
+    }
+
+    /// <summary>Throws unless the run can continue. The operation asks when a partition's step fails.</summary>
+    public async Task<RestoreCopy> ConfirmAsync(RestoreRun run, CancellationToken ct)
+    {
+        var state = await ReadAtPrimaryAsync(run, ct);
+        return RestoreTarget.Describe(state, RequireCopy(state, run));
+    }
+
+    private static TopicState RequireCopy(MetadataState state, RestoreRun run) => RestoreTarget.FindCopy(state, run)
+        ?? throw new ApiException(ApiErrorCode.Conflict, "The restore was cancelled: its unfinished topic was deleted.");
+
+    private static void ThrowIf(ApiError? error)
+    {
+        if (error is not null)
+        {
+            throw error.ToExceptionWithRetryAfter();
+        }
+    }
+
+    private async Task<MetadataState> ReadAtPrimaryAsync(RestoreRun run, CancellationToken ct)
+    {
+        var refusal = store.CheckRole();
+        ThrowIf(refusal?.Primary is { } primary
+            ? refusal with { Detail = $"{refusal.Detail} Run `{run.Command()} -c {primary}`." }
+            : refusal);
+        await store.FlushAsync();
+        return await store.ReadConfirmedAsync(Confirmation.Leader, ct);
+    }
+
+    private async Task<PastTopic> CheckAsync(MetadataState state, RestoreRun run, CancellationToken ct)
+    {
+        ThrowIf(await features.CheckAsync(Feature.PointInTimeRestores, ct));
+        var past = await pastTopics.FindAsync(state, run, ct);
+        ThrowIf(RestoreTarget.CheckNames(state, run));
+        if (run.IsStaged() && controlPlane.RetainDeleted < MinRetainDeleted)
+        {
+            throw new ApiException(
+                ApiErrorCode.Conflict,
+                $"Wal:RetainDeletedMs is {controlPlane.RetainDeleted.TotalMilliseconds:0}, and replacing a topic needs at least "
+                + $"{MinRetainDeleted.TotalMilliseconds:0}. Raise it, or give only --as OTHER.");
+        }
+
+        var create = past.Create(state, Mirrored);
+        ThrowIf(state.Topics.ContainsKey(create.Name) ? null : MetadataRules.Check(state, create));
+        return past;
+    }
+
+    // Not through the command writer, which would keep a partial copy restorable.
+    private async Task DeleteCopiesAsync(RestoreRun run, Func<RestoreRun, bool> isChosen, CancellationToken ct)
+    {
+        var deletions = MetadataWrite.Decided(head =>
+        [
+            .. RestoreTarget.Removable(head, run).Where(topic => isChosen(RestoreRun.Of(topic.Config)!))
+                .Select(topic => new DeleteTopic(topic.Name, topic.TopicId)),
+        ]);
+        await store.WriteAsync(deletions with { Level = WriteLevel.Durable }, ct);
+    }
+
+    private IEnumerable<string> SecondariesOf(RestoreRun run) =>
+        role.Mirror is { } pair && pair.Topics?.Matches(run.Target) == true ? pair.Secondaries.Select(peer => peer.ClusterId) : [];
+
+    private List<string> Skipped(RestoreTopicStep step) =>
+        step.SkipsAbsent && !role.Snapshot().HasRpoZero([step.Run.Target]) ? [.. SecondariesOf(step.Run).Where(cutover.IsAbsent)] : [];
+}
