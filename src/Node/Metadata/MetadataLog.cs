@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Ids;
 using Baton.Core.Metadata;
 using Baton.Core.Producers;
+using Baton.Core.Time;
 using Baton.Core.Wal;
 using Baton.Node.Cluster;
 using Baton.Node.Log;
@@ -21,6 +22,9 @@ internal sealed record MetadataAppend(long FirstLsn, long LastLsn, int Commands,
 {
     /// <summary>False for a retry, which gets the LSNs of its first attempt, and where there were no commands.</summary>
     public bool IsNew => LastLsn > Before.LastLsn;
+
+    /// <summary>The time of the first command's record.</summary>
+    public DateTimeOffset At { get; init; }
 }
 
 /// <summary>
@@ -97,6 +101,9 @@ internal sealed class MetadataLog : IChannelObserver
 
         var prepared = MetadataAppends.Prepare(machine, before, encoded.Commands, encoded.Append, Log.Now);
         var durable = await Log.QueueAsync(prepared);
-        return new MetadataAppend(prepared.Answer!.FirstLsn, prepared.Answer.LastLsn, encoded.Commands.Count, before, durable);
+        return new MetadataAppend(prepared.Answer!.FirstLsn, prepared.Answer.LastLsn, encoded.Commands.Count, before, durable)
+        {
+            At = TimeTicks.ToInstant(prepared.Answer.TimeTick - (prepared.Answer.LastLsn - prepared.Answer.FirstLsn)),
+        };
     }
 }

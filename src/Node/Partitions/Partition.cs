@@ -4,6 +4,7 @@ using Baton.Core.Channels;
 using Baton.Core.Mirror;
 using Baton.Core.Producers;
 using Baton.Core.Time;
+using Baton.Core.Topics;
 using Baton.Kafka.Records;
 using Baton.Node.Cluster;
 using Baton.Node.Log;
@@ -85,6 +86,9 @@ internal sealed class Partition
 
     /// <summary>Which of its transactions keep consumers waiting.</summary>
     public OpenTransactionTracker OpenTransactions { get; }
+
+    /// <summary>This leader's last DeleteRecords that was no routine purge.</summary>
+    public DeletionNote? LastDeletion { get; set; }
 
     /// <summary>The parts that follow the log.</summary>
     public IEnumerable<IChannelObserver> Observers => [Transactions, Kafka, Visible, Salvage, Cleanup, RecentWrites, OpenTransactions];
