@@ -6776,6 +6776,9 @@ components:
         steps: {type: array, items: {$ref: '#/components/schemas/TimelineStep'}, description: 'Timings, if the event has steps.'}
         by: {type: string}
         reason: {type: string}
+        was: {type: array, items: {type: string}, description: The old values of a destructive change.}
+        undo: {type: array, items: {type: string}, description: 'The `baton` commands that undo it, in order, quoted for bash.'}
+        omitted: {type: integer, format: int64, description: How many changes of a burst have their undo only in a node's log.}
     TimelineStep:
       description: A step of an event and its duration.
       type: object

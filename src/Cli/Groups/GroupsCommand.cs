@@ -15,7 +15,8 @@ internal static class GroupsCommand
         "Show consumer groups and their lag, or the members and offsets of one. Reset their offsets, or delete them.",
         ResetCommand.Create(),
         DeleteCommand.Create(),
-        DeleteOffsetsCommand.Create());
+        DeleteOffsetsCommand.Create(),
+        AlterCommand.Create());
 
     /// <summary>Prints one row for each group.</summary>
     public static void Print(Output output, IEnumerable<GroupView> groups)

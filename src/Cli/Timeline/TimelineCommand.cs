@@ -4,6 +4,7 @@ using Baton.Cli.Clusters;
 using Baton.Cli.Partitions;
 using Baton.Cli.Text;
 using Baton.Core.Api;
+using Baton.Core.Audit;
 
 namespace Baton.Cli.Timeline;
 
@@ -17,7 +18,7 @@ internal static class TimelineCommand
 
     public static Command Create() => ClusterCommand.Create(
         "timeline",
-        "Show failovers, moves, promotions, rejected requests and changes of topics, users and ACLs, newest last.",
+        "Show failovers, moves, promotions, rejected requests and changes, with the commands that undo them, newest last.",
         RunAsync,
         Last,
         All,
@@ -37,6 +38,7 @@ internal static class TimelineCommand
             foreach (var entry in entries.Reverse())
             {
                 asked.Output.Line(Printable.Plain($"{InWords.Time(entry.At)}  {entry.Kind}  {names.InText(entry.Summary)}{entry.Order}"));
+                PrintUndo(asked, entry);
                 foreach (var step in asked.Parsed.GetValue(Steps) ? entry.Steps ?? [] : [])
                 {
                     asked.Say(names.InText($"    {Lines.Span(step.ElapsedMs),8}  {step.Name}  {step.Detail}"));
@@ -44,5 +46,24 @@ internal static class TimelineCommand
             }
         });
         return ExitCode.Clean;
+    }
+
+    private static void PrintUndo(Asked asked, TimelineEntry entry)
+    {
+        if (entry.Was is { } was)
+        {
+            asked.Say($"    Was: {string.Join(", ", was)}");
+        }
+
+        var cluster = asked.Parsed.GetValue(NamedCluster.Option);
+        foreach (var line in entry.Undo ?? [])
+        {
+            asked.Say($"    Undo: {(cluster is null ? line : UndoCommands.With(line, UndoCommands.Option("--cluster", cluster)))}");
+        }
+
+        if (entry.Omitted is { } omitted)
+        {
+            asked.Say($"    The nodes' logs have the old values and commands for {omitted} more.");
+        }
     }
 }

@@ -18,6 +18,15 @@ internal sealed record TimelineEntry(
     /// <summary>Why, if they said so.</summary>
     public string? Reason { get; init; }
 
+    /// <inheritdoc cref="Core.Audit.ChangeEntry.Was"/>
+    public IReadOnlyList<string>? Was { get; init; }
+
+    /// <inheritdoc cref="Core.Audit.ChangeEntry.Undo"/>
+    public IReadOnlyList<string>? Undo { get; init; }
+
+    /// <inheritdoc cref="Core.Audit.ChangeEntry.Omitted"/>
+    public long? Omitted { get; init; }
+
     /// <summary>Both, as people read them behind the summary, which may have the reason already; empty where nothing was said.</summary>
     [JsonIgnore]
     public string Order =>

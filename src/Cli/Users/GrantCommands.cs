@@ -34,9 +34,13 @@ internal static class GrantCommands
         Description = "All topics, all groups and the cluster itself. With --admin the user can change users and ACLs, its own too.",
     };
 
+    private static readonly Option<string[]> Exact =
+        Names("--acl", "acl", "One of Kafka's ACLs, such as deny:Read:Topic:Prefixed:orders or allow:Describe:Group:Literal:billing.");
+
     private static readonly Symbol[] Inputs =
     [
         UsersCommand.Name, Read, Write, Admin, Topic, TopicPrefix, Group, GroupPrefix, TransactionalId, TransactionalIdPrefix, ClusterWide,
+        Exact,
     ];
 
     public static Command Grant() =>
@@ -51,13 +55,16 @@ internal static class GrantCommands
     private static async Task<int> GrantAsync(Asked asked, CancellationToken ct)
     {
         var (name, acls) = (asked.Parsed.GetRequiredValue(UsersCommand.Name), AclsOf(asked.Parsed));
-        if (acls.Select(Mistake).FirstOrDefault(m => m is not null) is { } mistake)
+
+        // An exact ACL is taken as Kafka takes it, so that any deleted one can return.
+        var derived = acls.Except(ExactAcls(asked.Parsed)).ToList();
+        if (derived.Select(Mistake).FirstOrDefault(m => m is not null) is { } mistake)
         {
             throw new RefusedException(Printable.Plain(mistake));
         }
 
         var view = await UsersCommand.ReadAsync(asked, ct);
-        if (name != Acl.Wildcard && !TokenNames.IsValid(name))
+        if (derived.Count > 0 && name != Acl.Wildcard && !TokenNames.IsValid(name))
         {
             UsersCommand.Find(view, name);
         }
@@ -65,7 +72,7 @@ internal static class GrantCommands
         await UsersCommand.WriteAsync(asked, [.. acls.Chunk(MetadataLimits.MaxAclsPerCommand).Select(a => new CreateAcls(a))], ct);
         Print(asked, acls, $"Granted to {name}:");
         var rights = RightsOf(name, view.Acls.Concat(acls));
-        await WarnAsync(acls.Where(a => !rights.Allow(a.Operation, a.Resource, a.Name)), "another ACL denies");
+        await WarnAsync(acls.Where(a => !a.Deny && !rights.Allow(a.Operation, a.Resource, a.Name)), "another ACL denies");
         return ExitCode.Clean;
     }
 
@@ -82,15 +89,20 @@ internal static class GrantCommands
         await UsersCommand.WriteAsync(asked, [.. found.Chunk(MetadataLimits.MaxAclsPerCommand).Select(a => new DeleteAcls(a))], ct);
         Print(asked, found, $"Revoked from {name}:");
         var rights = RightsOf(name, view.Acls.Except(found));
-        await WarnAsync(acls.Where(a => rights.Allow(a.Operation, a.Resource, a.Name)), "another ACL still allows");
+        await WarnAsync(acls.Where(a => !a.Deny && rights.Allow(a.Operation, a.Resource, a.Name)), "another ACL still allows");
         return ExitCode.Clean;
     }
+
+    private static IEnumerable<Acl> ExactAcls(ParseResult parsed) => (parsed.GetValue(Exact) ?? []).Select(text =>
+        AclText.Parse(parsed.GetRequiredValue(UsersCommand.Name), text) ?? throw new CannotLookException(
+            $"--acl is {Printable.Quote(text)}.", "Give allow|deny:OPERATION:RESOURCE:Literal|Prefixed:NAME."));
 
     private static List<Acl> AclsOf(ParseResult parsed)
     {
         List<Option<bool>> rights = [.. new[] { Read, Write, Admin }.Where(r => parsed.GetValue(r))];
         var resources = ResourcesOf(parsed).ToList();
-        if (rights.Count == 0 || resources.Count == 0)
+        var isExactOnly = rights.Count == 0 && resources.Count == 0 && ExactAcls(parsed).Any();
+        if (!isExactOnly && (rights.Count == 0 || resources.Count == 0))
         {
             throw new CannotLookException(
                 "A right and a resource are needed.",
@@ -113,7 +125,7 @@ internal static class GrantCommands
                    from right in rights
                    from operation in OperationsOf(right, resource.Kind)
                    select new Acl(user, resource.Kind, resource.Name, resource.Pattern, operation);
-        return [.. acls.Distinct()];
+        return [.. acls.Union(ExactAcls(parsed))];
     }
 
     private static IEnumerable<(AclResource Kind, string Name, AclPattern Pattern)> ResourcesOf(ParseResult parsed)
@@ -166,7 +178,7 @@ internal static class GrantCommands
         asked.Say(heading);
         foreach (var same in acls.GroupBy(UsersCommand.ResourceOf, StringComparer.Ordinal))
         {
-            asked.Say($"  {string.Join(", ", same.Select(a => a.Operation))} on {same.Key}");
+            asked.Say($"  {string.Join(", ", same.Select(a => $"{(a.Deny ? "deny " : "")}{a.Operation}"))} on {same.Key}");
         }
     });
 

@@ -44,6 +44,9 @@ public static class BatonHeaders
     /// </summary>
     public const string Principal = "X-Baton-Principal";
 
+    /// <summary>From a gateway: when the Kafka request began of which this one is a part, in ISO 8601.</summary>
+    public const string RequestedAt = "X-Baton-Requested-At";
+
     /// <summary>Of an answer: the node that gives it, as <c>cluster/node</c>.</summary>
     public const string Node = "X-Baton-Node";
 

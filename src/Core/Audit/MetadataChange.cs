@@ -17,18 +17,38 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
     private const string Changed = "Changed";
     private const string Deleted = "Deleted";
 
-    /// <summary>What accepted commands change in <paramref name="state"/>. A command without an effect is left out.</summary>
-    public static IReadOnlyList<MetadataChange> Of(MetadataState state, IEnumerable<MetadataCommand> commands)
+    /// <summary>The kind of its timeline entry.</summary>
+    public string Kind { get; init; } = Noun.ToLowerInvariant() + Verb;
+
+    /// <summary>The name with the old values in parentheses; null if there were none, or if they are secret.</summary>
+    public string? Was { get; init; }
+
+    /// <summary>The <see cref="UndoCommands"/>, in order.</summary>
+    public IReadOnlyList<string> Undo { get; init; } = [];
+
+    /// <summary>It may remove records that are still wanted, unlike other changes of its kind.</summary>
+    public bool RisksRecords { get; init; }
+
+    /// <summary>Set if it may be an application's routine.</summary>
+    public ChangeSeries? Series { get; init; }
+
+    /// <summary>
+    /// What commands that were written at <paramref name="at"/> change in <paramref name="state"/>, apart from
+    /// <see cref="GroupChanges"/>. A command without an effect is left out.
+    /// </summary>
+    public static IReadOnlyList<MetadataChange> Of(MetadataState state, IReadOnlyList<MetadataCommand> commands, DateTimeOffset at)
     {
         ArgumentNullException.ThrowIfNull(state);
         var changes = new List<MetadataChange>();
+        var taken = commands.Where(c => c is CreateTopic or RestoreTopic or MirrorTopic or RestoreMirroredTopic).Select(TopicOf).ToList();
         foreach (var command in commands.Where(c => c.ChangesUsers || c is UpdateGroupConfig || TopicOf(c) is not null))
         {
             var next = state.Apply(state.LastLsn + 1, DateTimeOffset.UnixEpoch, command);
             changes.AddRange(command switch
             {
                 UpdateGroupConfig c => OfGroup(state.ConfigOfGroup(c.Name), next.ConfigOfGroup(c.Name)),
-                _ when TopicOf(command) is { } topic => OfTopic(topic, state, next).Concat(Evictions(command, state, next)),
+                _ when TopicOf(command) is { } topic =>
+                    OfTopic(topic, state, next, at, taken.Contains(topic)).Concat(Evictions(command, state, next)),
                 _ => OfUsers(command, state.UserTable, next.UserTable),
             });
             state = next;
@@ -36,11 +56,6 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
 
         return changes;
     }
-
-    /// <summary>The groups that a client's commands delete. <see cref="Of"/> omits them: a secondary mirrors expiries too.</summary>
-    public static IEnumerable<MetadataChange> OfDeletedGroups(MetadataState state, IEnumerable<MetadataCommand> commands) =>
-        commands.OfType<DeleteConsumerGroup>()
-            .Select(c => new MetadataChange(Deleted, "group", Names.Shown(state.Groups.GetValueOrDefault(c.GroupId)?.Name ?? c.GroupId)));
 
     private static string? TopicOf(MetadataCommand command) => command switch
     {
@@ -57,14 +72,16 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
         _ => null,
     };
 
-    private static MetadataChange[] OfTopic(string name, MetadataState before, MetadataState after) =>
+    private static MetadataChange[] OfTopic(string name, MetadataState before, MetadataState after, DateTimeOffset at, bool isReplaced) =>
         (before.Topics.GetValueOrDefault(name), after.Topics.GetValueOrDefault(name)) switch
         {
             (null, { Restored: not null } topic) when before.Restorable.All.First(t => t.Logs == topic.Logs) is var kept =>
                 [Topic("Restored", topic, kept.Name == name ? [] : [$"formerly {kept.KafkaName()}"])],
             (null, { } topic) => [Topic(Created, topic, Differences(null, topic))],
-            ({ } topic, null) => [Topic(after.Retired.ContainsKey(topic.TopicId) ? "Retired" : Deleted, topic, [])],
-            ({ } old, { } topic) when Differences(old, topic) is { Count: > 0 } details => [Topic(Changed, topic, details)],
+            ({ } topic, null) when (after.Retired.ContainsKey(topic.TopicId) ? "Retired" : Deleted) is var verb =>
+                [TopicUndo.OfDeleted(Topic(verb, topic, []), topic, after, isReplaced)],
+            ({ } old, { } topic) when Differences(old, topic) is { Count: > 0 } details =>
+                [TopicUndo.OfAltered(Topic(Changed, topic, details), old, topic, at)],
             _ => [],
         };
 
@@ -96,9 +113,15 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
 
     private static MetadataChange[] OfGroup(GroupConfig before, GroupConfig after)
     {
-        var details = GroupConfig.Keys.Where(key => before.ValueOf(key) != after.ValueOf(key))
-            .Select(key => after.ValueOf(key) is { } value ? $"{key}={value}" : $"{key} removed");
-        return before == after ? [] : [new(Changed, "group", $"{Names.Shown(after.Name)} ({string.Join(", ", details)})")];
+        var keys = GroupConfig.Keys.Where(key => before.ValueOf(key) != after.ValueOf(key)).ToList();
+        var undo = UndoCommands.Of("groups alter", after.Name, keys.Select(key => UndoCommands.Config(key, before.ValueOf(key))));
+        return before == after ? [] : [new(Changed, "group", Shown(after, "removed")) { Was = Shown(before, "unset"), Undo = [undo] }];
+
+        string Shown(GroupConfig config, string absent)
+        {
+            var values = keys.Select(key => config.ValueOf(key) is { } value ? $"{key}={value}" : $"{key} {absent}");
+            return $"{Names.Shown(after.Name)} ({string.Join(", ", values)})";
+        }
     }
 
     private static IEnumerable<MetadataChange> OfUsers(MetadataCommand command, UserTable before, UserTable after) => command switch
@@ -106,15 +129,23 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
         _ when ReferenceEquals(before, after) => [],
         PutUser c => [before.Users.ContainsKey(c.Name) ? new(Changed, "user", $"{c.Name} (password)") : new(Created, "user", c.Name)],
         DeleteUser c when after.Users.ContainsKey(c.Name) => [new(Changed, "user", $"{c.Name} ({c.Mechanism} password removed)")],
-        DeleteUser c => [new(Deleted, "user", c.Name), .. OfAcls(Deleted, before.Acls.Where(a => a.User == c.Name), after)],
+        DeleteUser c => [DeletedUser(c.Name), .. OfAcls(Deleted, before.Acls.Where(a => a.User == c.Name), after)],
         CreateAcls c => OfAcls(Created, c.Acls, before),
         DeleteAcls c => OfAcls(Deleted, c.Acls.Where(before.Acls.Contains), after),
         _ => [],
     };
 
+    // The user gets a new password. The command takes no name with a colon.
+    private static MetadataChange DeletedUser(string name) =>
+        new(Deleted, "user", name) { Undo = name.Contains(':', StringComparison.Ordinal) ? [] : [UndoCommands.Of("users add", name)] };
+
     private static IEnumerable<MetadataChange> OfAcls(string verb, IEnumerable<Acl> acls, UserTable without) =>
         from acl in acls.Distinct()
         where !without.Acls.Contains(acl)
         let resource = $"{acl.Resource}{(acl.Pattern == AclPattern.Prefixed ? " prefix" : "")} {acl.Name}"
-        select new MetadataChange(verb, "ACL", $"for {acl.User} ({(acl.Deny ? "deny" : "allow")} {acl.Operation} on {resource})");
+        let option = UndoCommands.Option("--acl", AclText.Of(acl))
+        select new MetadataChange(verb, "ACL", $"for {acl.User} ({(acl.Deny ? "deny" : "allow")} {acl.Operation} on {resource})")
+        {
+            Undo = verb == Deleted || acl.Deny ? [UndoCommands.Of(verb == Deleted ? "users grant" : "users revoke", acl.User, option)] : [],
+        };
 }

@@ -109,6 +109,9 @@ public sealed record MirrorPart(
     /// <summary>The start with its last deleted messages, where the secondary's differs. Earlier versions send none.</summary>
     public Topics.LogStart? Start { get; init; }
 
+    /// <summary>With a start: the last DeleteRecords that the leader knows of. Versions before 0.8.0 send none.</summary>
+    public Topics.DeletionNote? Deletion { get; init; }
+
     /// <summary>See <see cref="LogEnd.BaseLsnFor"/>. Versions before 0.8.0 send none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long BaseLsn { get; init; }

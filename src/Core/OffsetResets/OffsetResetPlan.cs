@@ -125,13 +125,8 @@ public sealed class OffsetResetPlan
     }
 
     /// <summary>For the timeline.</summary>
-    public MetadataChange Describe(MetadataState before)
-    {
-        ArgumentNullException.ThrowIfNull(before);
-        var group = before.Groups.GetValueOrDefault(GroupId);
-        var moves = _offsets.ConvertAll(o => $"{NameOf(o.Reset)} from {Shown(OffsetIn(group, o.Command))} to {Shown(o.Reset.Offset)}");
-        return new MetadataChange("Reset", "group", $"{Names.Shown(Name)} ({InWords.Few(moves)})");
-    }
+    public MetadataChange Describe(MetadataState before, DateTimeOffset at) =>
+        GroupChanges.Reset(before, Name, Commands.OfType<CommitOffset>(), at);
 
     // A group that an HTTP client has created has no other name than its id.
     internal static string GroupIdOf(MetadataState state, string name) =>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Audit;
 using Baton.Core.Operations;
@@ -15,14 +16,21 @@ public sealed record AuthorHeaders(string? Principal, string? By, string? Reason
     /// <summary>Room for the longest user name and an address.</summary>
     private const int PrincipalLength = 400;
 
+    /// <summary>See <see cref="BatonHeaders.RequestedAt"/>.</summary>
+    public DateTimeOffset? RequestedAt { get; init; }
+
     /// <summary>The headers of a request, each on one line and cut to its length.</summary>
     public static AuthorHeaders Of(HttpRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
+        var time = request.Headers[BatonHeaders.RequestedAt].ToString();
         return new(
             Read(BatonHeaders.Principal, PrincipalLength),
             Read(BatonHeaders.By, OrderNote.MaxBy),
-            Read(BatonHeaders.Reason, OrderNote.MaxReason));
+            Read(BatonHeaders.Reason, OrderNote.MaxReason))
+        {
+            RequestedAt = DateTimeOffset.TryParse(time, CultureInfo.InvariantCulture, out var at) ? at : null,
+        };
 
         string? Read(string name, int length) =>
             request.Headers[name].ToString() is { Length: > 0 } value ? Clean(HeaderText.Read(value), length) : null;
@@ -35,6 +43,11 @@ public sealed record AuthorHeaders(string? Principal, string? By, string? Reason
     public void AddTo(HttpRequestMessage message)
     {
         ArgumentNullException.ThrowIfNull(message);
+        if (RequestedAt is { } at)
+        {
+            message.Headers.TryAddWithoutValidation(BatonHeaders.RequestedAt, at.ToString("O", CultureInfo.InvariantCulture));
+        }
+
         foreach (var (name, text) in new[] { (BatonHeaders.Principal, Principal), (BatonHeaders.By, By), (BatonHeaders.Reason, Reason) })
         {
             if (text is not null)

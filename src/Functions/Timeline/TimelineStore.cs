@@ -28,6 +28,15 @@ internal sealed record TimelineEntry(
     /// <summary>Why, if they said so.</summary>
     public string? Reason { get; init; }
 
+    /// <inheritdoc cref="Core.Audit.ChangeEntry.Was"/>
+    public IReadOnlyList<string>? Was { get; init; }
+
+    /// <inheritdoc cref="Core.Audit.ChangeEntry.Undo"/>
+    public IReadOnlyList<string>? Undo { get; init; }
+
+    /// <inheritdoc cref="Core.Audit.ChangeEntry.Omitted"/>
+    public long? Omitted { get; init; }
+
     /// <summary>The same with who ordered it, and why.</summary>
     public TimelineEntry OrderedBy(OrderNote? order) => this with { By = order?.By, Reason = order?.Reason };
 }

@@ -10,7 +10,7 @@ internal static class RequestAuthor
 {
     private static readonly AsyncLocal<AuthorHeaders?> Flowing = new();
 
-    /// <summary>Null in a request that changes no topic, group config, user or ACL. A value lasts until the async method ends.</summary>
+    /// <summary>Null in a request that the timeline never shows. A value lasts until the async method ends.</summary>
     public static AuthorHeaders? Current
     {
         get => Flowing.Value;

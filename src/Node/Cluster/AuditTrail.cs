@@ -1,6 +1,5 @@
 using Baton.Core.Audit;
 using Baton.Core.Ids;
-using Baton.Core.Metadata;
 using Baton.Core.Retries;
 using Baton.Core.Time;
 using Baton.Edge.Jobs;
@@ -8,7 +7,7 @@ using Baton.Edge.Jobs;
 namespace Baton.Node.Cluster;
 
 /// <summary>
-/// Records who changed a topic, a group, a user or an ACL: in the log before the response, and on the timeline behind it. The
+/// Records who changed a topic, its records, a group, a user or an ACL: in the log before the response, and on the timeline behind it. The
 /// node writes the table itself, so the control plane sleeps on. Entries that wait are lost if the process is killed.
 /// </summary>
 internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, IdSource ids, ILogger<AuditTrail> log) : IJobSource
@@ -24,6 +23,7 @@ internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, Id
 
     private readonly Lock _gate = new();
     private readonly ChangeBacklog _backlog = new();
+    private readonly RepeatFilter _repeats = new();
     private TaskCompletionSource? _added;
     private double _tokens = Burst;
     private long _refilledAt = time.GetTimestamp();
@@ -31,17 +31,23 @@ internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, Id
     /// <summary>Taken from the backlog, and not written yet.</summary>
     private (ChangeEntry Entry, int Attempts)? _writing;
 
-    /// <summary>Records what durable commands have changed in <paramref name="before"/>.</summary>
-    public void Record(MetadataState before, IEnumerable<MetadataCommand> commands, Author author) =>
-        Record(MetadataChange.Of(before, commands), author);
-
     /// <summary>Records changes that are durable.</summary>
     public void Record(IReadOnlyList<MetadataChange> changes, Author author)
     {
         var at = time.GetUtcNow();
+        lock (_gate)
+        {
+            changes = [.. changes.Where(change => _repeats.Passes(change, author, at))];
+        }
+
         foreach (var change in changes)
         {
             LogChange(log, change.Verb, change.Noun, change.Subject, author.Principal, author.Reason ?? "none given");
+            if (change.Undo.Count > 0)
+            {
+                var commands = string.Join(" && ", change.Undo);
+                LogUndo(log, change.Was ?? change.Subject, commands);
+            }
         }
 
         lock (_gate)
@@ -70,6 +76,11 @@ internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, Id
         lock (_gate)
         {
             _added = added;
+            if (_writing is null && _backlog.GathersFor(time.GetUtcNow()) is { } wait)
+            {
+                run.NextAfter = wait;
+                return;
+            }
         }
 
         if (Next() is not var (entry, attempts))
@@ -124,6 +135,9 @@ internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, Id
 
     [LoggerMessage(Level = LogLevel.Information, Message = "{Verb} {Resource} {Subject}. By {Principal}. Reason: {Reason}")]
     private static partial void LogChange(ILogger log, string verb, string resource, string subject, string principal, string reason);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Was: {Was}. Undo: {Commands}")]
+    private static partial void LogUndo(ILogger log, string was, string commands);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

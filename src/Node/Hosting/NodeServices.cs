@@ -178,6 +178,7 @@ internal static class NodeServices
         services.AddSingleton<StateFollower>();
         services.AddSingleton<Drain>();
         services.AddJobs<AuditTrail>();
+        services.AddSingleton<AuditedDeletions>();
         services.AddJobs<Membership>();
         services.AddJobs<StandbyRefresh>();
         services.AddSingleton<IProblemSource>(s => s.GetRequiredService<StandbyRefresh>());

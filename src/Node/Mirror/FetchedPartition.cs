@@ -130,6 +130,7 @@ internal sealed class FetchedPartition(TopicPositions asked, PartitionPosition p
         return new MirrorPart(Index, Outcome, Start?.Lsn ?? Position.StartLsn, bytes, Behind, RemovedTombstoneLsn)
         {
             Start = Start,
+            Deletion = Start is not null && led!.LastDeletion is { } note && note.StartLsn > Position.StartLsn ? note : null,
             BaseLsn = led!.Mirror.DurableEnd.BaseLsnFor(Position.End),
         };
     }

@@ -8,7 +8,8 @@ using Baton.Storage.Wal.Takeover;
 namespace Baton.Node.Mirror;
 
 /// <summary>The primary under one version of the configuration, and what its records are appended with.</summary>
-internal sealed record MirrorSource(MirrorPeer Primary, long Version, MirrorRole Role, NodeJournal Journal, DivergedTopics Diverged);
+internal sealed record MirrorSource(
+    MirrorPeer Primary, long Version, MirrorRole Role, NodeJournal Journal, DivergedTopics Diverged, AuditTrail Audit);
 
 /// <summary>
 /// Mirrors all partitions that one node of the primary leads and this node leads too, with one stream at a time.

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Audit;
 using Baton.Core.Mirror;
 using Baton.Core.Topics;
 using Baton.Core.Wal;
@@ -131,8 +132,10 @@ internal sealed class FrameAppender(
             // Early versions send only the start's LSN. In a stream that would be an echo, which may be out of date.
             if ((part.Start ?? (head.StreamId is null && !led.Kafka.Start.IsPartial ? LogStart.At(part.StartLsn) : null)) is { } start)
             {
+                var fromLsn = led.Log.StartLsn;
                 await led.Mirror.BeginAtAsync(start, source.Version);
                 acks.Wake();
+                AuditDeletion(part, fromLsn);
             }
 
             led.Mirror.Copy.Heard(source.Primary.ClusterId, TimeOf(head), part.Behind);
@@ -140,6 +143,18 @@ internal sealed class FrameAppender(
         catch (Exception e) when (e is ApiException or ObjectDisposedException)
         {
             Fail(part, e.Message);
+        }
+    }
+
+    // A topic that was copied after the deletion has never had those records.
+    private void AuditDeletion(MirrorPart part, long fromLsn)
+    {
+        var (led, topic, partition) = partitions[part.Index];
+        if (part.Deletion is { } note && fromLsn < note.StartLsn && note.StartLsn <= led.Log.StartLsn && topic.CreatedAt <= note.At)
+        {
+            var deletion = new RecordDeletion(topic, partition, led.Visible.StartLsn(fromLsn), note.StartLsn);
+            var author = new Author($"{note.By} at cluster {source.Primary.ClusterId}");
+            source.Audit.Record([deletion.Describe(source.Role.Metadata, led.Kafka.Start, note.At)], author);
         }
     }
 

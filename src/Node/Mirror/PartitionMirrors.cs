@@ -30,6 +30,7 @@ internal sealed class PartitionMirrors(
     PeerClusters peers,
     NodeJournal journal,
     DivergedTopics diverged,
+    AuditTrail audit,
     TimeProvider time,
     Random random,
     ILogger<PartitionMirrors> log) : IJobSource
@@ -78,7 +79,7 @@ internal sealed class PartitionMirrors(
     private async Task FollowAsync(ReplicateStanding standing, Dictionary<Uri, Fetcher> fetchers, JobRun run)
     {
         var primary = ((PairRole.Secondary)standing.Role!).Source;
-        var source = new MirrorSource(primary, standing.Version, role, journal, diverged);
+        var source = new MirrorSource(primary, standing.Version, role, journal, diverged, audit);
         var (route, routeAt, isWrong) = ((MirrorRoute?)null, 0L, false);
         while (true)
         {

@@ -30,7 +30,8 @@ public sealed class MetadataChangeTests
                 "Deleted user ann",
                 "Deleted ACL for ann (allow Read on Topic prefix Or)",
             ],
-            MetadataChange.Of(MetadataState.Empty, commands.Select(KafkaNames.Meant)).Select(c => $"{c.Verb} {c.Noun} {c.Subject}"));
+            MetadataChange.Of(MetadataState.Empty, [.. commands.Select(KafkaNames.Meant)], DateTimeOffset.UnixEpoch)
+                .Select(c => $"{c.Verb} {c.Noun} {c.Subject}"));
 
         static PutUser Put(ReadOnlySpan<byte> password) => new("ann", [ScramVerifier.Of(ScramMechanism.Sha256, password, "salt"u8)]);
     }

@@ -121,7 +121,7 @@ public sealed class GroupConfigTests
 
         Assert.Equal(
             [$"Changed group G ({Session}=50000)", $"Changed group G ({Session} removed)"],
-            MetadataChange.Of(MetadataState.Empty, commands).Select(c => $"{c.Verb} {c.Noun} {c.Subject}"));
+            MetadataChange.Of(MetadataState.Empty, commands, DateTimeOffset.UnixEpoch).Select(c => $"{c.Verb} {c.Noun} {c.Subject}"));
     }
 
     private static UpdateGroupConfig Set(string group, string key, string? value) =>

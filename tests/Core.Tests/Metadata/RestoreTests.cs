@@ -190,7 +190,7 @@ public sealed class RestoreTests
         var after = full.With(Delete).Restorable;
 
         Assert.Equal((fitting, "t1", "orders"), (after.Count, after.All.First().Name, after.All.Last().Name));
-        Assert.Equal(["Deleted", "Evicted"], MetadataChange.Of(full, [Delete]).Select(c => c.Verb));
+        Assert.Equal(["Deleted", "Evicted"], MetadataChange.Of(full, [Delete], DateTimeOffset.UnixEpoch).Select(c => c.Verb));
 
         MetadataCommand[] Life(string name) => [new CreateTopic(name, Config: config), Catalogue.Assign(name, 0, "n1", 1, "n1")];
     }

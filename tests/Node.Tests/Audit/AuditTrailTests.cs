@@ -47,6 +47,7 @@ public sealed class AuditTrailTests(NodeFixture fixture) : IClassFixture<NodeFix
             (await CatalogueScene.SendAsync(follower, "admin;1", follower.Client, command)).Dispose();
         }
 
+        var changes = log.Of<AuditTrail>().Where(line => !line.StartsWith("Was: ", StringComparison.Ordinal)).ToList();
         Assert.Equal(
             [
                 "Created user ann. By superuser over HTTP. Reason: none given",
@@ -54,10 +55,10 @@ public sealed class AuditTrailTests(NodeFixture fixture) : IClassFixture<NodeFix
                 "Created topic Orders (partitions=1). By user 'ann' over HTTP. Reason: auto-creation",
                 "Deleted topic Orders. By user 'bob' over Kafka (client: two lines). Reason: none given",
             ],
-            log.Of<AuditTrail>());
+            changes);
         IReadOnlyList<ChangeEntry> entries = [];
         await Eventually.HoldsAsync(
             async () => (entries = await TimelineRow.ReadAsync<ChangeEntry>(timeline, 10, default)).Count == 4, "the timeline has them");
-        Assert.Equivalent(log.Of<AuditTrail>(), entries.Select(e => $"{e.Summary} By {e.By}. Reason: {e.Reason ?? "none given"}"));
+        Assert.Equivalent(changes, entries.Select(e => $"{e.Summary} By {e.By}. Reason: {e.Reason ?? "none given"}"));
     }
 }

@@ -29,6 +29,9 @@ const KINDS = {
 /** So many events show their steps; for older ones the sum is enough. */
 const WITH_STEPS = 4;
 
+/** An event with more old values or commands shows none. */
+const WITH_UNDO = 4;
+
 const RECENT = 2;
 
 /** The view at #/timeline. */
@@ -56,6 +59,14 @@ const when = (at, detail) =>
 const requester = ({ by, reason }) =>
   (by || reason) && element('p', { class: 'detail' }, [by && `by ${by}`, reason].filter(Boolean).join(': '));
 
+function undo({ was = [], undo: commands = [] }) {
+  const detail = (...parts) => element('p', { class: 'detail' }, ...parts);
+  if (was.length > WITH_UNDO || commands.length > WITH_UNDO) return detail('“baton timeline” shows the old values, and how to undo this.');
+  return was.length + commands.length > 0 && element('div', {},
+    was.length > 0 && detail(`Was: ${was.join(', ')}`),
+    commands.map(command => detail('Undo: ', element('code', {}, command))));
+}
+
 function event(entry, now, showsSteps) {
   const totalMs = (entry.steps ?? []).reduce((sum, step) => sum + step.elapsedMs, 0);
   return element('li', { class: entry.kind, 'data-key': `${entry.at} ${entry.kind}` },
@@ -65,6 +76,7 @@ function event(entry, now, showsSteps) {
         entry.steps?.length > 0 && element('span', {}, duration(totalMs))),
       element('p', {}, quoted(entry.summary ?? '')),
       requester(entry),
+      undo(entry),
       showsSteps && steps(entry.steps, totalMs || 1)));
 }
 

@@ -70,6 +70,7 @@ internal sealed partial class GroupRequests(
         var body = new RepeatableBody(MessageCodec.WriteBody(api, request), "application/octet-stream");
         var forwarded = new ForwardedRequest(HttpMethod.Post, null, Paths[request.GetType()], query, body)
         {
+            Author = RequestAuthor.Current,
             Wait = WaitOf(request),
             Timeout = TimeoutOf(request, call.Client),
             Slack = SlackPerOffset * ((request as OffsetCommitRequest)?.Topics.Sum(t => t.Partitions.Count) ?? 0),

@@ -35,6 +35,8 @@ internal sealed class RecordDeletions(
 
     public async Task<DeleteRecordsResponse> AnswerAsync(DeleteRecordsRequest request, CancellationToken ct)
     {
+        // One time before all partitions' deletions, so that one restore undoes the whole request.
+        RequestAuthor.Current = RequestAuthor.Current is { } author ? author with { RequestedAt = time.GetUtcNow() } : null;
         var began = time.GetTimestamp();
         var timeout = TimeSpan.FromMilliseconds(Math.Min(request.TimeoutMs, ForwardedRequest.MaxTimeout.TotalMilliseconds));
         var asked = request.Topics.SelectMany(t => t.Partitions.Select(p => (Topic: t.Name, Partition: p))).ToList();

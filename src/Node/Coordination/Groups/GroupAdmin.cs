@@ -60,12 +60,22 @@ internal sealed class GroupAdmin(
         {
             if (append.IsNew)
             {
-                audit.Record([plan.Describe(append.Before)], author);
+                audit.Record([plan.Describe(append.Before, append.At)], author);
             }
 
             return Task.CompletedTask;
         }
     }
+
+    /// <summary>Makes a Kafka client's write report its deletions and resets to the audit trail.</summary>
+    public MetadataWrite Audited(MetadataWrite write, Author? author) => author is null ? write : write with
+    {
+        WhenDurable = append =>
+        {
+            audit.Record(append.IsNew ? GroupChanges.OfClient(append.Before, write.Commands!, append.At) : [], author);
+            return Task.CompletedTask;
+        },
+    };
 
     /// <summary>Waits for the write that empties a group whose last member has just left. It would create the group again.</summary>
     public async Task PrepareDeletionsAsync(IEnumerable<DeleteConsumerGroup> deletions, CancellationToken ct)

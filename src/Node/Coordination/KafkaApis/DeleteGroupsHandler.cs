@@ -20,7 +20,7 @@ internal sealed class DeleteGroupsHandler : IKafkaHandler<DeleteGroupsRequest>
         {
             foreach (var name in names)
             {
-                deletions[name] = DeleteAsync(coordinator, name, context.Producer, ct);
+                deletions[name] = DeleteAsync(coordinator, name, context, ct);
             }
 
             await Task.WhenAll(names.Select(name => deletions[name]));
@@ -29,7 +29,7 @@ internal sealed class DeleteGroupsHandler : IKafkaHandler<DeleteGroupsRequest>
         return new DeleteGroupsResponse(0, await Task.WhenAll(request.Groups.Select(name => deletions[name])));
     }
 
-    private static async Task<DeletedGroup> DeleteAsync(Coordinator coordinator, string name, ProducerStamp? producer, CancellationToken ct)
+    private static async Task<DeletedGroup> DeleteAsync(Coordinator coordinator, string name, RequestContext context, CancellationToken ct)
     {
         var (store, groupId) = (coordinator.Store, KafkaNames.GroupOf(name));
         var live = coordinator.ClassicGroups.FindInUse(groupId);
@@ -46,8 +46,9 @@ internal sealed class DeleteGroupsHandler : IKafkaHandler<DeleteGroupsRequest>
             return new DeletedGroup(name, live is null ? KafkaError.GroupIdNotFound : KafkaError.None);
         }
 
-        var write = MetadataWrite.Of(new DeleteConsumerGroup(groupId)) with { Producer = producer.For(groupId), Check = CheckAgain };
-        await store.WriteAsync(write, ct);
+        var producer = context.Producer.For(groupId);
+        var write = MetadataWrite.Of(new DeleteConsumerGroup(groupId)) with { Producer = producer, Check = CheckAgain };
+        await store.WriteAsync(coordinator.GroupAdmin.Audited(write, context.Author), ct);
         return new DeletedGroup(name, KafkaError.None);
 
         ApiError? CheckAgain(MetadataState head) =>

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Audit;
 
 namespace Baton.Node.Coordination.KafkaApis;
 
@@ -9,6 +10,9 @@ internal sealed record RequestContext
 
     /// <summary>The gateway's producer id and sequence for a write, so that a retry gets the first response.</summary>
     public ProducerStamp? Producer { get; init; }
+
+    /// <summary>Who deletes a group, or writes its offsets.</summary>
+    public Author? Author { get; init; }
 
     public string ClientId { get; init; } = "";
 

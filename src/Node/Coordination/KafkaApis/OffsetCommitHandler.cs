@@ -83,7 +83,7 @@ internal sealed class OffsetCommitHandler(LimitMonitor limits) : IKafkaHandler<O
                     Producer = producer,
                     Check = CheckAgain,
                 };
-                await coordinator.Store.WriteAsync(write, ct);
+                await coordinator.Store.WriteAsync(isOfMember ? write : coordinator.GroupAdmin.Audited(write, context.Author), ct);
             }
             else if (coordinator.Store.IsMirrored(commits))
             {

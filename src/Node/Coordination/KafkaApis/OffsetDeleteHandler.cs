@@ -50,7 +50,7 @@ internal sealed class OffsetDeleteHandler : IKafkaHandler<OffsetDeleteRequest>
         if (commands.Count > 0)
         {
             var write = MetadataWrite.Of(commands) with { Producer = context.Producer.For(groupId) };
-            await coordinator.Store.WriteAsync(write, ct);
+            await coordinator.Store.WriteAsync(coordinator.GroupAdmin.Audited(write, context.Author), ct);
         }
         else
         {

@@ -67,8 +67,8 @@ internal sealed class CommandWriter(
         {
             if (append.IsNew && author is not null)
             {
-                audit.Record(append.Before, toWrite, author);
-                audit.Record([.. MetadataChange.OfDeletedGroups(append.Before, toWrite)], author);
+                audit.Record(MetadataChange.Of(append.Before, toWrite, append.At), author);
+                audit.Record(GroupChanges.OfClient(append.Before, toWrite, append.At), author);
             }
 
             await initializer.InitializeAsync(toPlace, TimeSpan.FromMilliseconds(defaults.ForwardTimeoutMs), ct);

@@ -50,7 +50,8 @@ internal sealed class MirroredWriter(
                 await store.SettledAsync(append.Durable);
                 if (author is not null)
                 {
-                    audit.Record(append.Before, batch, author);
+                    audit.Record(MetadataChange.Of(append.Before, batch, append.At), author);
+                    audit.Record(GroupChanges.OfMirror(append.Before, batch, append.At), author);
                 }
             }
         }

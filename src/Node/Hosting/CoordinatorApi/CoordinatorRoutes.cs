@@ -1,3 +1,4 @@
+using Baton.Edge.Audit;
 using Baton.Edge.Bodies;
 using Baton.Kafka.Messages;
 using Baton.Node.Coordination;
@@ -30,9 +31,10 @@ internal sealed class CoordinatorRoutes(MetadataForwarder forwarder, CommitRelay
     /// <summary>Runs <paramref name="handleAsync"/> if this node is the coordinator, and forwards the request otherwise.</summary>
     public Task<IResult> AtCoordinatorAsync(
         HttpContext http, ReadOnlyMemory<byte> body, Func<Coordinator, CancellationToken, Task<IResult>> handleAsync) =>
-        drain.AnswerAsync(
-            http,
-            ct => forwarder.AnswerAsync(ForwardedRequest.Of(http.Request, body), (coordinator, _) => handleAsync(coordinator, ct), ct));
+        drain.AnswerAsync(http, ct => forwarder.AnswerAsync(
+            ForwardedRequest.Of(http.Request, body) with { Author = AuthorHeaders.Of(http.Request) },
+            (coordinator, _) => handleAsync(coordinator, ct),
+            ct));
 
     // The consumer protocol added fields to two APIs. A gateway that needs them names the body's version.
     private static KafkaApi ApiOf<TRequest>(IQueryCollection query)

@@ -67,7 +67,8 @@ internal static class GroupEndpoints
         return Results.Json(new RelayedCommit(body.ToArray()), BatonJson.Options);
     }
 
-    private static RequestContext ProducerOf(HttpRequest request) => new() { Producer = ProducerHeader.Read(request) };
+    private static RequestContext ProducerOf(HttpRequest request) =>
+        new() { Producer = ProducerHeader.Read(request), Author = request.HttpContext.AuthorOf() };
 
     private static int? VersionOf(HttpRequest request) =>
         int.TryParse(request.Query["version"], NumberStyles.None, CultureInfo.InvariantCulture, out var version) ? version : null;

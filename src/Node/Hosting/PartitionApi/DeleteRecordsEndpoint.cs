@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Edge.Audit;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination.Topics;
 using Baton.Node.Hosting.Access;
@@ -28,6 +29,7 @@ internal static class DeleteRecordsEndpoint
         SecondaryTopicGuard secondary,
         ImportGuard imports,
         SlowReads slowReads,
+        AuditedDeletions deletions,
         Drain drain)
     {
         ChannelNames.Check(channel);
@@ -37,6 +39,7 @@ internal static class DeleteRecordsEndpoint
             throw new ApiException(ApiErrorCode.InvalidArgument, $"beforeLsn is {before}: give an LSN, or -1 for all messages");
         }
 
+        var (author, requestedAt) = (request.HttpContext.AuthorOf(), AuthorHeaders.Of(request).RequestedAt);
         return await drain.AnswerAsync(request.HttpContext, async ct =>
         {
             var led = (await paths.LedAsync(request.HttpContext, channel)).Partition;
@@ -58,7 +61,7 @@ internal static class DeleteRecordsEndpoint
             while (true)
             {
                 var (deleted, pending) = await slowReads.RunAsync<DeletedMessages>(
-                    (led, before), bytes: 0, (_, stop) => led.Kafka.DeleteMessagesAsync(before, stop), ct);
+                    (led, before), bytes: 0, (_, stop) => deletions.DeleteAsync(led, before, author, requestedAt, stop), ct);
                 if (pending is null)
                 {
                     var startLsn = before == DeleteMessagesRequest.All ? led.Log.StartLsn : Math.Min(before, led.Log.StartLsn);

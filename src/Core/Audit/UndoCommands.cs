@@ -1,0 +1,57 @@
+using System.Globalization;
+using System.Text;
+using Baton.Core.Metadata;
+
+namespace Baton.Core.Audit;
+
+/// <summary>Command lines of <c>baton</c>, quoted for bash and zsh. Clients choose the names in them.</summary>
+public static class UndoCommands
+{
+    /// <summary>A command of two words, such as <c>topics alter</c>, for the resource <paramref name="name"/>.</summary>
+    public static string Of(string command, string name, params IEnumerable<string> options) => string.Join(
+        ' ', name is ['-', ..] ? ["baton", command, .. options, "--", Quote(name)] : (string[])["baton", command, Quote(name), .. options]);
+
+    /// <summary>An option with its value.</summary>
+    public static string Option(string option, string value) => $"{option}{(value is ['-', ..] ? '=' : ' ')}{Quote(value)}";
+
+    /// <summary>The option that sets a config, or removes it if <paramref name="value"/> is null.</summary>
+    public static string Config(string key, string? value) =>
+        value is null ? Option("--delete-config", key) : Option("--config", $"{key}={value}");
+
+    /// <summary>Adds an option to a line of <see cref="Of"/>.</summary>
+    public static string With(string line, string option)
+    {
+        ArgumentNullException.ThrowIfNull(line);
+        return line.Contains(" -- ", StringComparison.Ordinal) && line.Split(' ', 4) is [var program, var noun, var verb, var rest]
+            ? $"{program} {noun} {verb} {option} {rest}"
+            : $"{line} {option}";
+    }
+
+    /// <summary>The last millisecond before a change that was made at <paramref name="at"/>.</summary>
+    public static string TimeBefore(DateTimeOffset at) =>
+        at.AddMilliseconds(-1).UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+
+    /// <summary>Restores a topic under a new name. Replacing it would remove the records that were written since.</summary>
+    public static string RestoreBefore(string topic, DateTimeOffset at)
+    {
+        ArgumentNullException.ThrowIfNull(topic);
+        var suffix = string.Create(CultureInfo.InvariantCulture, $"-before-{at.UtcDateTime:HHmmss.fff}");
+        var copy = topic[..Math.Min(topic.Length, KafkaNames.MaxLength - suffix.Length)] + suffix;
+        return Of("topics restore", topic, Option("--at", TimeBefore(at)), Option("--as", copy));
+    }
+
+    private static string Quote(string word)
+    {
+        if (word is [not '=', ..] && word.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or ':' or ',' or '=' or '/'))
+        {
+            return word;
+        }
+
+        // Any other character may be invisible, or end the line.
+        return word.All(c => c is >= ' ' and <= '~' || char.IsLetterOrDigit(c))
+            ? $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'"
+            : $"$'{string.Concat(Encoding.UTF8.GetBytes(word).Select(Escaped))}'";
+
+        static string Escaped(byte b) => char.IsAsciiLetterOrDigit((char)b) ? $"{(char)b}" : $"\\x{b:x2}";
+    }
+}
