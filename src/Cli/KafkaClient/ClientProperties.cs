@@ -1,3 +1,4 @@
+using Baton.Core.Mirror;
 using Baton.Core.Settings;
 
 namespace Baton.Cli.KafkaClient;
@@ -46,7 +47,7 @@ internal sealed class ClientProperties : IDisposable
         }
 
         BootstrapServers = (Find("bootstrap.servers") ?? Find("metadata.broker.list"))?.Value;
-        ClientId = Find("client.id")?.Value is { Length: <= MaxClientIdLength } id ? id : "baton-import";
+        ClientId = Find("client.id")?.Value is { Length: <= MaxClientIdLength } id ? id : CopyReaders.ImportClientId;
     }
 
     public string? BootstrapServers { get; }

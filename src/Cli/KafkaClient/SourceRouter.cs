@@ -130,6 +130,14 @@ internal sealed class SourceRouter(BrokerPool pool, IReadOnlyList<KafkaAddress> 
             throw SourceException.Of(KafkaError.BrokerNotAvailable, "list its brokers");
         }
 
+        // Another of the addresses may be the primary's, and an import must not alternate between the two.
+        if (bootstrap.Count > 1 && metadata.Brokers is [{ Rack: CopyReaders.Rack } copy])
+        {
+            throw new SourceException(
+                $"{SourceException.Name(new KafkaAddress(copy.Host, copy.Port))} is a read-only copy, which gets no new records.",
+                "Give only that address to import the copy, or leave it out to import its primary.");
+        }
+
         // An old broker was asked for all topics.
         if (named is not null)
         {

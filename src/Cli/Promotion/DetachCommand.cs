@@ -24,7 +24,8 @@ internal static class DetachCommand
 
     private static readonly Option<bool> ReadOnly = new("--read-only")
     {
-        Description = "The secondary keeps rejecting writes and sending Kafka producers here, until you run `baton detach` on it.",
+        Description = "The secondary keeps rejecting writes and sending Kafka producers here, until you run `baton detach` on it. "
+            + $"Consumers read its frozen records with client.id={CopyReaders.ClientId}.",
     };
 
     public static Command Create() => ClusterCommand.Create(

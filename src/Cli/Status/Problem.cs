@@ -4,6 +4,7 @@ using Baton.Cli.Partitions;
 using Baton.Cli.Text;
 using Baton.Cli.Witness;
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Status;
 
@@ -106,7 +107,8 @@ internal sealed record Problem(string What, string Fix)
         {
             yield return new(
                 $"Cluster {former} detached this one as read-only: it rejects writes, and gets no new records.",
-                $"`baton attach` it to {former} again, or run `baton detach` on it to accept writes.");
+                $"`baton attach` it to {former} again, or run `baton detach` on it to accept writes. "
+                + $"Kafka clients read it with client.id={CopyReaders.ClientId}.");
         }
 
         if (sight.Source is { Role: null } source)

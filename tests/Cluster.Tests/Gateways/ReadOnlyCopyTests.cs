@@ -1,7 +1,9 @@
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Commands.Import;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Mirror;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
@@ -104,10 +106,49 @@ public sealed class ReadOnlyCopyTests
         Assert.Empty(await client.ErrorsAsync(new DescribeConfigsRequest([new(2, "old", null)], false)));
     });
 
+    [Fact]
+    public Task A_client_that_asks_for_the_copy_sees_only_it_and_reads_with_its_group() => RunAsync("", [], async cluster =>
+    {
+        using var client = await cluster.ConnectAsync(cluster.B, Librdkafka);
+        client.ClientId = $"{CopyReaders.ClientId}-0";
+
+        var metadata = await client.CallAsync<MetadataResponse>(new MetadataRequest([new("old"), new("new")], true));
+        Assert.Equal((B, B), (metadata.Brokers.Single().NodeId, await client.CoordinatorAsync(KafkaClient.GroupKey)));
+        Assert.Equal(KafkaError.UnknownTopicOrPartition, metadata.Topics[1].Error);
+        var join = new JoinGroupRequest("g", 10_000, 10_000, "", null, "consumer", [new("range", "old"u8.ToArray())]);
+        var id = (await client.CallAsync<JoinGroupResponse>(join)).Leader;
+        Assert.Empty(await client.ErrorsAsync(new SyncGroupRequest("g", 1, id, null, "consumer", "range", [new(id, "all"u8.ToArray())])));
+        var offsets = await client.CallAsync<OffsetFetchResponse>(new OffsetFetchRequest("", null, [new("g", null)], true));
+        Assert.Equal(1, offsets.Groups[0].Topics.Single().Partitions.Single().Offset);
+
+        Assert.Equal([B], await client.LeadersAsync("old"));
+        Assert.Equal(KafkaError.None, (await client.FetchAsync("old"))[0].Error);
+        var commit = new OffsetCommitRequest("g", 1, id, null, -1, [new("old", [new(0, 2)])]);
+        Assert.Equal([KafkaError.PolicyViolation], await client.ErrorsAsync(commit));
+        Assert.Equal(NotLeader, await client.ProduceAsync("old"));
+    });
+
+    [Fact]
+    public Task An_import_brings_records_and_offsets_back_from_the_copy_unless_it_has_both_addresses() => RunAsync("", [], async cluster =>
+    {
+        await cluster.ExpectAsync("topics delete old --yes -c a");
+        var source = $"{Move.OptionFor(cluster, cluster.B)} -c a";
+        var both = $"{cluster.B.Address}:{Server.KafkaPort},{cluster.A.Address}:{Server.KafkaPort}";
+        await cluster.ExpectAsync($"import --once {source} --bootstrap-server {both}", 2, "is a read-only copy");
+
+        await cluster.ExpectAsync($"import --once {source}");
+        await cluster.ExpectAsync($"import cutover --yes {source}");
+
+        await cluster.ExpectAsync("topics tail old -c a", 0, "second");
+        await cluster.ExpectAsync("groups g -c a", 0, "old");
+    });
+
     private static Task RunAsync(string filter, string[] settings, Func<TestCluster, Task> test) =>
         TestCluster.RunAsync(Pair.Plan with { Settings = settings }, async cluster =>
         {
             await cluster.Operator.InsistAsync("topics create old --partitions 1 -c a");
+            await cluster.Operator.InsistAsync("topics produce old first second -c a");
+            await cluster.Operator.InsistAsync("groups reset g --topic old --to-offset 1 --yes -c a");
             await cluster.Pair.AttachAndVerifyAsync(filter);
             await cluster.Operator.InsistAsync("detach b --read-only -c a --yes");
             await cluster.UntilAsync("b is read-only", () => cluster.B.Role.IsReadOnlyCopy);

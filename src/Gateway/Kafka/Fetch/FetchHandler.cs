@@ -67,7 +67,7 @@ internal sealed class FetchHandler(
             await reads.AwaitRoutesAsync(known.Select(w => w.Partition!.Channel), call.Aborted);
         }
 
-        var view = brokers.Last;
+        var view = brokers.Last.For(call.Client);
         var copies = view.IsPrimary || redirects.StandsIn ? [] : known.FindAll(w => view.IsCopy(w.Partition!.Topic));
         var isStray = copies.Count > 0 && request.RackId != view.Role.ClusterId;
         ChooseReadReplicas(known, view, request.RackId, call.Client);
@@ -133,7 +133,7 @@ internal sealed class FetchHandler(
 
     private async ValueTask<List<PartitionFetch>> FindAsync(FetchRequest request, bool isById, KafkaClient client, CancellationToken ct)
     {
-        var (wanted, view) = (new List<PartitionFetch>(), brokers.Last);
+        var (wanted, view) = (new List<PartitionFetch>(), brokers.Last.For(client));
         try
         {
             var byId = isById ? await topics.ByIdAsync(request.Topics.Select(t => t.TopicId), ct) : null;

@@ -18,7 +18,7 @@ namespace Baton.Gateway.Kafka.Groups;
 /// While nobody leads it they are held; at last they get the error that the client does least about.
 /// </summary>
 internal sealed partial class GroupRequests(
-    Forwarder forwarder, Brokers brokers, IOptions<GatewaySettings> settings, IdSource ids, ILogger<GroupRequests> log)
+    Forwarder forwarder, Brokers brokers, FrozenGroups frozen, IOptions<GatewaySettings> settings, IdSource ids, ILogger<GroupRequests> log)
 {
     private const string NeedsUpgrade = "group.protocol=consumer needs version 0.4.0 on all nodes. Upgrade them, or use classic.";
 
@@ -50,8 +50,14 @@ internal sealed partial class GroupRequests(
         LogReasons(request);
         NoteSession(request, call.Client);
 
+        var copy = brokers.Known is { Role.IsReadOnlyCopy: true } ? await brokers.ReadAsync(call.Aborted) : null;
+        if (copy?.ServesCopyTo(call.Client) == true && request is not ListGroupsRequest)
+        {
+            return InVersion(call.Header.Version, await AtCopyAsync(request, call.Aborted));
+        }
+
         // Its nodes would serve the offsets and members from before the detach.
-        if (brokers.Known is { Role.IsReadOnlyCopy: true } && !(await brokers.ReadAsync(call.Aborted)).IsPrimary)
+        if (copy?.For(call.Client) is { IsPrimary: false })
         {
             return InVersion(call.Header.Version, Failed(request, KafkaError.NotCoordinator));
         }
@@ -111,6 +117,21 @@ internal sealed partial class GroupRequests(
         {
             var isElsewhere = e.Error.Primary is not null || brokers.Known is { IsPrimary: false };
             return InVersion(call.Header.Version, Failed(request, isElsewhere ? Elsewhere(request) : AtLast(request)));
+        }
+    }
+
+    private async Task<object> AtCopyAsync(object request, CancellationToken ct)
+    {
+        try
+        {
+            return request is ConsumerGroupHeartbeatRequest or ConsumerGroupDescribeRequest
+                ? Failed(request, KafkaError.UnsupportedVersion, "A read-only copy needs group.protocol=classic.")
+                : await frozen.HandleAsync(request, ct) ?? Failed(request, KafkaError.PolicyViolation);
+        }
+        catch (ApiException)
+        {
+            // The metadata has no leader. Clients retry.
+            return Failed(request, AtLast(request));
         }
     }
 

@@ -128,6 +128,7 @@ internal static partial class KafkaDoor
         services.AddSingleton<RecordDeletions>();
         services.AddSingleton<ConfigPropagation>();
         services.AddSingleton<GroupRequests>();
+        services.AddSingleton<FrozenGroups>();
         services.AddSingleton<FindCoordinatorHandler>();
         services.AddSingleton<TransactionRequests>();
         services.AddSingleton<DescribeProducersHandler>();

@@ -246,7 +246,7 @@ internal sealed class RequestAnswers(
         _ => await groups.AnswerAsync(request, call),
     };
 
-    private async Task<bool> IsCoordinatorAsync(KafkaCall call) => (await brokers.ReadAsync(call.Aborted)).IsPrimary;
+    private async Task<bool> IsCoordinatorAsync(KafkaCall call) => (await brokers.ReadAsync(call.Aborted)).For(call.Client).IsPrimary;
 
     private static async Task<SaslAuthenticateResponse> AuthenticateAsync(SaslAuthenticateRequest request, KafkaCall call)
     {

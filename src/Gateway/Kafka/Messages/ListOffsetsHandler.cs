@@ -28,7 +28,7 @@ internal sealed class ListOffsetsHandler(
     private async Task<(ListOffsetsResponse Response, bool WasStale)> ListAsync(
         ListOffsetsRequest request, KafkaClient? reader, CancellationToken ct)
     {
-        var view = brokers.Known is { IsPrimary: true } ? brokers.Last : await brokers.ReadAsync(ct);
+        var view = brokers.Known is { IsPrimary: true } ? brokers.Last : (await brokers.ReadAsync(ct)).For(reader);
         var acceptsCopy = reader is null || request.ReplicaId == ListOffsetsRequest.DebuggingReplicaId || !settings.Value.RedirectsReaders;
         var wanted = new List<Wanted>();
         foreach (var topic in request.Topics)

@@ -1,4 +1,5 @@
 using Baton.Core.Mirror;
+using Baton.Gateway.Kafka.Connections;
 using Baton.Kafka.Messages;
 
 namespace Baton.Gateway.Kafka.Mirror;
@@ -41,6 +42,14 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
 
     /// <summary>It was the primary, and cannot tell yet whether it still is.</summary>
     public bool MayBeReplaced => Role.IsAttaching && Role.Primary == Role.ClusterId;
+
+    /// <summary>Whether this is a read-only copy, and <paramref name="client"/> asks for its frozen records.</summary>
+    public bool ServesCopyTo(KafkaClient? client) =>
+        Role.IsReadOnlyCopy && client is not null && CopyReaders.Includes(client.Software.ClientId);
+
+    /// <summary>To such a client the copy is the only broker. One that knew the primary would ask it too, and be led there.</summary>
+    public BrokerView For(KafkaClient? client) =>
+        ServesCopyTo(client) ? new(Role with { Brokers = [], LostBrokers = null }, Self with { Rack = CopyReaders.Rack }) : this;
 
     /// <summary>Whether another broker accepts the writes to <paramref name="topic"/>.</summary>
     public bool IsCopy(string topic) => !IsPrimary && Role.Topics?.Matches(topic) == true;

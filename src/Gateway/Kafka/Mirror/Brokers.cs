@@ -70,6 +70,7 @@ internal sealed class Brokers(
             throw new ApiException(ApiErrorCode.Unavailable, "no node has told this gateway its cluster's broker id yet");
         }
 
+        view = view.For(call.Client);
         var seesOne = view.IsAutomatic ? !call.Client.SeesAllBrokers : settings.Value.ShowsOneBrokerTo(call.Header.ClientId);
         if (seesOne)
         {

@@ -18,6 +18,7 @@ namespace Baton.Gateway.Kafka.Mirror;
 /// with Kafka:RedirectsReaders=false   itself (1)            all consumers           all, from its own log
 /// </code>
 /// (1) Except to a connection that has asked for something that only the primary can do.
+/// A read-only copy sends readers to the primary, except those that ask for the copy: see <see cref="BrokerView.For"/>.
 /// </summary>
 internal sealed class Redirects(
     Brokers brokers, ClusterWatch watch, RouteTable routes, TopicDirectory topics, IOptions<KafkaSettings> settings, TimeProvider time)

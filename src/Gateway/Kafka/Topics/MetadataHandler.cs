@@ -32,7 +32,7 @@ internal sealed class MetadataHandler(
     public async Task<MetadataResponse> HandleAsync(MetadataRequest request, KafkaCall call)
     {
         var client = call.Client;
-        var (found, view) = await FindAsync(request, call.Aborted);
+        var (found, view) = await FindAsync(request, client, call.Aborted);
         if (view.MayBeReplaced && call.Header.Version >= MetadataResponse.FirstVersionWithError)
         {
             // Only the client's bootstrap servers may still name the other cluster. One that ignores this error must leave too.
@@ -58,7 +58,7 @@ internal sealed class MetadataHandler(
                 $"topic {missing.Name ?? $"{missing.Id}"} is not known here, and cluster {view.Role.Primary} may have it");
         }
 
-        client.KnowsOneBroker = view.Role.Brokers.Count == 0;
+        client.KnowsOneBroker = view.Role.Brokers.Count == 0 && !view.ServesCopyTo(client);
         var operations = request.IncludeTopicOperations ? AllowedOperations.OfTopic : AllowedOperations.NotAsked;
         return new MetadataResponse(
             0,
@@ -71,10 +71,15 @@ internal sealed class MetadataHandler(
 
     // The view is read again after each step, since that may be held for seconds. Held responses leave together, and librdkafka stays at a
     // wrong leader for good if the next response names the right one before it has moved (rd_kafka_toppar_broker_update).
-    private async Task<(FoundTopic[] Found, BrokerView View)> FindAsync(MetadataRequest request, CancellationToken ct)
+    private async Task<(FoundTopic[] Found, BrokerView View)> FindAsync(MetadataRequest request, KafkaClient client, CancellationToken ct)
     {
         var found = await local.FindAsync(request, ct);
         var view = await brokers.ReadAsync(ct);
+        if (view.ServesCopyTo(client))
+        {
+            return (found, view);
+        }
+
         if (redirects.AsksPrimaryForTopics(view))
         {
             found = await primary.CorrectAsync(request, found, view, ct);
