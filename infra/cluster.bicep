@@ -7,10 +7,15 @@ param endpointSubnetId string
 param witnessId string
 param deployerId string
 param zoneRedundant bool
+param lockStorage bool
 param leaderPolicy string
 param promotionReady bool
 param allowReleasedPrograms bool
 param trust { ca: string, serverName: string }
+
+@minValue(0)
+@maxValue(365)
+param softDeleteDays int
 
 @secure()
 param clusterSecret string
@@ -88,6 +93,8 @@ var roles = loadJsonContent('roles.json')
 // By default, Azure's trusted services get in although public access is disabled.
 var closed = isPrivate ? { publicNetworkAccess: 'Disabled', networkAcls: { defaultAction: 'Deny', bypass: 'None' } } : {}
 
+var softDelete = softDeleteDays > 0 ? { enabled: true, days: max(softDeleteDays, 1) } : { enabled: false }
+
 resource identity 'Microsoft.ManagedIdentity/userAssignedIdentities@2023-01-31' = {
   name: 'id-baton-${unique}'
   location: location
@@ -120,6 +127,7 @@ resource storage 'Microsoft.Storage/storageAccounts@2023-05-01' = {
 
   resource blobs 'blobServices' = {
     name: 'default'
+    properties: { deleteRetentionPolicy: softDelete, containerDeleteRetentionPolicy: softDelete }
 
     resource package 'containers' = {
       name: packageContainer
@@ -133,6 +141,13 @@ resource storage 'Microsoft.Storage/storageAccounts@2023-05-01' = {
 
     resource ofNodes 'tables' = [for table in nodeTables: { name: table.name }]
   }
+}
+
+// Not on the resource group, which could then neither prune its deployment history nor repair a peering.
+resource storageLock 'Microsoft.Authorization/locks@2020-05-01' = if (lockStorage) {
+  name: 'baton-data'
+  scope: storage
+  properties: { level: 'CanNotDelete', notes: 'This account has all records of Baton cluster ${clusterId}.' }
 }
 
 resource serviceBus 'Microsoft.ServiceBus/namespaces@2024-01-01' = {

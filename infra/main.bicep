@@ -76,6 +76,13 @@ param channelMetrics string
 @description('Whether the control plane keeps ready instances in two zones. docs/reference/deployment.md has the price.')
 param zoneRedundant string
 
+@description('Days for which deleted blobs and containers can be undeleted: 1 to 365, or 0 for none. It delays every erasure as long.')
+param softDeleteDays string
+
+@allowed(['true', 'false'])
+@description('Whether the storage account gets a cannot-delete lock. False does not remove one: docs/reference/deployment.md.')
+param lockStorage string
+
 @allowed(['true', 'false', 'auto'])
 @description('Whether the functions of a promotion are always ready. With auto they are in the second cluster of a pair.')
 param promotionReady string
@@ -229,6 +236,8 @@ module cluster 'cluster.bicep' = {
     witnessId: newWitnessId
     deployerId: deployerId
     zoneRedundant: bool(zoneRedundant)
+    softDeleteDays: int(softDeleteDays)
+    lockStorage: bool(lockStorage)
     leaderPolicy: leaderPolicy
     promotionReady: promotionReady == 'true' || (promotionReady == 'auto' && !empty(peerNetworkId))
     clusterSecret: clusterSecret
@@ -338,6 +347,7 @@ output BATON_GATEWAY_CORES string = gatewayCores
 output BATON_KAFKA_BROKER_IDS string = kafkaBrokerIds
 output BATON_KAFKA_HOST string = kafkaHost
 output BATON_LEADER_POLICY string = leaderPolicy
+output BATON_LOCK_STORAGE string = lockStorage
 output BATON_LOW_LATENCY string = lowLatency
 output BATON_MACHINE_SIZE string = machineSize
 output BATON_MAINTENANCE_DAY string = maintenanceDay
@@ -352,6 +362,7 @@ output BATON_DEFAULT_TOPIC_CONFIGS string = defaultTopicConfigs
 output BATON_PEER_NETWORK_ID string = peerNetworkId
 output BATON_PRIVATE_NETWORK string = privateNetwork
 output BATON_PROMOTION_READY string = promotionReady
+output BATON_SOFT_DELETE_DAYS string = softDeleteDays
 output BATON_TLS string = tls
 output BATON_TLS_CA string = tlsCa
 output BATON_TLS_OTHER_CA string = tlsOtherCa

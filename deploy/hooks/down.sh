@@ -10,6 +10,12 @@ if [ "${1-}" = --restore ]; then
   exit 0
 fi
 
+# If the lock cannot be read, Azure still enforces it.
+lock=${BATON_STORAGE_ID-}/providers/Microsoft.Authorization/locks/baton-data
+if [ -n "${BATON_STORAGE_ID-}" ] && arm GET "$lock?api-version=2020-05-01"; then
+  fail "The storage account is locked, so nothing was deleted. To delete the cluster with its data, first run: az lock delete --ids $lock"
+fi
+
 kept=''
 keep() { kept+=$(assignment "$1" "$2")$'\n'; }
 

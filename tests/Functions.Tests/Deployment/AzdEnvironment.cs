@@ -70,6 +70,8 @@ internal sealed partial class AzdEnvironment
         ("BATON_GATEWAY_CORES", "2"),
         ("BATON_KAFKA_BROKER_IDS", "25"),
         ("BATON_LEADER_POLICY", "Spread"),
+        ("BATON_LOCK_STORAGE", "true"),
+        ("BATON_SOFT_DELETE_DAYS", "0"),
         ("BATON_MAINTENANCE_DAY", "Sunday"),
         ("BATON_NODE_POOL", "larger"),
         ("BATON_PACE_MS", "0"),

@@ -85,6 +85,17 @@ public sealed class DownHookTests : IAsyncLifetime
         Assert.All(_host.Requests, request => Assert.StartsWith("GET ", request, StringComparison.Ordinal));
     }
 
+    [Fact, Needs(Tool.Shell)]
+    public async Task A_locked_storage_account_stops_the_deletion_until_the_lock_is_gone()
+    {
+        const string Id = "/storage/providers/Microsoft.Authorization/locks/baton-data";
+        _host.Variables["BATON_STORAGE_ID"] = "/storage";
+        _host.Script($"GET /arm{Id}", (200, "{}"), (404, ""));
+
+        Assert.Contains($"az lock delete --ids {Id}", await _host.FailsAsync(service: null, "predown"), StringComparison.Ordinal);
+        Assert.Equal("", await DownAsync());
+    }
+
     private async Task<string> DownAsync()
     {
         var output = await _host.PassesAsync(service: null, "predown");

@@ -242,6 +242,35 @@ public sealed partial class InfraTests
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
+    public async Task Deleted_blobs_and_containers_are_kept_for_a_day_unless_that_is_turned_off()
+    {
+        foreach (var name in (string[])["deleteRetentionPolicy", "containerDeleteRetentionPolicy"])
+        {
+            Assert.Equal((true, 1), Policy(await AzdEnvironment.Plain.Value, name));
+            Assert.Equal((false, null), Policy(await AzdEnvironment.Changed.Value, name));
+        }
+
+        static (bool IsEnabled, int? Days) Policy(AzdEnvironment azd, string name)
+        {
+            var policy = Assert.Single(azd.Main.Resources("Microsoft.Storage/storageAccounts/blobServices"))["properties"]![name]!;
+            return ((bool)policy["enabled"]!, (int?)policy["days"]);
+        }
+    }
+
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
+    public async Task Only_the_storage_account_is_locked_and_only_on_request()
+    {
+        const string Locks = "Microsoft.Authorization/locks";
+        Assert.Empty((await AzdEnvironment.Plain.Value).Main.Resources(Locks));
+
+        var azd = await AzdEnvironment.Changed.Value;
+        var only = Assert.Single(azd.Main.Resources(Locks));
+
+        Assert.Equal($"{azd.Values["BATON_STORAGE_ID"]}/providers/{Locks}/baton-data", (string?)only["id"]);
+        Assert.Equal("CanNotDelete", (string?)only["properties"]!["level"]);
+    }
+
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_control_plane_is_zone_redundant_only_on_request()
     {
         Assert.False(IsZoneRedundant(await AzdEnvironment.Plain.Value));
