@@ -64,7 +64,7 @@ public sealed class TimelineUndoTests
         var cluster = pair.Cluster;
         await cluster.ExpectAsync("topics create Orders --partitions 2 -c a");
         await cluster.ExpectAsync("topics produce Orders x y z -p 0 -c a");
-        await cluster.ExpectAsync("topics produce Orders x y z -p 1 -c a");
+        await cluster.ExpectAsync("topics produce Orders deleted y z -p 1 -c a");
         using var client = await cluster.ConnectAsync(cluster.A);
         client.ClientId = "tool";
         Assert.Empty(await client.ErrorsAsync(Commit("G", "Orders", 3)));
@@ -94,6 +94,9 @@ public sealed class TimelineUndoTests
         await pair.PromoteAsync();
         var line = (await cluster.Operator.RunAsync("timeline -c b")).Row($"{Prefix}groups reset H");
         await cluster.ExpectAsync($"{line[Prefix.Length..]} --yes", 0, "Reset 1 offset of group H");
+        line = (await cluster.Operator.RunAsync("timeline -c b")).Row($"{Prefix}topics restore");
+        await cluster.ExpectAsync(line[Prefix.Length..]);
+        await cluster.ExpectAsync($"topics tail {line.Split(' ')[^3]} -p 1 -c b", 0, "deleted");
     });
 
     private static OffsetCommitRequest Commit(string group, string topic, long offset) =>
