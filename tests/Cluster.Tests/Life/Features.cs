@@ -19,6 +19,7 @@ internal enum Features
     Restore = 1 << 7,
     Compaction = 1 << 8,
     Pages = 1 << 9,
+    Undo = 1 << 18,
 
     // These are ways of promotion. An event that ends in another way counts as skipped.
     Switchover = 1 << 10,

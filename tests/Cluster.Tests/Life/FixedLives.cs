@@ -9,7 +9,7 @@ namespace Baton.Cluster.Tests.Life;
 internal static class FixedLives
 {
     private const string Spread = "Placement:LeaderPolicy=Spread";
-    private const Features AgedLogs = Features.Restore | Features.Compaction | Features.Pages;
+    private const Features AgedLogs = Features.Restore | Features.Compaction | Features.Pages | Features.Undo;
 
     public static IReadOnlyList<LifePlan> All { get; } =
     [

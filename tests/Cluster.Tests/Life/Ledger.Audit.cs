@@ -24,6 +24,22 @@ internal sealed partial class Ledger
         CheckNothingSkipped(log);
     }
 
+    /// <summary>A log that is restored to the time of an earlier audit has all that was read by then, and nothing later.</summary>
+    public void AuditPast(Polled log, TimeSpan at)
+    {
+        foreach (var message in log.Messages)
+        {
+            CheckReadable(log, message, this[message].At > at ? $"was sent after {at}" : _hidden.GetValueOrDefault(message.Value));
+            CheckOffset(log.Partition, new Fact(message, "restored", log.From, cluster.Now));
+        }
+
+        var read = _facts[log.Partition].Values.Where(fact => fact.How == "read" && fact.At < at);
+        if (read.ExceptBy(log.Messages, fact => fact.Message).FirstOrDefault() is { } lost)
+        {
+            throw new ViolationException(Promise.NothingLost, $"{log.Partition} at {log.From} is restored to {at} without {lost}");
+        }
+    }
+
     /// <summary>The part of the copier's input or output that must be exact. A torn transaction repeats or skips earlier input.</summary>
     /// <param name="log">All of it.</param>
     /// <param name="until">The time of the running audit.</param>

@@ -253,7 +253,7 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
     // Each feature is in half of the lives that can have it.
     private static Features DrawSetUp(Random random, Shape shape)
     {
-        var possible = Features.Restore | Features.Compaction | Features.Pages
+        var possible = Features.Restore | Features.Compaction | Features.Pages | Features.Undo
             | (shape == Shape.OneRegion ? Features.None : Features.ChosenTopics | Features.Since)
             | (shape == Shape.Asynchronous ? Features.LagLimit : Features.None);
         return (Features)random.Next() & possible;

@@ -48,6 +48,7 @@ internal sealed partial class LifeRun
     private readonly Standbys _standbys;
     private readonly History _history;
     private readonly Archive? _archive;
+    private readonly Mistakes? _mistakes;
     private readonly NewGroups _newGroups;
     private readonly PromotionReaders _promotionReaders;
     private readonly Damage _damage;
@@ -72,6 +73,7 @@ internal sealed partial class LifeRun
         _standbys = new Standbys(cluster);
         _history = new History(cluster, plan);
         _archive = plan.SetUp.HasFlag(Features.Since) ? new Archive(cluster, plan.SetUp) : null;
+        _mistakes = plan.SetUp.HasFlag(Features.Undo) ? new Mistakes(cluster, _ledger, _topics) : null;
         _newGroups = new NewGroups(cluster, _topics);
         _promotionReaders = new PromotionReaders(cluster, _ledger, _topics);
         _damage = new Damage(cluster, _ledger, _topics);
@@ -221,6 +223,8 @@ internal sealed partial class LifeRun
         }
 
         var primary = await UntilHealthyAsync();
+        _waitingFor = "the undoing of a mistake";
+        await (_mistakes?.UndoAndRepeatAsync(primary, mark) ?? Task.CompletedTask);
         _waitingFor = "a transaction in the archive";
         await (_archive?.WriteAsync(primary) ?? Task.CompletedTask);
         _waitingFor = "`baton verify`";

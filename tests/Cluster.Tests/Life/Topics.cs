@@ -47,8 +47,9 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
     /// <summary>Whether transactions write it, and abort some of their records.</summary>
     public static bool IsTransactional(string name) => name is Copy or Payments or Balances;
 
-    /// <summary><see cref="History"/> and <see cref="Archive"/> check their own topics.</summary>
-    public static bool IsInLedger(TopicMetadata topic) => topic.Name != AgedTopic.Name && !Archive.Has(topic.Name!);
+    /// <summary><see cref="History"/>, <see cref="Archive"/> and <see cref="Mistakes"/> check their own topics.</summary>
+    public static bool IsInLedger(TopicMetadata topic) =>
+        topic.Name is not (AgedTopic.Name or Mistakes.Table or Mistakes.Earlier) && !Archive.Has(topic.Name!);
 
     public async Task SetUpAsync()
     {

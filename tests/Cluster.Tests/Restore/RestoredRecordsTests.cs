@@ -1,0 +1,142 @@
+using Baton.Cluster.Tests.Aged;
+using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Nodes;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Kafka.Messages;
+using Baton.Node.Channels;
+
+namespace Baton.Cluster.Tests.Restore;
+
+/// <summary>Which records <c>baton topics restore --at</c> brings back, and for how long.</summary>
+public sealed class RestoredRecordsTests
+{
+    private static readonly TimeSpan CleanupTime = TimeSpan.FromSeconds(60);
+
+    [Fact]
+    public Task Aborted_records_stay_hidden_and_an_open_transaction_ends_the_partition() => RunAsync([], async cluster =>
+    {
+        var orders = await Orders.CreateAsync(cluster);
+        var (aborted, committed) = (await BeginAsync(orders, "aborted"), await BeginAsync(orders, "committed"));
+        await committed.EndAsync(commits: true);
+        await aborted.EndAsync(commits: false);
+        var open = await BeginAsync(orders, "open");
+        var last = await orders.WriteAsync("orders", "waiting");
+        var during = await orders.MarkAsync();
+        await open.EndAsync(commits: true);
+        var (after, whole) = (await orders.MarkAsync(), await orders.ReadAsync("orders"));
+        await DeleteAsync(cluster, orders, last + 1);
+
+        await cluster.ExpectAsync($"topics restore orders --at {during} --as during");
+        await cluster.ExpectAsync($"topics restore orders --at {after} --as after");
+
+        Assert.Equal("0:a 1:b 2:c 4:committed", await orders.ReadAsync("during"));
+        Assert.Equal(whole, await orders.ReadAsync("after"));
+        Assert.EndsWith(":waiting", whole, StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task Both_survivors_of_a_promotion_restore_the_same_records_without_the_lost_ones() => Pair.RunAsync(Pair.Plan, async pair =>
+    {
+        var (cluster, orders) = (pair.Cluster, await Orders.CreateAsync(pair.Cluster));
+        await pair.UntilEqualAsync();
+        var release = cluster.B.LoseUntilReleased();
+        await orders.WriteAsync("orders", "lost");
+        cluster.A.KillForNow();
+        release();
+        await pair.PromoteAsync();
+        var offset = await orders.WriteAsync("orders", "new");
+        await pair.ReattachAsync();
+        var at = await orders.MarkAsync();
+        await DeleteAsync(cluster, orders, offset + 1);
+
+        await cluster.ExpectAsync($"topics restore orders --at {at} --as at-b -c b");
+        await pair.SwitchOverAsync();
+        await cluster.ExpectAsync("topics delete orders --yes -c a");
+        await cluster.ExpectAsync($"topics restore orders --at {at} --as at-a -c a");
+
+        Assert.Equal($"0:a 1:b 2:c {offset}:new", await orders.ReadAsync("at-b"));
+        Assert.Equal($"0:a 1:b 2:c {offset}:new", await orders.ReadAsync("at-a"));
+    });
+
+    [Fact]
+    public Task A_cluster_that_never_got_the_records_of_a_time_refuses_that_time() => Pair.RunAsync(Pair.Plan, async pair =>
+    {
+        var (cluster, orders) = (pair.Cluster, await Orders.CreateAsync(pair.Cluster));
+        await cluster.ExpectAsync("detach b --read-only --yes -c a");
+        await orders.WriteAsync("orders", "unmirrored");
+        var at = await orders.MarkAsync();
+        await DeleteAsync(cluster, orders, 4);
+        await orders.WriteAsync("orders", "mirrored");
+        await pair.AttachAsync();
+        await pair.SwitchOverAsync();
+
+        await cluster.ExpectAsync($"topics restore orders --at {at} --as before -c b", 1, "earliest");
+    });
+
+    [Theory]
+    [InlineData("Wal:RetainRemovedMs=10000")]
+    [InlineData("Wal:RetainDeletedMs=10000")]
+    [InlineData("Node:MaxCleanupDelayMs=0")]
+    public Task A_shorter_setting_ends_the_window(string setting) => RunAsync([setting], async cluster =>
+    {
+        var orders = await Orders.CreateAndSpoilAsync(cluster);
+
+        await cluster.AdvanceAsync(CleanupTime);
+
+        await cluster.ExpectAsync(orders.Restore("--as before"), 1, "earliest");
+        var log = cluster.A.Nodes[0].Service<ChannelTable>().Led("orders-0").Log;
+        Assert.Equal((6, false), (log.FirstLsn, log.Removals.Kept.HasValue));
+    });
+
+    [Fact]
+    public Task A_topic_overrides_the_window_and_a_running_restore_extends_it() => RunAsync(["Wal:RetainRemovedMs=0"], async cluster =>
+    {
+        var orders = await Orders.CreateAsync(cluster, "file.delete.delay.ms=90000");
+        await DeleteAsync(cluster, orders, 3);
+        var (restore, tap) = await RestoreCommandTests.HoldAsync(cluster, orders.Restore("--as before"), "copy");
+
+        await cluster.AdvanceAsync(CleanupTime);
+        tap.Remove();
+
+        Assert.True((await restore).Succeeded);
+        await orders.AssertRestoredAsync("before", usedOffsets: 3);
+        await cluster.ExpectEventuallyAsync(orders.Restore("--as late --dry-run"), 1, "earliest");
+    });
+
+    [Fact]
+    public Task A_paged_log_with_more_expired_segments_than_one_row_takes_returns_whole() =>
+        RunAsync(["Node:MaxCleanupDelayMs=0", "Wal:RetainRemovedMs=3600000", "Node:CleanupIntervalMs=500"], async cluster =>
+        {
+            var topic = await AgedTopic.CreateAsync(cluster, LogHistory.OfTinySegments(2_500, LogHistory.Week));
+            var reader = new Orders(cluster);
+            var (at, before) = (await reader.MarkAsync(), await reader.ReadAsync(AgedTopic.Name));
+            await topic.AlterAsync("retention.ms=1000");
+            await cluster.AdvanceAsync(CleanupTime);
+            Assert.True(topic.Leader.Service<ChannelTable>().Led(AgedTopic.Channel).Log.Removals.IsFull);
+
+            await cluster.ExpectAsync($"topics restore {AgedTopic.Name} --at {at} --as before");
+
+            Assert.Equal(before, await reader.ReadAsync("before"));
+            await topic.AlterAsync("file.delete.delay.ms=0");
+            await topic.UntilManifestAsync("the rest is erased", manifest => manifest.SegmentCount == 1);
+        });
+
+    private static async Task<TransactionalProducer> BeginAsync(Orders orders, string value)
+    {
+        var producer = await TransactionalProducer.InitAsync(orders.NewClient(), value);
+        await producer.AddPartitionsAsync(new TopicPartitions("orders", [0]));
+        await producer.SendAsync("orders", 0, new Message(-1, value, value));
+        return producer;
+    }
+
+    /// <summary>Returns when the records have left the manifest.</summary>
+    private static async Task DeleteAsync(TestCluster cluster, Orders orders, long before)
+    {
+        await new AdminClient(orders.NewClient()).DeleteRecordsAsync(await orders.PartitionAsync("orders"), before);
+        await cluster.AdvanceAsync(CleanupTime);
+    }
+
+    private static Task RunAsync(string[] settings, Func<TestCluster, Task> test) =>
+        TestCluster.RunAsync(KafkaScenario.Smallest with { Settings = [.. KafkaScenario.Smallest.Settings, .. settings] }, test);
+}
