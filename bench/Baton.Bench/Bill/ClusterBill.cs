@@ -44,8 +44,13 @@ internal sealed record ClusterBill(Workload Load, int Nodes, int NodeCores, int 
 
     public double Calls => Price.BlobWrites.Of(Writes * Price.MonthSeconds);
 
-    /// <summary>On average, half a segment of each partition has expired and is not erased yet.</summary>
-    public double StoredData => Price.StoredData.Of((Load.RetainedGib * Framing) + (Load.Partitions * SegmentBytes / 2.0 / (1L << 30)));
+    /// <summary>
+    /// The restore window keeps a further day. Soft delete keeps one of the partitions' logs, and one of the journals. On average, half a
+    /// segment of each partition has expired and is not erased yet.
+    /// </summary>
+    public double StoredData => Price.StoredData.Of(
+        ((Load with { RetentionDays = Load.RetentionDays + 3 }).RetainedGib * Framing)
+        + (Load.Partitions * SegmentBytes / 2.0 / (1L << 30)));
 
     /// <summary>Each byte passes the gateways' load balancer twice.</summary>
     public double ClientTraffic => Price.BalancedData.Of(2 * Load.MonthGib * Framing);
