@@ -6,8 +6,6 @@ namespace Baton.Core.OffsetResets;
 /// <summary>Maps a group's earlier offsets to the present topics that have the same messages at those offsets.</summary>
 public static class PastOffsets
 {
-    private const string RestoredFrom = "baton.restored.from";
-
     /// <summary>The response to <paramref name="request"/>, from the metadata of its time and the present one.</summary>
     /// <exception cref="ApiException">Conflict: the group had no offsets then.</exception>
     public static PastOffsetsResponse Of(PastOffsetsRequest request, MetadataState then, MetadataState now)
@@ -51,7 +49,8 @@ public static class PastOffsets
         return new([.. topics, .. deleted.Select(name => Skipped(then.Topics[name], "it was deleted since"))], then.Mirror?.Source);
     }
 
-    private static bool IsCopyOf(TopicState topic, TopicState source) => topic.Config.GetValueOrDefault(RestoredFrom, "").Split(',')
+    private static bool IsCopyOf(TopicState topic, TopicState source) => topic.Config
+        .GetValueOrDefault(RestoreRun.SourcesSetting, "").Split(',')
         .Contains(FormattableString.Invariant($"{source.Logs.Name}:{source.Logs.Generation}"), StringComparer.Ordinal);
 
     private static IEnumerable<PastOffset> PositionsIn(ConsumerGroup group, string topic) =>

@@ -8,8 +8,9 @@ namespace Baton.Storage.Wal.Manifests;
 
 /// <summary>Deletes blobs that are in no manifest and never can come into one.</summary>
 /// <remarks>
-/// <para>What a dead opener, a deposed writer, or a trim that was cut short leaves behind. Blobs are listed first and the manifest is read after that: what is listed and not in
-/// the manifest has either been dropped from it, or is not in it yet. Not yet is possible only for a blob of the manifest's own term, which its holder may be about to add, and only at the log's end:</para>
+/// <para>What a dead opener, a deposed writer, or a trim that was cut short leaves behind. Blobs are listed first and the manifest is
+/// read after that: what is listed and not in the manifest has either been dropped from it, or is not in it yet. Not yet is
+/// possible only for a blob of the manifest's own term, which its holder may be about to add, and only at the log's end:</para>
 /// <code>
 /// segment, term below the manifest's             its writer is fenced: no change of the manifest is open to it any more
 /// segment, own term, first LSN below the tail's  the holder has begun a later one since, and begins them in order
@@ -33,7 +34,8 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader p
     {
         var segments = await ListAsync(storage.Segments, channel, cancellationToken).ConfigureAwait(false);
         var snapshots = KeepsHistory(channel) ? [] : await ListAsync(storage.Snapshots, channel, cancellationToken).ConfigureAwait(false);
-        var read = await retry.RunAsync("read the manifest", token => storage.ReadManifestAsync(channel, token), cancellationToken).ConfigureAwait(false);
+        var read = await retry.RunAsync("read the manifest", token => storage.ReadManifestAsync(channel, token), cancellationToken)
+            .ConfigureAwait(false);
         if (read is null)
         {
             return 0;
@@ -69,7 +71,8 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader p
             .SelectMany(list => list.Of(change.From).Where(s => s is WalSegment && list.HasDropped(now, s))
                 .Concat(paged?.DroppedBy(now, list) ?? []))
             .Select(s => s.BlobName(channel));
-        var snapshots = change.From.Snapshots.Select(s => s.BlobName(channel)).Except(change.Now.Manifest.Snapshots.Select(s => s.BlobName(channel)), StringComparer.Ordinal);
+        var snapshots = change.From.Snapshots.Select(s => s.BlobName(channel))
+            .Except(change.Now.Manifest.Snapshots.Select(s => s.BlobName(channel)), StringComparer.Ordinal);
         await DeleteUnlessKeptAsync(channel, [.. segments], cancellationToken).ConfigureAwait(false);
         var copies = change.From.FirstLsn > 1 ? snapshots.Select(name => name + WalSnapshots.CopySuffix) : [];
         await DeleteAsync(storage.Snapshots, KeepsHistory(channel) ? copies : snapshots.Concat(copies), cancellationToken)
@@ -77,7 +80,8 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader p
     }
 
     /// <summary>Which of the blobs that were listed before the unfolded <paramref name="manifest"/> was read may go.</summary>
-    internal static (IReadOnlyList<string> Segments, IReadOnlyList<string> Snapshots) Litter(WalManifest manifest, IEnumerable<string> segments, IEnumerable<string> snapshots)
+    internal static (IReadOnlyList<string> Segments, IReadOnlyList<string> Snapshots) Litter(
+        WalManifest manifest, IEnumerable<string> segments, IEnumerable<string> snapshots)
     {
         var channel = manifest.Channel;
         var listed = manifest.AllSegments.Select(s => s.BlobName(channel))

@@ -112,8 +112,8 @@ internal sealed partial class WalLogReader(
 
     /// <summary>The batches of the channel's own segments that hold these LSNs, as far as they go now.</summary>
     /// <remarks>
-    /// A manifest in memory may be old. What it lists is the log all the same, or was: later segments are missing, and the blobs of the oldest may have been deleted since. So
-    /// it is read again at its end, and where a blob is missing, not before every read.
+    /// A manifest in memory may be old. What it lists is the log all the same, or was: later segments are missing, and the blobs of the
+    /// oldest may have been deleted since. So it is read again at its end, and where a blob is missing, not before every read.
     /// </remarks>
     /// <exception cref="WalTrimmedException">The next record is below the retained history.</exception>
     /// <exception cref="WalDamagedException">The next record cannot be read.</exception>
@@ -175,7 +175,7 @@ internal sealed partial class WalLogReader(
         }
     }
 
-    /// <summary>The batches of <paramref name="segment"/> from the one that holds <paramref name="fromLsn"/>; for a sealed segment, through its end.</summary>
+    /// <summary>A segment's batches from the one that holds <paramref name="fromLsn"/>; for a sealed segment, through its end.</summary>
     /// <exception cref="WalDamagedException">One cannot be read, or a sealed segment ends too early.</exception>
     public async IAsyncEnumerable<WalRawBatch> SegmentAsync(
         WalReadKind kind, string channel, WalSegment segment, long fromLsn, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -200,7 +200,9 @@ internal sealed partial class WalLogReader(
 
         if (segment.LastLsn is { } last && reader.Place.Lsn != last + 1)
         {
-            throw new WalDamagedException(channel, blob, reader.Place.Offset, reader.Place.Lsn, last, $"the sealed segment ends at LSN {reader.Place.Lsn - 1}, not {last}");
+            throw new WalDamagedException(
+                channel, blob, reader.Place.Offset, reader.Place.Lsn, last,
+                $"the sealed segment ends at LSN {reader.Place.Lsn - 1}, not {last}");
         }
     }
 
@@ -217,7 +219,8 @@ internal sealed partial class WalLogReader(
         }
     }
 
-    private static bool IsNewer(WalManifest given, WalManifest known) => given.Revision > known.Revision || (given.Revision == known.Revision && given.Term >= known.Term);
+    private static bool IsNewer(WalManifest given, WalManifest known) =>
+        given.Revision > known.Revision || (given.Revision == known.Revision && given.Term >= known.Term);
 
     private async Task<WalSegment?> SegmentOfAsync(WalReadKind kind, WalManifest manifest, long lsn, CancellationToken ct)
     {
@@ -251,13 +254,16 @@ internal sealed partial class WalLogReader(
 
         var found = at >= 0 && (manifest.Segments[at].LastLsn is not { } last || last >= lsn) ? manifest.Segments[at] : null;
         return found is null && at + 1 < manifest.Segments.Count
-            ? throw new WalDamagedException(channel, manifest.Segments[at + 1].BlobName(channel), 0, lsn, manifest.Segments[at + 1].FirstLsn - 1, "the manifest has a gap before this segment")
+            ? throw new WalDamagedException(
+                channel, manifest.Segments[at + 1].BlobName(channel), 0, lsn, manifest.Segments[at + 1].FirstLsn - 1,
+                "the manifest has a gap before this segment")
             : (WalSegment?)found;
     }
 
     private async Task<WalManifest?> RefreshAsync(string channel, CancellationToken cancellationToken)
     {
-        var read = await retry.RunAsync("read the manifest", token => storage.ReadManifestAsync(channel, token), cancellationToken).ConfigureAwait(false);
+        var read = await retry.RunAsync("read the manifest", token => storage.ReadManifestAsync(channel, token), cancellationToken)
+            .ConfigureAwait(false);
         if (read is not null)
         {
             Note(read.Manifest);

@@ -50,7 +50,9 @@ public static class TakenBackPair
         var storage = BatonStorage.Open(new StorageOptions { ConnectionString = cluster.StorageConnectionString });
         var verifier = new WalVerifier(storage, new WalOptions(), TimeProvider.System);
         var manifest = await verifier.ReadManifestAsync(PromotedPair.ChannelOf(Orders), default);
-        return manifest?.Segments is [{ Page: not null, LastLsn: { } lsn }, ..] ? lsn : 0;
+        return manifest?.Segments is [{ LastLsn: { } lsn } first, ..] && first.BlobName("").EndsWith(".page", StringComparison.Ordinal)
+            ? lsn
+            : 0;
     }
 
     private static LocalClusterOptions Options(LocalClusterOptions options, int port) => options with
