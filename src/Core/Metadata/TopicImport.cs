@@ -35,9 +35,12 @@ public static class TopicImport
     public static bool IsImport(IReadOnlyDictionary<string, string>? config) =>
         SourceOf(config) is not null && RestoreRun.Of(config) is null;
 
-    /// <summary>The topics that <c>baton import</c> is filling.</summary>
+    /// <summary>The importing topics, including the copies of restores.</summary>
     public static IEnumerable<TopicState> Importing(this MetadataState state) =>
-        state.Topics.Values.Where(topic => IsImport(topic.Config));
+        state.Topics.Values.Where(topic => topic.Config.ContainsKey(Setting));
+
+    /// <summary>The topics that <c>baton import</c> is filling.</summary>
+    public static IEnumerable<TopicState> Imports(this MetadataState state) => state.Topics.Values.Where(topic => IsImport(topic.Config));
 
     /// <summary>The importing topic that <paramref name="command"/> would make writable; null if there is none.</summary>
     public static TopicState? FindFinishedBy(this MetadataState state, MetadataCommand command) =>

@@ -13,7 +13,7 @@ public static class MirroredImports
 
     private static List<string> Names(MetadataState state, bool hasEnded) =>
     [
-        .. from topic in state.Importing()
+        .. from topic in state.Imports()
            where state.Mirror?.Topics.Matches(topic) == true && (MirrorAccess.EpochOf(topic, state.Mirror) > 0) == hasEnded
            select KafkaNames.Of(topic.Name, topic.Config),
     ];

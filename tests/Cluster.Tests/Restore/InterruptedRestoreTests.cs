@@ -56,9 +56,9 @@ public sealed class InterruptedRestoreTests
     });
 
     [Fact]
-    public Task A_restore_outlasts_minutes_of_failing_steps() => TestCluster.RunAsync(KafkaScenario.Smallest, async cluster =>
+    public Task A_restore_outlasts_failing_steps_and_its_window() => TestCluster.RunAsync(KafkaScenario.Smallest, async cluster =>
     {
-        var orders = await Orders.CreateAndSpoilAsync(cluster);
+        var orders = await Orders.CreateAndSpoilAsync(cluster, "file.delete.delay.ms=20000");
         var (restore, copies) = await RestoreCommandTests.HoldAsync(cluster, orders.Restore("--as before"), "copy");
 
         // More rounds than one execution of the orchestration has.
@@ -67,5 +67,6 @@ public sealed class InterruptedRestoreTests
 
         Assert.True((await restore).Succeeded);
         await orders.AssertRestoredAsync("before");
+        await cluster.ExpectEventuallyAsync(orders.Restore("--as again --dry-run"), 1, "have left the restore window");
     });
 }

@@ -26,9 +26,9 @@ internal sealed class Orders(TestCluster cluster)
     }
 
     /// <summary>Also writes offsets 3 and 4, commits them, and deletes all records.</summary>
-    public static async Task<Orders> CreateAndSpoilAsync(TestCluster cluster)
+    public static async Task<Orders> CreateAndSpoilAsync(TestCluster cluster, params string[] configs)
     {
-        var orders = await CreateAsync(cluster);
+        var orders = await CreateAsync(cluster, configs);
         await orders.WriteAsync("orders", "d", "e");
         await orders.CommitAsync(5);
         await new AdminClient(orders.NewClient()).DeleteRecordsAsync(await orders.PartitionAsync("orders"), 5);

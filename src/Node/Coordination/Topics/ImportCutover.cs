@@ -123,7 +123,7 @@ internal sealed class ImportCutover(
                 topic,
                 $"A promotion or a detach has ended the import of topic {topic}, which stays read-only.",
                 $"Run `baton import abort --include {topic}` and import it again. If the source is lost, add --keep to make it writable.")),
-            .. state.Importing().Where(TopicImport.IsEnding).Select(NameOf).Except(ended, StringComparer.Ordinal)
+            .. state.Imports().Where(TopicImport.IsEnding).Select(NameOf).Except(ended, StringComparer.Ordinal)
                 .Select(topic => new ServiceProblem(
                     ServiceProblem.Pending,
                     topic,
