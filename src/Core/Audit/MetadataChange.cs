@@ -104,7 +104,8 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
         // Before the other configs, since a long list is cut. Kafka's responses have no place for a warning.
         var caveats = ConfigCaveat.Of(after.Config).Except(ConfigCaveat.Of(old)).ToList();
         details.AddRange(caveats.Select(c => c.ToString()));
-        var others = after.Config.RemoveRange(caveats.Select(c => c.Name).Concat(after.Config.Keys.Where(DefaultConfigs.IsMarker)));
+        var markers = after.Config.Keys.Where(key => DefaultConfigs.IsMarker(key) || RestoreRun.IsMarker(key));
+        var others = after.Config.RemoveRange(caveats.Select(c => c.Name).Concat(markers));
         details.AddRange(others.Where(c => !old.Contains(c) && (before is not null || c.Key != KafkaNames.Setting)).Select(c =>
             TopicConfigTable.Find(c.Key)?.Accepts(c.Value) == true ? $"{c.Key}={Names.Shown(c.Value)}" : $"{Names.Shown(c.Key)} set"));
         details.AddRange(old.Keys.Where(key => !after.Config.ContainsKey(key)).Select(key => $"{Names.Shown(key)} removed"));

@@ -71,7 +71,10 @@ internal sealed class AdvanceRestore(
 
         await ShowAsync(problem: null);
         var kind = progress.Error is null ? TimelineKinds.TopicRestored : TimelineKinds.OperationFailed;
-        var entry = new TimelineEntry($"{id}-{head.FirstAttempt}", kind, progress.AdvancedAt, progress.Describe(run), id);
+        var entry = new TimelineEntry($"{id}-{head.FirstAttempt}", kind, progress.AdvancedAt, progress.Summarize(run), id)
+        {
+            Undo = progress.Undo(run) is { } undo ? [undo] : null,
+        };
         await timeline.AddAsync(entry.OrderedBy(head.Order), ct);
         return new(IsOver: true, Error: progress.Error);
 

@@ -44,16 +44,20 @@ internal sealed record RestoreProgress(RestoreStep Step, DateTimeOffset Advanced
         RestoreStep.Skip => "Skipping the offsets that were used since.",
         RestoreStep.Finish => $"Opening topic {run.Target} to clients.",
         RestoreStep.Remove => "Deleting the unfinished topic.",
-        _ => $"{Summarize(run)} {Warning}".TrimEnd(),
+        _ => Summarize(run) + (Undo(run) is { } undo ? $" `{undo}` brings the replaced topic back." : ""),
     };
 
-    private string Summarize(RestoreRun run)
+    /// <summary>The command that brings the replaced topic back; null if none was replaced.</summary>
+    public string? Undo(RestoreRun run) =>
+        run.Replaces && Copy is { ReplacedId: { } id } && Copy.Name == run.Target
+            ? string.Create(CultureInfo.InvariantCulture, $"baton topics restore {run.Target} --id {id} --replace")
+            : null;
+
+    /// <summary>How it has ended.</summary>
+    public string Summarize(RestoreRun run)
     {
         var what = $"topic {run.Topic}{(run.Target == run.Topic ? "" : $" as {run.Target}")} to {InWords.Time(run.At)}";
-        var undo = run.Replaces && Copy?.ReplacedId is { } id
-            ? $" `baton topics restore {run.Target} --id {id} --replace` brings the replaced topic back."
-            : "";
-        return Error is null ? $"Restored {what}.{undo}" : $"Failed to restore {what}. {Error.Detail}";
+        return (Error is null ? $"Restored {what}. {Warning}" : $"Failed to restore {what}. {Error.Detail} {Warning}").TrimEnd();
     }
 
     private long CopiedPercent() =>

@@ -76,7 +76,9 @@ public sealed class RestoreCommandTests
 
         Assert.Equal(6, await orders.AssertRestoredAsync("orders"));
         Assert.Equal(40, (await orders.Primary.TopicsAsync()).Single().Partitions.Count);
-        await cluster.ExpectAsync($"{output.Split('`')[^2]["baton ".Length..]} --yes");
+        var undo = output.Split('`')[^2];
+        await cluster.ExpectAsync("timeline", 0, $"Undo: {undo}");
+        await cluster.ExpectAsync($"{undo["baton ".Length..]} --yes");
         Assert.Equal("5:f", await orders.ReadAsync("orders"));
     });
 
