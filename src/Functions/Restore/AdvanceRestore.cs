@@ -57,6 +57,13 @@ internal sealed class AdvanceRestore(
             }
 
             var (next, problem) = await TryRoundAsync(run, progress, ct);
+            if (next is null && progress.Step >= RestoreStep.Swap && time.GetUtcNow() - progress.AdvancedAt < Slice)
+            {
+                // Clients may be waiting for leaders that are just opening, and a durable timer can take seconds.
+                await Task.Delay(Backoff.Confirmation.First, time, ct);
+                continue;
+            }
+
             if (next is null)
             {
                 await ShowAsync(problem);

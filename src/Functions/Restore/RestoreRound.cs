@@ -7,7 +7,8 @@ namespace Baton.Functions.Restore;
 /// <summary>One round of calls to nodes: a step of the topic, or a step of some of its partitions.</summary>
 internal sealed class RestoreRound(RestoreRun run, RestoreProgress progress, RestoreNodes nodes)
 {
-    private const int PartitionsAtOnce = 16;
+    /// <summary>A skip is one small write, and clients wait for all of them.</summary>
+    private int PartitionsAtOnce => progress.Step == RestoreStep.Skip ? 128 : 16;
 
     private RestoreCopy Copy => progress.Copy!;
 

@@ -5,7 +5,7 @@ namespace Baton.Node.Runtime;
 /// <summary>Runs work that may outlast its request. A repeated request joins the work, or collects its result.</summary>
 internal sealed class LongCalls(IHostApplicationLifetime lifetime, TimeProvider time)
 {
-    private const int MaxCalls = 256;
+    private const int MaxCalls = 1_024;
 
     /// <summary>Well below the control plane's timeout.</summary>
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(4);
