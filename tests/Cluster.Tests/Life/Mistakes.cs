@@ -36,8 +36,8 @@ internal sealed class Mistakes(TestCluster cluster, Ledger ledger, Topics topics
         else
         {
             await cluster.Operator.InsistAsync(
-                $"topics create {Table} --config cleanup.policy=compact --config segment.ms=1 --config min.cleanable.dirty.ratio=0 "
-                + $"-c {primary}");
+                $"topics create {Table} --config cleanup.policy=compact,delete --config segment.ms=1 "
+                + $"--config min.cleanable.dirty.ratio=0 -c {primary}");
         }
 
         var client = ClientAt(primary);
