@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Baton.Core.Topics;
 
 /// <summary>Why removed records are still stored.</summary>
@@ -35,6 +37,7 @@ public enum KeepReason
 /// <param name="Reason">Why.</param>
 /// <param name="FromLsn">The first LSN that stays.</param>
 /// <param name="Until">When it ends at the latest; null if that is not known.</param>
+[StructLayout(LayoutKind.Auto)]
 public readonly record struct ErasureHold(KeepReason Reason, long FromLsn, DateTimeOffset? Until = null)
 {
     /// <summary>Stops all cleanup, because it is not known what is needed.</summary>

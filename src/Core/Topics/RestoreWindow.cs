@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Baton.Core.Topics;
 
 /// <summary>How long a partition keeps what it has removed.</summary>
@@ -27,6 +29,7 @@ public sealed record RestoreWindow(long LengthMs, long? DeadlineMs = null, long?
 /// <summary>A move of a partition's start, or a pass of compaction. Times are Unix milliseconds.</summary>
 /// <param name="AtMs">When it began.</param>
 /// <param name="DirtySinceMs">No value that it removes was replaced or deleted by a record older than this.</param>
+[StructLayout(LayoutKind.Auto)]
 public readonly record struct Removal(long AtMs, long DirtySinceMs)
 {
     /// <summary>This and another one as a single removal.</summary>

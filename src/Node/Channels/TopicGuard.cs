@@ -34,11 +34,11 @@ internal sealed class TopicGuard(ChannelTable channels, MetadataCopy copy, IClus
         return led is not null || error?.Code == ApiErrorCode.NotFound ? error : null;
     }
 
-    /// <summary>Null unless a restore is still filling the channel. Otherwise it completes when that may have changed.</summary>
-    public Task? PendingRestore(string channel)
+    /// <summary>Whether a restore is still filling the channel. <paramref name="changed"/> completes when that may have changed.</summary>
+    public bool IsRestoring(string channel, out Task changed)
     {
-        var moved = copy.Moved;
-        return RestoreRun.Of(copy.State.FindImporting(channel)?.Config) is null ? null : moved;
+        changed = copy.Moved;
+        return RestoreRun.Of(copy.State.FindImporting(channel)?.Config) is not null;
     }
 
     private static void ThrowIf(ApiError? error)

@@ -73,13 +73,14 @@ internal sealed class PartitionErasure(ChannelLog log, PartitionCleanup cleanup,
         return after with { ErasedBytes = Math.Max(0, before.ErasableBytes() - after.ErasableBytes()) };
     }
 
-    /// <summary>An imported or partly copied log begins with offsets whose records it never had.</summary>
+    /// <summary>An imported, restored or partly copied log begins with offsets whose records it never had.</summary>
     private async Task<bool> HasOnlyGapsBelowAsync(long startLsn, CancellationToken ct)
     {
         try
         {
             return log.FirstLsn < startLsn && await log.AllRecordsAsync(log.FirstLsn, log.LastDurableLsn, ct)
-                .TakeWhile(e => e.FirstLsn < startLsn).AllAsync(e => e.Record.Type is WalRecordType.Gap or WalRecordType.Hole, ct);
+                .TakeWhile(e => e.FirstLsn < startLsn)
+                .AllAsync(e => e.Record.Type is WalRecordType.Gap or WalRecordType.Hole or WalRecordType.TxnRollback, ct);
         }
         catch (WalDamagedException e)
         {

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text.Json.Serialization;
 using Baton.Core.Topics;
 
@@ -181,6 +182,7 @@ public sealed record EarlierStart(LogStart Start, Removal Until);
 public sealed record Generation(long LastLsn, IReadOnlyList<KeptSegment> Segments, long KeptAtMs, Removal Until);
 
 /// <summary>A sealed <see cref="WalSegment"/> without its indexes.</summary>
+[StructLayout(LayoutKind.Auto)]
 public readonly record struct KeptSegment(long Term, long Pass, long FirstLsn, long LastLsn, long Bytes)
 {
     internal static KeptSegment Of(WalSegment segment) =>

@@ -36,6 +36,20 @@ public sealed class RestoredRecordsTests
     });
 
     [Fact]
+    public Task What_was_deleted_by_then_is_not_copied_even_from_the_same_batch() => RunAsync([], async cluster =>
+    {
+        var orders = await Orders.CreateAsync(cluster);
+        await DeleteAsync(cluster, orders, 2);
+        var at = await orders.MarkAsync();
+        await DeleteAsync(cluster, orders, 3);
+
+        await cluster.ExpectAsync($"topics restore orders --at {at} --as before");
+
+        Assert.Equal("2:c", await orders.ReadAsync("before"));
+        await cluster.ExpectAsync("topics erase before --yes");
+    });
+
+    [Fact]
     public Task Both_survivors_of_a_promotion_restore_the_same_records_without_the_lost_ones() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var (cluster, orders) = (pair.Cluster, await Orders.CreateAsync(pair.Cluster));

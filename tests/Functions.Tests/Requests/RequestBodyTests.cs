@@ -18,6 +18,14 @@ public sealed partial class RequestBodyTests
 {
     private static readonly Dictionary<string, string> MeaningOfNone = new(StringComparer.Ordinal)
     {
+        // Restores and erasures.
+        ["TopicRestoreRequest.newName"] = "the topic's own name",
+        ["TopicRestoreRequest.replace"] = "a topic of that name is a conflict",
+        ["TopicRestoreRequest.dryRun"] = "the restore starts",
+        ["RestoreTopicStep.skipsAbsent"] = "it waits for every secondary",
+        ["EraseRequest.dryRun"] = "the records are erased",
+        ["EraseRequest.id"] = "it joins a running erasure that has none either",
+
         // Writes of clients.
         ["AppendRequest.producer"] = "nothing says that the write has come before: it is appended each time",
         ["ProducerStamp.sequence"] = "the same",

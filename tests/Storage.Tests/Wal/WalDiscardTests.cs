@@ -122,8 +122,8 @@ public sealed class WalDiscardTests(StorageFixture fixture) : IClassFixture<Stor
             Assert.DoesNotContain(_channel, await ListAsync());
         }
 
-        // The manifest, each blob, the manifest.
-        Assert.Equal(2 + 3, cut);
+        // The manifest, the removals, each blob, the manifest.
+        Assert.Equal(3 + 3, cut);
     }
 
     private async Task<WalStore> StoreAsync(FaultInjectingPolicy? faults = null)

@@ -101,7 +101,7 @@ internal sealed class FetchReader(FetchRequest request, int roomBytes, TopicGuar
         }
 
         // A consumer's offset may lie beyond what is copied or skipped so far, and "out of range" would reset it.
-        if (topics.PendingRestore(part.Wanted.Channel) is { } restore)
+        if (topics.IsRestoring(part.Wanted.Channel, out var restore))
         {
             part.Pending = restore;
             return Failed(ApiErrorCode.Unavailable);

@@ -26,7 +26,7 @@ internal static class ImportEndpoint
         return await drain.AnswerAsync(context, async ct =>
         {
             var partition = topics.Partition(channel, write.TopicId);
-            if (topics.PendingRestore(channel) is not null)
+            if (topics.IsRestoring(channel, out _))
             {
                 throw new ApiException(ApiErrorCode.Conflict, $"channel {channel} is being restored, not imported");
             }
