@@ -25,7 +25,8 @@ internal sealed class UndoneMistake(Narrator narrator, LocalCluster primary, Loc
         narrator.Observe($"Messages in {Topic}", Rows, (await ReadAsync(primary)).Count);
         var at = DateTimeOffset.UtcNow;
         var before = await ReadAsync(primary);
-        await PostAsync($"channels/{Topic}-0/messages/delete", new DeleteMessagesRequest(DeleteMessagesRequest.All));
+        var all = ClusterClient.Json(new DeleteMessagesRequest(DeleteMessagesRequest.All));
+        _ = (await primary.Client.LeaderAsync<object>(HttpMethod.Post, $"{Topic}-0", "messages/delete", all, false, ct)).Value;
         var read = await primary.Client.LeaderAsync<ReadResponse>(HttpMethod.Get, $"{Topic}-0", "messages?from=1", null, false, ct);
         narrator.Observe("Reading them after DeleteRecords", "416 RangeNotSatisfiable", $"{read.Status} {read.Problem?.Code}");
 
@@ -35,6 +36,8 @@ internal sealed class UndoneMistake(Narrator narrator, LocalCluster primary, Loc
         narrator.ObserveSucceeded($"Operation {operation.Id}", operation);
         foreach (var cluster in new[] { primary, secondary })
         {
+            var channels = await new TopicLog(cluster, Topic).ChannelsAsync(ct);
+            await cluster.Client.WaitUntilServingAsync(channels, TwoClusters.Patience, ct);
             var restored = await ReadAsync(cluster);
             narrator.Observe($"Messages at their old offsets in {cluster.ClusterId}", Rows, restored.Count(before.Contains));
         }
