@@ -3,7 +3,6 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
-using Baton.DevHost.Mirror;
 
 namespace Baton.DevHost.Demo;
 
@@ -36,14 +35,17 @@ internal sealed class UndoneMistake(Narrator narrator, LocalCluster primary, Loc
         narrator.ObserveSucceeded($"Operation {operation.Id}", operation);
         foreach (var cluster in new[] { primary, secondary })
         {
-            var channels = await new TopicLog(cluster, Topic).ChannelsAsync(ct);
-            await cluster.Client.WaitUntilServingAsync(channels, TwoClusters.Patience, ct);
             var restored = await ReadAsync(cluster);
             narrator.Observe($"Messages at their old offsets in {cluster.ClusterId}", Rows, restored.Count(before.Contains));
         }
     }
 
-    private Task<IReadOnlyList<KafkaMessage>> ReadAsync(LocalCluster cluster) => new TopicLog(cluster, Topic).ReadAsync(ct);
+    private async Task<List<(long Lsn, string Text)>> ReadAsync(LocalCluster cluster)
+    {
+        var path = $"channels/{Topic}-0/messages?from=1&max={Rows}";
+        var page = await cluster.Client.NodeAsync<ReadResponse>(cluster.Gateway, HttpMethod.Get, path, null, false, ct);
+        return [.. page.Value.Messages.Select(message => (message.Lsn, Encoding.UTF8.GetString(message.Payload)))];
+    }
 
     private async Task PostAsync<T>(string path, T body) =>
         _ = (await primary.Client.NodeAsync<object>(primary.Gateway, HttpMethod.Post, path, ClusterClient.Json(body), false, ct)).Value;
