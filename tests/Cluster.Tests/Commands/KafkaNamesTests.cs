@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
 using Baton.Cli;
+using Baton.Cli.Text;
 using Baton.Cluster.Tests.Broadcasts;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Gateways;
@@ -45,6 +46,7 @@ public sealed partial class KafkaNamesTests
         await ImportAsync();
         await AbortTransactionAsync();
         await DeleteAsync();
+        await UndoAsync();
         foreach (var region in _cluster.Regions)
         {
             await RunAsync($"timeline --all --steps --last 1000 -c {region}");
@@ -115,6 +117,18 @@ public sealed partial class KafkaNamesTests
         await RunAsync("drill --region --kafka-tls false");
         await RunAsync("queues");
         await RunAsync("completion bash");
+    }
+
+    private async Task UndoAsync()
+    {
+        const string Table = "Shop.Accounts_v1";
+        await RunAsync($"topics create {Table} --partitions 1 --replication-factor 2");
+        await RunAsync($"topics produce {Table} first");
+        var at = TimeText.Exact(_cluster.Test.GetUtcNow());
+        await RunAsync($"groups alter {Group} --config consumer.session.timeout.ms=50000", shows: Group);
+        await RunAsync($"topics restore {Table} --at {at} --replace --dry-run", shows: Table);
+        await RunAsync($"topics restore {Table} --at {at} --replace --yes", shows: Table);
+        await RunAsync($"topics erase {Table} --yes", shows: Table);
     }
 
     private async Task AdministerUsersAsync()
