@@ -75,7 +75,8 @@ public sealed class ApiAnswerTests(TwoClusters clusters)
         string ValueOf(string path, string part) => part switch
         {
             "{channel}" => channel,
-            "{name}" => "page.css",
+            "{name}" => path.EndsWith("/past", StringComparison.Ordinal) ? channel : "page.css",
+            "past" => $"past?at={DateTime.UtcNow:O}",
             "probe" => $"probe?node={leader}",
             "topic" => $"topic?name={Topic}",
             "group" => $"group?name={Group}",
