@@ -40,12 +40,6 @@ internal sealed class HttpAnswers(IHostApplicationLifetime lifetime, ILogger<Htt
 
     private async Task FailAsync(FunctionContext context, HttpContext http, Exception exception, bool stopping)
     {
-        // What did not succeed sends nothing.
-        foreach (var output in context.GetOutputBindings<object>())
-        {
-            output.Value = null;
-        }
-
         if (!stopping && !ProblemResult.IsCallers(exception))
         {
             logger.LogError(exception, "The function {Function} failed", context.FunctionDefinition.Name);
@@ -73,21 +67,8 @@ internal sealed class HttpAnswers(IHostApplicationLifetime lifetime, ILogger<Htt
     private static IResult TakeResult(FunctionContext context)
     {
         var returned = context.GetInvocationResult();
-        if (returned.Value is IResult only)
-        {
-            returned.Value = null;
-            return only;
-        }
-
-        foreach (var output in context.GetOutputBindings<object>())
-        {
-            if (output.Value is IResult answer)
-            {
-                output.Value = null;
-                return answer;
-            }
-        }
-
-        throw new InvalidOperationException("The function returned no response.");
+        var result = returned.Value as IResult ?? throw new InvalidOperationException("The function returned no response.");
+        returned.Value = null;
+        return result;
     }
 }
