@@ -72,7 +72,8 @@ internal static class Composition
         services.AddSingleton(s => BatonStorage.Open(
             storage,
             configureTables: o => o.AddPolicy(s.GetRequiredService<StorageTime>().Listener, HttpPipelinePosition.PerRetry),
-            setup: s.GetService<StorageClientSetup>()));
+            setup: s.GetService<StorageClientSetup>(),
+            connect: s.GetRequiredService<ITransport>().ConnectAsync));
         services.AddSingleton<ConditionalWrite>();
         services.AddSingleton<ControlPlaneTables>();
         services.AddSingleton<RecordedTexts>();

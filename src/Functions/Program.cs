@@ -1,12 +1,11 @@
 using Azure.Messaging.ServiceBus;
-using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
 using Baton.Functions;
 using Baton.Functions.Hosting;
 using Baton.Storage;
 using Microsoft.Azure.Functions.Worker.Builder;
 
-LoopbackBypass.Install();
+Startup.PrepareProcess();
 try
 {
     if (await Startup.BuildAsync(Build) is not { } app)

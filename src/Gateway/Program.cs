@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
 using Baton.Gateway;
 
@@ -9,7 +8,7 @@ if (args is ["--version"])
     return 0;
 }
 
-LoopbackBypass.Install();
+Startup.PrepareProcess();
 if (await Startup.BuildAsync(() => GatewayApplication.Build(args)) is not { } app)
 {
     return Startup.WrongSettings;

@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
 using Baton.Node;
 using Baton.Node.Leadership;
@@ -10,7 +9,7 @@ if (args is ["--version"])
     return 0;
 }
 
-LoopbackBypass.Install();
+Startup.PrepareProcess();
 if (await Startup.BuildAsync(() => NodeApplication.Build(args)) is not { } app)
 {
     return Startup.WrongSettings;

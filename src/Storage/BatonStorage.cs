@@ -14,12 +14,11 @@ namespace Baton.Storage;
 public sealed class BatonStorage
 {
     private const int MostConnections = 10_000;
+    private const int MaxOtherConnections = 16;
     private const int MaxRetries = 4;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
 
-    private static readonly Lazy<HttpClientTransport> WitnessTransport = new(() => Transport(maxConnections: 16));
-
-    private readonly StorageClientSetup? _setup;
+    private readonly StorageClientSetup _setUpWitness;
 
     private BatonStorage(
         TableServiceClient tables,
@@ -28,9 +27,9 @@ public sealed class BatonStorage
         BlobServiceClient blobs,
         BlobServiceClient singleAttemptBlobs,
         StorageHedges hedges,
-        StorageClientSetup? setup)
+        StorageClientSetup setUpWitness)
     {
-        _setup = setup;
+        _setUpWitness = setUpWitness;
         Hedges = hedges;
         Tables = tables;
         SingleAttemptTables = singleAttemptTables;
@@ -75,9 +74,9 @@ public sealed class BatonStorage
     /// <exception cref="ApiException">There is no signature, and the identity cannot be used.</exception>
     public WitnessBlob OpenWitness(string uri, string? signature, TimeProvider time)
     {
-        var (address, options) = (new Uri(uri), new BlobClientOptions { Transport = WitnessTransport.Value });
+        var (address, options) = (new Uri(uri), new BlobClientOptions());
         SetPace(options.Retry, maxRetries: 1, SingleAttemptTimeout);
-        _setup?.Invoke(options);
+        _setUpWitness(options);
         if (!string.IsNullOrEmpty(signature))
         {
             return new WitnessBlob(new BlobClient(address, new Azure.AzureSasCredential(signature), options), uri, time);
@@ -102,6 +101,7 @@ public sealed class BatonStorage
     /// </param>
     /// <param name="hedgeTime">For a process that leads logs: the clock by which their calls are hedged. Null for no hedging.</param>
     /// <param name="setup">Changes the options of all clients, for tests.</param>
+    /// <param name="connect">Opens connections; null leaves that to the runtime.</param>
     /// <exception cref="InvalidOperationException">A setting is missing or wrong; the message names it and holds no secret.</exception>
     public static BatonStorage Open(
         StorageOptions options,
@@ -110,16 +110,20 @@ public sealed class BatonStorage
         TokenCredential? identity = null,
         bool retryTokenFailures = true,
         TimeProvider? hedgeTime = null,
-        StorageClientSetup? setup = null)
+        StorageClientSetup? setup = null,
+        StorageConnector? connect = null)
     {
         ArgumentNullException.ThrowIfNull(options);
         configureTables += client => setup?.Invoke(client);
         configureBlobs += client => setup?.Invoke(client);
-        var transport = Transport(options.MaxConnections);
+        var transport = Transport(options.MaxConnections, connect);
+        var otherHosts = Transport(MaxOtherConnections, connect);
+        StorageClientSetup setUpWitness = client => client.Transport = otherHosts;
+        setUpWitness += setup;
         var tables = TableOptions(MaxRetries, CallTimeout, transport, configureTables);
         var hedges = new StorageHedges(hedgeTime);
         tables.AddPolicy(hedges.TableListener, HttpPipelinePosition.PerRetry);
-        var urgentTransport = Transport(options.MaxConnections);
+        var urgentTransport = Transport(options.MaxConnections, connect);
         var singleAttemptTables = TableOptions(maxRetries: 0, SingleAttemptTimeout, urgentTransport, configureTables);
         var journalTables = TableOptions(maxRetries: 0, CallTimeout, urgentTransport, configureTables);
         var blobs = BlobOptions(MaxRetries, transport);
@@ -129,15 +133,15 @@ public sealed class BatonStorage
         blobs.RetryPolicy ??= new BlobRetryPolicy(blobs.Retry);
         if (!string.IsNullOrWhiteSpace(options.ConnectionString))
         {
-            return WithKey(options, tables, singleAttemptTables, journalTables, blobs, singleAttempt, hedges, setup);
+            return WithKey(options, tables, singleAttemptTables, journalTables, blobs, singleAttempt, hedges, setUpWitness);
         }
 
         var blobUri = Endpoint(options.BlobServiceUri, nameof(StorageOptions.BlobServiceUri), "blob");
         var tableUri = Endpoint(options.TableServiceUri, nameof(StorageOptions.TableServiceUri), "table");
         identity ??= string.IsNullOrWhiteSpace(options.ClientId)
-            ? new DefaultAzureCredential()
+            ? new DefaultAzureCredential(new DefaultAzureCredentialOptions { Transport = otherHosts })
             : new ManagedIdentityCredential(ManagedIdentityId.FromUserAssignedClientId(options.ClientId));
-        var credential = retryTokenFailures ? new TokenFaults(identity) : identity;
+        var credential = retryTokenFailures ? new SharedTokens(new TokenFaults(identity), TimeProvider.System) : identity;
         return new BatonStorage(
             new TableServiceClient(tableUri, credential, tables),
             new TableServiceClient(tableUri, credential, singleAttemptTables),
@@ -145,7 +149,7 @@ public sealed class BatonStorage
             new BlobServiceClient(blobUri, credential, blobs),
             new BlobServiceClient(blobUri, credential, singleAttempt),
             hedges,
-            setup)
+            setUpWitness)
         {
             Identity = credential,
         };
@@ -159,7 +163,7 @@ public sealed class BatonStorage
         BlobClientOptions blobs,
         BlobClientOptions singleAttempt,
         StorageHedges hedges,
-        StorageClientSetup? setup)
+        StorageClientSetup setUpWitness)
     {
         if (options.BlobServiceUri is not null || options.TableServiceUri is not null)
         {
@@ -181,7 +185,7 @@ public sealed class BatonStorage
                 new BlobServiceClient(options.ConnectionString, blobs),
                 new BlobServiceClient(options.ConnectionString, singleAttempt),
                 hedges,
-                setup);
+                setUpWitness);
         }
         catch (FormatException failure)
         {
@@ -213,7 +217,7 @@ public sealed class BatonStorage
     }
 
     // One for the single-attempt tables, and one for everything else: each client's own would multiply the bound.
-    private static HttpClientTransport Transport(int maxConnections)
+    private static HttpClientTransport Transport(int maxConnections, StorageConnector? connect)
     {
         if (maxConnections is < 1 or > MostConnections)
         {
@@ -222,6 +226,7 @@ public sealed class BatonStorage
 
         return Over(new SocketsHttpHandler
         {
+            ConnectCallback = connect is null ? null : (context, ct) => connect(context.DnsEndPoint, ct),
             AllowAutoRedirect = false,
             UseCookies = false,
             MaxConnectionsPerServer = maxConnections,

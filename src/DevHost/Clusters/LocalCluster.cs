@@ -143,7 +143,7 @@ public sealed class LocalCluster : IAsyncDisposable
             _options.ProgramOf(BuiltApps.FunctionApp), port, _options.StorageConnectionString, ServiceBus.ConnectionString,
             settings, Secrets.FunctionKey, Secrets.AdminKey, Secrets.SystemKey, crashAt);
         var log = Log($"{ClusterId}-control-plane");
-        _host = ChildProcess.Start(new ChildProcessStart(
+        _host = ChildProcess.Start(_options.StartOf(new ChildProcessStart(
             $"control plane of cluster {ClusterId}",
             BuiltApps.Dotnet,
             [BuiltApps.DevHost, HostCommand.Name],
@@ -152,7 +152,7 @@ public sealed class LocalCluster : IAsyncDisposable
                 [HostCommand.OptionsVariable] = JsonSerializer.Serialize(host, BatonJson.Options),
             }),
             OnLine: log.Write,
-            InheritsEnvironment: false));
+            InheritsEnvironment: false)));
         var line = await _host.WaitForLineAsync(l => l.StartsWith(HostCommand.ReadyMark, StringComparison.Ordinal), _options.StartTimeout, cancellationToken);
         ControlPlane = new Uri(line[HostCommand.ReadyMark.Length..].Trim());
     }
@@ -410,13 +410,13 @@ public sealed class LocalCluster : IAsyncDisposable
     {
         var program = _options.ProgramOf(built);
         settings["ASPNETCORE_CONTENTROOT"] = Path.GetDirectoryName(program)!;
-        return new ChildProcessStart(
+        return _options.StartOf(new ChildProcessStart(
             $"{kind} {name}",
             BuiltApps.Dotnet,
             [program],
             Environment: ServerEnvironment.Current.With(settings, _options.FileSettings),
             OnLine: Log(name).Write,
-            InheritsEnvironment: false);
+            InheritsEnvironment: false));
     }
 
     private ChildProcess Started(int index) => _nodes[index] ?? throw new InvalidOperationException($"Node {NodeId(index)} was never started.");

@@ -1,4 +1,5 @@
 using Baton.Core.Cluster;
+using Baton.DevHost.Processes;
 using Baton.DevHost.ServiceBus;
 
 namespace Baton.DevHost.Clusters;
@@ -89,6 +90,9 @@ public sealed record LocalClusterOptions
 
     /// <summary>Given a program's built assembly, the one to start. Called at every start, so a test can upgrade a cluster.</summary>
     public Func<string, string> ProgramOf { get; init; } = built => built;
+
+    /// <summary>Changes how each process is started, so that a test can give the cluster a name resolver of its own.</summary>
+    public Func<ChildProcessStart, ChildProcessStart> StartOf { get; init; } = start => start;
 
     /// <summary>Settings of the nodes and the gateway from the user's <c>appsettings.json</c>. Every other source wins.</summary>
     public IReadOnlyDictionary<string, string>? FileSettings { get; init; }

@@ -9,10 +9,12 @@ public sealed class TcpTransport : ITransport
     /// <inheritdoc/>
     public async ValueTask<Stream> ConnectAsync(DnsEndPoint endpoint, CancellationToken cancellationToken)
     {
+        ArgumentNullException.ThrowIfNull(endpoint);
+        var addresses = await HostAddresses.Machine.ResolveAsync(endpoint.Host, cancellationToken);
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(endpoint, cancellationToken);
+            await socket.ConnectAsync(addresses, endpoint.Port, cancellationToken);
             return new ReadAheadStream(socket);
         }
         catch

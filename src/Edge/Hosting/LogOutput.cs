@@ -20,6 +20,9 @@ public static class LogOutput
 
     private const string LevelSection = "Logging:LogLevel";
 
+    /// <summary>Room for a few entries about each partition of the largest failover.</summary>
+    private const int MaxQueuedEntries = 25_000;
+
     /// <summary>Prints what is logged. Which form is looked up when the first entry is: a form that does not exist stops the start before.</summary>
     /// <param name="builder">The application.</param>
     /// <param name="setting">The setting's whole name.</param>
@@ -36,6 +39,10 @@ public static class LogOutput
         builder.Logging.AddSimpleConsole(console => (console.SingleLine, console.UseUtcTimestamp, console.TimestampFormat) = (true, true, "yyyy-MM-ddTHH:mm:ss.fffZ "));
         builder.Logging.AddJsonConsole(console => (console.UseUtcTimestamp, console.TimestampFormat) = (true, "yyyy-MM-ddTHH:mm:ss.fffZ"));
         builder.Services.Configure<ConsoleLoggerOptions>(console => console.FormatterName = builder.Configuration[setting] == Json ? ConsoleFormatterNames.Json : ConsoleFormatterNames.Simple);
+
+        // By default every thread that logs would wait for a stalled reader of standard output. The logger reports what it has dropped.
+        builder.Services.Configure<ConsoleLoggerOptions>(console =>
+            (console.QueueFullMode, console.MaxQueueLength) = (ConsoleLoggerQueueFullMode.DropWrite, MaxQueuedEntries));
     }
 
     // The framework would say the value alone, and that before any other setting is checked.

@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Settings;
+using Baton.Edge.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -12,6 +13,20 @@ public static class Startup
 {
     /// <summary>Exit code of a program whose settings are wrong.</summary>
     public const int WrongSettings = 2;
+
+    /// <summary>One for each host that a library looks up by itself: Service Bus, the telemetry's collectors, a CA.</summary>
+    private const int SpareThreads = 6;
+
+    /// <summary>What every server sets for its whole process, before it creates a client.</summary>
+    public static void PrepareProcess()
+    {
+        LoopbackBypass.Install();
+
+        // The pool starts with a thread per core, and adds at most two a second. So on two cores, two blocking calls would stop a node
+        // for longer than a ping may take.
+        ThreadPool.GetMinThreads(out var workers, out var completions);
+        ThreadPool.SetMinThreads(workers + SpareThreads, completions);
+    }
 
     /// <summary>
     /// The arguments for a host builder that reads <c>appsettings.json</c> once. By default it watches the working directory and every

@@ -17,8 +17,8 @@ public sealed partial class MessageQueues(
 
     private readonly ServiceBusSender _routine = client.CreateSender(QueueNames.Routine);
     private volatile ServiceBusSender _urgent = client.CreateSender(QueueNames.Urgent);
+    private ServiceBusSender? _next;
     private ServiceBusSender? _previous;
-    private bool _isConnected;
 
     /// <summary>Whether <see cref="QueueNames.Connection"/> names anything.</summary>
     public static bool AreGiven(IConfiguration configuration)
@@ -127,19 +127,19 @@ public sealed partial class MessageQueues(
 
     private async Task RenewAsync(JobRun run)
     {
-        if (_isConnected)
-        {
-            // Closed an interval after its replacement: somebody may have been sending by it.
-            var unused = _previous;
-            (_previous, _urgent, _isConnected) = (_urgent, client.CreateSender(QueueNames.Urgent), false);
-            await (unused?.CloseAsync(run.Token) ?? Task.CompletedTask);
-        }
-
-        // A batch knows how large it may be, which only the queue can say: so the next report waits for no connection. Nor does it
-        // for the runtime, which has made one by then. This one is not sent.
-        using var batch = await _urgent.CreateMessageBatchAsync(run.Token);
+        // Creating a batch opens the link, and compiles the code of a report. The batch is not sent. Until the link is open, which takes
+        // an access token, reports use the old one.
+        _next ??= client.CreateSender(QueueNames.Urgent);
+        using var batch = await _next.CreateMessageBatchAsync(run.Token);
         batch.TryAddMessage(new ServiceBusMessage(FailureMessages.Example()));
-        _isConnected = true;
+
+        // A sender is closed one interval after its replacement, because a send may be in flight.
+        var unused = _previous;
+        (_previous, _urgent, _next) = (_urgent, _next, null);
+        if (unused is not null)
+        {
+            await unused.CloseAsync(run.Token);
+        }
     }
 
     // What is wrong may quote the text, which has the key in it.

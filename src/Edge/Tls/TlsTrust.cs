@@ -78,7 +78,13 @@ public sealed class TlsTrust : IDisposable
     }
 
     /// <summary>The options for a <see cref="SocketsHttpHandler"/>. Each handshake uses the latest CAs.</summary>
-    public SslClientAuthenticationOptions ClientOptions() => new() { RemoteCertificateValidationCallback = Verify };
+    public SslClientAuthenticationOptions ClientOptions() => new()
+    {
+        RemoteCertificateValidationCallback = Verify,
+
+        // The runtime would download a private CA's root from the address in its certificates, and block a thread for up to 15 s.
+        CertificateChainPolicy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true },
+    };
 
     /// <inheritdoc/>
     public void Dispose() => _authorities.Dispose();
@@ -158,7 +164,7 @@ public sealed class TlsTrust : IDisposable
         policy.RevocationMode = X509RevocationMode.NoCheck;
         policy.DisableCertificateDownloads = true;
         var isPrivate = privateChain.Build(leaf);
-        if (!isPrivate && errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
+        if (!isPrivate && errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) && !BuildsWithDownloads(publicChain, leaf))
         {
 #pragma warning disable RS0030 // It explains a verdict that the runtime reached by the system's clock.
             return leaf.OutsideValidity(TimeProvider.System.GetUtcNow())
@@ -181,6 +187,13 @@ public sealed class TlsTrust : IDisposable
         return !isPrivate || !_serverName.IsSet ? $"is not for that address (see {_serverName.Name})"
             : leaf.MatchesHostname(_serverName.Value, allowWildcards: true, allowCommonName: false) ? null
             : $"is neither for that address nor for {_serverName.Value} ({_serverName.Name})";
+    }
+
+    // For a server with a public certificate that does not send its intermediates.
+    private static bool BuildsWithDownloads(X509Chain publicChain, X509Certificate2 leaf)
+    {
+        publicChain.ChainPolicy.DisableCertificateDownloads = false;
+        return publicChain.Build(leaf);
     }
 
     /// <summary>What is wrong with a chain that reaches a trusted root; null if it reaches none.</summary>

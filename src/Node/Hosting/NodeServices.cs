@@ -358,7 +358,8 @@ internal static class NodeServices
             configureTables: tables => Observe(tables, problems.Tables),
             configureBlobs: blobs => Observe(blobs, problems.Blobs),
             hedgeTime: services.GetMachineTime(),
-            setup: services.GetService<StorageClientSetup>());
+            setup: services.GetService<StorageClientSetup>(),
+            connect: services.GetRequiredService<ITransport>().ConnectAsync);
 
         void Observe(ClientOptions client, StorageMonitor monitor)
         {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using Azure;
 using Azure.Core;
 using Azure.Core.Pipeline;
 using Azure.Data.Tables;
@@ -119,6 +120,19 @@ public sealed class AccessTokenTests : IDisposable
         _identity.Failures = int.MaxValue;
         await states.ReadOnceAsync(default);
         await keepAlive.StopAsync(default);
+    }
+
+    [Fact]
+    public async Task Idle_clients_use_the_token_of_the_heartbeats()
+    {
+        var storage = Open();
+        await storage.SingleAttemptTables.GetTableClient("t").GetEntityIfExistsAsync<TableEntity>("p", "r");
+        _identity.Failures = int.MaxValue;
+
+        await storage.Tables.GetTableClient("t").GetEntityIfExistsAsync<TableEntity>("p", "r");
+        await Assert.ThrowsAsync<RequestFailedException>(() => storage.Blobs.GetBlobContainerClient("c").DeleteAsync());
+
+        Assert.Equal(3, _account.Requests);
     }
 
     [Fact]

@@ -9,9 +9,12 @@ namespace Baton.TestLibrary;
 internal sealed class NewCertificate : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-certificate-").FullName;
+    private readonly Uri? _caAddress;
 
-    public NewCertificate(string host, int fromDay = -1, int toDay = 1)
+    /// <summary>With <paramref name="caAddress"/>, the certificates say that their issuers and revocations are found there.</summary>
+    public NewCertificate(string host, int fromDay = -1, int toDay = 1, Uri? caAddress = null)
     {
+        _caAddress = caAddress;
         var now = SystemDate;
         var (from, to) = (now.AddDays(-10), now.AddDays(10));
         (Expiry, CaExpiry) = (now.AddDays(toDay), to);
@@ -89,8 +92,14 @@ internal sealed class NewCertificate : IDisposable
         return request;
     }
 
-    private static CertificateRequest IssuedBy(X509Certificate2 issuer, CertificateRequest request)
+    private CertificateRequest IssuedBy(X509Certificate2 issuer, CertificateRequest request)
     {
+        if (_caAddress is { } ca)
+        {
+            request.CertificateExtensions.Add(new X509AuthorityInformationAccessExtension([$"{ca}ocsp"], [$"{ca}issuer"]));
+            request.CertificateExtensions.Add(CertificateRevocationListBuilder.BuildCrlDistributionPointExtension([$"{ca}crl"]));
+        }
+
         request.CertificateExtensions.Add(
             X509AuthorityKeyIdentifierExtension.CreateFromCertificate(issuer, includeKeyIdentifier: true, includeIssuerAndSerial: false));
         return request;

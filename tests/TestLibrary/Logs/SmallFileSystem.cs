@@ -36,7 +36,8 @@ internal sealed class SmallFileSystem : IDisposable
         Directory.Delete(Path, recursive: true);
     }
 
-    private static string? Run(string program, params string[] arguments)
+    /// <summary>Why a program failed; null if it succeeded.</summary>
+    public static string? Run(string program, params string[] arguments)
     {
         try
         {

@@ -85,13 +85,19 @@ public sealed class ModelAccounts : IAsyncLifetime
 
         // The decoded path would lose the difference between a percent sign and an escape.
         var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
+        await RespondAsync(context, account, target, body.GetBuffer().AsMemory(0, (int)body.Length));
+    }
+
+    /// <summary>Serves a request whose <paramref name="target"/> begins with the account's name.</summary>
+    internal static async Task RespondAsync(HttpContext context, ModelAccount account, string target, ReadOnlyMemory<byte> body)
+    {
         using var request = new HttpRequestMessage(HttpMethod.Parse(context.Request.Method), $"http://127.0.0.1{target}");
         foreach (var (name, values) in context.Request.Headers)
         {
             request.Headers.TryAddWithoutValidation(name, values.ToString());
         }
 
-        using var response = account.Serve(request, body.GetBuffer().AsMemory(0, (int)body.Length));
+        using var response = account.Serve(request, body);
         context.Response.StatusCode = (int)response.StatusCode;
         foreach (var (name, values) in response.Headers.NonValidated.Concat(response.Content.Headers.NonValidated))
         {

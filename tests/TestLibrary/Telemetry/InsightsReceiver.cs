@@ -19,9 +19,12 @@ internal sealed class InsightsReceiver(WebApplication app) : IAsyncDisposable
     /// The environment of a process that sends here and nowhere else. By default the exporter also reports on itself to Microsoft, and
     /// asks the machine's cloud for that. Only environment variables turn this off.
     /// </summary>
-    public (string, string)[] Settings =>
+    public (string, string)[] Settings => SettingsFor(app.Urls.First());
+
+    /// <summary>The same for another receiver.</summary>
+    public static (string, string)[] SettingsFor(string origin) =>
     [
-        (TelemetryExport.AzureMonitor, $"InstrumentationKey={Guid.NewGuid()};IngestionEndpoint={app.Urls.First()}/"),
+        (TelemetryExport.AzureMonitor, $"InstrumentationKey={Guid.NewGuid()};IngestionEndpoint={origin}/"),
         ("APPLICATIONINSIGHTS_STATSBEAT_DISABLED", "true"),
         ("APPLICATIONINSIGHTS_SDKSTATS_DISABLED", "true"),
     ];

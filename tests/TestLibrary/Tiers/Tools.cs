@@ -12,6 +12,7 @@ public enum Tool
     KafkaPython,
     Kcat,
     Kubernetes,
+    Namespaces,
     NewPicture,
     Promtool,
     PublishedApp,
@@ -35,6 +36,9 @@ internal static class Tools
     private static readonly string[] ShellPrograms = ["bash", "curl", "jq", "openssl"];
     private static readonly string[] KubernetesPrograms =
         ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"];
+
+    private static readonly Lazy<bool> HasNamespaces = new(() => OperatingSystem.IsLinux()
+        && SmallFileSystem.Run("unshare", "--map-root-user", "--mount", "mount", "--bind", "/dev/null", "/etc/hosts") is null);
 
     public static string? Chromium =>
         Variable("BATON_CHROMIUM") ?? OnPath("chromium", "chromium-browser", "google-chrome", "google-chrome-stable");
@@ -63,6 +67,7 @@ internal static class Tools
         Tool.Kcat when !Path.Exists(Kcat) => $"{Kcat} is not installed.",
         Tool.Kubernetes when KubernetesPrograms.Any(program => Kubernetes(program) is null) =>
             "Install conda-forge's kubernetes-server, kubernetes-client and etcd, and give their folder in BATON_KUBERNETES.",
+        Tool.Namespaces when !HasNamespaces.Value => "`unshare --map-root-user --mount` does not work here.",
         Tool.NewPicture when Variable("BATON_PICTURE") is null => "BATON_PICTURE=new replaces the manual's picture.",
         Tool.Promtool when Promtool is null => "There is no promtool on the PATH. Install Prometheus, or give its path in BATON_PROMTOOL.",
         Tool.PublishedApp when PublishedApp is null => "Install Core Tools, and give the published function app in BATON_PUBLISHED_APP.",
