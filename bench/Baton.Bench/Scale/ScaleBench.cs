@@ -7,6 +7,7 @@ using Baton.Bench.Kafka;
 using Baton.Bench.Promotion;
 using Baton.Bench.Recovery;
 using Baton.DevHost.Clusters;
+using Baton.DevHost.FunctionsHost.Worker;
 
 namespace Baton.Bench.Scale;
 
@@ -48,6 +49,7 @@ internal static partial class ScaleBench
         {
             var storageLog = Path.Combine(folder, "requests");
             Environment.SetEnvironmentVariable(IdleBench.StorageLogVariable, storageLog);
+            Environment.SetEnvironmentVariable(CallLog.Variable, Path.Combine(folder, "functions"));
             await using var machine = await LocalMachine.StartAsync(folder, ["a"], keepData: false, conditions.Storage, ct);
             var cluster = await ReplicatedTopic.StartClusterAsync(machine, "a", conditions, ct);
             var budgets = new Budgets();
@@ -100,18 +102,28 @@ internal static partial class ScaleBench
         var calls = await counter.CountAsync(
             async () => outageMs = await producer.OutageAsync(() => cluster.KillNodeAsync(cluster.NodeIndex(leader)), ct), ct);
         Add($"storage calls from the kill of the leader of {led} partitions until all have accepted a write", calls.Storage.Count, 60);
-        var kinds = calls.Storage.CountBy(KindOf, StringComparer.Ordinal).OrderByDescending(k => k.Value);
-        Console.WriteLine($"Those calls: {string.Join(", ", kinds.Select(k => $"{k.Value} {k.Key}"))}.");
+        Console.WriteLine($"Those calls: {Tally(calls.Storage.Select(KindOf))}.");
         Add("milliseconds until then", outageMs, null);
         clock.Restart();
+        var resumedAt = DateTimeOffset.UtcNow;
         while (!await SessionLog.AreReadyAsync(cluster.Client, node => node != leader, replicasOfEach: 0, ct))
         {
             await Task.Delay(clock.Elapsed < Timeout ? 500 + partitions : throw new TimeoutException("The replicas are not in sync."), ct);
         }
 
+        var inSyncAt = DateTimeOffset.UtcNow;
         Add("seconds more until the remaining replicas are in sync", clock.Elapsed.TotalSeconds, null);
         Add("recovery orchestrations for that", await RecoveriesAsync(cluster, ct) - recoveries, 10);
+        AddByKind("functions run for that, without this benchmark's polls", await FunctionsAsync(resumedAt, inSyncAt, ct));
+        var recovery = await counter.StorageCallsAsync(resumedAt, inSyncAt, ct);
+        AddByKind("table calls meanwhile, with heartbeats and polls", [.. recovery.Storage.Select(KindOf).Where(IsOfTable)]);
         Add("client errors", producer.Failed, 0);
+
+        void AddByKind(string what, IReadOnlyList<string> kinds)
+        {
+            Add(what, kinds.Count, null);
+            Console.WriteLine($"The {what}: {Tally(kinds)}.");
+        }
 
         void Add(string what, double value, int? goal)
         {
@@ -132,6 +144,22 @@ internal static partial class ScaleBench
     private static async Task<int> RecoveriesAsync(LocalCluster cluster, CancellationToken ct) =>
         (await ControlPlaneLogAsync(cluster, ct))
             .Count(line => line.Contains(" of Recovery", StringComparison.Ordinal) && line.Contains(" started", StringComparison.Ordinal));
+
+    private static async Task<IReadOnlyList<string>> FunctionsAsync(DateTimeOffset began, DateTimeOffset ended, CancellationToken ct) =>
+    [
+        .. from line in await File.ReadAllLinesAsync(Environment.GetEnvironmentVariable(CallLog.Variable)!, ct)
+           let fields = line.Split(' ')
+           where fields is [_, _, "begin", _, not ("RecoveryReplicas" or "TopologyRead")]
+           let at = DateTimeOffset.FromUnixTimeMilliseconds(long.Parse(fields[0], CultureInfo.InvariantCulture))
+           where at >= began && at <= ended
+           select fields[4],
+    ];
+
+    private static string Tally(IEnumerable<string> kinds) =>
+        string.Join(", ", kinds.CountBy(k => k, StringComparer.Ordinal).OrderByDescending(k => k.Value).Select(k => $"{k.Value} {k.Key}"));
+
+    // Containers have lowercase names.
+    private static bool IsOfTable(string kind) => !char.IsLower(kind.Split(' ')[1][0]);
 
     // The method, the container or table, and a blob's operation.
     private static string KindOf(string call) => KindPattern().Match(call) is { Success: true, Groups: var parts }
