@@ -1,10 +1,8 @@
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Replication;
-using Baton.Functions.Access;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
-using Baton.Functions.Requests;
 
 namespace Baton.Functions.Broadcasts;
 

@@ -3,10 +3,8 @@ using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Replication;
 using Baton.Functions.Hosting;
-using Baton.Functions.Looks;
 using Baton.Functions.Operations;
-using Baton.Functions.ReplicateConfiguration;
-using Baton.Functions.Settings;
+using Baton.Functions.Replication;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.Broadcasts;
@@ -23,7 +21,7 @@ internal sealed class BroadcastCreate(
     ReplicateConfigurationStore configurations,
     OperationStarter starter,
     OperationStore operations,
-    LookChain looks,
+    SweepSchedule sweeps,
     ClusterOptions cluster,
     IHostApplicationLifetime lifetime,
     TimeProvider time)
@@ -51,7 +49,7 @@ internal sealed class BroadcastCreate(
         RefuseWhileStopping();
 
         // From here on neither the caller's disconnect nor the app's stop changes anything.
-        await looks.AskAsync(LookChain.Pace, CancellationToken.None);
+        await sweeps.RequestAsync(SweepSchedule.Interval, CancellationToken.None);
         var task = await broadcasts.AddAsync(BroadcastRules.Create(id, message, time.GetUtcNow()), CancellationToken.None);
         if (!IsSame(task.Message, message))
         {

@@ -1,6 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
-using Baton.Functions.Requests;
+using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Broadcasts;
 

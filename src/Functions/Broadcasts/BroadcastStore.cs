@@ -3,7 +3,7 @@ using Azure.Data.Tables;
 using Azure.Data.Tables.Models;
 using Baton.Core.Broadcasts;
 using Baton.Core.Wal;
-using Baton.Functions.Tables;
+using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Broadcasts;
 

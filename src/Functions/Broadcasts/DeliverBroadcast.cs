@@ -2,11 +2,9 @@ using System.Text.Json.Serialization;
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Replication;
-using Baton.Functions.Channels;
-using Baton.Functions.Nodes;
+using Baton.Functions.Failover;
+using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
-using Baton.Functions.ReplicateConfiguration;
-using Baton.Functions.Settings;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.Broadcasts;
@@ -47,7 +45,7 @@ internal sealed record MissingVChannel(string VChannel, string Reason);
 internal sealed class DeliverBroadcast(
     BroadcastStore broadcasts,
     ChannelControl channels,
-    CallbackTurns turns,
+    CallbackLocks turns,
     ClusterStateStore states,
     ReplicateConfigurationStore configurations,
     ClusterOptions cluster,

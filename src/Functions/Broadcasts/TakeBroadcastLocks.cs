@@ -1,8 +1,9 @@
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Replication;
-using Baton.Functions.ReplicateConfiguration;
-using Baton.Functions.Settings;
+using Baton.Functions.Hosting;
+using Baton.Functions.Operations;
+using Baton.Functions.Topology;
 
 namespace Baton.Functions.Broadcasts;
 

@@ -1,7 +1,7 @@
 using Azure;
 using Azure.Data.Tables;
 using Baton.Core.Broadcasts;
-using Baton.Functions.Tables;
+using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Broadcasts;
 

@@ -4,10 +4,9 @@ using Baton.Core.Ids;
 using Baton.Core.Recovery;
 using Baton.Core.Time;
 using Baton.Edge.Queues;
-using Baton.Functions.Failover;
-using Baton.Functions.Looks;
-using Baton.Functions.Nodes;
+using Baton.Functions.Operations;
 using Baton.Functions.Recovery;
+using Baton.Functions.Topology;
 
 namespace Baton.Functions.Compat;
 
@@ -17,7 +16,7 @@ namespace Baton.Functions.Compat;
 /// </summary>
 internal sealed class HttpHeartbeatMonitor(
     HeartbeatStore heartbeats,
-    LookChain looks,
+    SweepSchedule sweeps,
     IMessageQueues queues,
     FailoverOptions failover,
     RecoveryOptions recovery,
@@ -96,7 +95,7 @@ internal sealed class HttpHeartbeatMonitor(
         // An earlier process may have left work behind, such as one of a release that had timers for it.
         if (isNew || await IsRecoveryDueAsync(state, cancellationToken))
         {
-            await looks.AskAsync(TimeSpan.Zero, cancellationToken);
+            await sweeps.RequestAsync(TimeSpan.Zero, cancellationToken);
         }
 
         return check.NextPoll(Interval);

@@ -2,13 +2,8 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
 using Baton.Edge.Telemetry;
-using Baton.Functions.Access;
 using Baton.Functions.Failover;
 using Baton.Functions.Hosting;
-using Baton.Functions.Nodes;
-using Baton.Functions.ReplicateConfiguration;
-using Baton.Functions.Requests;
-using Baton.Functions.Tables;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.Compat;

@@ -4,9 +4,9 @@ using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Edge.Queues;
-using Baton.Functions.Nodes;
-using Baton.Functions.Probes;
-using Baton.Functions.Tables;
+using Baton.Functions.Hosting;
+using Baton.Functions.Messaging;
+using Baton.Functions.Monitoring;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.Failover;

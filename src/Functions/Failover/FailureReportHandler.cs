@@ -2,8 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Detection;
 using Baton.Edge.Telemetry;
-using Baton.Functions.Pause;
-using Baton.Functions.Requests;
+using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Failover;
 
@@ -32,7 +31,7 @@ internal sealed class FailureReportHandler(
             ? await lateReports.RecentHeartbeatAsync(message, cancellationToken) is not null
             : await lateReports.HeardSinceAsync(message, cancellationToken));
         var evidence = new FailureEvidence(message.NodeId, kind, message.Incarnation, message.Leaderships, heardSince);
-        Orders.Continue(message.Order);
+        CommandAuthor.Continue(message.Order);
 
         // Again where a pause ends between the plan and its keeping.
         FailoverPlan plan;

@@ -3,10 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Edge.Queues;
 using Baton.Edge.Telemetry;
-using Baton.Functions.Reconcile;
-using Baton.Functions.Requests;
-using Baton.Functions.Tables;
-using Baton.Functions.Timeline;
+using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Failover;
 
@@ -78,7 +75,7 @@ internal sealed class FastPath(
             time.GetUtcNow(),
             new ReconcileScope(NodeId: evidence.NodeId),
             done.Plan.Outcome == FailoverOutcome.Planned
-                ? new FailoverReport(Summary(evidence, reason, done.Plan), Timings(queued, done, hintMs, missed), Orders.Present)
+                ? new FailoverReport(Summary(evidence, reason, done.Plan), Timings(queued, done, hintMs, missed), CommandAuthor.Present)
                 : null,
             AwaitsLeaders: missed == 0);
         await sendAsync(routine, cancellationToken);

@@ -1,6 +1,6 @@
 using Baton.Core.Api;
-using Baton.Functions.Nodes;
-using Baton.Functions.Tables;
+using Baton.Functions.Hosting;
+using Baton.Functions.Topology;
 
 namespace Baton.Functions.Failover;
 

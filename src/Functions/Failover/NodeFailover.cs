@@ -3,8 +3,8 @@ using Azure;
 using Baton.Core.Cluster;
 using Baton.Core.Hooks;
 using Baton.Core.Retries;
-using Baton.Functions.Hooks;
-using Baton.Functions.Tables;
+using Baton.Functions.Hosting;
+using Baton.Functions.Messaging;
 using Baton.Functions.Topology;
 using Baton.Storage.Retries;
 

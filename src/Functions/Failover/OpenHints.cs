@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Edge.Telemetry;
-using Baton.Functions.Nodes;
+using Baton.Functions.Topology;
 
 namespace Baton.Functions.Failover;
 

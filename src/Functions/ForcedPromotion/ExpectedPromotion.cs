@@ -2,8 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.ForcedPromotion;
 using Baton.Core.Mirror;
-using Baton.Functions.Mirror;
-using Baton.Functions.Nodes;
+using Baton.Functions.Replication;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.ForcedPromotion;

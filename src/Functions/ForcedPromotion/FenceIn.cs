@@ -4,12 +4,10 @@ using Baton.Core.Cluster;
 using Baton.Core.ForcedPromotion;
 using Baton.Core.Replication;
 using Baton.Functions.Broadcasts;
+using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
-using Baton.Functions.ReplicateConfiguration;
-using Baton.Functions.Settings;
-using Baton.Functions.Timeline;
+using Baton.Functions.Replication;
 using Baton.Functions.Topology;
-using Baton.Functions.Witness;
 
 namespace Baton.Functions.ForcedPromotion;
 

@@ -1,4 +1,4 @@
-using Baton.Functions.Settings;
+using Baton.Functions.Hosting;
 
 namespace Baton.Functions.ForcedPromotion;
 

@@ -7,7 +7,7 @@ namespace Baton.Functions.ForcedPromotion;
 
 /// <summary>
 /// A forced promotion. What it promotes to is no business of an orchestration: see
-/// <see cref="ReplicateConfiguration.WantedConfiguration"/>.
+/// <see cref="Replication.WantedConfiguration"/>.
 /// </summary>
 /// <param name="OperationId">Its operation: the same configuration asked for at the same version is the same promotion.</param>
 /// <param name="RequestedAt">When it was asked for (UTC).</param>

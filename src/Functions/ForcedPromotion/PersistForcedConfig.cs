@@ -5,12 +5,10 @@ using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Witness;
 using Baton.Functions.Broadcasts;
-using Baton.Functions.Cdc;
+using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
-using Baton.Functions.ReplicateConfiguration;
-using Baton.Functions.Settings;
-using Baton.Functions.Tables;
-using Baton.Functions.Witness;
+using Baton.Functions.Replication;
+using Baton.Functions.Topology;
 
 namespace Baton.Functions.ForcedPromotion;
 

@@ -1,5 +1,5 @@
 using Baton.Functions.Operations;
-using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.Replication;
 
 namespace Baton.Functions.ForcedPromotion;
 

@@ -5,10 +5,9 @@ using Baton.Core.Mirror;
 using Baton.Core.Operations;
 using Baton.Core.Replication;
 using Baton.Functions.Broadcasts;
-using Baton.Functions.Mirror;
+using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
-using Baton.Functions.ReplicateConfiguration;
-using Baton.Functions.Timeline;
+using Baton.Functions.Replication;
 
 namespace Baton.Functions.ForcedPromotion;
 

@@ -4,10 +4,9 @@ using Baton.Core.Broadcasts;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
 using Baton.Functions.Broadcasts;
-using Baton.Functions.Channels;
-using Baton.Functions.Nodes;
+using Baton.Functions.Failover;
 using Baton.Functions.Operations;
-using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.Replication;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.ForcedPromotion;

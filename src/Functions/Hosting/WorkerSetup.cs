@@ -40,7 +40,7 @@ internal static class WorkerSetup
             builder.Services.AddTransient(type);
         }
 
-        builder.UseMiddleware<HttpAnswers>();
+        builder.UseMiddleware<HttpResponses>();
         builder.Services.Configure<WorkerOptions>(worker => worker.InputConverters.RegisterAt<HttpCallEnd>(0));
         UnwrapExceptions(builder.Services);
 

@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using Baton.Core.Api;
 using Baton.Core.Operations;
-using Baton.Functions.Broadcasts;
 
 namespace Baton.Functions.Operations;
 

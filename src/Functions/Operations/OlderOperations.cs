@@ -1,6 +1,6 @@
 using Azure.Data.Tables;
 using Baton.Core.Operations;
-using Baton.Functions.Tables;
+using Baton.Functions.Hosting;
 using Baton.Storage.Status;
 
 namespace Baton.Functions.Operations;

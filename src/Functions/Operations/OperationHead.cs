@@ -38,7 +38,7 @@ internal sealed record OperationHead(
     /// <summary>Who asked for this run, and why, if somebody said so.</summary>
     public OrderNote? Order { get; init; }
 
-    /// <summary>Its deletion has begun, and its other rows may be gone: <see cref="Retention.OperationDeletion"/>.</summary>
+    /// <summary>Its deletion has begun, and its other rows may be gone: <see cref="OperationDeletion"/>.</summary>
     public bool Expired { get; init; }
 
     /// <summary>The orchestration instance of the present attempt.</summary>

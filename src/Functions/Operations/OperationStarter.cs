@@ -1,6 +1,5 @@
 using Baton.Core.Operations;
-using Baton.Functions.Looks;
-using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.Replication;
 using DurableTask.Core.Exceptions;
 
 namespace Baton.Functions.Operations;
@@ -11,7 +10,7 @@ namespace Baton.Functions.Operations;
 /// <see cref="OperationSweep"/>, which is asked for before both. The instance id alone could not guard the start, since the engine
 /// replaces a finished instance silently.
 /// </summary>
-internal sealed class OperationStarter(OperationStore operations, LookChain looks, ILogger<OperationStarter> logger)
+internal sealed class OperationStarter(OperationStore operations, SweepSchedule sweeps, ILogger<OperationStarter> logger)
 {
     /// <summary>Work that failed or was terminated runs again when it is asked for again; work that succeeded does not.</summary>
     public static bool UnlessSucceeded(OperationStatus status) => status != OperationStatus.Succeeded;
@@ -34,7 +33,7 @@ internal sealed class OperationStarter(OperationStore operations, LookChain look
         Func<OperationStatus, bool> reopen,
         CancellationToken cancellationToken)
     {
-        await looks.AskAsync(LookChain.Pace, cancellationToken);
+        await sweeps.RequestAsync(SweepSchedule.Interval, cancellationToken);
         var head = await operations.RequestAsync(id, kind, input, reopen, cancellationToken);
         if (!head.Running)
         {

@@ -5,9 +5,7 @@ using Azure.Data.Tables;
 using Azure.Data.Tables.Models;
 using Baton.Core.Api;
 using Baton.Core.Operations;
-using Baton.Functions.Requests;
-using Baton.Functions.Retention;
-using Baton.Functions.Tables;
+using Baton.Functions.Hosting;
 using Baton.Storage.Status;
 using Operation = Baton.Core.Operations.Operation;
 
@@ -87,12 +85,12 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
                     await AddRowAsync(id, InputRow, input, ct);
                     var now = time.GetUtcNow();
                     var first = new OperationHead(id, kind, OperationStatus.Running, 1, 1, 1, now, now, null, null, null, default);
-                    return await BeginAsync(null, first with { Order = Orders.Present }, ct);
+                    return await BeginAsync(null, first with { Order = CommandAuthor.Present }, ct);
                 }
 
                 if (head.Running)
                 {
-                    return await ReplaceHeadAsync(head with { Requests = head.Requests + 1, Order = head.Order ?? Orders.Present }, ct);
+                    return await ReplaceHeadAsync(head with { Requests = head.Requests + 1, Order = head.Order ?? CommandAuthor.Present }, ct);
                 }
 
                 return reopen(head.Status) ? await ReopenAsync(head, ct) : head;
@@ -256,7 +254,7 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
                 AttemptAt = now,
                 FinishedAt = null,
                 Error = null,
-                Order = Orders.Present,
+                Order = CommandAuthor.Present,
             },
             cancellationToken);
     }

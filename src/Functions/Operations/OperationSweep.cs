@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Retries;
-using Baton.Functions.Broadcasts;
-using Baton.Functions.Timeline;
+using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Operations;
 
@@ -25,12 +24,12 @@ internal sealed class OperationSweep(
     OperationStarter starter,
     LockStore locks,
     TimelineStore timeline,
-    IEnumerable<IGivenUp> givenUp,
+    IEnumerable<IAbandonedOperation> givenUp,
     TimeProvider time,
     ILogger<OperationSweep> logger)
 {
     /// <summary>
-    /// After so many attempts an operation is given up with its reason, and what it left half done is taken back (<see cref="IGivenUp"/>);
+    /// After so many attempts an operation is given up with its reason, and what it left half done is taken back (<see cref="IAbandonedOperation"/>);
     /// asking for it again reopens it.
     /// </summary>
     public const int MaxAttempts = 20;

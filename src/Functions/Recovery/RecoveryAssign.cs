@@ -4,7 +4,6 @@ using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
-using Baton.Functions.Timeline;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.Recovery;
@@ -28,7 +27,7 @@ internal sealed record AssignedReplicaRequest(string? ReplicaId, ReplicaEndpoint
 /// <c>POST /api/recovery/assignments</c>: says which replicas of a channel are to be recovered, and what for. The same body again changes nothing. What it asks for beyond the cluster's state lasts until the next
 /// <see cref="RecoverySweep"/> that finds something to be done.
 /// </summary>
-internal sealed class RecoveryAssign(RecoveryAssignments assignments, ClusterStateStore states, OrderLog orders, RecoveryOptions options)
+internal sealed class RecoveryAssign(RecoveryAssignments assignments, ClusterStateStore states, CommandLog orders, RecoveryOptions options)
 {
     private const int MaxBodyBytes = 64 * 1024;
 

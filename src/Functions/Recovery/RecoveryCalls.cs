@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Baton.Core.Api;
-using Baton.Functions.Nodes;
+using Baton.Functions.Topology;
 
 namespace Baton.Functions.Recovery;
 

@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Recovery;
-using Baton.Functions.Requests;
-using Baton.Functions.Timeline;
+using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Recovery;
 
@@ -9,7 +8,7 @@ namespace Baton.Functions.Recovery;
 /// <c>DELETE /api/recovery/channels/{channel}/replicas/{nodeId}/session</c>: ends a session. The log is let go of, and the replica follows by itself again; while it is not in sync, the next sweep makes
 /// another session.
 /// </summary>
-internal sealed class RecoveryCancel(RecoveryAssignments assignments, OrderLog orders)
+internal sealed class RecoveryCancel(RecoveryAssignments assignments, CommandLog orders)
 {
     /// <summary>Ends it.</summary>
     [Function("RecoveryCancel")]

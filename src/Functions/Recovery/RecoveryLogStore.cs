@@ -4,7 +4,7 @@ using System.Text.Json;
 using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Recovery;
-using Baton.Functions.Tables;
+using Baton.Functions.Hosting;
 using Baton.Storage.Tables;
 
 namespace Baton.Functions.Recovery;

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Baton.Core.Recovery;
+using Baton.Functions.Compat;
 
 namespace Baton.Functions.Recovery;
 

@@ -1,5 +1,5 @@
 using Baton.Core.Recovery;
-using Baton.Functions.Settings;
+using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Recovery;
 

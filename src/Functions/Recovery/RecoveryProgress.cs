@@ -27,7 +27,7 @@ internal sealed record RecoveryProgress(
     /// <param name="answer">The answer.</param>
     /// <param name="now">When it came (UTC).</param>
     /// <param name="renewed">The action was to keep the log anew as well.</param>
-    public RecoveryProgress After(RecoveryAnswer answer, DateTime now, bool renewed = false)
+    public RecoveryProgress After(StepOutcome answer, DateTime now, bool renewed = false)
     {
         renewed |= Run!.Next.Kind == RecoveryActionKind.Pin;
         var after = answer.Result == RecoveryResult.Ended
@@ -42,7 +42,7 @@ internal sealed record RecoveryProgress(
     /// <summary>After a while in which nothing was heard.</summary>
     public RecoveryProgress Waited(DateTime now) => With(Run!.Waited(Tick(now)), now);
 
-    private static RunStep Told(RecoveryRun run, RecoveryAnswer answer, long bytes, long tick) => answer.Result switch
+    private static RunStep Told(RecoveryRun run, StepOutcome answer, long bytes, long tick) => answer.Result switch
     {
         RecoveryResult.NoAnswer => run.Waited(tick),
         RecoveryResult.Refused => run.Refused(answer.Reason, tick),

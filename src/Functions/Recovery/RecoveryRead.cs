@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
-using Baton.Functions.Requests;
+using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Recovery;
 

@@ -1,7 +1,7 @@
 using Azure;
 using Azure.Data.Tables;
 using Baton.Core.Recovery;
-using Baton.Functions.Tables;
+using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Recovery;
 

@@ -1,9 +1,6 @@
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
-using Baton.Functions.Failover;
-using Baton.Functions.Looks;
-using Baton.Functions.Nodes;
-using Baton.Functions.Reconcile;
+using Baton.Functions.Operations;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.Recovery;
@@ -41,7 +38,7 @@ internal sealed class RecoverySweep(
     public async Task<TimeSpan?> RunAsync(DurableTaskClient client, CancellationToken cancellationToken)
     {
         if (TimeSpan.FromTicks(Interlocked.Read(ref _busyUntilTicks) - time.GetUtcNow().UtcTicks) is { Ticks: > 0 } left
-            && left <= LookChain.Pace)
+            && left <= SweepSchedule.Interval)
         {
             return left;
         }
@@ -80,7 +77,7 @@ internal sealed class RecoverySweep(
         // A sweep and a pass each read every row, and ask for each other. So neither watches a long queue of sessions drain.
         var queued = intents.SelectMany(i => i.RecoveryTargets.Keys.Select(id => RecoveryPair.Of(state, i.Channel, id))).Concat(active);
         var longest = queued.CountBy(pair => pair).Select(pair => pair.Value).DefaultIfEmpty().Max() - resting.Count;
-        if (TimeSpan.FromSeconds(Math.Min(longest / RecoveryPlan.SessionsPerSecond, LookChain.Pace.TotalSeconds)) is var wait
+        if (TimeSpan.FromSeconds(Math.Min(longest / RecoveryPlan.SessionsPerSecond, SweepSchedule.Interval.TotalSeconds)) is var wait
             && wait >= LongQueue)
         {
             Interlocked.Exchange(ref _busyUntilTicks, (time.GetUtcNow() + wait).UtcTicks);
@@ -99,9 +96,9 @@ internal sealed class RecoverySweep(
 
         var behind = Behind(state).ToList();
         var isUnderWay = active.Count > 0 || intents.Sum(i => i.RecoveryTargets.Count) > resting.Count;
-        return isNews || isUnderWay || behind.Exists(r => !resting.Contains(r)) ? LookChain.Soon
+        return isNews || isUnderWay || behind.Exists(r => !resting.Contains(r)) ? SweepSchedule.Soon
             : behind.Count > 0 || free.Count > 0 || gone.Count > 0 || resting.Count > 0 || LeavingCopies.UnderWay(state).Count > 0
-                ? LookChain.Pace
+                ? SweepSchedule.Interval
             : null;
     }
 

@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
-using Baton.Functions.Nodes;
 using Baton.Functions.Topology;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;
@@ -30,7 +29,7 @@ internal sealed class ReplicaActions(ClusterStateStore states, WalStore logs, Re
     /// <param name="renewPin">Whether it is time to say again that the log is to be kept.</param>
     /// <param name="context">What the step needs besides.</param>
     /// <param name="ct">Gives up.</param>
-    public async Task<RecoveryAnswer> DoAsync(RecoveryRun run, bool renewPin, StepContext context, CancellationToken ct)
+    public async Task<StepOutcome> DoAsync(RecoveryRun run, bool renewPin, StepContext context, CancellationToken ct)
     {
         try
         {
@@ -50,11 +49,11 @@ internal sealed class ReplicaActions(ClusterStateStore states, WalStore logs, Re
         {
             // What is not there yet may come: the node follows the channel, or leads it, from its next heartbeat on.
             var mayCome = e.Failure != NodeCallFailure.Refused || e.Is(ApiErrorCode.Unavailable) || e.Is(ApiErrorCode.NotFound) || e.Is(ApiErrorCode.NotLeader) || e.Is(ApiErrorCode.Overloaded);
-            return new RecoveryAnswer(mayCome ? RecoveryResult.NoAnswer : RecoveryResult.Refused, e.Message);
+            return new StepOutcome(mayCome ? RecoveryResult.NoAnswer : RecoveryResult.Refused, e.Message);
         }
         catch (WalFaultedException e)
         {
-            return new RecoveryAnswer(RecoveryResult.NoAnswer, e.Message);
+            return new StepOutcome(RecoveryResult.NoAnswer, e.Message);
         }
     }
 
@@ -81,17 +80,17 @@ internal sealed class ReplicaActions(ClusterStateStore states, WalStore logs, Re
 
     private static RecordMark? Mark(ReplicaPositionResponse? record) => record is null ? null : new RecordMark(record.Term, record.Crc);
 
-    private static ReplicaOrders Orders(RecoveryRun run, RecoveryCalls calls) =>
+    private static ReplicaClient Orders(RecoveryRun run, RecoveryCalls calls) =>
         new(calls, run.Sender.Endpoint.ControlAddress, run.Sender.Replica.Channel, run.SessionId);
 
     /// <summary>An action that replica and leader take part in. A replica that has forgotten the session that it was bound to, as after a silence, is bound again.</summary>
-    private async Task<RecoveryAnswer> WithLeaderAsync(RecoveryRun run, StepContext context, CancellationToken ct)
+    private async Task<StepOutcome> WithLeaderAsync(RecoveryRun run, StepContext context, CancellationToken ct)
     {
         var (replica, epoch) = (run.Sender.Replica, run.Sender.Epoch);
         var state = context.State;
         if (state.Channels.GetValueOrDefault(replica.Channel) is not { Leader: { } id } channel || channel.Term != epoch || state.Nodes.GetValueOrDefault(id)?.Endpoint is not { } leader)
         {
-            return new RecoveryAnswer(RecoveryResult.NoAnswer, $"channel {replica.Channel} has no leader at term {epoch}");
+            return new StepOutcome(RecoveryResult.NoAnswer, $"channel {replica.Channel} has no leader at term {epoch}");
         }
 
         var orders = Orders(run, context.Calls);
@@ -100,7 +99,7 @@ internal sealed class ReplicaActions(ClusterStateStore states, WalStore logs, Re
             // The leader first: from connect on the replica holds still, and the log does not.
             var log = await AskLeaderAsync(run, orders, leader, null, verifySnapshot: false, ct);
             await orders.ConnectAsync(epoch, leader, ct);
-            return new RecoveryAnswer(RecoveryResult.Done, Lsn: log.CommittedLsn);
+            return new StepOutcome(RecoveryResult.Done, Lsn: log.CommittedLsn);
         }
 
         // The context's state may be some seconds old: before records are dropped, the stored one decides.
@@ -122,8 +121,8 @@ internal sealed class ReplicaActions(ClusterStateStore states, WalStore logs, Re
         }
     }
 
-    private Task<RecoveryAnswer> ActAsync(
-        RecoveryRun run, ReplicaOrders orders, Uri leader, long? committedAtStart, CancellationToken ct) => run.Next.Kind switch
+    private Task<StepOutcome> ActAsync(
+        RecoveryRun run, ReplicaClient orders, Uri leader, long? committedAtStart, CancellationToken ct) => run.Next.Kind switch
         {
             RecoveryActionKind.Handshake => HandshakeAsync(run, orders, leader, committedAtStart, ct),
             RecoveryActionKind.FindCommon => FindCommonAsync(run, orders, leader, ct),
@@ -134,8 +133,8 @@ internal sealed class ReplicaActions(ClusterStateStore states, WalStore logs, Re
             var other => throw new InvalidOperationException($"{other} is not an action for a replica."),
         };
 
-    private static async Task<RecoveryAnswer> HandshakeAsync(
-        RecoveryRun run, ReplicaOrders orders, Uri leader, long? committedAtStart, CancellationToken ct)
+    private static async Task<StepOutcome> HandshakeAsync(
+        RecoveryRun run, ReplicaClient orders, Uri leader, long? committedAtStart, CancellationToken ct)
     {
         var said = await orders.HandshakeAsync(ct);
         var isEmpty = said.FlushedLsn < said.FirstLsn;
@@ -148,14 +147,14 @@ internal sealed class ReplicaActions(ClusterStateStore states, WalStore logs, Re
             history = history.AsOfSessionStart(committed, replica, Mark(log.Record));
         }
 
-        return new RecoveryAnswer(RecoveryResult.Done, Replica: replica, History: history, InLog: Mark(log.Record));
+        return new StepOutcome(RecoveryResult.Done, Replica: replica, History: history, InLog: Mark(log.Record));
     }
 
     /// <summary>
     /// Halves the range in which the last common record must be. Two logs that have the same record at a place have the same ones before it: term and place say which leader wrote it, and
     /// what was before was the same for everybody when that leader began.
     /// </summary>
-    private static async Task<RecoveryAnswer> FindCommonAsync(RecoveryRun run, ReplicaOrders orders, Uri leader, CancellationToken ct)
+    private static async Task<StepOutcome> FindCommonAsync(RecoveryRun run, ReplicaClient orders, Uri leader, CancellationToken ct)
     {
         // The leader may know the last record that is gone, too.
         var first = Math.Max(Math.Max(1, run.History!.TailLsn), run.Position!.FirstLsn);
@@ -168,58 +167,58 @@ internal sealed class ReplicaActions(ClusterStateStore states, WalStore logs, Re
         }
 
         // Nothing in common among what both still have: the records before that cannot be compared, so they do not count.
-        return new RecoveryAnswer(RecoveryResult.Done, Lsn: common >= first ? common : 0);
+        return new StepOutcome(RecoveryResult.Done, Lsn: common >= first ? common : 0);
     }
 
-    private static async Task<RecoveryAnswer> TruncateAsync(RecoveryRun run, ReplicaOrders orders, CancellationToken ct) =>
+    private static async Task<StepOutcome> TruncateAsync(RecoveryRun run, ReplicaClient orders, CancellationToken ct) =>
         new(RecoveryResult.Done, Lsn: (await orders.TruncateAsync(run.Next.TargetLsn, ct)).FlushedLsn);
 
-    private async Task<RecoveryAnswer> CatchUpAsync(RecoveryRun run, ReplicaOrders orders, CancellationToken ct)
+    private async Task<StepOutcome> CatchUpAsync(RecoveryRun run, ReplicaClient orders, CancellationToken ct)
     {
         var said = await orders.CatchUpAsync(run.Next.TargetLsn, StepWait, ct);
         return !said.Done && said.State is FollowState.Diverged or FollowState.NeedsRebuild
-            ? new RecoveryAnswer(RecoveryResult.Refused, $"the replica reports that it is {RecoveryEvents.Text(said.State)}")
-            : new RecoveryAnswer(RecoveryResult.Done, Lsn: said.FlushedLsn, Bytes: said.Bytes);
+            ? new StepOutcome(RecoveryResult.Refused, $"the replica reports that it is {RecoveryEvents.Text(said.State)}")
+            : new StepOutcome(RecoveryResult.Done, Lsn: said.FlushedLsn, Bytes: said.Bytes);
     }
 
-    private async Task<RecoveryAnswer> RebuildAsync(RecoveryRun run, ReplicaOrders orders, CancellationToken ct)
+    private async Task<StepOutcome> RebuildAsync(RecoveryRun run, ReplicaClient orders, CancellationToken ct)
     {
         var source = run.Next.Source == RebuildSource.SnapshotTail ? ReplicaRebuildRequest.SnapshotTail : ReplicaRebuildRequest.FullBase;
         var said = await orders.RebuildAsync(source, run.Next.TargetLsn, StepWait, ct);
         return said switch
         {
-            { Done: false, Phase: "aborted" } => new RecoveryAnswer(RecoveryResult.Refused, "the replica aborted the rebuild"),
-            { Phase: "source_select" } => new RecoveryAnswer(RecoveryResult.NoAnswer, "the replica has not deleted its old data yet"),
-            _ => new RecoveryAnswer(RecoveryResult.Done, Lsn: said.TransferredLsn, Bytes: said.Bytes),
+            { Done: false, Phase: "aborted" } => new StepOutcome(RecoveryResult.Refused, "the replica aborted the rebuild"),
+            { Phase: "source_select" } => new StepOutcome(RecoveryResult.NoAnswer, "the replica has not deleted its old data yet"),
+            _ => new StepOutcome(RecoveryResult.Done, Lsn: said.TransferredLsn, Bytes: said.Bytes),
         };
     }
 
-    private static async Task<RecoveryAnswer> VerifyAsync(RecoveryRun run, ReplicaOrders orders, Uri leader, CancellationToken ct)
+    private static async Task<StepOutcome> VerifyAsync(RecoveryRun run, ReplicaClient orders, Uri leader, CancellationToken ct)
     {
         var target = run.Next.TargetLsn;
         if (target == 0)
         {
-            return RecoveryAnswer.Done;
+            return StepOutcome.Done;
         }
 
         var inLog = Mark((await AskLeaderAsync(run, orders, leader, target, verifySnapshot: false, ct)).Record);
         try
         {
-            return new RecoveryAnswer(RecoveryResult.Done, OfReplica: Mark(await orders.PositionAsync(target, ct)), InLog: inLog);
+            return new StepOutcome(RecoveryResult.Done, OfReplica: Mark(await orders.PositionAsync(target, ct)), InLog: inLog);
         }
         catch (NodeCallException e) when (e.Is(ApiErrorCode.NotFound))
         {
             // A copy that begins behind it need not have it; any other lacks it, whatever it said before.
             var firstLsn = (await orders.HandshakeAsync(ct)).FirstLsn;
             return firstLsn > target
-                ? new RecoveryAnswer(RecoveryResult.Done, InLog: inLog, Lsn: firstLsn - 1)
-                : new RecoveryAnswer(RecoveryResult.Refused, e.Message);
+                ? new StepOutcome(RecoveryResult.Done, InLog: inLog, Lsn: firstLsn - 1)
+                : new StepOutcome(RecoveryResult.Refused, e.Message);
         }
     }
 
     // An answer at another term is of another leadership: what it says of the log may not be what this session's epoch has.
     private static async Task<ChannelHistoryResponse> AskLeaderAsync(
-        RecoveryRun run, ReplicaOrders orders, Uri leader, long? lsn, bool verifySnapshot, CancellationToken ct)
+        RecoveryRun run, ReplicaClient orders, Uri leader, long? lsn, bool verifySnapshot, CancellationToken ct)
     {
         var request = new ChannelHistoryRequest(lsn, verifySnapshot);
         var log = await orders.Calls.CallAsync<ChannelHistoryResponse>(
@@ -229,20 +228,20 @@ internal sealed class ReplicaActions(ClusterStateStore states, WalStore logs, Re
             : throw new NodeCallException(NodeCallFailure.TimedOut, $"{leader} leads channel {run.Sender.Replica.Channel} at term {log.Term}, not {run.Sender.Epoch}");
     }
 
-    private async Task<RecoveryAnswer> PinAsync(RecoveryRun run, CancellationToken ct)
+    private async Task<StepOutcome> PinAsync(RecoveryRun run, CancellationToken ct)
     {
         try
         {
             await logs.PinAsync(run.Sender.Replica.Channel, PinId(run.Sender.Replica), Math.Max(1, run.Next.FromLsn), options.Pin, ct);
-            return RecoveryAnswer.Done;
+            return StepOutcome.Done;
         }
         catch (Exception e) when (e is WalTrimmedException or InvalidOperationException)
         {
-            return new RecoveryAnswer(RecoveryResult.Refused, e.Message);
+            return new StepOutcome(RecoveryResult.Refused, e.Message);
         }
     }
 
-    private async Task<RecoveryAnswer?> RenewPinAsync(RecoveryRun run, CancellationToken ct)
+    private async Task<StepOutcome?> RenewPinAsync(RecoveryRun run, CancellationToken ct)
     {
         var (channel, from) = (run.Sender.Replica.Channel, run.Next.FromLsn);
 
@@ -254,16 +253,16 @@ internal sealed class ReplicaActions(ClusterStateStore states, WalStore logs, Re
             var hold = new RetentionHold(run.Sender, from, held.Sum(s => s.LengthBytes ?? 0));
             if (RetentionBound.Release([hold], options.MaxRetainedBytes) is [{ Event: { } escalated }])
             {
-                return new RecoveryAnswer(RecoveryResult.HoldsTooMuch, escalated.Detail);
+                return new StepOutcome(RecoveryResult.HoldsTooMuch, escalated.Detail);
             }
         }
 
         return await PinAsync(run, ct) is { Result: not RecoveryResult.Done } failed ? failed : null;
     }
 
-    private async Task<RecoveryAnswer> UnpinAsync(RecoveryRun run, CancellationToken ct)
+    private async Task<StepOutcome> UnpinAsync(RecoveryRun run, CancellationToken ct)
     {
         await UnpinAsync(run.Sender.Replica, ct);
-        return RecoveryAnswer.Done;
+        return StepOutcome.Done;
     }
 }

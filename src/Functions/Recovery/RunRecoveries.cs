@@ -1,9 +1,9 @@
 using Baton.Core.Ids;
 using Baton.Core.Recovery;
 using Baton.Core.Time;
-using Baton.Functions.Nodes;
+using Baton.Functions.Compat;
+using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
-using Baton.Functions.Tables;
 using Baton.Functions.Topology;
 using Baton.Storage.Status;
 

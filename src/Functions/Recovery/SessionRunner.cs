@@ -2,6 +2,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Ids;
 using Baton.Core.Recovery;
 using Baton.Core.Retries;
+using Baton.Functions.Compat;
 
 namespace Baton.Functions.Recovery;
 
@@ -165,11 +166,11 @@ internal sealed class SessionRunner
 
             // A pin that cannot be released expires. It must not keep the replica from its next session for ever.
             var givesUp = run.Next.Kind == RecoveryActionKind.Unpin && _progress.Silences >= RecoveryProgress.MaxSilences;
-            _progress = _progress.After(givesUp ? RecoveryAnswer.Done : answer, Now.UtcDateTime, renews);
+            _progress = _progress.After(givesUp ? StepOutcome.Done : answer, Now.UtcDateTime, renews);
         }
     }
 
-    private async Task<RecoveryAnswer> ActAsync(RecoveryRun run, bool renews, CancellationToken ct)
+    private async Task<StepOutcome> ActAsync(RecoveryRun run, bool renews, CancellationToken ct)
     {
         try
         {
@@ -177,13 +178,13 @@ internal sealed class SessionRunner
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            return new RecoveryAnswer(RecoveryResult.NoAnswer, "the step was abandoned");
+            return new StepOutcome(RecoveryResult.NoAnswer, "the step was abandoned");
         }
         catch (Exception e)
         {
             // One channel with an unreadable manifest must not fail the sessions of all others.
             _shared.Logger.LogWarning(e, "Recovery step {Step} of {Replica} failed and will be retried", run.Next.Kind, run.Sender.Replica);
-            return new RecoveryAnswer(RecoveryResult.NoAnswer, e.Message);
+            return new StepOutcome(RecoveryResult.NoAnswer, e.Message);
         }
     }
 
@@ -256,5 +257,5 @@ internal sealed class SessionRunner
     }
 
     private RecoveryProgress EndedBy(ReplicaSender? stored) =>
-        _progress.After(new RecoveryAnswer(RecoveryResult.Ended, Outside: stored), Now.UtcDateTime);
+        _progress.After(new StepOutcome(RecoveryResult.Ended, Outside: stored), Now.UtcDateTime);
 }

@@ -1,9 +1,8 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Time;
-using Baton.Functions.Cdc;
-using Baton.Functions.ReplicateConfiguration;
-using Baton.Functions.Settings;
+using Baton.Functions.Hosting;
+using Baton.Functions.Replication;
 using Baton.Functions.Topology;
 using Baton.Storage.Wal.Store;
 

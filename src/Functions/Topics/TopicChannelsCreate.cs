@@ -1,9 +1,8 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Functions.Access;
 using Baton.Functions.Failover;
 using Baton.Functions.Hosting;
-using Baton.Functions.Looks;
+using Baton.Functions.Operations;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.Topics;
@@ -17,7 +16,7 @@ internal sealed class TopicChannelsCreate(
     ClusterAccess access,
     ClusterStateStore states,
     OpenHints hints,
-    LookChain looks,
+    SweepSchedule sweeps,
     PlacementOptions placement,
     FailoverOptions failover,
     TimeProvider time)
@@ -38,7 +37,7 @@ internal sealed class TopicChannelsCreate(
         await hints.SendAsync(state, body.Channels.Select(c => new LeaderMove(c.Name, From: null, state.Channels[c.Name].Leader, state.Channels[c.Name].Term)), cancellationToken);
         if (body.Channels.Any(c => state.Channels[c.Name].Replicas.Count > 0) || ReplicaSets.NodesForMissingReplicas(state).Count > 0)
         {
-            await looks.AskAsync(LookChain.Soon, cancellationToken);
+            await sweeps.RequestAsync(SweepSchedule.Soon, cancellationToken);
         }
 
         return Results.Json(

@@ -1,9 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Functions.Access;
 using Baton.Functions.Hosting;
-using Baton.Functions.ReplicateConfiguration;
-using Baton.Functions.Settings;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.Topics;

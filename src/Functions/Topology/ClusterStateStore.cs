@@ -5,8 +5,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Edge.Naming;
 using Baton.Edge.Telemetry;
-using Baton.Functions.Settings;
-using Baton.Functions.Tables;
+using Baton.Functions.Hosting;
 using Baton.Storage.Cluster;
 using Baton.Storage.Tables;
 

@@ -1,5 +1,5 @@
 using Baton.Core.Cluster;
-using Baton.Functions.Settings;
+using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Topology;
 

@@ -1,11 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
-using Baton.Functions.Access;
-using Baton.Functions.Nodes;
-using Baton.Functions.ReplicateConfiguration;
-using Baton.Functions.Requests;
-using Baton.Functions.Settings;
+using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Topology;
 

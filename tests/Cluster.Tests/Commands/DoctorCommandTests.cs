@@ -4,7 +4,7 @@ using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Kafka;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
-using Baton.Functions.Timeline;
+using Baton.Functions.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 

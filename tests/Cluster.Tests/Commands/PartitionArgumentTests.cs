@@ -54,7 +54,7 @@ public sealed class PartitionArgumentTests
         await cluster.ExpectAsync("topics create Orders --partitions 1 --copies 2");
         await cluster.Operator.InsistAsync("status");
         ForgetNames(cluster);
-        Tap.Rewrite<List<Functions.Timeline.TimelineEntry>>(
+        Tap.Rewrite<List<Functions.Hosting.TimelineEntry>>(
             cluster.A.ControlPlane, "GET /api/timeline", (_, all) => [all[0] with { Kind = "moved", Summary = $"Moved {OrdersChannel}." }]);
         await cluster.ExpectAsync("timeline", 0, "Moved Orders-0.");
 

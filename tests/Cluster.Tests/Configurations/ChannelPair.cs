@@ -7,7 +7,7 @@ using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
-using Baton.Functions.Cdc;
+using Baton.Functions.Replication;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cluster.Tests.Configurations;

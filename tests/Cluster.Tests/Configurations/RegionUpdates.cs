@@ -6,10 +6,9 @@ using Baton.Core.Broadcasts;
 using Baton.Core.Mirror;
 using Baton.Core.Operations;
 using Baton.Core.Replication;
-using Baton.Functions.Broadcasts;
+using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
-using Baton.Functions.ReplicateConfiguration;
-using Baton.Functions.Timeline;
+using Baton.Functions.Topology;
 
 namespace Baton.Cluster.Tests.Configurations;
 
@@ -105,7 +104,7 @@ internal static class RegionUpdates
         region.ControlPlane.Service<LockStore>().ListAsync(CancellationToken.None);
 
     /// <summary>The newest first.</summary>
-    public static Task<IReadOnlyList<Functions.Timeline.TimelineEntry>> TimelineRowsAsync(this Region region) =>
+    public static Task<IReadOnlyList<Functions.Hosting.TimelineEntry>> TimelineRowsAsync(this Region region) =>
         region.ControlPlane.Service<TimelineStore>().ReadAsync(100, CancellationToken.None);
 
     private static Task<Operation?> ReadAsync(Region region, string id) =>

@@ -93,7 +93,7 @@ public sealed partial class FailoverTests
         Assert.NotEqual(leader.Host, report.NewLeader);
         Assert.Same(leader, await a.LeaderAsync(Channel));
         Assert.Equal(new OutageRequest(4_000), Assert.Single(outages.Requests).BodyAs<OutageRequest>());
-        var entries = (await a.GetAsync<List<Functions.Timeline.TimelineEntry>>("api/timeline?last=100")).FindAll(e => e.Kind == "drill");
+        var entries = (await a.GetAsync<List<Functions.Hosting.TimelineEntry>>("api/timeline?last=100")).FindAll(e => e.Kind == "drill");
         Assert.Equal(2, entries.Count);
         Assert.All(entries, e => Assert.Equal($"{Environment.UserName}@{Environment.MachineName}", e.By));
     });

@@ -3,8 +3,8 @@ using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
-using Baton.Functions.Failover;
-using Baton.Functions.Timeline;
+using Baton.Functions.Hosting;
+using Baton.Functions.Topology;
 
 namespace Baton.Cluster.Tests.Failover;
 

@@ -5,7 +5,7 @@ using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Functions.Operations;
-using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.Topology;
 using Microsoft.DurableTask.Client;
 
 namespace Baton.Cluster.Tests.Interception;

@@ -1,7 +1,7 @@
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Runtime;
 using Baton.Core.Cluster;
-using Baton.Functions.Timeline;
+using Baton.Functions.Hosting;
 
 namespace Baton.Cluster.Tests.Life;
 

@@ -3,7 +3,7 @@ using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Functions.Timeline;
+using Baton.Functions.Hosting;
 using Baton.Node.Leadership;
 using static Baton.Cluster.Tests.Nodes.NodeControls;
 

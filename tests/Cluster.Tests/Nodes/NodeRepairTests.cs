@@ -1,6 +1,6 @@
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Repair;
-using Baton.Functions.Timeline;
+using Baton.Functions.Hosting;
 using Baton.Node.Repair;
 using static Baton.Cluster.Tests.Nodes.NodeControls;
 

@@ -10,8 +10,8 @@ using Baton.Core.Operations;
 using Baton.Core.Replication;
 using Baton.Core.Time;
 using Baton.Functions.ForcedPromotion;
+using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
-using Baton.Functions.Timeline;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cluster.Tests.Promotion;

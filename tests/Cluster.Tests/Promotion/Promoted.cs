@@ -5,7 +5,7 @@ using Baton.Cluster.Tests.Nodes;
 using Baton.Core.Api;
 using Baton.Functions.ForcedPromotion;
 using Baton.Functions.Operations;
-using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.Replication;
 
 namespace Baton.Cluster.Tests.Promotion;
 

@@ -7,9 +7,10 @@ using Baton.Core.Broadcasts;
 using Baton.Core.ForcedPromotion;
 using Baton.Core.Replication;
 using Baton.Functions.Broadcasts;
-using Baton.Functions.Channels;
+using Baton.Functions.Failover;
 using Baton.Functions.Operations;
-using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.Replication;
+using Baton.Functions.Topology;
 
 namespace Baton.Cluster.Tests.Promotion;
 

@@ -8,7 +8,7 @@ using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.ForcedPromotion;
-using Baton.Functions.Nodes;
+using Baton.Functions.Topology;
 using Microsoft.AspNetCore.Http;
 using static Baton.Cluster.Tests.Broadcasts.RegionBroadcasts;
 

@@ -3,10 +3,10 @@ using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
+using Baton.Functions;
+using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
-using Baton.Functions.Reconcile;
-using Baton.Functions.Timeline;
-using TimelineEntry = Baton.Functions.Timeline.TimelineEntry;
+using TimelineEntry = Baton.Functions.Hosting.TimelineEntry;
 
 namespace Baton.Cluster.Tests.Reconcile;
 

@@ -6,8 +6,8 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Operations;
-using Baton.Functions.Nodes;
-using Baton.Functions.Reconcile;
+using Baton.Functions;
+using Baton.Functions.Topology;
 using Baton.Storage.Cluster;
 
 namespace Baton.Cluster.Tests.Reconcile;

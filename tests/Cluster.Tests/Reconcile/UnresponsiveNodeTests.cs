@@ -2,8 +2,8 @@ using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Core.Cluster;
-using Baton.Functions.Nodes;
-using Baton.Functions.Reconcile;
+using Baton.Functions.Recovery;
+using Baton.Functions.Topology;
 
 namespace Baton.Cluster.Tests.Reconcile;
 

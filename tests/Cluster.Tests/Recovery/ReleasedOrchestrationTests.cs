@@ -1,7 +1,7 @@
 using Baton.Cluster.Tests.Nodes;
 using Baton.Core.Recovery;
+using Baton.Functions.Compat;
 using Baton.Functions.Operations;
-using Baton.Functions.Recovery;
 
 namespace Baton.Cluster.Tests.Recovery;
 

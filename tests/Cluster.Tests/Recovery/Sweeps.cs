@@ -3,7 +3,8 @@ using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Functions.Looks;
+using Baton.Functions;
+using Baton.Functions.Compat;
 using Baton.Functions.Operations;
 using Baton.Functions.Recovery;
 
@@ -16,7 +17,7 @@ internal static class Sweeps
     public static void LoseSweepRequests(this Region region) => region.Queues.Triggers[QueueNames.Routine] = _ => Task.FromResult(true);
 
     /// <summary>One sweep of operations and recoveries.</summary>
-    public static Task SweepAsync(this Region region) => region.ControlPlane.Service<Look>().RunAsync(region.Engine, default);
+    public static Task SweepAsync(this Region region) => region.ControlPlane.Service<Sweep>().RunAsync(region.Engine, default);
 
     /// <summary>Sweeps until every replica is in sync, in table <c>Recovery</c> and in the cluster state, and no operation runs.</summary>
     public static Task SweepUntilInSyncAsync(this TestCluster cluster) => cluster.EventuallyAsync(

@@ -4,9 +4,9 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Operations;
 using Baton.Core.Replication;
-using Baton.Functions.Switchover;
-using Baton.Functions.Timeline;
-using TimelineEntry = Baton.Functions.Timeline.TimelineEntry;
+using Baton.Functions.Hosting;
+using Baton.Functions.Replication;
+using TimelineEntry = Baton.Functions.Hosting.TimelineEntry;
 
 namespace Baton.Cluster.Tests.Switchover;
 

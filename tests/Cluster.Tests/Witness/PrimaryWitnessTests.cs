@@ -7,8 +7,8 @@ using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.Core.Witness;
 using Baton.Functions.Broadcasts;
-using Baton.Functions.Timeline;
-using Baton.Functions.Witness;
+using Baton.Functions.ForcedPromotion;
+using Baton.Functions.Hosting;
 using Microsoft.AspNetCore.Http;
 using static Baton.Cluster.Tests.Witness.WitnessedPair;
 

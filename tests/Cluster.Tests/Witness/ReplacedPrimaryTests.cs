@@ -7,7 +7,7 @@ using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Witness;
-using Baton.Functions.Cdc;
+using Baton.Functions.Replication;
 using static Baton.Cluster.Tests.Witness.WitnessedPair;
 
 namespace Baton.Cluster.Tests.Witness;

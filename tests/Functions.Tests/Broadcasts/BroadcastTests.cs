@@ -3,6 +3,7 @@ using Baton.Core.Broadcasts;
 using Baton.Core.Operations;
 using Baton.Core.Wal;
 using Baton.Functions.Broadcasts;
+using Baton.Functions.Operations;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ForcedPromotion;
 using Microsoft.Extensions.Hosting;

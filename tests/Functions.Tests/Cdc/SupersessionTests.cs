@@ -1,12 +1,11 @@
 using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.Functions.Broadcasts;
-using Baton.Functions.Cdc;
 using Baton.Functions.Compat;
-using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.Hosting;
+using Baton.Functions.Replication;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ReplicateConfiguration;
-using Baton.Functions.Timeline;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.Tests.Cdc;

@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Text;
 using Baton.Functions.Hosting;
-using Baton.Functions.Requests;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Template;
@@ -55,7 +54,7 @@ internal static class HttpRoutes
                     http.Headers[name] = value;
                 }
 
-                Orders.Take(http);
+                CommandAuthor.Take(http);
                 var arguments = function.Method.GetParameters().Select(p =>
                     p.ParameterType == typeof(HttpRequest) ? http
                     : p.ParameterType == typeof(DurableTaskClient) ? plane.Engine

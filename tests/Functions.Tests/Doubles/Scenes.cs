@@ -2,7 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Wal;
 using Baton.Functions.Broadcasts;
-using Baton.Functions.Cdc;
+using Baton.Functions.Replication;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.Doubles;

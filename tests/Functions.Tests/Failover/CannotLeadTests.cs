@@ -2,8 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Functions.Nodes;
-using Baton.Functions.Reconcile;
+using Baton.Functions.Failover;
 using Baton.Functions.Tests.Doubles;
 
 namespace Baton.Functions.Tests.Failover;

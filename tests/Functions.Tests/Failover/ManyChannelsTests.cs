@@ -1,10 +1,10 @@
 using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Functions.Reconcile;
+using Baton.Functions.Hosting;
+using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Reconcile;
-using Baton.Functions.Timeline;
 
 namespace Baton.Functions.Tests.Failover;
 

@@ -1,7 +1,6 @@
 using Baton.Core.Cluster;
 using Baton.Core.Detection;
 using Baton.Functions.Failover;
-using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
 
 namespace Baton.Functions.Tests.Failover;

@@ -4,6 +4,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Detection;
 using Baton.Functions.Failover;
 using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Topology;
 using Microsoft.Azure.Functions.Worker;
 
 namespace Baton.Functions.Tests.Failover;

@@ -2,10 +2,9 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Detection;
-using Baton.Functions.Failover;
-using Baton.Functions.Reconcile;
+using Baton.Functions.Hosting;
+using Baton.Functions.Messaging;
 using Baton.Functions.Tests.Doubles;
-using Baton.Functions.Timeline;
 
 namespace Baton.Functions.Tests.Failover;
 

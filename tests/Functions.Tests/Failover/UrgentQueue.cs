@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Baton.Core.Api;
-using Baton.Functions.Failover;
+using Baton.Functions.Messaging;
 using Baton.Functions.Tests.Doubles;
 
 namespace Baton.Functions.Tests.Failover;

@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Operations;
 using Baton.Core.Replication;
-using Baton.Functions.Broadcasts;
 using Baton.Functions.ForcedPromotion;
 using Baton.Functions.Operations;
 using Baton.Functions.Tests.Doubles;

@@ -1,6 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Mirror;
-using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.ForcedPromotion;
 using Baton.Functions.Tests.Doubles;
 
 namespace Baton.Functions.Tests.ForcedPromotion;

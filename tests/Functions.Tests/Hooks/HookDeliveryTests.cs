@@ -3,12 +3,11 @@ using Azure;
 using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Hooks;
-using Baton.Functions.Tables;
+using Baton.Functions.Hosting;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.Reconcile;
 using Baton.Functions.Tests.ReplicateConfiguration;
-using Baton.Functions.Timeline;
 using Baton.Storage.Status;
 using Microsoft.AspNetCore.Http;
 

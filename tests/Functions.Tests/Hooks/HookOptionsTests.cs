@@ -1,5 +1,5 @@
 using Baton.Edge.Settings;
-using Baton.Functions.Hooks;
+using Baton.Functions.Messaging;
 using Microsoft.Extensions.Configuration;
 
 namespace Baton.Functions.Tests.Hooks;

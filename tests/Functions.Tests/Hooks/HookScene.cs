@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Core.Hooks;
-using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.Looks;

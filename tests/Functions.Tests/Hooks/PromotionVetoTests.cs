@@ -1,11 +1,10 @@
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Replication;
-using Baton.Functions.Hooks;
-using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.ForcedPromotion;
+using Baton.Functions.Hosting;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ReplicateConfiguration;
-using Baton.Functions.Timeline;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.Hooks;

@@ -1,6 +1,4 @@
 using Baton.Core.Api;
-using Baton.Functions.Looks;
-using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.Reconcile;

@@ -1,9 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Functions.Broadcasts;
-using Baton.Functions.Looks;
 using Baton.Functions.Operations;
-using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.Reconcile;
@@ -12,7 +10,7 @@ using Microsoft.Azure.Functions.Worker;
 namespace Baton.Functions.Tests.Looks;
 
 /// <summary>
-/// Who looks after work that is under way: each line of the table at <see cref="LookChain"/>. The queue is played by the tests, which
+/// Who looks after work that is under way: each line of the table at <see cref="SweepSchedule"/>. The queue is played by the tests, which
 /// deliver its messages in time, late, twice or never. Looks do not begin rebalances here, which would keep the chain going for a minute.
 /// </summary>
 public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
@@ -26,7 +24,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
 
         await Task.WhenAll(Enumerable.Range(0, 400).Select(i => AskAsync(i % 2 == 0 ? plane : other)));
 
-        Assert.Equal(LookChain.Pace, Assert.Single(plane.Looks().Concat(other.Looks())).Delay);
+        Assert.Equal(SweepSchedule.Interval, Assert.Single(plane.Looks().Concat(other.Looks())).Delay);
         plane.Storage.Clear();
         await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => AskAsync(plane)));
         Assert.InRange(plane.Storage.Calls.Count(c => c.StartsWith("PUT", StringComparison.Ordinal)), 0, 1);
@@ -40,7 +38,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
 
         await plane.NextLookAsync();
         await plane.NextLookAsync();
-        Assert.Equal([LookChain.Pace, LookChain.Pace, LookChain.Pace], plane.Looks().Select(l => l.Delay));
+        Assert.Equal([SweepSchedule.Interval, SweepSchedule.Interval, SweepSchedule.Interval], plane.Looks().Select(l => l.Delay));
 
         await FinishAsync(plane);
         await plane.NextLookAsync();
@@ -52,7 +50,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     {
         await using var plane = await StartAsync();
         await AskAsync(plane);
-        await TestMachine.AdvanceAsync(LookChain.Pace - TimeSpan.FromMilliseconds(1));
+        await TestMachine.AdvanceAsync(SweepSchedule.Interval - TimeSpan.FromMilliseconds(1));
         await AskAsync(plane);
         await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(1));
 
@@ -70,7 +68,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     {
         await using var plane = await StartAsync();
         await plane.AddIncompleteAsync(1, Scenes.Drop.VChannels);
-        await LookChainOf(plane).AskAsync(LookChain.Pace, default);
+        await LookChainOf(plane).AskAsync(SweepSchedule.Interval, default);
 
         // Its process died before it was started.
         await plane.Operations.RequestAsync("op", "Broadcast", new BroadcastInput("op", 1), OperationStarter.Always, default);
@@ -80,7 +78,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
             await plane.NextLookAsync();
         }
 
-        Assert.True(plane.Time.GetUtcNow() - began < OperationSweep.FirstSilence + LookChain.Pace);
+        Assert.True(plane.Time.GetUtcNow() - began < OperationSweep.FirstSilence + SweepSchedule.Interval);
         await plane.Engine.EndOfAsync("op-2");
     }
 
@@ -89,7 +87,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     {
         await using var plane = await StartAsync();
         await BeginAsync(plane);
-        await TestMachine.AdvanceAsync(LookChain.Pace + LookChain.Grace - TimeSpan.FromSeconds(1));
+        await TestMachine.AdvanceAsync(SweepSchedule.Interval + SweepSchedule.Grace - TimeSpan.FromSeconds(1));
         await AskAsync(plane);
         Assert.Single(plane.Looks());
 
@@ -132,7 +130,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         {
             // Each message that there is, twice.
             var due = plane.Looks().Skip(i == 0 ? 0 : plane.Looks().Count - 1).ToList();
-            await TestMachine.AdvanceAsync(LookChain.Pace);
+            await TestMachine.AdvanceAsync(SweepSchedule.Interval);
             var deliveries = due.Concat(due).Select(m => (Func<Task>)(() => DeliverAsync(plane, m))).ToList();
             if (atOnce)
             {
@@ -149,7 +147,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
 
         // Whatever was sent besides ends where it arrives.
         var sent = plane.Looks();
-        await TestMachine.AdvanceAsync(LookChain.Pace);
+        await TestMachine.AdvanceAsync(SweepSchedule.Interval);
         foreach (var message in sent)
         {
             await DeliverAsync(plane, message);
@@ -166,10 +164,10 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
 
         // Who needs a look at once begins a chain in place of the one that is due in ten seconds.
         await LookChainOf(plane).AskAsync(TimeSpan.Zero, default);
-        Assert.Equal([LookChain.Pace, TimeSpan.Zero], plane.Looks().Select(l => l.Delay));
+        Assert.Equal([SweepSchedule.Interval, TimeSpan.Zero], plane.Looks().Select(l => l.Delay));
 
         await DeliverAsync(plane, plane.Looks()[1]);
-        await TestMachine.AdvanceAsync(LookChain.Pace);
+        await TestMachine.AdvanceAsync(SweepSchedule.Interval);
         await DeliverAsync(plane, plane.Looks()[0]);
         Assert.Equal(3, plane.Looks().Count);
         await DeliverAsync(plane, plane.Looks()[2]);
@@ -181,7 +179,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     {
         await using var plane = await StartAsync();
         await BeginAsync(plane);
-        await TestMachine.AdvanceAsync(LookChain.Pace);
+        await TestMachine.AdvanceAsync(SweepSchedule.Interval);
         var asked = false;
         plane.Storage.Before = async call =>
         {
@@ -196,7 +194,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         await DeliverAsync(plane, plane.Looks()[0]);
 
         Assert.True(asked);
-        Assert.Equal([LookChain.Pace, LookChain.Soon], plane.Looks().Select(l => l.Delay));
+        Assert.Equal([SweepSchedule.Interval, SweepSchedule.Soon], plane.Looks().Select(l => l.Delay));
     }
 
     [Fact]
@@ -209,7 +207,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         // The queue does not know that it was carried out.
         await DeliverAsync(plane, plane.Looks()[0]);
         Assert.Equal(3, plane.Looks().Count);
-        await TestMachine.AdvanceAsync(LookChain.Pace);
+        await TestMachine.AdvanceAsync(SweepSchedule.Interval);
         await DeliverAsync(plane, plane.Looks()[1]);
         Assert.Equal(3, plane.Looks().Count);
         await DeliverAsync(plane, plane.Looks()[2]);
@@ -239,7 +237,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         }
 
         Assert.Equal(21, plane.Looks().Count);
-        Assert.All(plane.Looks(), l => Assert.Equal(LookChain.Pace, l.Delay));
+        Assert.All(plane.Looks(), l => Assert.Equal(SweepSchedule.Interval, l.Delay));
         plane.Storage.Refuse = _ => null;
 
         await plane.NextLookAsync();
@@ -282,7 +280,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         await using var plane = await StartAsync();
         await BeginAsync(plane);
         plane.Storage.Refuse = call => call == "GET BroadcastTasks" ? 403 : null;
-        await TestMachine.AdvanceAsync(LookChain.Pace);
+        await TestMachine.AdvanceAsync(SweepSchedule.Interval);
         await plane.Operations.FinishAsync(new OperationEnd("op", "op-1"), default);
         plane.Storage.Clear();
 
@@ -344,9 +342,9 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     private async Task<ControlPlane> StartAsync(string? account = null) =>
         await ControlPlane.StartAsync(account ?? storage.NewAccount(), ("Placement:AutoRebalance", "false"));
 
-    private static LookChain LookChainOf(ControlPlane plane) => plane.Get<LookChain>();
+    private static SweepSchedule LookChainOf(ControlPlane plane) => plane.Get<SweepSchedule>();
 
-    private static Task AskAsync(ControlPlane plane) => LookChainOf(plane).AskAsync(LookChain.Pace, default);
+    private static Task AskAsync(ControlPlane plane) => LookChainOf(plane).AskAsync(SweepSchedule.Interval, default);
 
     // An operation that is at work and stays so.
     private static async Task BeginAsync(ControlPlane plane)
@@ -369,7 +367,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     private static async Task LookWithoutRowAsync(ControlPlane plane)
     {
         await BeginAsync(plane);
-        await TestMachine.AdvanceAsync(LookChain.Pace);
+        await TestMachine.AdvanceAsync(SweepSchedule.Interval);
         plane.Storage.Refuse = call => plane.Looks().Count == 2 && call == "PUT Operations" ? 400 : null;
         await DeliverAsync(plane, plane.Looks()[0]);
         plane.Storage.Refuse = _ => null;

@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
-using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.ForcedPromotion;
 using Baton.Functions.Tests.Doubles;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 

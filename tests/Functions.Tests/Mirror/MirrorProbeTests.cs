@@ -1,6 +1,6 @@
 using Baton.Core.Drill;
 using Baton.Core.Mirror;
-using Baton.Functions.Mirror;
+using Baton.Functions.Replication;
 using Baton.Functions.Tests.Doubles;
 
 namespace Baton.Functions.Tests.Mirror;

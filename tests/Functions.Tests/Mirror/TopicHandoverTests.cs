@@ -1,6 +1,6 @@
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
-using Baton.Functions.Mirror;
+using Baton.Functions.Replication;
 using Baton.Functions.Tests.Doubles;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 

@@ -1,7 +1,8 @@
 using Baton.Core.Api;
 using Baton.Functions.Compat;
-using Baton.Functions.Nodes;
+using Baton.Functions.Moves;
 using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Topology;
 
 namespace Baton.Functions.Tests.Nodes;
 

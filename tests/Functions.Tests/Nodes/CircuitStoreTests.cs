@@ -1,5 +1,5 @@
-using Baton.Functions.Nodes;
 using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Topology;
 
 namespace Baton.Functions.Tests.Nodes;
 

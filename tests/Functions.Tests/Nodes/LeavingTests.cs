@@ -2,10 +2,9 @@ using System.Text;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Functions.Compat;
-using Baton.Functions.Reconcile;
+using Baton.Functions.Hosting;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
-using Baton.Functions.Timeline;
 
 namespace Baton.Functions.Tests.Nodes;
 

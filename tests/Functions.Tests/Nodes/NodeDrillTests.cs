@@ -1,9 +1,9 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Drill;
+using Baton.Functions.Hosting;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Recovery;
-using Baton.Functions.Timeline;
 
 namespace Baton.Functions.Tests.Nodes;
 

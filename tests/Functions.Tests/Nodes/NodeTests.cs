@@ -1,12 +1,13 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Functions.Channels;
 using Baton.Functions.Compat;
-using Baton.Functions.Health;
-using Baton.Functions.Nodes;
+using Baton.Functions.Failover;
+using Baton.Functions.Hosting;
+using Baton.Functions.Monitoring;
+using Baton.Functions.Moves;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
-using Baton.Functions.Timeline;
+using Baton.Functions.Topics;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.Tests.Nodes;

@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Functions.Nodes;
 using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Topology;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Functions.Tests.Nodes;

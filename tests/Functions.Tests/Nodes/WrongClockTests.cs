@@ -1,6 +1,6 @@
+using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
-using Baton.Functions.Reconcile;
-using Baton.Functions.Tables;
+using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
 using Baton.Storage;
 using Baton.Storage.Cluster;

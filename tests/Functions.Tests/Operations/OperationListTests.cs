@@ -2,8 +2,8 @@ using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Operations;
 using Baton.Functions.Broadcasts;
+using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
-using Baton.Functions.Tables;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Looks;
 

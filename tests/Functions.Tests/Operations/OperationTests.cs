@@ -2,9 +2,10 @@ using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Operations;
 using Baton.Functions.Broadcasts;
+using Baton.Functions.Hosting;
+using Baton.Functions.Monitoring;
 using Baton.Functions.Operations;
 using Baton.Functions.Tests.Doubles;
-using Baton.Functions.Timeline;
 using Microsoft.DurableTask.Client;
 
 namespace Baton.Functions.Tests.Operations;

@@ -1,10 +1,10 @@
 using Baton.Core.Api;
 using Baton.Core.Detection;
+using Baton.Functions.Hosting;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.Looks;
 using Baton.Functions.Tests.Reconcile;
-using Baton.Functions.Timeline;
 
 namespace Baton.Functions.Tests.Pause;
 

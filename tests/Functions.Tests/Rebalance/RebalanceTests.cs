@@ -1,13 +1,12 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Operations;
+using Baton.Functions.Hosting;
+using Baton.Functions.Moves;
 using Baton.Functions.Operations;
-using Baton.Functions.Rebalance;
-using Baton.Functions.Switchover;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.Recovery;
-using Baton.Functions.Timeline;
 
 namespace Baton.Functions.Tests.Rebalance;
 
@@ -333,7 +332,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         Assert.NotNull(await plane.Operations.ReadHeadAsync("rebalance", default));
     }
 
-    private static Task<TimeSpan?> WatchMembersAsync(ControlPlane plane) => plane.Get<RebalanceWatch>().RunAsync(plane.Engine, default);
+    private static Task<TimeSpan?> WatchMembersAsync(ControlPlane plane) => plane.Get<RebalanceSweep>().RunAsync(plane.Engine, default);
 
     // n1 and n2 lead half of the channels each, with a copy on the other; n3 is new.
     private async Task<ControlPlane> StartAsync(int channels = 6, params (string Name, string Value)[] settings)

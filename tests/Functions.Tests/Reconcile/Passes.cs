@@ -2,9 +2,8 @@ using System.Text;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Operations;
-using Baton.Functions.Reconcile;
+using Baton.Functions.Hosting;
 using Baton.Functions.Tests.Doubles;
-using Baton.Functions.Timeline;
 
 namespace Baton.Functions.Tests.Reconcile;
 

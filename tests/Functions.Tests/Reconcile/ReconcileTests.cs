@@ -2,13 +2,12 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Operations;
-using Baton.Functions.Failover;
-using Baton.Functions.Nodes;
-using Baton.Functions.Reconcile;
+using Baton.Functions.Hosting;
+using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.ForcedPromotion;
-using Baton.Functions.Timeline;
+using Baton.Functions.Topology;
 
 namespace Baton.Functions.Tests.Reconcile;
 

@@ -1,4 +1,4 @@
-using Baton.Functions.Reconcile;
+using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
 
 namespace Baton.Functions.Tests.Reconcile;

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Baton.Core.Recovery;
+using Baton.Functions.Compat;
 using Baton.Functions.Recovery;
 
 namespace Baton.Functions.Tests.Recovery;

@@ -18,13 +18,13 @@ public sealed class RecoveryProgressTests
     public void Sixty_actions_in_a_row_that_nobody_answers_end_a_session_however_many_executions_they_took()
     {
         var progress = new RecoveryProgress(1, Pin, RecoveryRun.Start(Sender, 0));
-        progress = Enumerable.Range(0, 59).Aggregate(progress, (p, _) => HandedOn(p).After(new RecoveryAnswer(RecoveryResult.NoAnswer), DateTime.UnixEpoch));
+        progress = Enumerable.Range(0, 59).Aggregate(progress, (p, _) => HandedOn(p).After(new StepOutcome(RecoveryResult.NoAnswer), DateTime.UnixEpoch));
         Assert.True(progress.Run!.Sender.HasActiveSession);
 
-        var answered = progress.After(RecoveryAnswer.Done, DateTime.UnixEpoch);
-        Assert.True(answered.After(new RecoveryAnswer(RecoveryResult.NoAnswer), DateTime.UnixEpoch).Run!.Sender.HasActiveSession);
+        var answered = progress.After(StepOutcome.Done, DateTime.UnixEpoch);
+        Assert.True(answered.After(new StepOutcome(RecoveryResult.NoAnswer), DateTime.UnixEpoch).Run!.Sender.HasActiveSession);
 
-        progress = progress.After(new RecoveryAnswer(RecoveryResult.NoAnswer), DateTime.UnixEpoch);
+        progress = progress.After(new StepOutcome(RecoveryResult.NoAnswer), DateTime.UnixEpoch);
         Assert.True(progress.Run!.IsOver);
         Assert.Equal((RecoveryEvents.ConnectFailed, "no response"), (progress.Unwritten![^1].Event, progress.Unwritten[^1].Detail));
 
@@ -88,6 +88,6 @@ public sealed class RecoveryProgressTests
             .Handshaken(new ReplicaPosition(70, mark), new RetainedHistory(100, 70, 100), mark, 0).Run.Pinned(0).Run;
         return Enumerable.Range(1, reports).Aggregate(
             new RecoveryProgress(1, Pin, run),
-            (p, n) => p.After(new RecoveryAnswer(RecoveryResult.Done, Lsn: 70 + (7 * n), Bytes: 70 * n), DateTime.UnixEpoch.AddSeconds(n)));
+            (p, n) => p.After(new StepOutcome(RecoveryResult.Done, Lsn: 70 + (7 * n), Bytes: 70 * n), DateTime.UnixEpoch.AddSeconds(n)));
     }
 }

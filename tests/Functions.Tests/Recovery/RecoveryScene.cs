@@ -2,10 +2,9 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
-using Baton.Functions.Nodes;
-using Baton.Functions.Reconcile;
 using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Topology;
 
 namespace Baton.Functions.Tests.Recovery;
 

@@ -1,10 +1,9 @@
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
-using Baton.Functions.Looks;
-using Baton.Functions.Nodes;
-using Baton.Functions.Reconcile;
+using Baton.Functions.Operations;
 using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Topology;
 
 namespace Baton.Functions.Tests.Recovery;
 
@@ -95,7 +94,7 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
         await TestMachine.AdvanceAsync(LongerThanHeartbeatTimeout);
         await plane.ReportLsnsAsync(silent: "n2");
 
-        Assert.Equal(LookChain.Pace, await plane.SweepRecoveriesAsync());
+        Assert.Equal(SweepSchedule.Interval, await plane.SweepRecoveriesAsync());
         Assert.Empty(plane.Engine.InstanceIds);
 
         await plane.ReportLsnsAsync();

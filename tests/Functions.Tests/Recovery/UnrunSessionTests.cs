@@ -1,5 +1,6 @@
 using Azure;
 using Baton.Core.Operations;
+using Baton.Functions.Compat;
 using Baton.Functions.Operations;
 using Baton.Functions.Recovery;
 using Baton.Storage.Wal.Store;

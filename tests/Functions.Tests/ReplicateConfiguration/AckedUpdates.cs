@@ -4,7 +4,6 @@ using Baton.Core.ForcedPromotion;
 using Baton.Core.Replication;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.ForcedPromotion;
-using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Tests.Doubles;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 

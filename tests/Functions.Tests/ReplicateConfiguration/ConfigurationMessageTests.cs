@@ -1,5 +1,5 @@
 using Baton.Core.Cluster;
-using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.Replication;
 using Baton.Functions.Tests.Doubles;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 

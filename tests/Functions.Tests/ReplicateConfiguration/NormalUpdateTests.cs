@@ -5,10 +5,10 @@ using Baton.Core.Replication;
 using Baton.Core.Wal;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.ForcedPromotion;
-using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.Hosting;
+using Baton.Functions.Replication;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ForcedPromotion;
-using Baton.Functions.Timeline;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.ReplicateConfiguration;

@@ -1,5 +1,5 @@
 using Baton.Core.Api;
-using Baton.Functions.Cdc;
+using Baton.Functions.Replication;
 using Baton.Functions.Tests.Doubles;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 

@@ -1,7 +1,6 @@
 using System.Reflection;
 using Baton.Core.Api;
 using Baton.Functions.Hosting;
-using Baton.Functions.Requests;
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.OpenApi;
 using Microsoft.OpenApi.Reader;

@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Operations;
+using Baton.Functions.Hosting;
 using Baton.Functions.Tests.Doubles;
-using Baton.Functions.Timeline;
 
 namespace Baton.Functions.Tests.Requests;
 

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Baton.Core.Api;
-using Baton.Functions.Requests;
+using Baton.Functions.Hosting;
 using Baton.Functions.Tests.Doubles;
 using Microsoft.AspNetCore.Http;
 

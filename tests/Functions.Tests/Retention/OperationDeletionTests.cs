@@ -1,7 +1,6 @@
 using Azure;
+using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
-using Baton.Functions.Retention;
-using Baton.Functions.Tables;
 using Baton.Functions.Tests.Doubles;
 using Operation = Baton.Core.Operations.Operation;
 

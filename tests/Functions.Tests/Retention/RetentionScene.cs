@@ -1,9 +1,9 @@
 using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Functions.Broadcasts;
+using Baton.Functions.Hosting;
+using Baton.Functions.Monitoring;
 using Baton.Functions.Operations;
-using Baton.Functions.Retention;
-using Baton.Functions.Tables;
 using Baton.Functions.Tests.Doubles;
 using Microsoft.DurableTask;
 

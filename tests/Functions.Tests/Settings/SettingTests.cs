@@ -1,10 +1,7 @@
 using Baton.Core.Cluster;
 using Baton.Edge.Settings;
-using Baton.Functions.Access;
-using Baton.Functions.Failover;
 using Baton.Functions.ForcedPromotion;
-using Baton.Functions.ReplicateConfiguration;
-using Baton.Functions.Settings;
+using Baton.Functions.Hosting;
 using Baton.Functions.Topology;
 using Microsoft.Extensions.Configuration;
 

@@ -1,6 +1,6 @@
 using Baton.Core.Status;
+using Baton.Functions.Hosting;
 using Baton.Functions.Tests.Doubles;
-using Baton.Functions.Timeline;
 
 namespace Baton.Functions.Tests.Status;
 

@@ -1,11 +1,11 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Operations;
-using Baton.Functions.Switchover;
+using Baton.Functions.Hosting;
+using Baton.Functions.Moves;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.ForcedPromotion;
-using Baton.Functions.Timeline;
 
 namespace Baton.Functions.Tests.Switchover;
 

@@ -1,13 +1,12 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Operations;
+using Baton.Functions.Hosting;
+using Baton.Functions.Moves;
 using Baton.Functions.Operations;
-using Baton.Functions.Reconcile;
-using Baton.Functions.Switchover;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.ForcedPromotion;
-using Baton.Functions.Timeline;
 using Baton.Functions.Topology;
 using Microsoft.Azure.Functions.Worker;
 

@@ -1,9 +1,8 @@
 using Baton.Core.Api;
 using Baton.Core.Replication;
-using Baton.Functions.Cdc;
-using Baton.Functions.Switchover;
+using Baton.Functions.Hosting;
+using Baton.Functions.Replication;
 using Baton.Functions.Tests.Doubles;
-using Baton.Functions.Timeline;
 
 namespace Baton.Functions.Tests.Switchover;
 

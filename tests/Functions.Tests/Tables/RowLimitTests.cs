@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Azure.Data.Tables;
 using Baton.Core.Api;
-using Baton.Functions.Tables;
+using Baton.Functions.Hosting;
 using Baton.Storage.Tables;
 
 namespace Baton.Functions.Tests.Tables;

@@ -1,6 +1,6 @@
 using Baton.Edge.Hosting;
+using Baton.Functions.Hosting;
 using Baton.Functions.Tests.Doubles;
-using Baton.Functions.Timeline;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 

@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
-using Baton.Functions.Cdc;
+using Baton.Functions.Replication;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Topics;
 using Baton.Storage.Wal.Store;

@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Functions.Channels;
-using Baton.Functions.Switchover;
+using Baton.Functions.Moves;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Topics;

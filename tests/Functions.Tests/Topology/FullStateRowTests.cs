@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Functions.Channels;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Topics;
 

@@ -1,7 +1,7 @@
 using Azure.Storage.Sas;
 using Baton.Core.Api;
-using Baton.Functions.Pause;
-using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.Failover;
+using Baton.Functions.Replication;
 using Baton.Functions.Tests.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.Witness;

@@ -4,8 +4,8 @@ using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Witness;
-using Baton.Functions.Mirror;
-using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.ForcedPromotion;
+using Baton.Functions.Monitoring;
 using Baton.Functions.Tests.Doubles;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 

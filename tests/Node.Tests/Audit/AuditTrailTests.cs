@@ -2,7 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Audit;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
-using Baton.Functions.Tables;
+using Baton.Functions.Hosting;
 using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;

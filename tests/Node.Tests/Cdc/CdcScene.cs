@@ -4,8 +4,8 @@ using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
-using Baton.Functions.Cdc;
-using Baton.Functions.Tables;
+using Baton.Functions.Hosting;
+using Baton.Functions.Replication;
 using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Cdc;

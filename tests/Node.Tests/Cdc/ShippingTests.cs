@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Time;
 using Baton.Core.Wal;
-using Baton.Functions.Cdc;
+using Baton.Functions.Replication;
 using Baton.Node.Channels;
 using Baton.Node.PChannels.Cdc;
 using Baton.Node.Tests.Harness;

@@ -4,7 +4,7 @@ using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
-using Baton.Functions.Tables;
+using Baton.Functions.Hosting;
 using Baton.Functions.Topology;
 using Baton.Storage.Cluster;
 

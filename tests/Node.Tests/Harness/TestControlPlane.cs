@@ -3,7 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Edge.Queues;
 using Baton.Functions;
-using Baton.Functions.Tables;
+using Baton.Functions.Hosting;
 using Baton.Storage;
 using Microsoft.AspNetCore.Http;
 using Microsoft.DurableTask.Client;

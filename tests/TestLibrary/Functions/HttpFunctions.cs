@@ -1,6 +1,5 @@
 using Baton.Functions;
 using Baton.Functions.Hosting;
-using Baton.Functions.Requests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -42,7 +41,7 @@ internal static class HttpFunctions
     public static void LogFailure(IServiceProvider services, AppFunction function, Exception e) =>
         services.GetRequiredService<ILogger<AppFunction>>().LogError(e, "The function {Function} failed", function.Name);
 
-    // What the host and HttpAnswers do, which needs the worker's own context.
+    // What the host and HttpResponses do, which needs the worker's own context.
     private static async Task ServeAsync(HttpContext http, AppFunction function, AuthorizationLevel level, DurableTaskClient engine)
     {
         var key = http.Request.Headers["x-functions-key"];
@@ -55,7 +54,7 @@ internal static class HttpFunctions
         try
         {
             KnownQuery.Check(http, function.Name);
-            Orders.Take(http.Request);
+            CommandAuthor.Take(http.Request);
             var result = (IResult?)await function.RunAsync(http.RequestServices, http.Request, engine, http.RequestAborted);
             await result!.ExecuteAsync(http);
         }

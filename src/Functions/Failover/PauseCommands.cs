@@ -1,0 +1,108 @@
+using System.Globalization;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Operations;
+using Baton.Functions.Hosting;
+using Baton.Functions.Operations;
+using Baton.Functions.Replication;
+using Baton.Functions.Topology;
+
+namespace Baton.Functions.Failover;
+
+/// <summary>
+/// <c>PUT /api/pause</c>: from now on nobody is replaced on the word of others, for as long as the order says. Another one takes the place
+/// of the first, whose beginning and held failovers it keeps. The look that takes up what was held back is asked for first; where that is
+/// lost, the timer does it.
+/// </summary>
+internal sealed class PauseStart(ClusterStateStore states, TimelineStore timeline, SweepSchedule sweeps, WitnessGuard witness, TimeProvider time)
+{
+    private const int MaxBodyBytes = 16 * 1024;
+
+    /// <summary>Begins it.</summary>
+    [Function("PauseStart")]
+    public async Task<IResult> RunAsync(
+        [HttpTrigger(AuthorizationLevel.Admin, "put", Route = "pause")] HttpRequest request, CancellationToken cancellationToken)
+    {
+        var body = await RequestBody.ReadAsync<PauseRequest>(request, MaxBodyBytes, cancellationToken);
+        var length = TimeSpan.FromMilliseconds(Checked(body.ForMs));
+        var order = CommandAuthor.Present;
+
+        // From here on the caller's disconnect changes nothing.
+        await sweeps.RequestAsync(length, CancellationToken.None);
+        var state = await states.UpdateAsync(
+            s =>
+            {
+                var now = time.GetUtcNow();
+                var since = s.IsPausedAt(now) ? s.Pause!.Since : now;
+                return s with { Version = s.Version + 1, Pause = new FailoverPause(since, now + length, order?.By, order?.Reason) };
+            },
+            CancellationToken.None);
+        var pause = state.Pause!;
+        await timeline.AddAsync(
+            new TimelineEntry(
+                string.Create(CultureInfo.InvariantCulture, $"paused-{pause.Until.UtcTicks}"),
+                TimelineKinds.Paused,
+                pause.Until - length,
+                $"Automatic failover is paused until {InWords.Time(pause.Until)}. `baton resume` lifts the pause.")
+                .OrderedBy(order),
+            CancellationToken.None);
+        return await witness.CopyPauseAsync(CancellationToken.None) is { } failure
+            ? throw new ApiException(
+                ApiErrorCode.Unavailable,
+                $"Node failovers are paused, but the secondary may still promote itself: pause that cluster too. {failure.Detail}")
+            : Results.Json(PauseView.Of(state, pause), BatonJson.Options);
+    }
+
+    private static long Checked(long forMs) =>
+        forMs >= FailoverPause.Shortest.TotalMilliseconds && forMs <= FailoverPause.Longest.TotalMilliseconds
+            ? forMs
+            : throw new ApiException(
+                ApiErrorCode.InvalidArgument,
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"'forMs' is {forMs}: it must be from {FailoverPause.Shortest.TotalMilliseconds} (a minute) to "
+                    + $"{FailoverPause.Longest.TotalMilliseconds} (seven days). Repeat the request to extend a pause."));
+}
+
+/// <summary>
+/// <c>DELETE /api/pause</c>: lifts the pause, and takes up what it has held back. Whoever dies in between leaves the rest to the look, or
+/// to the same order again.
+/// </summary>
+internal sealed class PauseLift(
+    ClusterStateStore states, PauseEnd end, SweepSchedule sweeps, WitnessGuard witness, TimeProvider time, ILogger<PauseLift> logger)
+{
+    /// <summary>Lifts it.</summary>
+    [Function("PauseLift")]
+    public async Task<IResult> RunAsync(
+        [HttpTrigger(AuthorizationLevel.Admin, "delete", Route = "pause")] HttpRequest request, CancellationToken cancellationToken)
+    {
+        var order = CommandAuthor.Present ?? new OrderNote();
+
+        // Sees to a rebalance, too, that has waited for it.
+        await sweeps.RequestAsync(TimeSpan.Zero, CancellationToken.None);
+        var state = await states.UpdateAsync(
+            s =>
+            {
+                var now = time.GetUtcNow();
+                return s.IsPausedAt(now) ? s with { Version = s.Version + 1, Pause = s.Pause! with { Until = now, Lifted = order } }
+                    : s.Pause is not null ? s
+                    : throw new ApiException(ApiErrorCode.NotFound, "Automatic failover is not paused.");
+            },
+            CancellationToken.None);
+        try
+        {
+            await end.RunAsync(CancellationToken.None);
+        }
+        catch (ApiException e) when (e.Error.Code == ApiErrorCode.Unavailable)
+        {
+            logger.LogWarning("The pause is lifted, but deferred failovers wait for the nodes' next reports: {Reason}", e.Message);
+        }
+
+        if (await witness.CopyPauseAsync(CancellationToken.None) is { } failure)
+        {
+            logger.LogWarning("Failed to lift the pause in the witness; the timer retries within 5 minutes: {Reason}", failure.Detail);
+        }
+
+        return Results.Json(PauseView.Of(state, state.Pause!), BatonJson.Options);
+    }
+}

@@ -1,0 +1,37 @@
+using Baton.Core.Api;
+using Baton.Core.Mirror;
+using Baton.Core.Witness;
+using Baton.Functions.Replication;
+using Baton.Functions.Topology;
+
+namespace Baton.Functions.ForcedPromotion;
+
+/// <summary>
+/// Puts a <see cref="SuspendedProtection"/> into force by the updates of <c>baton rpo</c> and <c>baton witness set</c>, with their checks.
+/// It keeps nothing: the write that stores a part in the configuration also ends that part's suspension.
+/// </summary>
+internal sealed class ProtectionRestorer(MirrorNodes nodes, WitnessGuard guard, AutomaticOperations automatic)
+{
+    /// <summary>The operation that may have started under <paramref name="stored"/>; null if nothing is being restored.</summary>
+    public static string? OperationUnder(StoredConfiguration stored) =>
+        stored.Role?.Restoring is { } due ? AlterOperationId.For(due.NextAfter(stored.Meta.Configuration!), stored.Meta) : null;
+
+    /// <summary>Starts the next update, if one is due.</summary>
+    /// <exception cref="ApiException">The witness cannot be set now.</exception>
+    public async Task StepAsync(DurableTaskClient client, StoredConfiguration stored, CancellationToken ct)
+    {
+        if (stored is not { Role.Restoring: { } due, Meta.Configuration: { } current }
+            || !due.IsDue(await nodes.StatusAsync(withPartitions: false, ct)))
+        {
+            return;
+        }
+
+        var wanted = due.NextAfter(current);
+        if ((WitnessConfiguration.Check(wanted, current) ?? await guard.CheckAsync(new(wanted), ct)) is { } refusal)
+        {
+            throw refusal.ToException();
+        }
+
+        await automatic.RestoreProtectionAsync(client, stored, wanted, ct);
+    }
+}

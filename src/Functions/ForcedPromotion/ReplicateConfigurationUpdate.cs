@@ -1,0 +1,227 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.ForcedPromotion;
+using Baton.Core.Mirror;
+using Baton.Core.Operations;
+using Baton.Core.Replication;
+using Baton.Functions.Hosting;
+using Baton.Functions.Operations;
+using Baton.Functions.Replication;
+using Baton.Functions.Topology;
+
+namespace Baton.Functions.ForcedPromotion;
+
+/// <summary>
+/// <c>PUT /api/replicate-configuration</c>. Checks at once, then starts the operation (or joins the one that does the same) and waits for its end. Nothing is
+/// written before every check has passed; the operation checks again under the cluster lock, since the role may change in between.
+/// <para>
+/// A force update goes on in <see cref="ForcedPromotionOrchestration"/>, a normal one in <see cref="AlterReplicateConfigurationOrchestration"/>.
+/// </para>
+/// </summary>
+internal sealed class ReplicateConfigurationUpdate(
+    ReplicateConfigurationStore configurations,
+    ClusterStateStore states,
+    OperationStore operations,
+    OperationStarter starter,
+    OperationWait waiting,
+    UpdateResponses answers,
+    TargetStatuses targets,
+    CommandLog orders,
+    ExpectedPromotion expected,
+    AttachGuard guard,
+    WitnessGuard witness,
+    ForceUpdateOptions forceUpdate,
+    ClusterOptions cluster,
+    PromotionVeto veto,
+    TimeProvider time,
+    ILogger<ReplicateConfigurationUpdate> logger)
+{
+    private const int MaxBodyBytes = 1024 * 1024;
+
+    /// <summary>Updates the configuration.</summary>
+    [Function("ReplicateConfigurationUpdate")]
+    [KnowsQuery("dryRun")]
+    public async Task<IResult> RunAsync(
+        [HttpTrigger(AuthorizationLevel.Admin, "put", Route = "replicate-configuration")] HttpRequest request,
+        [DurableClient] DurableTaskClient client,
+        CancellationToken cancellationToken)
+    {
+        var update = await RequestBody.ReadAsync<UpdateReplicateConfigurationRequest>(request, MaxBodyBytes, cancellationToken);
+        var dryRun = request.IsDryRun(update.DryRun);
+        if (update.WaitMs is < 0 or > RequestValues.MaxWaitMs)
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, $"'waitMs' must be from 0 to {RequestValues.MaxWaitMs}.");
+        }
+
+        var stored = await configurations.ReadAsync(cancellationToken);
+        var admission = stored.Admission(cluster.Id);
+        if (admission.CheckFlags(update) is { } wrong)
+        {
+            throw wrong.ToException();
+        }
+
+        var wanted = MirrorConfiguration.Kept(update.Configuration, stored.Meta.Configuration);
+        update = admission.Completed(update with { Configuration = ReplicateTokens.Kept(wanted, stored.Meta.Configuration) });
+        var unchanged = update.ForceUpdate
+            ? IsForceUnchanged(await witness.AdmitPromotionAsync(stored, update, forceUpdate.Enabled, cancellationToken))
+            : await IsUnchangedAsync(update, stored, cancellationToken);
+        if (!unchanged && await witness.CheckAsync(update, cancellationToken) is { } refusal)
+        {
+            logger.LogWarning("Rejected a replicate configuration: {Reason}", refusal.Detail);
+            throw refusal.ToException();
+        }
+
+        stored = await GuardAsync(update, stored, dryRun, cancellationToken);
+        var allowed = unchanged || update.ForceUpdate ? null : await veto.AskAsync(update, stored.Meta, dryRun, cancellationToken);
+        var operation = unchanged
+            ? await AuthorAsync(stored, cancellationToken)
+            : dryRun ? null : await StartAsync(client, update, stored.Meta);
+        if (operation is null || (unchanged && !operation.Running))
+        {
+            var answer = unchanged
+                ? answers.Of(UpdateOutcome.Unchanged, stored, promotion: null, operation?.Id) with
+                {
+                    Targets = await targets.ReadAsync(stored, TimeSpan.Zero, cancellationToken),
+                }
+                : answers.Of(
+                    UpdateOutcome.Validated,
+                    stored,
+                    update.ForceUpdate && ReplicateRoles.SourceOf(stored.Meta.Configuration, cluster.Id) is not null
+                        ? await expected.LookAsync(stored.Meta.Configuration!, update.PromoteAs, cancellationToken)
+                        : null,
+                    operationId: null);
+            return Results.Json(answer with { Hook = allowed }, BatonJson.Options);
+        }
+
+        var (begun, wait) = (time.GetTimestamp(), TimeSpan.FromMilliseconds(update.WaitMs));
+        var head = await waiting.WaitAsync(operation.Id, wait, cancellationToken);
+
+        // Whoever promotes has a failure at hand, and gets the answer at once.
+        return await AnswerAsync(request, head, update.ForceUpdate ? TimeSpan.Zero : wait - time.GetElapsedTime(begun), cancellationToken);
+    }
+
+    private bool IsForceUnchanged(ForceUpdateDecision decision)
+    {
+        if (decision is ForceUpdateDecision.Refused(var error))
+        {
+            logger.LogWarning("Rejected a force update: {Reason} (forceUpdate=true)", error.Detail);
+            PromotionMetrics.Count("refused");
+            throw error.ToException();
+        }
+
+        return decision is ForceUpdateDecision.Unchanged;
+    }
+
+    /// <summary>Applies the <see cref="AttachGuard"/>. Returns the stored configuration, whose version a consent raises.</summary>
+    private async Task<StoredConfiguration> GuardAsync(
+        UpdateReplicateConfigurationRequest update, StoredConfiguration stored, bool dryRun, CancellationToken cancellationToken)
+    {
+        if (update is { ForceUpdate: true } and ({ Discard: true } or { ReadOnly: true }))
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, "'discard' and 'readOnly' do not apply to a force update: omit them.");
+        }
+
+        if (!update.ForceUpdate && await guard.CheckAsync(update, stored, cancellationToken) is { } refusal)
+        {
+            logger.LogWarning("Rejected a replicate configuration: {Reason}", refusal.Detail);
+            throw refusal.ToException();
+        }
+
+        return update.Discard && !dryRun && ReplicateRoles.SourceOf(update.Configuration, cluster.Id) is not null
+            ? await guard.AllowDiscardAsync(cancellationToken)
+            : stored;
+    }
+
+    private async Task<bool> IsUnchangedAsync(
+        UpdateReplicateConfigurationRequest update, StoredConfiguration stored, CancellationToken cancellationToken)
+    {
+        var configuration = update.Configuration;
+        if (configuration is not null && ReplicateEquality.Same(configuration, stored.Meta.Configuration))
+        {
+            return stored.Admission(cluster.Id).CheckUnchanged() is { } refusal ? throw refusal.ToException() : true;
+        }
+
+        var state = (await states.ReadAsync(cancellationToken)).State;
+        var before = update.RotateTokens ? ReplicateTokens.Rotated(stored.Meta, configuration) : stored.Meta;
+        var error = ReplicateConfigurationValidator.ValidateUpdate(configuration, before, stored.Superseded, cluster.Id, state)
+            ?? (configuration!.Topics is not null && stored.Role is null ? CheckFeatureLevel(state) : null)
+            ?? MirrorConfiguration.CheckSince(configuration!, state, time.GetUtcNow());
+        return error is null ? false : throw error.ToException();
+    }
+
+    private static ApiError? CheckFeatureLevel(ClusterState state)
+    {
+        var older = Feature.MirroredTopics.FindOlderNodes(state);
+        if (older.Count == 0)
+        {
+            return null;
+        }
+
+        return ApiError.Conflict(
+            $"topics cannot be mirrored yet: {InWords.Few(older)} did not confirm support for mirroring. Upgrade every node of both "
+            + "clusters first and remove failed ones, or list the partitions in pchannels (`baton attach --pchannels`).");
+    }
+
+    // Who put in force what this request asks for. While that promotion is still at work, this is a second request for it and gets the same
+    // answer as the first; afterwards it is a repeat, and unchanged. A broadcast that brought it is nobody's request: its operation has no result.
+    private async Task<OperationHead?> AuthorAsync(StoredConfiguration stored, CancellationToken cancellationToken) =>
+        stored.ChangeId is { } id && await operations.ReadHeadAsync(id, cancellationToken) is { Kind: ForcedPromotionOrchestration.Name } head ? head : null;
+
+    // No cancellation token: once the checks have passed, the caller's disconnect changes nothing.
+    private async Task<OperationHead> StartAsync(
+        DurableTaskClient client, UpdateReplicateConfigurationRequest update, ReplicateConfigurationMeta meta)
+    {
+        var (configuration, suffix) = (update.Configuration!, update.IgnoreWitness ? "-override" : "");
+        if (update.ForceUpdate)
+        {
+            suffix += update.AboveEpoch is { } epoch ? $"-above-{epoch}" : update.TakeBack ? "-back" : "";
+            var id = PromotionOperationId.For(configuration, meta, update.PromoteAs) + suffix;
+            var input = new PromotionInput(id, time.GetUtcNow(), CommandAuthor.Present)
+            {
+                PromoteAs = update.PromoteAs,
+                IgnoreWitness = update.IgnoreWitness,
+                TakeBack = update.TakeBack,
+                AboveEpoch = update.AboveEpoch ?? 0,
+            };
+            await WantedConfiguration.KeepAsync(operations, id, configuration, CancellationToken.None);
+            return await starter.RequestAsync(client, id, ForcedPromotionOrchestration.Name, input, OperationStarter.UnlessSucceeded, CancellationToken.None);
+        }
+        else
+        {
+            var id = AlterOperationId.For(configuration, meta) + suffix;
+            var ofSecondary = ReplicateRoles.RoleOf(meta.Configuration, cluster.Id) == ClusterRole.Secondary;
+            var input = new AlterInput(id, ofSecondary, update.RotateTokens, update.ReadOnly) { IgnoreWitness = update.IgnoreWitness };
+            await WantedConfiguration.KeepAsync(operations, id, configuration, CancellationToken.None);
+            var head = await starter.RequestAsync(
+                client,
+                id,
+                AlterReplicateConfigurationOrchestration.Name,
+                input,
+                OperationStarter.UnlessSucceeded,
+                CancellationToken.None);
+            if (head.Requests == 1)
+            {
+                var option = update.Discard ? ", with discard" : update.ReadOnly ? ", with readOnly" : "";
+                option += update.IgnoreWitness ? ", ignoring the witness" : "";
+                await orders.NoteAsync($"A new replicate configuration was requested{option}.", id);
+            }
+
+            return head;
+        }
+    }
+
+    private async Task<IResult> AnswerAsync(HttpRequest request, OperationHead head, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        switch (head.Status)
+        {
+            case OperationStatus.Running:
+                var statusUrl = new Uri($"{request.Scheme}://{request.Host}/api/operations/{head.Id}");
+                return Results.Json(new OperationAccepted(head.Id, statusUrl), BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
+            case OperationStatus.Succeeded:
+                return Results.Json(await answers.OfAsync(head.Id, wait, cancellationToken), BatonJson.Options);
+            default:
+                throw (head.Error ?? new ApiError(ApiErrorCode.Conflict, $"Operation {head.Id} was terminated by an operator."))
+                    .ToException();
+        }
+    }
+}

@@ -1,0 +1,42 @@
+using Baton.Core.Api;
+using Baton.Core.Witness;
+using Baton.Edge.Queues;
+using Baton.Functions.Hosting;
+
+namespace Baton.Functions.ForcedPromotion;
+
+/// <summary>
+/// <c>POST /api/witness/reports</c>: queues the report of a node that has no Service Bus connection of its own. With
+/// <c>direct=true</c> the report is handled here instead.
+/// </summary>
+internal sealed class WitnessReportReceive(ClusterAccess access, IMessageQueues queues, WitnessReconciler witness)
+{
+    private const int MaxBodyBytes = 1024;
+
+    /// <summary>Queues or handles it, and responds with 202.</summary>
+    [Function("WitnessReport")]
+    [KnowsQuery(FailureMessages.Direct)]
+    public async Task<IResult> RunAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "post", Route = "witness/reports")] HttpRequest request,
+        [DurableClient] DurableTaskClient client,
+        CancellationToken cancellationToken)
+    {
+        access.RequireNode(request);
+        var report = await RequestBody.ReadAsync<WitnessReport>(request, MaxBodyBytes, cancellationToken);
+        if (!Names.IsValidId(report.ReportedBy))
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, "'reportedBy' must be the id of a node.");
+        }
+
+        if (request.QueryBoolean(FailureMessages.Direct) == true)
+        {
+            await witness.RunAsync(client, report.IsRoutine ? null : report.ReportedBy, cancellationToken);
+        }
+        else
+        {
+            await FailureMessages.EnqueueAsync(queues, report, cancellationToken);
+        }
+
+        return Results.Json(report, BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
+    }
+}

@@ -1,0 +1,73 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Lag;
+using Baton.Core.Overview;
+using Baton.Functions.Hosting;
+using Baton.Functions.Topology;
+
+namespace Baton.Functions.Monitoring;
+
+/// <summary>The metadata leader's reports on topics and groups, for the control plane's status page.</summary>
+internal sealed class LeaderReports(ClusterStateStore states, NodeClient nodes)
+{
+    /// <summary>What is passed on. A query may also have the function key.</summary>
+    private static readonly string[] QueryNames = ["name", "search", "sort", "skip", "max"];
+
+    /// <summary><c>GET /api/status/lag</c>: consumer lag.</summary>
+    [Function("LagRead")]
+    public Task<IResult> LagAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "status/lag")] HttpRequest request, CancellationToken ct) =>
+        ReadAsync<LagReport>(request, "lag", ct);
+
+    /// <summary><c>GET /api/status/topics</c>: a page of topics.</summary>
+    [Function("TopicsReport")]
+    [KnowsQuery("search", "sort", "skip", "max")]
+    public Task<IResult> TopicsAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "status/topics")] HttpRequest request, CancellationToken ct) =>
+        ReadAsync<TopicsReport>(request, "topics", ct);
+
+    /// <summary><c>GET /api/status/topic</c>: one topic.</summary>
+    [Function("TopicReport")]
+    [KnowsQuery("name", "skip", "max")]
+    public Task<IResult> TopicAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "status/topic")] HttpRequest request, CancellationToken ct) =>
+        ReadAsync<TopicReport>(request, "topic", ct);
+
+    /// <summary><c>GET /api/status/groups</c>: a page of groups.</summary>
+    [Function("GroupsReport")]
+    [KnowsQuery("search", "sort", "skip", "max")]
+    public Task<IResult> GroupsAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "status/groups")] HttpRequest request, CancellationToken ct) =>
+        ReadAsync<GroupsReport>(request, "groups", ct);
+
+    /// <summary><c>GET /api/status/group</c>: one group.</summary>
+    [Function("GroupReport")]
+    [KnowsQuery("name", "skip", "max")]
+    public Task<IResult> GroupAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "status/group")] HttpRequest request, CancellationToken ct) =>
+        ReadAsync<GroupReport>(request, "group", ct);
+
+    private async Task<IResult> ReadAsync<T>(HttpRequest request, string report, CancellationToken ct)
+    {
+        request.HttpContext.Response.Headers.CacheControl = "no-store";
+        var leader = MetadataChannel.LeaderIn((await states.ReadAsync(ct)).State)
+            ?? throw new ApiException(ApiErrorCode.Unavailable, "the metadata has no leader");
+        var query = QueryString.Create(request.Query.Where(q => QueryNames.Contains(q.Key, StringComparer.OrdinalIgnoreCase)));
+        try
+        {
+            return Results.Json(await nodes.ReportAsync<T>(leader.Endpoint, $"{report}{query}", ct), BatonJson.Options);
+        }
+        catch (NodeCallException e)
+        {
+            var code = e.Status switch
+            {
+                StatusCodes.Status400BadRequest => ApiErrorCode.InvalidArgument,
+                StatusCodes.Status404NotFound => ApiErrorCode.NotFound,
+                _ => ApiErrorCode.Unavailable,
+            };
+            throw new ApiException(code, code != ApiErrorCode.Unavailable && e.Problem is { } problem
+                ? problem.Detail
+                : $"the metadata leader, node {leader.NodeId}, reported no {report}: {e.Message}");
+        }
+    }
+}

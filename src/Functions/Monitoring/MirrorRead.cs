@@ -1,0 +1,24 @@
+using Baton.Core.Api;
+using Baton.Functions.ForcedPromotion;
+using Baton.Functions.Hosting;
+using Baton.Functions.Replication;
+
+namespace Baton.Functions.Monitoring;
+
+/// <summary><c>GET /api/mirror?partitions=</c>: how far the topics are mirrored.</summary>
+internal sealed class MirrorRead(MirrorNodes nodes, WitnessHealth witness)
+{
+    /// <summary>Responds with the status.</summary>
+    [Function("MirrorRead")]
+    [KnowsQuery("partitions")]
+    public async Task<IResult> RunAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "mirror")] HttpRequest request, CancellationToken cancellationToken)
+    {
+        var mirroring = nodes.StatusAsync(request.QueryBoolean("partitions") == true, cancellationToken);
+        var checking = witness.CheckAsync(mirroring, cancellationToken);
+        await Task.WhenAll(mirroring, checking);
+        var status = await mirroring with { Witness = await checking };
+        var isUnlisted = status is { MaxLagMs: 0, Witness: { Phase: null, Record.InSync.Count: 0 } };
+        return Results.Json(isUnlisted ? status with { SyncTopics = status.SyncTopics?.Unlisted() } : status, BatonJson.Options);
+    }
+}

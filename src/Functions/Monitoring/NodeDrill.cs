@@ -1,0 +1,106 @@
+using System.Globalization;
+using Baton.Core.Api;
+using Baton.Core.Drill;
+using Baton.Core.Ids;
+using Baton.Functions.Compat;
+using Baton.Functions.Hosting;
+using Baton.Functions.Operations;
+using Baton.Functions.Recovery;
+using Baton.Functions.Topology;
+
+namespace Baton.Functions.Monitoring;
+
+/// <summary>
+/// <c>POST /api/nodes/{nodeId}/drill</c>: a leader fails on purpose, in a cluster that can bear it. The node does nothing but fall silent;
+/// who notices, and who leads next, is as after any failure.
+/// </summary>
+internal sealed class NodeDrill(
+    ClusterStateStore states, OperationStore operations, NodeClient nodes, TimelineStore timeline, TimeProvider time, IdSource ids)
+{
+    private const int MaxBodyBytes = 16 * 1024;
+
+    // They come and go by themselves, and a failover overtakes them.
+    private static readonly string[] KindsOfEveryDay =
+        [ReconcileOrchestration.Name, RecoveryPairOrchestration.Name, RecoverySessionOrchestration.Name];
+
+    /// <summary>Looks whether the cluster can bear it, and lets the node fail.</summary>
+    [Function("NodeDrill")]
+    [KnowsQuery("dryRun")]
+    public async Task<IResult> RunAsync(
+        [HttpTrigger(AuthorizationLevel.Admin, "post", Route = "nodes/{nodeId}/drill")] HttpRequest request,
+        CancellationToken cancellationToken)
+    {
+        var nodeId = request.RouteId("nodeId");
+        var order = await RequestBody.ReadAsync(request, new DrillRequest(), MaxBodyBytes, cancellationToken);
+        if (order.OutageMs is < DrillRequest.ShortestOutageMs or > DrillRequest.LongestOutageMs)
+        {
+            throw new ApiException(
+                ApiErrorCode.InvalidArgument,
+                $"'outageMs' must be from {DrillRequest.ShortestOutageMs} to {DrillRequest.LongestOutageMs}.");
+        }
+
+        var running = await operations.ListRunningAsync(cancellationToken);
+        var underWay = running.Where(h => !KindsOfEveryDay.Contains(h.Kind, StringComparer.Ordinal)).Select(h => h.Id).ToList();
+        var state = (await states.ReadAsync(cancellationToken)).State;
+        var preconditions = DrillCheck.Of(state, nodeId, underWay, time.GetUtcNow());
+        if (request.IsDryRun(order.DryRun))
+        {
+            return Results.Json(new DrillView(nodeId, preconditions), BatonJson.Options);
+        }
+
+        if (preconditions.Where(p => !p.Passed).Select(p => $"{p.What}: {p.Detail}").ToList() is { Count: > 0 } failed)
+        {
+            throw new ApiException(
+                ApiErrorCode.Conflict, $"The cluster is not ready for a drill. Failed preconditions: {string.Join("; ", failed)}.");
+        }
+
+        await OrderAsync(state.Nodes[nodeId].Endpoint, nodeId, order.OutageMs, cancellationToken);
+
+        // The node fails now: whoever hung up wants it on the timeline all the same.
+        var id = $"drill-{ids.NewGuid():N}";
+        var seconds = (order.OutageMs / 1_000d).ToString("0.#", CultureInfo.InvariantCulture);
+        var summary = $"Drill: node {nodeId} stops responding for {seconds} s.";
+        var entry = new TimelineEntry(id, TimelineKinds.Drill, time.GetUtcNow(), summary);
+        await timeline.AddAsync(entry.OrderedBy(CommandAuthor.Present), CancellationToken.None);
+        return Results.Json(new DrillView(nodeId, preconditions, id), BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
+    }
+
+    private async Task OrderAsync(Uri endpoint, string nodeId, int outageMs, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await nodes.OutageAsync(endpoint, new OutageRequest(outageMs), cancellationToken);
+        }
+        catch (NodeCallException e)
+        {
+            throw new ApiException(
+                e.Failure == NodeCallFailure.Refused ? ApiErrorCode.Conflict : ApiErrorCode.Unavailable,
+                $"Node '{nodeId}' did not accept the drill request: {e.Message}. Nodes of an earlier version do not support drills.");
+        }
+    }
+}
+
+/// <summary><c>PUT /api/drills/{drillId}</c>: what the clients of a drill saw becomes a line of the timeline.</summary>
+internal sealed class DrillReportReceive(TimelineStore timeline, TimeProvider time)
+{
+    private const int MaxBodyBytes = 16 * 1024;
+
+    /// <summary>Keeps it.</summary>
+    [Function("DrillReportReceive")]
+    public async Task<IResult> RunAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "put", Route = "drills/{drillId}")] HttpRequest request,
+        CancellationToken cancellationToken)
+    {
+        var id = request.RouteId("drillId");
+        var report = await RequestBody.ReadAsync<DrillReport>(request, MaxBodyBytes, cancellationToken);
+        var seen = string.Create(
+            CultureInfo.InvariantCulture,
+            $"{report.Acknowledged} writes to {report.Channel} were acknowledged, with a longest gap of {report.LongestGapMs} ms");
+        var summary = report.Broken is { Count: > 0 } broken
+            ? $"The drill of node {report.NodeId} failed: {string.Join(", ", broken)}; {seen}."
+            : $"The drill of node {report.NodeId} passed: {seen}.";
+        var entry = new TimelineEntry($"{id}-report", TimelineKinds.Drill, time.GetUtcNow(), summary);
+        await timeline.AddAsync(entry.OrderedBy(CommandAuthor.Present), cancellationToken);
+        return Results.Json(report, BatonJson.Options);
+    }
+}

@@ -1,0 +1,20 @@
+using Baton.Core.Api;
+using Baton.Functions.Hosting;
+
+namespace Baton.Functions.Monitoring;
+
+/// <summary><c>GET /api/probes/{id}</c>.</summary>
+internal sealed class ProbeRead(ProbeStore probes)
+{
+    /// <summary>Returns which parts have passed. The caller decides how long to wait for the others.</summary>
+    [Function("ProbeRead")]
+    public async Task<IResult> RunAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "probes/{id}")] HttpRequest request,
+        CancellationToken cancellationToken)
+    {
+        var id = request.RouteInt64("id");
+        return await probes.ReadAsync(id, cancellationToken) is { } probe
+            ? Results.Json(probe, BatonJson.Options)
+            : throw new ApiException(ApiErrorCode.NotFound, $"There is no probe {id}. POST /api/probes starts one.");
+    }
+}

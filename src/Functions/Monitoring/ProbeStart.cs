@@ -1,0 +1,68 @@
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Core.Queues;
+using Baton.Edge.Queues;
+
+namespace Baton.Functions.Monitoring;
+
+/// <summary>
+/// <c>POST /api/probes</c>: sends a message through each queue and starts an orchestration. It does not touch the cluster state, so it
+/// works on a secondary and while failover is paused.
+/// </summary>
+internal sealed class ProbeStart(ProbeStore probes, IMessageQueues queues, TimeProvider time, ILogger<ProbeStart> logger)
+{
+    /// <summary>Each probe purges the orchestration this many before it. History retention purges one that had not ended by then.</summary>
+    public const int KeptOrchestrations = 8;
+
+    // Shorter than the CLI's timeout, so that the caller learns which part hangs.
+    private static readonly TimeSpan SendTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>Returns 202, or 503 with each part that could not be started.</summary>
+    [Function("ProbeStart")]
+    public async Task<IResult> RunAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "post", Route = "probes")] HttpRequest request,
+        [DurableClient] DurableTaskClient client,
+        CancellationToken cancellationToken)
+    {
+        var message = new ProbeMessage(await probes.NextAsync(cancellationToken));
+        var failures = await Task.WhenAll(ProbePart.All.Select(part => TrySendAsync(part, message, client, cancellationToken)));
+        if (failures.Any(failure => failure is not null))
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, string.Join(' ', failures.OfType<string>())) { RetryAfterSeconds = 1 };
+        }
+
+        var probe = new TriggerProbeView(message.Probe, [.. ProbePart.All.Select(part => part.View(passed: false))]);
+        return Results.Json(probe, BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
+    }
+
+    private static async Task OrchestrateAsync(ProbeMessage message, DurableTaskClient client, CancellationToken cancellationToken)
+    {
+        var old = $"probe-{message.Probe - KeptOrchestrations}";
+        if (await client.GetInstanceAsync(old, getInputsAndOutputs: false, cancellationToken) is { IsCompleted: true })
+        {
+            await client.PurgeInstanceAsync(old, options: null, cancellationToken);
+        }
+
+        await client.ScheduleNewOrchestrationInstanceAsync(
+            ProbeOrchestration.Name, message, new StartOrchestrationOptions($"probe-{message.Probe}"), cancellationToken);
+    }
+
+    private async Task<string?> TrySendAsync(
+        ProbePart part, ProbeMessage message, DurableTaskClient client, CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(SendTimeout, time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        try
+        {
+            await (part == ProbePart.Durable
+                ? OrchestrateAsync(message, client, limit.Token)
+                : queues.SendAsync(part.Name, JsonSerializer.Serialize(message, BatonJson.Options), limit.Token));
+            return null;
+        }
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        {
+            logger.LogError(e, "Failed to send probe {Probe} to {Part}", message.Probe, part.Name);
+            return $"Failed to send the probe to {part.Name}. {part.Advice}";
+        }
+    }
+}

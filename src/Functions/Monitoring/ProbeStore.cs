@@ -1,0 +1,78 @@
+using Azure.Data.Tables;
+using Baton.Core.Queues;
+using Baton.Functions.Hosting;
+using Baton.Functions.Messaging;
+
+namespace Baton.Functions.Monitoring;
+
+/// <summary>The body of a probe on either queue, and the input of its orchestration.</summary>
+internal sealed record ProbeMessage(long Probe);
+
+/// <summary>
+/// The state of all probes, in one row because the triggers run in separate processes. It holds the number of the last probe and, for each
+/// part, the highest number that it has handled. A part has passed probe n once its number is n or more.
+/// <code>
+/// a message that is         effect
+/// delivered twice           none: a part's number only rises
+/// late                      passes its own probe, never a later one
+/// lost                      the part stays pending until it handles a later probe
+/// of a probe never started  none: it would pass future probes
+/// </code>
+/// </summary>
+internal sealed class ProbeStore(ControlPlaneTables tables, ConditionalWrite conditional)
+{
+    private const string Key = "probe";
+    private const string Started = "Started";
+
+    /// <summary>Takes the next number.</summary>
+    public Task<long> NextAsync(CancellationToken cancellationToken) => RaiseAsync(Started, started => started + 1, cancellationToken);
+
+    /// <summary>Records that a part has handled a probe.</summary>
+    public Task RecordAsync(ProbePart part, long id, CancellationToken cancellationToken) =>
+        RaiseAsync(part.Column, started => id <= started ? id : 0, cancellationToken);
+
+    /// <summary>Records a queue message if it is a probe, and returns whether it is.</summary>
+    public async Task<bool> TryRecordAsync(ProbePart part, ReadOnlyMemory<byte> body, CancellationToken cancellationToken)
+    {
+        if (QueueBody.Read<ProbeMessage>(body).Value is not { Probe: > 0 } message)
+        {
+            return false;
+        }
+
+        await RecordAsync(part, message.Probe, cancellationToken);
+        return true;
+    }
+
+    /// <summary>The state of a probe, or null if it was never started.</summary>
+    public async Task<TriggerProbeView?> ReadAsync(long id, CancellationToken cancellationToken)
+    {
+        var row = await ReadRowAsync(cancellationToken);
+        return id > 0 && id <= row.GetInt64(Started) ? new(id, [.. ProbePart.All.Select(p => p.View(row.GetInt64(p.Column) >= id))]) : null;
+    }
+
+    private Task<long> RaiseAsync(string column, Func<long, long> fromStarted, CancellationToken cancellationToken) =>
+        conditional.RunAsync(
+            "the state of probes",
+            async token =>
+            {
+                var row = await ReadRowAsync(token);
+                var number = fromStarted(row.GetInt64(Started) ?? 0);
+                if (number > (row.GetInt64(column) ?? 0))
+                {
+                    var isNew = !row.ContainsKey(Started);
+                    row[column] = number;
+                    await (isNew
+                        ? tables.Operations.AddEntityAsync(row, token)
+                        : tables.Operations.UpdateEntityAsync(row, row.ETag, TableUpdateMode.Replace, token));
+                }
+
+                return number;
+            },
+            cancellationToken);
+
+    private async Task<TableEntity> ReadRowAsync(CancellationToken cancellationToken)
+    {
+        var row = await tables.Operations.GetEntityIfExistsAsync<TableEntity>(Key, Key, cancellationToken: cancellationToken);
+        return row.HasValue ? row.Value! : new TableEntity(Key, Key);
+    }
+}

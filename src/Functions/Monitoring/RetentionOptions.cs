@@ -1,0 +1,19 @@
+using Baton.Functions.Hosting;
+
+namespace Baton.Functions.Monitoring;
+
+/// <summary>How long the control plane keeps its history.</summary>
+/// <param name="Days"><c>History:RetentionDays</c>, default 30. 0 keeps everything.</param>
+internal sealed record RetentionOptions(int Days)
+{
+    /// <summary>The setting's name.</summary>
+    public const string Setting = "History:RetentionDays";
+
+    /// <summary>Whether nothing expires.</summary>
+    public bool KeepsForever => Days == 0;
+
+    /// <summary>Reads and validates the setting.</summary>
+    /// <exception cref="InvalidSettingException">It is invalid.</exception>
+    public static RetentionOptions From(IConfiguration configuration) =>
+        new(configuration.Whole(Setting, byDefault: 30, min: 0, max: 36_500));
+}

@@ -1,0 +1,34 @@
+using Baton.Core.Api;
+using Baton.Core.Status;
+using Baton.Functions.Hosting;
+using Baton.Functions.Topology;
+using Baton.Storage;
+using Baton.Storage.Status;
+
+namespace Baton.Functions.Monitoring;
+
+/// <summary><c>GET /api/status/service</c>: what the cluster cannot serve. It needs neither a gateway nor a metadata leader.</summary>
+internal sealed class ServiceRead(BatonStorage storage, ClusterOptions cluster, NodeClient nodes, TimeProvider time)
+{
+    /// <summary>Responds with the report.</summary>
+    [Function("ServiceRead")]
+    public async Task<IResult> RunAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "status/service")] HttpRequest request,
+        CancellationToken cancellationToken)
+    {
+        request.HttpContext.Response.Headers.CacheControl = "no-store";
+        return Results.Json(await new ServiceReader(storage, cluster.Id, time).ReadAsync(AskAsync, cancellationToken), BatonJson.Options);
+
+        async Task<NodeProblems> AskAsync(string nodeId, Uri endpoint)
+        {
+            try
+            {
+                return new NodeProblems(nodeId, await nodes.ProblemsAsync(endpoint, cancellationToken));
+            }
+            catch (NodeCallException e)
+            {
+                return new NodeProblems(nodeId, null, e.Status == StatusCodes.Status404NotFound ? null : e.Message);
+            }
+        }
+    }
+}

@@ -1,0 +1,37 @@
+using Baton.Core.Api;
+using Baton.Core.Replication;
+using Baton.Edge.StatusPage;
+using Baton.Functions.Hosting;
+using Baton.Functions.Replication;
+using Baton.Storage.Status;
+
+namespace Baton.Functions.Monitoring;
+
+/// <summary>
+/// The status page of the control plane, and what it shows. It keeps the app awake: a gateway has the same without that.
+/// </summary>
+internal sealed class StatusRead(StatusReader reader, MirrorNodes nodes)
+{
+    /// <summary><c>GET /api/status</c>: the page.</summary>
+    [Function("StatusPage")]
+    public static Task<IResult> PageAsync([HttpTrigger(AuthorizationLevel.Anonymous, "get", Route = "status")] HttpRequest request) =>
+        Task.FromResult(StatusPageFiles.Answer(request.HttpContext));
+
+    /// <summary><c>GET /api/status/files/{name}</c>: what belongs to it.</summary>
+    [Function("StatusPageFile")]
+    public static Task<IResult> FileAsync(
+        [HttpTrigger(AuthorizationLevel.Anonymous, "get", Route = "status/files/{name}")] HttpRequest request) =>
+        Task.FromResult(StatusPageFiles.Answer(request.HttpContext, request.RouteId("name")));
+
+    /// <summary><c>GET /api/status/cluster</c>: the cluster's status.</summary>
+    [Function("StatusRead")]
+    public async Task<IResult> RunAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "status/cluster")] HttpRequest request,
+        CancellationToken cancellationToken)
+    {
+        request.HttpContext.Response.Headers.CacheControl = "no-store";
+        var status = await reader.ReadAsync(cancellationToken);
+        var mirror = status.Role == ClusterRole.Standalone ? null : await nodes.StatusAsync(withPartitions: false, cancellationToken);
+        return Results.Json(status with { Mirror = mirror?.Topics is null ? null : mirror }, BatonJson.Options);
+    }
+}

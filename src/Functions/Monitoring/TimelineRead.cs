@@ -1,0 +1,19 @@
+using Baton.Core.Api;
+using Baton.Functions.Hosting;
+
+namespace Baton.Functions.Monitoring;
+
+/// <summary><c>GET /api/timeline?last=100</c>: what happened, newest first.</summary>
+internal sealed class TimelineRead(TimelineStore timeline)
+{
+    /// <summary>Answers the newest entries.</summary>
+    [Function("TimelineRead")]
+    [KnowsQuery("last")]
+    public async Task<IResult> RunAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "timeline")] HttpRequest request,
+        CancellationToken cancellationToken)
+    {
+        var last = request.QueryInt32("last", byDefault: 100, min: 1, max: TimelineStore.MaxEntries);
+        return Results.Json(await timeline.ReadAsync(last, cancellationToken), BatonJson.Options);
+    }
+}

@@ -1,0 +1,113 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Functions.Hosting;
+using Baton.Functions.Topology;
+
+namespace Baton.Functions.Replication;
+
+/// <summary>
+/// Checks an update that attaches or detaches a mirror, on whichever of the two clusters gets it. The metadata leader makes the calls,
+/// since only nodes need to reach the other cluster. A source that cannot reach its new secondary goes on: that one checks for itself.
+/// </summary>
+internal sealed class AttachGuard(
+    ReplicateConfigurationStore configurations,
+    ClusterStateStore states,
+    NodeClient nodes,
+    ClusterOptions cluster,
+    ConditionalWrite conditional)
+{
+    /// <summary>Null if the update, which is valid and not forced, may start.</summary>
+    public async Task<ApiError?> CheckAsync(UpdateReplicateConfigurationRequest update, StoredConfiguration stored, CancellationToken ct)
+    {
+        var wanted = update.Configuration!;
+        if (update.ReadOnly && await CheckReadOnlyAsync(update, stored, ct) is { } unsupported)
+        {
+            return unsupported;
+        }
+
+        if (wanted.Topics is not { } topics)
+        {
+            return null;
+        }
+
+        return ReplicateAdmission.CheckConfiguration(wanted, cluster.Id, stored.Superseded)
+            ?? stored.Admission(cluster.Id).ToCompare(update) switch
+            {
+                ({ } source, _) => await CheckSourceAsync(PeerOf(source), topics, ct),
+                (_, { Count: > 0 } added) => await CheckTargetsAsync([.. added.Select(PeerOf)], topics, ct),
+                _ => null,
+            };
+
+        MirrorPeer PeerOf(string id) => new(id, wanted.Find(id)!.Uri!, wanted.Find(id)!.Token, null);
+    }
+
+    /// <summary>Stores the operator's consent for this cluster's nodes: see <see cref="RoleBasis.DiscardVersion"/>.</summary>
+    public Task<StoredConfiguration> AllowDiscardAsync(CancellationToken cancellationToken) => conditional.RunAsync(
+        "the replicate configuration",
+        async ct =>
+        {
+            // A repeated request keeps the version, and so joins the operation of the first.
+            var stored = await configurations.ReadAsync(ct);
+            return stored.Role is null or (not PairRole.Secondary and { Basis.DiscardVersion: > 0 })
+                ? stored
+                : await configurations.ApplyAsync(stored, new PairEvent.DiscardAllowed(), ct);
+        },
+        cancellationToken);
+
+    private async Task<ApiError?> CheckSourceAsync(MirrorPeer source, TopicFilter topics, CancellationToken ct)
+    {
+        var both = await Task.WhenAll(ReadAsync(null, findsMessages: true, ct), ReadAsync(source, findsMessages: false, ct));
+        return AttachRules.Check(both[0].WithRole(await configurations.ReadStandingAsync(ct)), both[1], topics);
+    }
+
+    private async Task<ApiError?> CheckTargetsAsync(List<MirrorPeer> added, TopicFilter topics, CancellationToken ct)
+    {
+        var targets = await Task.WhenAll(added.Select(t => ReadAsync(t, findsMessages: true, ct)));
+        var own = (await ReadAsync(null, findsMessages: false, ct)).WithRole(await configurations.ReadStandingAsync(ct));
+
+        // The update ends a supersession.
+        return targets.Where(t => own.Problem is null || t.Role is not PairRole.Secondary)
+            .Select(t => AttachRules.Check(t, own with { SupersededBy = null }, topics))
+            .FirstOrDefault(e => e is not null);
+    }
+
+    private async Task<ApiError?> CheckReadOnlyAsync(
+        UpdateReplicateConfigurationRequest update, StoredConfiguration stored, CancellationToken ct)
+    {
+        if (stored.Superseded is { By: var successor })
+        {
+            return ApiError.Conflict($"Cluster {successor} was promoted in place of this one, which cannot make it read-only.");
+        }
+
+        List<MirrorPeer?> removed = [.. (stored.Role?.Secondaries ?? []).Where(p => update.Configuration!.Find(p.ClusterId) is null)];
+        if (removed.Count == 0)
+        {
+            return ApiError.InvalidArgument("'readOnly' applies to secondaries that mirror topics, and this update detaches none.");
+        }
+
+        // An older node would drop the flag.
+        var histories = await Task.WhenAll(removed.Append(null).Select(p => ReadAsync(p, findsMessages: false, ct)));
+        return Array.Find(histories, h => h.IsOutdated) is { } outdated
+            ? ApiError.Conflict($"'readOnly' needs version 0.4.0 on both clusters: upgrade cluster {outdated.ClusterId} first.")
+            : null;
+    }
+
+    private async Task<ClusterHistory> ReadAsync(MirrorPeer? peer, bool findsMessages, CancellationToken ct)
+    {
+        var unread = new ClusterHistory(peer?.ClusterId ?? cluster.Id) { Problem = $"the metadata of cluster {cluster.Id} has no leader" };
+        try
+        {
+            return MetadataChannel.LeaderIn((await states.ReadAsync(ct)).State) is { } leader
+                ? await nodes.ClusterHistoryAsync(leader.Endpoint, new ClusterHistoryRequest(peer, findsMessages), ct)
+                : unread;
+        }
+        catch (NodeCallException e)
+        {
+            return e.Status == StatusCodes.Status404NotFound && peer is null
+                ? ClusterHistory.Outdated(cluster.Id)
+                : unread with { Problem = $"the call to the metadata leader of cluster {cluster.Id} failed ({e.Failure})" };
+        }
+    }
+}

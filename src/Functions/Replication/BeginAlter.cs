@@ -1,0 +1,161 @@
+using Baton.Core.Api;
+using Baton.Core.Broadcasts;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Functions.Broadcasts;
+using Baton.Functions.Hosting;
+using Baton.Functions.Operations;
+using Baton.Functions.Topology;
+
+namespace Baton.Functions.Replication;
+
+/// <summary>How a normal update goes on.</summary>
+/// <param name="HeldBy">Not yet: the cluster lock is held.</param>
+/// <param name="Ended">Nothing more to do: it is in force, or was before.</param>
+/// <param name="Refused">It cannot be done.</param>
+/// <param name="BroadcastId">On the primary: the broadcast to deliver. Null on a secondary: the configuration arrives by replication.</param>
+internal sealed record AlterBegun(IReadOnlyList<string>? HeldBy = null, bool Ended = false, ApiError? Refused = null, long? BroadcastId = null);
+
+/// <summary>
+/// Which way the first attempt took, by the role it found. Every later one keeps to it: an update that waits on a secondary must not turn into one that
+/// a newly promoted primary carries out.
+/// </summary>
+/// <param name="BroadcastId">The broadcast of a primary's update; null when a secondary waits, or it is refused.</param>
+/// <param name="Refused">Why a switchover was called off after it had paused the writes.</param>
+internal sealed record AlterNote(long? BroadcastId, ApiError? Refused = null);
+
+/// <summary>
+/// Activity: takes the exclusive cluster lock, looks at role, equality and validity under it, and on a primary makes the broadcast. The note in
+/// the operation fixes the broadcast's id before its task is made, so a crash in between makes the same task at the next attempt.
+/// </summary>
+internal sealed class BeginAlter(
+    OperationStore operations,
+    LockStore locks,
+    BroadcastStore broadcasts,
+    ReplicateConfigurationStore configurations,
+    ClusterStateStore states,
+    TopicHandover handover,
+    RpoWithdrawal withdrawal,
+    WitnessGuard witness,
+    ClusterOptions cluster,
+    TimeProvider time)
+{
+    /// <summary>The note that holds the <see cref="AlterNote"/>.</summary>
+    public const string NoteName = "way";
+
+    /// <summary>One attempt.</summary>
+    [Function(nameof(BeginAlter))]
+    public async Task<AlterBegun> RunAsync([ActivityTrigger] AlterInput input, CancellationToken cancellationToken)
+    {
+        await operations.RecordStepAsync(input.OperationId, 1, "Begin", null, cancellationToken);
+        if (await operations.ReadResultAsync<UpdateResult>(input.OperationId, cancellationToken) is not null)
+        {
+            return new AlterBegun(Ended: true);
+        }
+
+        var taken = await operations.ReadNoteAsync<AlterNote>(input.OperationId, NoteName, cancellationToken);
+        if (taken is { Refused: { } calledOff })
+        {
+            await handover.ResumeAsync(input.OperationId, cancellationToken);
+            return new AlterBegun(Refused: calledOff);
+        }
+
+        if (taken is { BroadcastId: null })
+        {
+            return await WaitAsync(input, cancellationToken);
+        }
+
+        if (await locks.TryAcquireAsync(input.OperationId, ResourceLocks.ExclusiveCluster, cancellationToken) is { } heldBy)
+        {
+            return new AlterBegun(HeldBy: heldBy);
+        }
+
+        if (taken is not null)
+        {
+            return await BroadcastAsync(input, taken.BroadcastId.Value, cancellationToken);
+        }
+
+        var wanted = await WantedConfiguration.ReadAsync(operations, input.OperationId, cancellationToken);
+        var stored = await configurations.ReadAsync(cancellationToken);
+        var meta = stored.Meta;
+        if (ReplicateEquality.Same(wanted, meta.Configuration))
+        {
+            await operations.KeepResultAsync(input.OperationId, new UpdateResult(UpdateOutcome.Unchanged), cancellationToken);
+            return new AlterBegun(Ended: true);
+        }
+
+        if (input.IfVersion is { } version && version != meta.Version)
+        {
+            return new AlterBegun(Refused: ApiError.Conflict($"Configuration version {meta.Version} superseded this automatic update."));
+        }
+
+        var secondary = ReplicateRoles.RoleOf(meta.Configuration, cluster.Id) == ClusterRole.Secondary;
+        if (input.OfSecondary && !secondary)
+        {
+            return new AlterBegun(Refused: CheckArrival.Overtaken(meta));
+        }
+
+        var state = (await states.ReadAsync(cancellationToken)).State;
+        var before = input.RotateTokens ? ReplicateTokens.Rotated(meta, wanted) : meta;
+        if (ReplicateConfigurationValidator.ValidateUpdate(wanted, before, stored.Superseded, cluster.Id, state) is { } error)
+        {
+            return await DecideAsync(input, error, stored.Role?.Handover?.OperationId == input.OperationId, cancellationToken);
+        }
+
+        if (secondary)
+        {
+            await operations.KeepNoteAsync(input.OperationId, NoteName, new AlterNote(null), cancellationToken);
+            return await WaitAsync(input, cancellationToken);
+        }
+
+        var refusal = MirrorConfiguration.SuccessorIn(meta.Configuration, wanted, cluster.Id) is { } successor
+            && (stored.Role as PairRole.Replaced)?.Successor.ClusterId != successor
+            ? await HandOverAsync(input.OperationId, successor, wanted.Topics == meta.Configuration!.Topics, cancellationToken)
+            : null;
+        refusal ??= await witness.PrepareAsync(input, wanted, cancellationToken);
+        var hasPaused = refusal is not null
+            && (await configurations.ReadAsync(cancellationToken)).Role?.Handover?.OperationId == input.OperationId;
+        return await DecideAsync(input, refusal, hasPaused, cancellationToken);
+    }
+
+    // A refusal is noted only where writes must be resumed. That raises the version, so the next request is another operation.
+    private async Task<AlterBegun> DecideAsync(AlterInput input, ApiError? refusal, bool hasPaused, CancellationToken cancellationToken)
+    {
+        if (refusal is not null && !hasPaused)
+        {
+            return new AlterBegun(Refused: refusal);
+        }
+
+        var decided = refusal is null ? new AlterNote(await broadcasts.AllocateIdAsync(cancellationToken)) : new AlterNote(null, refusal);
+        var note = await operations.KeepNoteAsync(input.OperationId, NoteName, decided, cancellationToken);
+        return note.BroadcastId is { } broadcastId
+            ? await BroadcastAsync(input, broadcastId, cancellationToken)
+            : await RunAsync(input, cancellationToken);
+    }
+
+    // The successor would lack the topics that the change includes, and this cluster would then retire them.
+    private async Task<ApiError?> HandOverAsync(string operationId, string successor, bool hasSameTopics, CancellationToken ct) =>
+        hasSameTopics
+            ? await handover.DrainAsync(operationId, successor, ct)
+            : ApiError.InvalidArgument(
+                "topics cannot change in an update that reverses the replication direction: send two separate updates");
+
+    // Without the lock, which it took a moment ago: a promotion must be able to overtake it.
+    private async Task<AlterBegun> WaitAsync(AlterInput input, CancellationToken cancellationToken)
+    {
+        await locks.ReleaseAsync(input.OperationId, cancellationToken);
+        return new AlterBegun();
+    }
+
+    private async Task<AlterBegun> BroadcastAsync(AlterInput input, long broadcastId, CancellationToken cancellationToken)
+    {
+        var state = (await states.ReadAsync(cancellationToken)).State;
+        var wanted = await WantedConfiguration.ReadAsync(operations, input.OperationId, cancellationToken);
+        await withdrawal.RunAsync(wanted, broadcastId, input.IgnoreWitness, cancellationToken);
+        var isFailback = (await configurations.ReadAsync(cancellationToken)).Role is PairRole.Replaced replaced
+            && replaced.Successor.ClusterId == ReplicateRoles.SourceOf(wanted, cluster.Id);
+        var message = ConfigurationMessage.Normal(state, wanted, cluster.Id, input.ReadOnly, isFailback);
+        await broadcasts.AddAsync(BroadcastRules.Create(broadcastId, message, time.GetUtcNow()), cancellationToken);
+        return new AlterBegun(BroadcastId: broadcastId);
+    }
+}

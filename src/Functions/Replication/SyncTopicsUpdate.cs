@@ -1,0 +1,54 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Ids;
+using Baton.Core.Mirror;
+using Baton.Functions.Hosting;
+using Baton.Functions.Topology;
+
+namespace Baton.Functions.Replication;
+
+/// <summary><c>POST /api/mirror/sync-topics</c>: passes a change of the topics with RPO 0 on to the metadata leader.</summary>
+internal sealed class SyncTopicsUpdate(ClusterStateStore states, NodeClient nodes, TimelineStore timeline, IdSource ids, TimeProvider time)
+{
+    private const int MaxBodyBytes = 64 * 1024;
+
+    /// <summary>Responds when the change is stored. <c>GET /api/mirror</c> tells when a choice is confirmed.</summary>
+    [Function("SyncTopicsUpdate")]
+    public async Task<IResult> RunAsync(
+        [HttpTrigger(AuthorizationLevel.Admin, "post", Route = "mirror/sync-topics")] HttpRequest request,
+        CancellationToken cancellationToken)
+    {
+        var change = await RequestBody.ReadAsync<SyncTopicsChange>(request, MaxBodyBytes, cancellationToken);
+        if (change.Check() is { } invalid)
+        {
+            throw invalid.ToException();
+        }
+
+        var changed = await CallAsync(change, cancellationToken);
+        var summary = $"RPO 0 is {(change.IsChosen ? "on" : "off")} for the topics {InWords.Few(change.Patterns)}.";
+        var entry = new TimelineEntry($"sync-topics-{ids.NewGuid():N}", TimelineKinds.ConfigurationApplied, time.GetUtcNow(), summary);
+        await timeline.AddAsync(entry.OrderedBy(CommandAuthor.Present), cancellationToken);
+        return Results.Json(changed, BatonJson.Options);
+    }
+
+    private async Task<SyncTopicsChanged> CallAsync(SyncTopicsChange change, CancellationToken ct)
+    {
+        var leader = MetadataChannel.LeaderIn((await states.ReadAsync(ct)).State)
+            ?? throw new ApiException(ApiErrorCode.Unavailable, "The metadata has no leader. `baton status` says why.");
+        try
+        {
+            return await nodes.SyncTopicsAsync(leader.Endpoint, change, ct);
+        }
+        catch (NodeCallException e)
+        {
+            throw e switch
+            {
+                { Status: 404 } => new ApiException(
+                    ApiErrorCode.Conflict, $"Node {leader.NodeId} runs a version without {Feature.SyncTopics.Name}. Upgrade it first."),
+                { Status: 400, Problem: { } problem } => new ApiException(ApiErrorCode.InvalidArgument, problem.Detail),
+                { Status: 409, Problem: { } problem } => new ApiException(ApiErrorCode.Conflict, problem.Detail),
+                _ => new ApiException(ApiErrorCode.Unavailable, $"Node {leader.NodeId} did not confirm the change, so retry: {e.Message}"),
+            };
+        }
+    }
+}

@@ -1,0 +1,47 @@
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Functions.Operations;
+using Configuration = Baton.Core.Replication.ReplicateConfiguration;
+
+namespace Baton.Functions.Replication;
+
+/// <summary>
+/// The configuration that an operation was asked for. It holds other clusters' tokens, and the platform shows the inputs and outputs of
+/// orchestrations to whoever may look at them: so it stands with the operation, and in none of those. Operations that the first version
+/// began have it in their stored input, and there it stays.
+/// </summary>
+internal static class WantedConfiguration
+{
+    private const string NoteName = "configuration";
+    private const string InputProperty = "configuration";
+
+    /// <summary>Keeps it before the operation is asked for. The same operation is always for the same one.</summary>
+    public static Task KeepAsync(
+        OperationStore operations, string operationId, Configuration configuration, CancellationToken cancellationToken) =>
+        operations.KeepNoteAsync(operationId, NoteName, configuration, cancellationToken);
+
+    /// <summary>Reads it.</summary>
+    public static async Task<Configuration> ReadAsync(OperationStore operations, string operationId, CancellationToken cancellationToken)
+    {
+        if (await operations.ReadNoteAsync<Configuration>(operationId, NoteName, cancellationToken) is { } noted)
+        {
+            return noted;
+        }
+
+        var input = await operations.ReadInputAsync(operationId, cancellationToken);
+        return (input.TryGetProperty(InputProperty, out var given) ? given.Deserialize<Configuration>(BatonJson.Options) : null)
+            ?? throw new InvalidOperationException($"Operation {operationId} has no configuration to apply.");
+    }
+
+    /// <summary>The stored input of an operation as an orchestration may have it.</summary>
+    public static JsonElement TakenOutOf(JsonElement input)
+    {
+        if (input.ValueKind != JsonValueKind.Object || !input.TryGetProperty(InputProperty, out _))
+        {
+            return input;
+        }
+
+        var others = input.EnumerateObject().Where(p => p.Name != InputProperty);
+        return JsonSerializer.SerializeToElement(others.ToDictionary(p => p.Name, p => p.Value, StringComparer.Ordinal));
+    }
+}

@@ -1,0 +1,101 @@
+using Azure;
+using Azure.Data.Tables;
+using Baton.Core.Hooks;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Functions.Hosting;
+using Baton.Functions.Messaging;
+using Baton.Storage.Cluster;
+
+namespace Baton.Functions.Topology;
+
+/// <summary>The replicate configuration as it is stored.</summary>
+/// <param name="Meta">Configuration, version and forced flag.</param>
+/// <param name="ChangeId">The operation that wrote it: one that finds its own id has written already.</param>
+/// <param name="ArrivedFrom">Source cluster of the newest configuration that came by replication.</param>
+/// <param name="ArrivedBroadcastId">Its broadcast.</param>
+/// <param name="OwnBroadcastId">Broadcast of the newest change that this cluster itself made. Its ids ascend under the cluster lock, so one at or below it is a repeat, however late.</param>
+/// <param name="Standing">The role, which only <see cref="ReplicateConfigurationStore"/> changes.</param>
+/// <param name="ETag">The row's version.</param>
+internal sealed record StoredConfiguration(
+    ReplicateConfigurationMeta Meta, string? ChangeId, string? ArrivedFrom, long? ArrivedBroadcastId, long? OwnBroadcastId,
+    ReplicateStanding Standing, ETag ETag)
+{
+    /// <summary>See <see cref="ReplicateStanding.Role"/>.</summary>
+    public PairRole? Role => Standing.Role;
+
+    /// <summary>See <see cref="ReplicateStanding.Superseded"/>.</summary>
+    public Supersession? Superseded => Standing.Superseded;
+}
+
+/// <summary>Table <c>ReplicateConfig</c>: one row, one conditional write a change.</summary>
+internal sealed class ReplicateConfigurationStore(ControlPlaneTables tables, HookOutbox hooks, ClusterOptions cluster)
+{
+    private const string Partition = StandingRow.Partition;
+
+    /// <summary>What is in force.</summary>
+    public async Task<StoredConfiguration> ReadAsync(CancellationToken cancellationToken)
+    {
+        var row = await tables.ReplicateConfig.GetEntityIfExistsAsync<TableEntity>(Partition, cluster.Id, cancellationToken: cancellationToken);
+        return row.HasValue
+            ? new StoredConfiguration(
+                row.Value!.GetRequired<ReplicateConfigurationMeta>(),
+                row.Value!.GetString("ChangeId"),
+                row.Value!.GetString("ArrivedFrom"),
+                row.Value!.GetInt64("ArrivedBroadcastId"),
+                row.Value!.GetInt64("OwnBroadcastId"),
+                StandingRow.Of(row.Value!),
+                row.Value!.ETag)
+            : new StoredConfiguration(ReplicateConfigurationMeta.Empty, null, null, null, null, new(0, Replicates: false), default);
+    }
+
+    /// <summary>What nodes are told with every heartbeat: a few columns of the row, without the configuration or any token.</summary>
+    public async Task<ReplicateStanding> ReadStandingAsync(CancellationToken cancellationToken)
+    {
+        var standing = await StandingRow.ReadAsync(tables.ReplicateConfig, cluster.Id, cancellationToken);
+        return standing.Redacted();
+    }
+
+    /// <summary>Applies an event that keeps the configuration, if the row still is what was <paramref name="read"/>.</summary>
+    /// <exception cref="RequestFailedException">Somebody else wrote in between: <see cref="ConditionalWrite.IsLostRace"/>.</exception>
+    public Task<StoredConfiguration> ApplyAsync(StoredConfiguration read, PairEvent happened, CancellationToken ct) =>
+        WriteAsync(read, read with { Standing = read.Standing.After(happened) }, ct);
+
+    /// <summary>Stores the configuration of <paramref name="next"/>, and applies its event, under the same condition.</summary>
+    public Task<StoredConfiguration> PutInForceAsync(
+        StoredConfiguration read, StoredConfiguration next, PairEvent.Configured happened, CancellationToken ct) =>
+        WriteAsync(read, next with { Standing = read.Standing.After(happened) }, ct);
+
+    /// <summary>Raises only the version, under the same condition, so that nodes read their CDC tasks again.</summary>
+    public Task RaiseVersionAsync(StoredConfiguration read, CancellationToken ct) =>
+        WriteAsync(read, read with { Standing = read.Standing with { Version = read.Standing.Version + 1 } }, ct);
+
+    private async Task<StoredConfiguration> WriteAsync(StoredConfiguration read, StoredConfiguration next, CancellationToken ct)
+    {
+        next = next with { Meta = next.Meta with { Version = next.Standing.Version } };
+        var row = StandingRow.ToEntity(cluster.Id, next.Standing);
+        if (next.ChangeId is { } changeId)
+        {
+            row["ChangeId"] = changeId;
+        }
+
+        if (next.ArrivedFrom is { } from && next.ArrivedBroadcastId is { } broadcastId)
+        {
+            row["ArrivedFrom"] = from;
+            row["ArrivedBroadcastId"] = broadcastId;
+        }
+
+        if (next.OwnBroadcastId is { } own)
+        {
+            row["OwnBroadcastId"] = own;
+        }
+
+        row.SetValue(next.Meta);
+        var told = RoleChange.Between(cluster.Id, Known(read), Known(next), next.ChangeId)
+            ?? ProtectionChange.Between(cluster.Id, read.Role, next.Role, next.Meta.Version);
+        await hooks.WriteAsync(row, read.ETag, told, ct);
+        return next;
+    }
+
+    private static KnownConfiguration Known(StoredConfiguration stored) => new(stored.Meta, stored.Superseded);
+}
