@@ -32,7 +32,7 @@ public sealed class ScheduledSwitchoverTests
     {
         var a = pair.Primary.Region;
         await ScheduleAsync(pair);
-        a.Storage.Faults = (_, request) => IsEntryOfStart(request) ? StorageFault.Throttled : StorageFault.None;
+        a.Storage.Faults = (_, request) => IsEntryOfStart(request) ? Platform.StorageFault.Throttled : Platform.StorageFault.None;
         await UntilSwitchedAsync(pair);
         Assert.NotNull((await pair.Primary.GetAsync<SwitchoverView>("api/switchover")).Scheduled);
         a.Storage.Heal();

@@ -205,7 +205,7 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
     private static async Task<Core.Replication.ReplicateConfiguration> GrownAsync(
         ControlPlane plane, Core.Replication.ReplicateConfiguration configuration)
     {
-        var created = await plane.CallAsync<Functions.Channels.ChannelCreate>(
+        var created = await plane.CallAsync<Functions.Topics.ChannelCreate>(
             (f, r) => f.RunAsync(r, default), new CreateChannelRequest(1), ("name", "ch3"));
         Assert.Equal(201, created.Status);
         return configuration with { Clusters = [.. configuration.Clusters!.Select(c => c! with { PChannels = [.. c.PChannels!, "ch3"] })] };

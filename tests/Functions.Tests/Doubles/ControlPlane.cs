@@ -171,7 +171,7 @@ internal sealed class ControlPlane : IAsyncDisposable
 
     /// <summary><c>PUT /api/nodes/{nodeId}</c>.</summary>
     public Task<Answer> ApplyAsync(string nodeId, Uri endpoint, string? instance = null) =>
-        CallAsync<Functions.Nodes.NodeJoin>(
+        CallAsync<Functions.Moves.NodeJoin>(
             (f, r) => f.RunAsync(r, default),
             new JoinNodeRequest(endpoint, Instance: instance, KnowsJournal: true)
             {
@@ -186,7 +186,7 @@ internal sealed class ControlPlane : IAsyncDisposable
 
     public async Task AddChannelAsync(string name)
     {
-        var answer = await CallAsync<Functions.Channels.ChannelCreate>((f, r) => f.RunAsync(r, default), new CreateChannelRequest(), ("name", name));
+        var answer = await CallAsync<Functions.Topics.ChannelCreate>((f, r) => f.RunAsync(r, default), new CreateChannelRequest(), ("name", name));
         Assert.Equal(201, answer.Status);
     }
 

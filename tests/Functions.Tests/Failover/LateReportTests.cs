@@ -96,7 +96,7 @@ public sealed class LateReportTests(ModelAccounts storage) : IClassFixture<Model
         await AdvanceAsync(2_000);
 
         // A beat that was under way while the node was moved away from.
-        await plane.Get<Functions.Nodes.HeartbeatStore>().WriteAsync("n1", [], default);
+        await plane.Get<Functions.Topology.HeartbeatStore>().WriteAsync("n1", [], default);
         var outputs = await plane.HandleAsync(report);
 
         Assert.NotNull(outputs.Reconcile);

@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.Functions.ForcedPromotion;
 using Baton.Functions.Hosting;
+using Baton.Functions.Messaging;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ReplicateConfiguration;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;

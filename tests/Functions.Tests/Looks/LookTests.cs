@@ -68,7 +68,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     {
         await using var plane = await StartAsync();
         await plane.AddIncompleteAsync(1, Scenes.Drop.VChannels);
-        await LookChainOf(plane).AskAsync(SweepSchedule.Interval, default);
+        await LookChainOf(plane).RequestAsync(SweepSchedule.Interval, default);
 
         // Its process died before it was started.
         await plane.Operations.RequestAsync("op", "Broadcast", new BroadcastInput("op", 1), OperationStarter.Always, default);
@@ -163,7 +163,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         await BeginAsync(plane);
 
         // Who needs a look at once begins a chain in place of the one that is due in ten seconds.
-        await LookChainOf(plane).AskAsync(TimeSpan.Zero, default);
+        await LookChainOf(plane).RequestAsync(TimeSpan.Zero, default);
         Assert.Equal([SweepSchedule.Interval, TimeSpan.Zero], plane.Looks().Select(l => l.Delay));
 
         await DeliverAsync(plane, plane.Looks()[1]);
@@ -187,7 +187,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
             if (!asked && call.EndsWith("ClusterState", StringComparison.Ordinal))
             {
                 asked = true;
-                await LookChainOf(plane).AskAsync(TimeSpan.Zero, default);
+                await LookChainOf(plane).RequestAsync(TimeSpan.Zero, default);
             }
         };
 
@@ -344,7 +344,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
 
     private static SweepSchedule LookChainOf(ControlPlane plane) => plane.Get<SweepSchedule>();
 
-    private static Task AskAsync(ControlPlane plane) => LookChainOf(plane).AskAsync(SweepSchedule.Interval, default);
+    private static Task AskAsync(ControlPlane plane) => LookChainOf(plane).RequestAsync(SweepSchedule.Interval, default);
 
     // An operation that is at work and stays so.
     private static async Task BeginAsync(ControlPlane plane)

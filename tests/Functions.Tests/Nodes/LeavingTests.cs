@@ -128,7 +128,7 @@ public sealed class LeavingTests(ModelAccounts storage) : IClassFixture<ModelAcc
         await plane.JoinNodesAsync("n1");
 
         Assert.Equal((2L, false), ((await plane.StateAsync()).Nodes["n1"].Incarnation, (await plane.StateAsync()).Nodes["n1"].Failed));
-        await plane.RunAsync<Functions.Failover.UrgentFailover, Functions.Failover.UrgentFailoverOutputs>(
+        await plane.RunAsync<UrgentFailover, UrgentFailoverOutputs>(
             f => f.RunAsync(
                 Encoding.UTF8.GetBytes("""{"eventId":"e","nodeId":"n1","reason":"reset","observedAt":"2026-01-02T03:04:05Z"}"""),
                 plane.Engine,

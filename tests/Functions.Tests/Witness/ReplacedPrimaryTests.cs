@@ -79,7 +79,7 @@ public sealed class ReplacedPrimaryTests(ModelAccounts storage) : IClassFixture<
         Assert.Equal(503, await ProbeAsync());
 
         async Task<int> ProbeAsync() =>
-            (await scene.Plane.CallAsync<Functions.Health.HealthRead>((f, r) => f.RunPrimaryAsync(r, default))).Status;
+            (await scene.Plane.CallAsync<Functions.Monitoring.HealthRead>((f, r) => f.RunPrimaryAsync(r, default))).Status;
     }
 
     [Fact]
