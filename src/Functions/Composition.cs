@@ -158,7 +158,6 @@ internal static class Composition
         services.AddSingleton<RecoveryAssignments>();
         services.AddSingleton<ReplicaActions>();
         services.AddSingleton<RecoverySlots>();
-        services.AddSingleton<OpeningLeaders>();
         return services;
     }
 }

@@ -15,7 +15,7 @@ namespace Baton.Functions;
 /// <summary>
 /// Body of queue <c>routine-reconcile</c>: a <see cref="RoutineReconcileMessage"/>, with the failover that asked for it, where one did.
 /// One with a look asks for that, and for no reconciliation; so does one for webhooks. One of a failover waits for the new leaders, if
-/// they were told (<see cref="OpeningLeaders"/>).
+/// they were told.
 /// </summary>
 internal sealed record ReconcileRequest(
     string EventId,
@@ -25,7 +25,8 @@ internal sealed record ReconcileRequest(
     FailoverReport? Failover = null,
     SweepTicket? Look = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Hooks = false,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool AwaitsLeaders = false);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool AwaitsLeaders = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool ReplicasOnly = false);
 
 /// <summary>What the fast path did, for the timeline: the fast path adds the entry itself only where it cannot send this.</summary>
 internal sealed record FailoverReport(string Summary, IReadOnlyList<TimelineStep> Steps, OrderNote? Order = null)
@@ -48,7 +49,7 @@ internal sealed record RoutineReconcileOutputs(
 /// </summary>
 internal sealed class RoutineReconcile(
     ReconcileRequests requests,
-    OpeningLeaders opening,
+    SweepSchedule sweeps,
     Sweep looks,
     HookDelivery hooks,
     HookOutbox outbox,
@@ -108,11 +109,18 @@ internal sealed class RoutineReconcile(
             await outbox.WakeAsync(TimeSpan.Zero);
         }
 
-        if (!await opening.TryDeferAsync(request, cancellationToken))
+        if (request.ReplicasOnly)
         {
-            await requests.RequestAsync(client, cancellationToken);
+            await sweeps.RequestAsync(SweepSchedule.Soon, cancellationToken);
+            return new RoutineReconcileOutputs();
         }
 
+        if (request.AwaitsLeaders)
+        {
+            await requests.AwaitTakeoverAsync(request.RequestedAt, cancellationToken);
+        }
+
+        await requests.RequestAsync(client, cancellationToken);
         return new RoutineReconcileOutputs();
     }
 

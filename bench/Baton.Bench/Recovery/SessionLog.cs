@@ -32,7 +32,7 @@ internal static class SessionLog
     public static bool IsComplete(IReadOnlyList<LoggedEvent> session) => session.Any(e => e.Event is RecoveryEvents.Completed or RecoveryEvents.RebuildCompleted);
 
     /// <summary>
-    /// Every replica that is not on one of these nodes is ready to lead: it completed a session at its channel's present term, and the cluster's state says so.
+    /// Every replica that is not on one of these nodes is ready to lead: it follows at its channel's present term, and the cluster's state says so.
     /// The state alone would do for none whose leader has just changed.
     /// </summary>
     public static async Task<bool> AreReadyAsync(ClusterClient client, Func<string, bool> counts, int replicasOfEach, CancellationToken cancellationToken)

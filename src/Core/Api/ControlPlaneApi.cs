@@ -417,7 +417,12 @@ public sealed record UrgentFailoverMessage(
 }
 
 /// <summary>Body of queue <c>routine-reconcile</c>.</summary>
-public sealed record RoutineReconcileMessage(string EventId, string Reason, DateTimeOffset RequestedAt, ReconcileScope? Scope = null);
+public sealed record RoutineReconcileMessage(string EventId, string Reason, DateTimeOffset RequestedAt, ReconcileScope? Scope = null)
+{
+    /// <summary>A sweep of the replicas is enough. A control plane up to 0.7.0 ignores this, and reconciles the nodes too.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ReplicasOnly { get; init; }
+}
 
 /// <summary><c>POST /api/channels/{name}/move</c>.</summary>
 /// <param name="To">The node that is to lead.</param>

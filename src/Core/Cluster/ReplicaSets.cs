@@ -54,7 +54,7 @@ public static class ReplicaSets
     /// <item>A channel that has more copies on candidates than asked for loses the worst.</item>
     /// <item>A copy that is leaving does not count, and goes once as many of those that count are in sync as were asked for. Where no node is left to take its place, it stays, and is leaving no more.</item>
     /// <item>Of the copies on failed nodes as many stay as were asked for, those that had flushed most.</item>
-    /// <item>What a replica says of itself is noted where its state changes. It never becomes <see cref="ReplicaProgress.InSync"/> by its own word.</item>
+    /// <item>What a replica says of itself is noted where its state changes. The planner decides whether it is in sync.</item>
     /// <item>The rows of nodes removed longer ago than <see cref="RemovedRowsStayFor"/> are dropped.</item>
     /// </list>
     /// </summary>
@@ -102,14 +102,6 @@ public static class ReplicaSets
                     where node != channel.Leader && channel.Replicas.All(r => r.NodeId != node)
                     select node;
         return nodes.ToHashSet(StringComparer.Ordinal);
-    }
-
-    /// <summary>Whether a channel has more replicas than its factor. <see cref="Repair"/> drops them.</summary>
-    public static bool HasSurplus(ClusterState state)
-    {
-        ArgumentNullException.ThrowIfNull(state);
-        var candidates = Placement.Candidates(state).ToHashSet(StringComparer.Ordinal);
-        return state.Channels.Values.Any(c => c.Leader is not null && c.Replicas.Count(r => Counts(r, candidates)) >= c.ReplicationFactor);
     }
 
     /// <summary>What a replica that is not in sync is, by its own word.</summary>

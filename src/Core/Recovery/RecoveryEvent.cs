@@ -100,6 +100,9 @@ public static class RecoveryEvents
     /// <summary>The log is free of the session.</summary>
     public const string PinsReleased = "pins_released";
 
+    /// <summary>Detail of <see cref="Completed"/>: nothing was missing.</summary>
+    public const string ZeroGap = "zero_gap";
+
     /// <summary>Reason: the replica moved.</summary>
     public const string EndpointChanged = "endpoint_changed";
 

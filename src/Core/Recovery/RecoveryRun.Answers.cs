@@ -113,7 +113,8 @@ public sealed partial record RecoveryRun
         return judged.Then(r => verdict switch
         {
             { Recoverable: false } => r.Wrote(RecoveryEvents.Escalated, $"needs_rebuild: {verdict.Reason}"),
-            { Outcome: RecoveryOutcome.ZeroGap } => (r with { Sender = r.Sender.CompleteSession(SessionId).Sender }).Wrote(RecoveryEvents.Completed, "zero_gap"),
+            { Outcome: RecoveryOutcome.ZeroGap } => (r with { Sender = r.Sender.CompleteSession(SessionId).Sender })
+                .Wrote(RecoveryEvents.Completed, RecoveryEvents.ZeroGap),
             { } v when v.StartLsn == v.TargetLsn => r.Begin(tick),
             _ => new(r with { Pin = PinState.Wanted }, []),
         });

@@ -1,3 +1,5 @@
+using Baton.Core.Cluster;
+
 namespace Baton.Core.Recovery;
 
 /// <summary>Who a replica is, wherever it lives: an address may change hands, this may not.</summary>
@@ -15,6 +17,13 @@ public sealed record ReplicaKey(string Channel, string ReplicaId)
 /// <param name="Version">Raised whenever what answers there is another process: its node's incarnation.</param>
 public sealed record ReplicaEndpoint(Uri DataAddress, Uri ControlAddress, long Version)
 {
+    /// <summary>Where the replicas on a node are: at its address, in its present incarnation.</summary>
+    public static ReplicaEndpoint Of(NodeState node)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        return new ReplicaEndpoint(node.Endpoint, node.Endpoint, node.Incarnation);
+    }
+
     /// <summary>Whether a session that began at <paramref name="before"/> means another replica than the one here.</summary>
     public bool Changed(ReplicaEndpoint before) => this != before;
 }

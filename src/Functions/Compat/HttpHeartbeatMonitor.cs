@@ -109,7 +109,7 @@ internal sealed class HttpHeartbeatMonitor(
         }
 
         var beats = await heartbeats.ReadBeatsAsync(cancellationToken);
-        var plan = new RecoveryPlan(beats, failover.HeartbeatTimeout, recovery.ReadyLag, time.GetUtcNow());
-        return LeavingCopies.CanGo(state) || plan.IsDue(state);
+        var reports = new ReplicaReports(beats, failover.HeartbeatTimeout, recovery.ReadyLag, time.GetUtcNow());
+        return LeavingCopies.CanGo(state) || reports.NeedPlan(state);
     }
 }

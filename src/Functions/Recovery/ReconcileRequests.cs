@@ -7,10 +7,14 @@ namespace Baton.Functions.Recovery;
 /// Asks for reconciliation on behalf of everybody in this process who wants it now. One request is under way at a time, and all who come meanwhile share the next one: a request that has been begun
 /// before somebody came may be served by a pass that did not see what he wants seen. So thousands of messages are few writes of the one row that they would all fight for.
 /// </summary>
-internal sealed class ReconcileRequests(OperationStarter starter, SweepSchedule sweeps, ClusterStateStore states)
+internal sealed class ReconcileRequests(
+    OperationStarter starter, SweepSchedule sweeps, ClusterStateStore states, ReplicaRepair repair, TimeProvider time)
 {
     /// <summary>The one operation.</summary>
     public const string OperationId = "reconcile";
+
+    /// <summary>A leader that takes longer needs the reconciliation. With the last wait, this is below a message's lock.</summary>
+    public static readonly TimeSpan MaxTakeover = TimeSpan.FromSeconds(8);
 
     private readonly Lock _lock = new();
     private HashSet<string> _knownNodes = new(StringComparer.Ordinal);
@@ -26,6 +30,21 @@ internal sealed class ReconcileRequests(OperationStarter starter, SweepSchedule 
         {
             _next ??= AfterAsync(_underWay, client);
             return _next.WaitAsync(cancellationToken);
+        }
+    }
+
+    /// <summary>Waits until a failover's new leaders have opened their channels and served their backlog, from the same storage.</summary>
+    public async Task AwaitTakeoverAsync(DateTimeOffset failedOverAt, CancellationToken ct)
+    {
+        while ((time.GetUtcNow() - failedOverAt).Duration() < MaxTakeover)
+        {
+            var (state, reports) = ((await states.ReadAsync(ct)).State, await repair.ReadReportsAsync(ct));
+            if (!reports.Pace.ClientsWait && !state.Channels.Any(c => reports.IsOpening(c.Key, c.Value)))
+            {
+                return;
+            }
+
+            await Task.Delay(reports.Pace.Interval, time, ct);
         }
     }
 

@@ -89,7 +89,7 @@ internal sealed class RecoveryAssign(RecoveryAssignments assignments, ClusterSta
                 $"Node '{replica.ReplicaId}' has no replica of channel {name}: list the replicas that GET /api/topology shows.");
         }
 
-        var known = RecoveryPlan.EndpointOf(node);
+        var known = ReplicaEndpoint.Of(node);
         Require(
             replica.Endpoint is null || replica.Endpoint == known,
             $"Node {replica.ReplicaId} is at {known.ControlAddress}, version {known.Version}: omit 'endpoint', or give these values.");

@@ -17,7 +17,7 @@ internal sealed class RecoveryAssignments(RecoveryStore recoveries, OperationSta
     {
         var results = new AssignmentResult[intents.Count];
         var changes = intents.Select((intent, i) =>
-            new RowChange(intent.Channel, edit => results[i] = edit.Registry.Apply(intent), intent.RecoveryTargets.Count));
+            new RowChange(intent.Channel, edit => results[i] = Apply(edit, state, intent), intent.RecoveryTargets.Count));
         await recoveries.ChangeAsync([.. changes], cancellationToken);
         var pairs = intents.SelectMany((intent, i) =>
             results[i].SessionsCreated.Concat(results[i].SessionsSuperseded).Select(id => RecoveryPair.Of(state, intent.Channel, id)));
@@ -47,6 +47,17 @@ internal sealed class RecoveryAssignments(RecoveryStore recoveries, OperationSta
             ? sender.HasActiveSession && registry.Invalidate(replica, sender.Session!.Id, RecoveryEvents.Cancelled) is { Refused: null }
             : (bool?)null,
         cancellationToken);
+
+    private static AssignmentResult Apply(RecoveryEdit edit, ClusterState state, AssignmentIntent intent)
+    {
+        // The row rejects a stale epoch, but hears of a new term only when a session needs it.
+        if (state.Channels.GetValueOrDefault(intent.Channel) is { } channel && intent.Epoch < channel.Term)
+        {
+            edit.Registry.InvalidateEpoch(intent.Channel, channel.Term);
+        }
+
+        return edit.Registry.Apply(intent);
+    }
 
     private static Task ForEachAsync(
         IEnumerable<RecoveryPair> pairs, Func<RecoveryPair, CancellationToken, Task> run, CancellationToken ct) =>

@@ -37,7 +37,7 @@ internal sealed class RecoveryLogStore(ControlPlaneTables tables)
     /// <summary>The partition.</summary>
     public const string Partition = "recovery";
 
-    private const int EntriesPerRow = 500;
+    private const int EntriesPerRow = 2_000;
     private const int RowsPerPage = 100;
 
     /// <summary>Writes entries; the same again changes nothing.</summary>

@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 using Baton.Functions.Hosting;
+using Baton.Functions.Topology;
 
 namespace Baton.Functions.Recovery;
 
@@ -15,7 +16,7 @@ namespace Baton.Functions.Recovery;
 internal sealed record RecoveryView(string Channel, string ReplicaId, ReplicaEndpoint Endpoint, long Epoch, ReplicaProgress State, RecoverySession? Session);
 
 /// <summary>Looking at recoveries changes nothing.</summary>
-internal sealed class RecoveryRead(RecoveryStore recoveries, RecoveryLogStore log)
+internal sealed class RecoveryRead(ClusterStateStore states, ReplicaRepair repair, RecoveryStore recoveries, RecoveryLogStore log)
 {
     /// <summary><c>GET /api/recovery/replicas?channel=</c>: how the recovery of each replica stands.</summary>
     [Function("RecoveryReplicas")]
@@ -24,10 +25,15 @@ internal sealed class RecoveryRead(RecoveryStore recoveries, RecoveryLogStore lo
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "recovery/replicas")] HttpRequest request,
         CancellationToken cancellationToken)
     {
-        var channels = request.QueryId("channel") is { } channel ? [await recoveries.ReadAsync(channel, cancellationToken)] : (await recoveries.ListAsync(cancellationToken)).Values;
-        return Results.Json(
-            channels.SelectMany(c => c.Senders).Select(s => new RecoveryView(s.Replica.Channel, s.Replica.ReplicaId, s.Endpoint, s.Epoch, s.State, s.Session)).OrderBy(v => v.Channel, StringComparer.Ordinal).ThenBy(v => v.ReplicaId, StringComparer.Ordinal),
-            BatonJson.Options);
+        var only = request.QueryId("channel");
+        var state = (await states.ReadAsync(cancellationToken)).State;
+        var readiness = new ReplicaReadiness(await repair.ReadReportsAsync(cancellationToken), await recoveries.ListAsync(cancellationToken));
+        var views = from channel in state.Channels.Where(c => only is null || c.Key == only).OrderBy(c => c.Key, StringComparer.Ordinal)
+                    from nodeId in channel.Value.Replicas.Select(r => r.NodeId).Order(StringComparer.Ordinal)
+                    where state.Nodes.GetValueOrDefault(nodeId) is { RemovedAt: null }
+                    let status = readiness.StatusOf(state, new ReplicaKey(channel.Key, nodeId))
+                    select new RecoveryView(channel.Key, nodeId, status.Endpoint, status.Epoch, status.State, status.Session);
+        return Results.Json(views, BatonJson.Options);
     }
 
     /// <summary><c>GET /api/recovery/log?channel=&amp;replica=&amp;last=100</c>: what happened, newest first.</summary>

@@ -1,12 +1,13 @@
 using Azure;
 using Azure.Data.Tables;
+using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Recovery;
 
 /// <summary>
-/// Table <c>Recovery</c>: one row a channel, written on condition, a hundred to a transaction; and one row for the last session id that was
+/// Table <c>Recovery</c>: a row for each channel that has had a session at its term, written on condition, a hundred to a transaction; and one row for the last session id that was
 /// given out, so that ids rise over all channels.
 /// <code>
 /// who                  changes
@@ -19,9 +20,6 @@ internal sealed class RecoveryStore(
 {
     // Up to this many rows are read one by one: the key range between them may be the whole table.
     private const int MaxPointReads = 4;
-
-    // Between the transactions of one change, so that clients keep their share of the account.
-    private const int TransactionPauseMs = 250;
 
     private const string Channels = "channel";
     private const string Counter = "counter";
@@ -132,10 +130,14 @@ internal sealed class RecoveryStore(
         }
     }
 
-    /// <summary>Forgets those of <paramref name="channels"/> that have no replica and no run any more.</summary>
-    public Task ForgetAsync(IEnumerable<string> channels, CancellationToken cancellationToken) => ChangeAsync(
-        [.. channels.Select(c => new RowChange(c, edit => edit.Deletes = !edit.Before.Senders().Any() && edit.Runs.Count == 0))],
-        cancellationToken);
+    /// <summary>Deletes those of the channels' rows that are still obsolete, and have no run that must release its pin.</summary>
+    public Task DeleteObsoleteAsync(ClusterState state, IEnumerable<string> channels, CancellationToken cancellationToken)
+    {
+        return ChangeAsync([.. channels.Select(channel => new RowChange(channel, Delete))], cancellationToken);
+
+        void Delete(RecoveryEdit edit) =>
+            edit.Deletes = edit.Runs.Count == 0 && edit.Before.State.Channels.All(stored => ReplicaPlanner.IsObsolete(state, stored));
+    }
 
     /// <inheritdoc/>
     public void Dispose() => _bulkChange.Dispose();
@@ -167,9 +169,8 @@ internal sealed class RecoveryStore(
         }
 
         await log.WriteAsync(unwritten, ct);
-        foreach (var (index, chunk) in writes.Chunk(ControlPlaneTables.MaxTransactionActions).Index())
+        foreach (var chunk in writes.Chunk(ControlPlaneTables.MaxTransactionActions))
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(index == 0 ? 0 : TransactionPauseMs), time, ct);
             await WriteAsync([.. chunk.Select(w => w.Action)], ct);
             foreach (var (action, before, after) in chunk)
             {

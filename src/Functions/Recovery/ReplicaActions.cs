@@ -104,10 +104,10 @@ internal sealed class ReplicaActions(ClusterStateStore states, WalStore logs, Re
 
         // The context's state may be some seconds old: before records are dropped, the stored one decides.
         if (run.Next.Kind == RecoveryActionKind.Truncate || (run.Next.Kind == RecoveryActionKind.Rebuild
-            && (run.Sender.Session!.Rebuild!.ReachedLsn is null || !ReferenceEquals(RecoveryPlan.WithoutReadiness(state, replica), state))))
+            && (run.Sender.Session!.Rebuild!.ReachedLsn is null || !ReferenceEquals(ReplicaReadiness.Revoke(state, replica), state))))
         {
             // Somebody has ordered this for a copy that was in sync. A failover must not count on it any more once it is cut.
-            await states.UpdateAsync(s => RecoveryPlan.WithoutReadiness(s, replica), ct);
+            await states.UpdateAsync(s => ReplicaReadiness.Revoke(s, replica), ct);
         }
 
         try

@@ -76,19 +76,15 @@ internal sealed class RunRecoveries(
                 return new RecoverySliceEnd(null);
             }
 
-            if (!sessions.HasQueued && (head.Requests != requests || sessions.NextDue <= time.GetUtcNow()))
+            if (head.Requests != requests || sessions.NextDue <= time.GetUtcNow())
             {
-                await QueueDueAsync(shared, sessions, requests is null ? shared.Slice.Input.LoggedUntil ?? head.StartedAt : null, ct);
+                await StartDueAsync(shared, sessions, requests is null ? shared.Slice.Input.LoggedUntil ?? head.StartedAt : null, ct);
                 requests = head.Requests;
             }
 
-            sessions.StartSome(ct);
-            var pause = sessions.HasQueued
-                ? Task.Delay(PollInterval, time, shared.Stop)
-                : sessions.AllAsync().WaitAsync(PollInterval, time, shared.Stop);
-            await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await sessions.AllAsync().WaitAsync(PollInterval, time, shared.Stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-        while ((sessions.Running > 0 || sessions.HasQueued) && !shared.Stop.IsCancellationRequested);
+        while (sessions.Running > 0 && !shared.Stop.IsCancellationRequested);
 
         await sessions.AllAsync();
         var now = time.GetUtcNow();
@@ -100,7 +96,7 @@ internal sealed class RunRecoveries(
         return new RecoverySliceEnd(requests, wait, now);
     }
 
-    private async Task QueueDueAsync(SliceContext shared, Sessions sessions, DateTimeOffset? loggedUntil, CancellationToken ct)
+    private async Task StartDueAsync(SliceContext shared, Sessions sessions, DateTimeOffset? loggedUntil, CancellationToken ct)
     {
         // Before the read, which may be stale for a session that ends meanwhile.
         var running = sessions.Forget();
@@ -124,8 +120,7 @@ internal sealed class RunRecoveries(
         var now = time.GetUtcNow();
         var due = new List<(string, SessionRunner)>();
 
-        // Sessions that have begun come first: their replicas hold still.
-        foreach (var (channel, row) in channels.OrderBy(c => c.Value.Runs?.ContainsKey(pair.ReplicaId) != true))
+        foreach (var (channel, row) in channels)
         {
             var stored = row.Runs?.GetValueOrDefault(pair.ReplicaId);
             if (stored?.RetryAt > now)
@@ -145,7 +140,7 @@ internal sealed class RunRecoveries(
             }
         }
 
-        sessions.Queue(due);
+        sessions.Start(due, ct);
     }
 
     private async Task ChangeAsync(IReadOnlyList<Pending<RowChange, bool>> batch, CancellationToken ct)
@@ -161,14 +156,10 @@ internal sealed class RunRecoveries(
     private sealed class Sessions
     {
         private readonly Dictionary<string, Task<DateTimeOffset?>> _tasks = new(StringComparer.Ordinal);
-        private Queue<(string Channel, SessionRunner Runner)[]> _queued = [];
         private DateTimeOffset? _wakeAt;
         private int _running;
 
         public int Running => Volatile.Read(ref _running);
-
-        /// <summary>Those that are left at the end of a slice stay in their rows for the next.</summary>
-        public bool HasQueued => _queued.Count > 0;
 
         public bool HasRun { get; private set; }
 
@@ -195,18 +186,11 @@ internal sealed class RunRecoveries(
             return [.. _tasks.Keys];
         }
 
-        public void Queue(List<(string Channel, SessionRunner Runner)> due) =>
-            _queued = new(due.Chunk(RecoveryPlan.SessionsPerSecond));
-
-        /// <summary>Starts the sessions of one second.</summary>
-        public void StartSome(CancellationToken ct)
+        public void Start(List<(string Channel, SessionRunner Runner)> due, CancellationToken ct)
         {
-            if (_queued.TryDequeue(out var due))
-            {
-                HasRun = true;
-                Interlocked.Add(ref _running, due.Length);
-                Array.ForEach(due, d => _tasks.Add(d.Channel, RunAsync(d.Runner, ct)));
-            }
+            HasRun |= due.Count > 0;
+            Interlocked.Add(ref _running, due.Count);
+            due.ForEach(d => _tasks.Add(d.Channel, RunAsync(d.Runner, ct)));
         }
 
         private async Task<DateTimeOffset?> RunAsync(SessionRunner runner, CancellationToken ct)

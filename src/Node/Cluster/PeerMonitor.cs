@@ -18,7 +18,7 @@ namespace Baton.Node.Cluster;
 
 /// <summary>
 /// Feeds this node's <see cref="FailureDetector"/> with heartbeats and refused connections. The metadata leader, which polls every node,
-/// also requests a reconciliation when replicas lag, or when a node that was reported during a pause sends heartbeats again. It
+/// also requests a sweep when replicas lag, or when a node that was reported during a pause sends heartbeats again. It
 /// learns from the same poll how much of the cluster's write budget the other leaders leave to it.
 /// </summary>
 internal sealed partial class PeerMonitor(
@@ -37,11 +37,9 @@ internal sealed partial class PeerMonitor(
 
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan ReplicaCheckInterval = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan MaxReplicaCheckWait = TimeSpan.FromMinutes(1);
 
     private readonly FailureDetector _detector = new(node.Value.Id);
     private long? _replicasCheckedAt;
-    private TimeSpan _replicaCheckWait = ReplicaCheckInterval;
 
     private TimeSpan Interval => TimeSpan.FromMilliseconds(node.Value.HeartbeatIntervalMs);
 
@@ -108,7 +106,7 @@ internal sealed partial class PeerMonitor(
             // A new metadata leader finds all replicas behind. Its failover has requested a reconciliation, for after the takeover.
             _replicasCheckedAt = time.GetTimestamp();
         }
-        else if (_replicasCheckedAt is not { } last || time.GetElapsedTime(last) >= _replicaCheckWait)
+        else if (_replicasCheckedAt is not { } last || time.GetElapsedTime(last) >= ReplicaCheckInterval)
         {
             _replicasCheckedAt = time.GetTimestamp();
             await CheckReplicasAsync(state, timeout, rules.ReadyLag, ct);
@@ -129,19 +127,13 @@ internal sealed partial class PeerMonitor(
             return;
         }
 
-        _replicaCheckWait = ReplicaCheckInterval;
         var beats = await NodeRow.ReadAllAsync(Rows, ct);
-        var plan = new RecoveryPlan(beats, timeout, readyLag, agreed.StorageNow);
-        if (plan.IsDue(state) || !ReferenceEquals(HeldFailovers.Heard(state, beats, timeout, agreed.StorageNow), state))
+        var replicas = new ReplicaReports(beats, timeout, readyLag, agreed.StorageNow);
+        if (replicas.NeedPlan(state) || !ReferenceEquals(HeldFailovers.Heard(state, beats, timeout, agreed.StorageNow), state))
         {
             var eventId = string.Create(CultureInfo.InvariantCulture, $"behind-{state.Version}");
-            var message = new RoutineReconcileMessage(eventId, "replicas are behind", agreed.StorageNow);
+            var message = new RoutineReconcileMessage(eventId, "replicas are behind", agreed.StorageNow) { ReplicasOnly = true };
             await queues.SendAsync(QueueNames.Routine, JsonSerializer.Serialize(message, BatonJson.Options), ct);
-
-            // Each request costs a pass over all channels, and sessions are metered, so asking again sooner gains nothing.
-            var behind = state.Channels.Count(c => c.Value.Replicas.Any(r => r.State != ReplicaProgress.InSync));
-            _replicaCheckWait = TimeSpan.FromSeconds(
-                Math.Clamp(behind / RecoveryPlan.SessionsPerSecond, ReplicaCheckInterval.TotalSeconds, MaxReplicaCheckWait.TotalSeconds));
         }
     }
 

@@ -126,7 +126,13 @@ internal sealed partial class Follower(string channel, FollowerLoops loops) : ID
                 return false;
             }
 
-            _knownTerm = Math.Max(_knownTerm, assignment?.Term ?? 0);
+            if (assignment?.Term > _knownTerm)
+            {
+                // The time without a feed counts for each leader anew.
+                _knownTerm = assignment.Term;
+                Volatile.Write(ref _inStepAt, loops.Time.GetTimestamp());
+            }
+
             _wanted = assignment;
             _ = _reassigned.CancelAsync();
             _reassigned = new CancellationTokenSource();
@@ -150,9 +156,12 @@ internal sealed partial class Follower(string channel, FollowerLoops loops) : ID
     {
         var flushed = _log?.Last ?? default;
         var some = flushed.Term > 0;
-        var state = _state;
+
+        // Following qualifies it at the reported term. The feed of an earlier term ends only a moment after the assignment.
+        var (term, verifiedTerm, state) = (KnownTerm, VerifiedTerm, _state);
+        state = state == FollowState.Following && verifiedTerm != term ? FollowState.Disconnected : state;
         return new HeartbeatChannel(
-            Channel, KnownTerm, Assignments.Replica, some ? flushed.Lsn : FlushedLsn, Volatile.Read(ref _durableLsn),
+            Channel, term, Assignments.Replica, some ? flushed.Lsn : FlushedLsn, Volatile.Read(ref _durableLsn),
                 some ? flushed.Term : null, some ? flushed.Crc : null, state)
         {
             AwayMs = state == FollowState.Following

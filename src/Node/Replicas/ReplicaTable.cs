@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Recovery;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Storage.Replicas;
@@ -13,9 +14,6 @@ namespace Baton.Node.Replicas;
 /// </summary>
 internal sealed class ReplicaTable(FollowerLoops loops, ChannelTable channels, ICluster cluster) : IDisposable
 {
-    /// <summary>Each change is work for this node and for a leader that has just taken over. Later heartbeats bring the rest.</summary>
-    public const int MaxChangesPerHeartbeat = 100;
-
     private readonly ConcurrentDictionary<string, Follower> _followers = new(StringComparer.Ordinal);
 
     // Keeps a replica from being assigned while it is deleted.
@@ -43,7 +41,7 @@ internal sealed class ReplicaTable(FollowerLoops loops, ChannelTable channels, I
         // A led channel may become a replica, and a new node gets its part of the cluster's replicas in steps.
         Store.ExpectedLogs = Math.Max(assignments.Count(a => !MetadataChannel.Is(a.Channel)), ReplicasPerNode());
         var assigned = new HashSet<string>(StringComparer.Ordinal);
-        var left = channels.ClientsWait ? MaxChangesPerHeartbeat / 5 : MaxChangesPerHeartbeat;
+        var left = new RecoveryPace(channels.ClientsWait).AssignmentsPerHeartbeat;
         foreach (var assignment in assignments.Where(a => string.Equals(a.Role, Assignments.Replica, StringComparison.Ordinal)))
         {
             assigned.Add(assignment.Channel);

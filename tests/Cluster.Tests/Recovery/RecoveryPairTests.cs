@@ -38,7 +38,7 @@ public sealed class RecoveryPairTests
                 return StorageFault.None;
             };
 
-            await region.ControlPlane.Service<RecoverySweep>().RunAsync(region.Engine, default);
+            await StartSessionsAsync(cluster, channels);
             var started = region.Engine.InstanceIds.Except(before, StringComparer.Ordinal)
                 .Where(id => id.StartsWith("recovery-", StringComparison.Ordinal)).ToList();
             await Task.WhenAll(started.Select(region.Engine.EndOfAsync));
@@ -64,7 +64,7 @@ public sealed class RecoveryPairTests
             // A replica rejects every session below one that it has seen.
             await node.Service<ReplicaTable>().Find(rejected.Name)!.ConnectAsync(new ReplicaConnectRequest(1_000, 1), default);
 
-            await cluster.A.SweepAsync();
+            await StartSessionsAsync(cluster, channels);
             await UntilInSyncAsync(18);
             await channels[0].OrderAsync(node, SessionKind.Catchup);
             await UntilInSyncAsync(18);
@@ -89,7 +89,7 @@ public sealed class RecoveryPairTests
             var bulk = Tap.Reject(node, BulkRoute, StatusCodes.Status404NotFound);
             var connects = Tap.Watch(node, "POST /connect");
 
-            await cluster.A.SweepAsync();
+            await StartSessionsAsync(cluster, channels);
             await cluster.UntilSessionsEndAsync();
 
             Assert.Equal((30, 1, 30), (await InSyncAsync(cluster, channels), bulk.Count, connects.Count));
@@ -127,6 +127,19 @@ public sealed class RecoveryPairTests
             return (await client.TopologyAsync()).Channels.IntersectBy(names, c => c.Name, StringComparer.Ordinal)
                 .Sum(c => c.Replicas.Count(r => r.Following == FollowState.Following)) == count * (copies - 1);
         }
+    }
+
+    private static async Task StartSessionsAsync(TestCluster cluster, List<ReplicatedChannel> channels)
+    {
+        var state = await cluster.A.StateAsync();
+        var intents = from channel in channels
+                      let nodes = state.Channels[channel.Name].Replicas.Select(r => r.NodeId)
+                      select new AssignmentIntent(
+                          channel.Name,
+                          state.Channels[channel.Name].Term,
+                          [.. nodes.Select(id => new AssignedReplica(id, ReplicaEndpoint.Of(state.Nodes[id])))],
+                          nodes.ToDictionary(id => id, _ => SessionKind.Bootstrap, StringComparer.Ordinal));
+        await cluster.A.ControlPlane.Service<RecoveryAssignments>().ApplyAsync(cluster.A.Engine, state, [.. intents], default);
     }
 
     private static async Task<int> InSyncAsync(TestCluster cluster, List<ReplicatedChannel> channels)

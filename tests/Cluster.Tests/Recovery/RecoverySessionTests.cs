@@ -18,7 +18,7 @@ public sealed partial class RecoverySessionTests
     };
 
     [Fact]
-    public Task Every_replica_of_a_new_channel_becomes_in_sync_by_a_session() => RunAsync(async channel =>
+    public Task Every_replica_of_a_new_channel_becomes_in_sync_without_a_session() => RunAsync(async channel =>
     {
         var last = await channel.WriteAsync(20);
 
@@ -26,10 +26,7 @@ public sealed partial class RecoverySessionTests
         foreach (var replica in await channel.ReplicasAsync())
         {
             await channel.AssertCopyAsync(replica, last);
-            Assert.Equal("sender_added", (await channel.EventsAsync(replica))[0].Event);
-            var events = await channel.EndedAfterAsync(0, replica);
-            Assert.Equal("session_created", events[0].Event);
-            Assert.Contains(events, e => e.Event == "completed");
+            Assert.Equal([new RecoveryEvent(0, "completed", "zero_gap")], await channel.EventsAsync(replica));
         }
     });
 
@@ -40,7 +37,6 @@ public sealed partial class RecoverySessionTests
 
         var events = await AfterAbsenceAsync(channel, _ => channel.WriteAsync(5_000));
 
-        Assert.Equal("completed", events.Last(e => e.Event != "pins_released").Event);
         Assert.DoesNotContain(events, e => e.Event is "truncation_recorded" or "rebuild_source_selected");
     });
 

@@ -107,8 +107,7 @@ internal sealed class ReplicatedChannel(RegionClient region, string name, int co
         await Cluster.EventuallyAsync($"the sessions of {node} have ended and released {name}", async () =>
         {
             events = (await EventsAsync(node)).FindAll(e => e.SessionId > session);
-            return events.Count > 0
-                && events.GroupBy(e => e.SessionId).All(s => s.Any(e => e.EndsSession))
+            return events.GroupBy(e => e.SessionId).All(s => s.Any(e => e.EndsSession))
                 && events.Count(e => e.Event == "history_pinned") <= events.Count(e => e.Event == "pins_released");
         });
         Assert.All(events.GroupBy(e => e.SessionId), s => Assert.Single(s, e => e.EndsSession));

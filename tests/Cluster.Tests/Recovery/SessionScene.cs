@@ -172,7 +172,7 @@ internal sealed class SessionScene(ReplicatedChannel channel, Server leader, Ser
         var intent = new AssignmentIntent(
             channel.Name,
             state.Channels[channel.Name].Term,
-            [new AssignedReplica(Node.Host, RecoveryPlan.EndpointOf(state.Nodes[Node.Host]))],
+            [new AssignedReplica(Node.Host, ReplicaEndpoint.Of(state.Nodes[Node.Host]))],
             new Dictionary<string, SessionKind>(StringComparer.Ordinal) { [Node.Host] = kind });
         await Store.ChangeAsync(channel.Name, 1, registry => registry.Apply(intent), default);
         return await channel.LastSessionAsync(Node);

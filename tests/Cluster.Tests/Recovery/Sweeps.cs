@@ -26,7 +26,7 @@ internal static class Sweeps
         {
             await cluster.A.SweepAsync();
             var known = await cluster.A.ControlPlane.Service<RecoveryStore>().ListAsync(default);
-            return known.Values.All(c => c.Senders.All(s => s.IsInSync))
+            return known.Values.All(c => c.Senders.All(s => s.Session is null))
                 && (await cluster.A.StateAsync()).Channels.Values.All(c => c.Replicas.All(r => r.State == ReplicaProgress.InSync))
                 && !(await RunningAsync(cluster)).Any();
         },

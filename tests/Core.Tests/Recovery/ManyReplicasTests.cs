@@ -14,18 +14,23 @@ public sealed class ManyReplicasTests
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddDays(20_000);
     private static readonly ReplicaState Replica = new("n2", ReplicaMode.Sync, ReplicaProgress.Disconnected, 0);
     private static readonly ClusterState State = States.Of(
-        ["n1", "n2"], [.. Enumerable.Range(0, Channels).Select(i => ($"ch{i}", States.Led("n1", 1) with { Replicas = [Replica] }))]);
+        ["n1", "n2"],
+        [.. Enumerable.Range(0, Channels).Select(i => ($"ch{i}", States.Led("n1", 1) with { ReplicationFactor = 2, Replicas = [Replica] }))]);
 
-    [Fact]
-    public void Replicas_that_are_far_behind_get_a_hundred_sessions_and_do_not_keep_the_others_from_theirs()
+    [Theory]
+    [InlineData(false, 100, 1)]
+    [InlineData(true, 25, 4)]
+    public void Sessions_yield_to_clients_and_keep_no_other_replica_from_qualifying(bool clientsWait, int sessions, int waitSeconds)
     {
-        var plan = new RecoveryPlan(Beats(Said(Assignments.Replica, i => i < 200 ? 0 : 100)), TimeSpan.FromSeconds(3), 10, Now);
+        var beats = Beats(Said(Assignments.Replica, i => i < 200 ? 0 : 100));
+        beats["n1"] = beats["n1"] with { ClientsWait = clientsWait };
+        var readiness = new ReplicaReadiness(new(beats, TimeSpan.FromSeconds(3), 10, Now), new Dictionary<string, ChannelReplicas>());
 
-        var intents = plan.Intents(State, new Dictionary<string, ChannelReplicas>(), RecoveryBudget.Unlimited, 2_000);
+        var plan = new ReplicaPlanner(readiness, RecoveryBudget.Unlimited, 100, _ => null).Plan(State);
 
-        Assert.Equal(
-            Enumerable.Range(0, RecoveryPlan.MaxTransfers).Concat(Enumerable.Range(200, 100)).Select(i => $"ch{i}"),
-            intents.Where(i => i.RecoveryTargets.Count > 0).Select(i => i.Channel));
+        Assert.Equal(Enumerable.Range(0, sessions).Select(i => $"ch{i}"), plan.Intents.Select(i => i.Channel));
+        Assert.Equal(Enumerable.Range(200, 100).Select(i => $"ch{i}"), plan.Qualified.Select(r => r.Channel));
+        Assert.Equal(TimeSpan.FromSeconds(waitSeconds), plan.Wait);
     }
 
     [Fact]
@@ -40,7 +45,7 @@ public sealed class ManyReplicasTests
     }
 
     private static List<HeartbeatChannel> Said(string role, Func<int, long> lsn) =>
-        [.. Enumerable.Range(0, Channels).Select(i => new HeartbeatChannel($"ch{i}", 1, role, lsn(i), lsn(i)))];
+        [.. Enumerable.Range(0, Channels).Select(i => new HeartbeatChannel($"ch{i}", 1, role, lsn(i), lsn(i), State: FollowState.Following))];
 
     private static Dictionary<string, NodeBeat> Beats(IReadOnlyList<HeartbeatChannel> ofReplicas) =>
         new() { ["n1"] = new(Now, Said(Assignments.Leader, _ => 100)), ["n2"] = new(Now, ofReplicas) };

@@ -16,7 +16,7 @@ public sealed class ReadinessTests
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddDays(20_000);
 
     private static ReplicaSender InSync { get; } =
-        new(new ReplicaKey("ch0", "n2"), RecoveryPlan.EndpointOf(States.Of(["n2"]).Nodes["n2"]), 4, ReplicaProgress.InSync);
+        new(new ReplicaKey("ch0", "n2"), ReplicaEndpoint.Of(States.Of(["n2"]).Nodes["n2"]), 4, ReplicaProgress.InSync);
 
     [Theory]
     [InlineData(FollowState.Following, null, 100, ReplicaProgress.InSync)]
@@ -31,30 +31,30 @@ public sealed class ReadinessTests
     [InlineData(FollowState.NeedsRebuild, 10L, 100, ReplicaProgress.NeedsRebuild)]
     public void One_that_was_in_sync_is_so_while_it_keeps_up(FollowState says, long? awayMs, long flushed, ReplicaProgress becomes)
     {
-        var (state, plan) = (Cluster(ReplicaProgress.InSync), Plan(says, awayMs, flushed));
+        var (state, reports) = (Cluster(ReplicaProgress.InSync), Reports(says, awayMs, flushed));
 
-        Assert.Equal(becomes, After(state, plan, InSync));
-        Assert.Equal(becomes != ReplicaProgress.InSync, plan.IsDue(state));
+        Assert.Equal(becomes, After(state, reports, InSync));
+        Assert.Equal(becomes != ReplicaProgress.InSync, reports.NeedPlan(state));
     }
 
     /// <summary>A storm of short breaks then writes it once at most.</summary>
     [Theory]
     [InlineData(FollowState.Following, null, ReplicaProgress.InSync)]
-    [InlineData(FollowState.CatchingUp, 10L, ReplicaProgress.Disconnected)]
+    [InlineData(FollowState.CatchingUp, 10L, ReplicaProgress.CatchingUp)]
     [InlineData(FollowState.Disconnected, 10L, ReplicaProgress.Disconnected)]
     public void One_that_was_not_is_so_again_only_once_it_follows(FollowState says, long? awayMs, ReplicaProgress becomes) =>
-        Assert.Equal(becomes, After(Cluster(ReplicaProgress.Disconnected), Plan(says, awayMs, 100), InSync));
+        Assert.Equal(becomes, After(Cluster(ReplicaProgress.Disconnected), Reports(says, awayMs, 100), InSync));
 
     [Theory]
     [InlineData(ReplicaProgress.InSync)]
     [InlineData(ReplicaProgress.Disconnected)]
     public void While_its_leader_is_silent_one_that_waits_for_it_is_what_it_was(ReplicaProgress was) =>
-        Assert.Equal(was, After(Cluster(was), Plan(FollowState.Disconnected, 60_000, 50, led: false), InSync));
+        Assert.Equal(was, After(Cluster(was), Reports(FollowState.Disconnected, 60_000, 50, led: false), InSync));
 
     /// <summary>Nodes of earlier versions do not say for how long.</summary>
     [Fact]
     public void Who_does_not_say_for_how_long_it_is_away_is_what_it_was() =>
-        Assert.Equal(ReplicaProgress.InSync, After(Cluster(ReplicaProgress.InSync), Plan(FollowState.Disconnected, null, 100), InSync));
+        Assert.Equal(ReplicaProgress.InSync, After(Cluster(ReplicaProgress.InSync), Reports(FollowState.Disconnected, null, 100), InSync));
 
     /// <summary>What it does by itself no session could do for it.</summary>
     [Theory]
@@ -65,8 +65,7 @@ public sealed class ReadinessTests
     [InlineData(FollowState.NeedsRebuild, 60_000L, 100, SessionKind.Rebuild)]
     public void A_session_is_made_for_what_a_replica_cannot_mend_by_itself(FollowState says, long? awayMs, long flushed, SessionKind? kind)
     {
-        var intents = Plan(says, awayMs, flushed)
-            .Intents(Cluster(ReplicaProgress.Disconnected), Known(InSync), RecoveryBudget.Unlimited, 10);
+        var intents = Decide(Cluster(ReplicaProgress.Disconnected), Reports(says, awayMs, flushed), InSync).Intents;
 
         Assert.Equal(kind is { } some ? [some] : [], intents.SelectMany(i => i.RecoveryTargets.Values));
     }
@@ -77,10 +76,11 @@ public sealed class ReadinessTests
     public void A_copy_whose_ordered_session_has_failed_is_not_in_sync_and_gets_another_however_well_it_follows(
         ReplicaProgress left, SessionKind next)
     {
-        var (state, plan, failed) = (Cluster(ReplicaProgress.InSync), Plan(FollowState.Following, null, 100), InSync with { State = left });
+        var (state, reports) = (Cluster(ReplicaProgress.InSync), Reports(FollowState.Following, null, 100));
+        var failed = InSync.Attach(1, 4, next).Sender.Invalidate(1, RecoveryEvents.Cancelled).Sender with { State = left };
 
-        Assert.NotEqual(ReplicaProgress.InSync, After(state, plan, failed));
-        Assert.Equal([next], plan.Intents(state, Known(failed), RecoveryBudget.Unlimited, 10).SelectMany(i => i.RecoveryTargets.Values));
+        Assert.NotEqual(ReplicaProgress.InSync, After(state, reports, failed));
+        Assert.Equal([next], Decide(state, reports, failed).Intents.SelectMany(i => i.RecoveryTargets.Values));
     }
 
     [Fact]
@@ -88,12 +88,49 @@ public sealed class ReadinessTests
     {
         var state = Cluster(ReplicaProgress.InSync);
 
-        var after = RecoveryPlan.WithoutReadiness(state, InSync.Replica);
+        var after = ReplicaReadiness.Revoke(state, InSync.Replica);
 
         Assert.Equal((state.Version + 1, ReplicaProgress.CatchingUp), (after.Version, after.Channels["ch0"].Replicas.Single().State));
-        Assert.Same(after, RecoveryPlan.WithoutReadiness(after, InSync.Replica));
-        Assert.Same(state, RecoveryPlan.WithoutReadiness(state, new ReplicaKey("ch0", "n1")));
-        Assert.Same(state, RecoveryPlan.WithoutReadiness(state, new ReplicaKey("gone", "n2")));
+        Assert.Same(after, ReplicaReadiness.Revoke(after, InSync.Replica));
+        Assert.Same(state, ReplicaReadiness.Revoke(state, new ReplicaKey("ch0", "n1")));
+        Assert.Same(state, ReplicaReadiness.Revoke(state, new ReplicaKey("gone", "n2")));
+    }
+
+    [Theory]
+    [InlineData(4, true, true)]
+    [InlineData(3, true, false)]
+    [InlineData(5, true, false)]
+    [InlineData(4, false, false)]
+    public void A_replica_qualifies_without_a_session_if_it_follows_an_open_leader_at_its_term(long term, bool led, bool qualifies)
+    {
+        var plan = Decide(Cluster(ReplicaProgress.Disconnected), Reports(FollowState.Following, null, 100, led, term), null);
+
+        Assert.Equal(qualifies ? [InSync.Replica] : [], plan.Qualified);
+        Assert.Equal(qualifies, plan.Wait is null);
+        Assert.Empty(plan.Intents);
+    }
+
+    [Fact]
+    public void After_a_failover_a_replica_stays_electable_but_is_not_reported_as_recovered_until_it_follows()
+    {
+        var (state, reports) = (Cluster(ReplicaProgress.InSync), Reports(FollowState.Disconnected, 60_000, 100, term: 3));
+
+        Assert.Same(state, Decide(state, reports, null).State);
+        Assert.NotNull(Decide(state, reports, null).Wait);
+        Assert.False(new ReplicaReadiness(reports, Known(null)).StatusOf(state, InSync.Replica).IsInSync);
+    }
+
+    [Theory]
+    [InlineData(ReplicaProgress.InSync, null)]
+    [InlineData(ReplicaProgress.NeedsRebuild, SessionKind.Rebuild)]
+    public void A_recovery_of_an_earlier_term_is_deleted_unless_a_rebuild_is_pending(ReplicaProgress stored, SessionKind? next)
+    {
+        var old = InSync with { Epoch = 3, State = stored };
+
+        var plan = Decide(Cluster(ReplicaProgress.InSync), Reports(FollowState.Following, null, 100), old);
+
+        Assert.Equal(next is null ? ["ch0"] : [], plan.Obsolete);
+        Assert.Equal(next, plan.Intents.SingleOrDefault()?.RecoveryTargets["n2"]);
     }
 
     private static ClusterState Cluster(ReplicaProgress progress) => States.Of(
@@ -101,19 +138,22 @@ public sealed class ReadinessTests
         ("ch0",
             States.Led("n1", term: 4) with { ReplicationFactor = 2, Replicas = [new ReplicaState("n2", ReplicaMode.Sync, progress, 7)] }));
 
-    private static RecoveryPlan Plan(FollowState says, long? awayMs, long flushed, bool led = true) => new(
+    private static ReplicaReports Reports(FollowState says, long? awayMs, long flushed, bool led = true, long term = 4) => new(
         new Dictionary<string, NodeBeat>(StringComparer.Ordinal)
         {
             ["n1"] = new(Now, led ? [new HeartbeatChannel("ch0", 4, Assignments.Leader, 100, 100)] : []),
-            ["n2"] = new(Now, [new HeartbeatChannel("ch0", 4, Assignments.Replica, flushed, flushed, State: says) { AwayMs = awayMs }]),
+            ["n2"] = new(Now, [new HeartbeatChannel("ch0", term, Assignments.Replica, flushed, flushed, State: says) { AwayMs = awayMs }]),
         },
         TimeSpan.FromMilliseconds(Timeout),
         ReadyLag,
         Now);
 
-    private static Dictionary<string, ChannelReplicas> Known(ReplicaSender sender) =>
-        new(StringComparer.Ordinal) { ["ch0"] = new("ch0", 4, [sender]) };
+    private static Dictionary<string, ChannelReplicas> Known(ReplicaSender? sender) =>
+        sender is null ? [] : new(StringComparer.Ordinal) { ["ch0"] = new("ch0", sender.Epoch, [sender]) };
 
-    private static ReplicaProgress After(ClusterState state, RecoveryPlan plan, ReplicaSender sender) =>
-        plan.WithReadiness(state, state, Known(sender)).Channels["ch0"].Replicas.Single().State;
+    private static ReplicaPlan Decide(ClusterState state, ReplicaReports reports, ReplicaSender? sender) =>
+        new ReplicaPlanner(new ReplicaReadiness(reports, Known(sender)), RecoveryBudget.Unlimited, 10, _ => null).Plan(state);
+
+    private static ReplicaProgress After(ClusterState state, ReplicaReports reports, ReplicaSender sender) =>
+        Decide(state, reports, sender).State.Channels["ch0"].Replicas.Single().State;
 }

@@ -80,21 +80,21 @@ public sealed class ManyChannelsTests(ModelAccounts storage) : IClassFixture<Mod
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_reconciliation_after_a_large_failover_waits_until_the_channels_are_open_or_for_ten_seconds(bool opens)
+    public async Task The_reconciliation_after_a_large_failover_waits_until_the_channels_are_open_or_for_eight_seconds(bool opens)
     {
         await using var plane = await StartAsync(333, ("Failover:HeartbeatTimeoutMs", "600000"));
         plane.Network.Accepts = request => request.Path.EndsWith("/open", StringComparison.Ordinal);
         var message = (await plane.HandleAsync(UrgentQueue.Report("n1"))).Reconcile!;
         plane.ClearCalls();
 
-        await plane.AskAsync(message);
+        var handling = plane.AskAsync(message);
+        await TestMachine.UntilIdleAsync();
         Assert.InRange(plane.Storage.Calls.Count, 1, 4);
         Assert.Empty(plane.Engine.InstanceIds);
-        var deferred = plane.Sent.In(QueueNames.Routine)[^1];
 
         await (opens ? plane.SendHeartbeatsAsync() : Task.CompletedTask);
-        await TestMachine.AdvanceAsync(opens ? TimeSpan.Zero : OpeningLeaders.LongestDelay);
-        await plane.AskAsync(deferred);
+        await TestMachine.AdvanceAsync(opens ? TimeSpan.FromSeconds(1) : ReconcileRequests.MaxTakeover);
+        Assert.True(handling.IsCompletedSuccessfully);
         await plane.PassIsOverAsync();
         Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Failover);
     }
@@ -105,9 +105,11 @@ public sealed class ManyChannelsTests(ModelAccounts storage) : IClassFixture<Mod
         await using var plane = await StartAsync(333, ("Failover:HeartbeatTimeoutMs", "600000"));
         await plane.HandleAsync(UrgentQueue.Report("n1"));
 
-        await plane.AskAsync((await plane.HandleAsync(UrgentQueue.Report("n1"))).Reconcile!);
+        var handling = plane.AskAsync((await plane.HandleAsync(UrgentQueue.Report("n1"))).Reconcile!);
+        await TestMachine.UntilIdleAsync();
 
         Assert.Empty(plane.Engine.InstanceIds);
+        await handling;
     }
 
     [Theory]

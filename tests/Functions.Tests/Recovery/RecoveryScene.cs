@@ -9,8 +9,8 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Tests.Recovery;
 
 /// <summary>
-/// Channels that n1 leads, with replicas on further nodes, all as rows. No activity runs, so a session stays active until the test
-/// stores its end. Sessions that run are tested in Cluster.Tests.
+/// Channels that n1 leads, with replicas far behind on further nodes, all as rows. No activity runs, so a session stays active until
+/// the test stores its end. Sessions that run are tested in Cluster.Tests.
 /// </summary>
 internal static class RecoveryScene
 {
@@ -35,7 +35,7 @@ internal static class RecoveryScene
         var added = channels.Select((name, i) => KeyValuePair.Create(name, new ChannelState("n1", 1, replicas + 1, states, i + 1)));
         await plane.States.UpdateAsync(
             s => s with { Version = s.Version + 1, Channels = added.ToDictionary(StringComparer.Ordinal) }, default);
-        await plane.ReportLsnsAsync();
+        await plane.ReportFarBehindAsync();
         plane.Storage.Clear();
         return plane;
     }
@@ -46,6 +46,7 @@ internal static class RecoveryScene
         var plane = await storage.StartRecoveriesAsync(settings);
         await plane.SweepRecoveriesAsync();
         await plane.CompleteSessionsAsync();
+        await plane.ReportLsnsAsync();
         Assert.Equal(ReplicaProgress.InSync, await plane.RepairedReadinessAsync());
         return plane;
     }
@@ -77,6 +78,9 @@ internal static class RecoveryScene
             await plane.Get<HeartbeatStore>().WriteAsync(nodeId, [.. led, .. followed], default);
         }
     }
+
+    public static Task ReportFarBehindAsync(this ControlPlane plane, string? silent = null) =>
+        plane.ReportLsnsAsync(leaders: 1_000_000, replicas: 0, silent);
 
     /// <summary>Returns when the next sweep is due.</summary>
     public static Task<TimeSpan?> SweepRecoveriesAsync(this ControlPlane plane) =>

@@ -1,3 +1,4 @@
+using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 using Baton.Functions.Operations;
@@ -20,7 +21,7 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
         await ChangeNodeAsync(plane, "n4", n => n with { Draining = true });
         await ChangeNodeAsync(plane, "n5", n => n with { RemovedAt = plane.Time.GetUtcNow() });
         await TestMachine.AdvanceAsync(LongerThanHeartbeatTimeout);
-        await plane.ReportLsnsAsync(silent: "n7");
+        await plane.ReportFarBehindAsync(silent: "n7");
         await plane.Get<HeartbeatStore>().WriteAsync("n6", [], default);
 
         await plane.SweepRecoveriesAsync();
@@ -55,7 +56,7 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
         await plane.SweepRecoveriesAsync();
         Assert.Null(await plane.SenderAsync());
 
-        await plane.ReportLsnsAsync();
+        await plane.ReportFarBehindAsync();
         await plane.SweepRecoveriesAsync();
         Assert.True(await plane.SenderAsync() is { HasActiveSession: true, Epoch: 2 });
     }
@@ -73,14 +74,15 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
     }
 
     [Fact]
-    public async Task The_end_of_a_session_reaches_the_cluster_state_by_the_reconciliation_that_the_next_sweep_requests()
+    public async Task The_end_of_a_session_reaches_the_cluster_state_with_the_next_sweep()
     {
         await using var plane = await storage.StartRecoveriesAsync();
         await plane.SweepRecoveriesAsync();
         await plane.CompleteSessionsAsync();
+        await plane.ReportLsnsAsync();
         Assert.NotEqual(ReplicaProgress.InSync, await plane.ReadinessAsync());
 
-        await SweepAndReconcileAsync(plane);
+        await plane.SweepRecoveriesAsync();
 
         Assert.Equal(ReplicaProgress.InSync, await plane.ReadinessAsync());
         Assert.Single(await plane.CreatedSessionsAsync());
@@ -98,7 +100,7 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
         Assert.Empty(plane.Engine.InstanceIds);
 
         await plane.ReportLsnsAsync();
-        await SweepAndReconcileAsync(plane);
+        await plane.SweepRecoveriesAsync();
 
         Assert.Equal("n2", Assert.Single((await plane.StateAsync()).Channels["ch1"].Replicas).NodeId);
     }
@@ -142,6 +144,9 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
 
             Assert.Equal(channels.Take(2 * round), (await plane.CreatedSessionsAsync()).Select(e => e.Channel));
             await plane.CompleteSessionsAsync();
+            var lsns = channels.Select((name, i) => (Name: name, Lsn: i < 2 * round ? 1_000_000 : 0));
+            await plane.Get<HeartbeatStore>().WriteAsync(
+                "n2", [.. lsns.Select(c => new HeartbeatChannel(c.Name, 1, Assignments.Replica, c.Lsn, c.Lsn))], default);
         }
     }
 
@@ -168,17 +173,18 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task RM3_A_replica_needs_another_session_at_a_new_term_and_in_a_new_process(bool isNewTerm)
+    public async Task RM3_A_lagging_replica_gets_another_session_at_a_new_term_and_in_a_new_process(bool isNewTerm)
     {
         await using var plane = await storage.StartInSyncAsync();
 
         await (isNewTerm ? plane.RaiseTermAsync() : plane.JoinAsync("n2", NodeNetwork.EndpointOf("n2"), "another-process"));
-        await plane.ReportLsnsAsync();
+        await plane.ReportFarBehindAsync();
 
         Assert.NotEqual(ReplicaProgress.InSync, await plane.RepairedReadinessAsync());
         await plane.SweepRecoveriesAsync();
         Assert.Equal(["kind=bootstrap", "kind=reassign"], await KindsAsync(plane));
         await plane.CompleteSessionsAsync();
+        await plane.ReportLsnsAsync();
         Assert.Equal(ReplicaProgress.InSync, await plane.RepairedReadinessAsync());
     }
 
@@ -227,11 +233,11 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
     [Fact]
     public async Task The_rows_of_many_deleted_channels_go_in_few_calls()
     {
-        await using var plane = await storage.StartRecoveriesAsync([.. Enumerable.Range(1, 150).Select(i => $"ch{i}")], replicas: 1);
+        await using var plane = await storage.StartRecoveriesAsync([.. Enumerable.Range(1, 100).Select(i => $"ch{i}")], replicas: 1);
         await TestMachine.AdvanceAsync(await plane.SweepRecoveriesAsync() ?? TimeSpan.Zero);
         await KeepOnlyAsync(plane, "ch1");
         await TestMachine.AdvanceAsync(await plane.SweepRecoveriesAsync() ?? TimeSpan.Zero);
-        Assert.Equal(150, (await plane.Get<RecoveryStore>().ListRowsAsync(default)).Count);
+        Assert.Equal(100, (await plane.Get<RecoveryStore>().ListRowsAsync(default)).Count);
         plane.Storage.Clear();
 
         await plane.SweepRecoveriesAsync();
@@ -241,24 +247,38 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
     }
 
     [Fact]
-    public async Task A_replica_never_becomes_ready_by_its_own_heartbeat()
+    public async Task Thousands_of_replicas_that_follow_qualify_in_five_calls_and_a_new_term_costs_them_no_write()
+    {
+        await using var plane = await storage.StartRecoveriesAsync([.. Enumerable.Range(1, 1_000).Select(i => $"ch{i}")], replicas: 2);
+        await plane.ReportLsnsAsync(leaders: 0, replicas: 0);
+        plane.Storage.Clear();
+
+        Assert.Null(await plane.SweepRecoveriesAsync());
+
+        Assert.Equal(["GET ClusterState", "GET Nodes", "GET Recovery", "PUT ClusterState", "PUT Timeline"], plane.Storage.Calls);
+        Assert.Equal([("completed", "zero_gap")], (await plane.EventsAsync()).Select(e => (e.Event, e.Detail)).Distinct());
+
+        await plane.RaiseTermAsync();
+        await plane.ReportLsnsAsync();
+        plane.Storage.Clear();
+        Assert.Null(await plane.SweepRecoveriesAsync());
+        Assert.Equal(3, plane.Storage.Calls.Count);
+        Assert.Equal(2_000, (await plane.StateAsync()).Channels.Values.Sum(c => c.Replicas.Count(r => r.State == ReplicaProgress.InSync)));
+        Assert.Empty(plane.Engine.InstanceIds);
+    }
+
+    [Fact]
+    public async Task A_replica_that_follows_is_not_in_sync_before_its_session_has_completed()
     {
         await using var plane = await storage.StartRecoveriesAsync();
+        await plane.SweepRecoveriesAsync();
+        await plane.ReportLsnsAsync();
 
         Assert.Equal(ReplicaProgress.CatchingUp, await plane.RepairedReadinessAsync());
-        Assert.Empty(await plane.EventsAsync());
     }
 
     private static async Task<IEnumerable<string>> KindsAsync(ControlPlane plane) =>
         (await plane.CreatedSessionsAsync()).Select(e => e.Detail);
-
-    private static async Task SweepAndReconcileAsync(ControlPlane plane)
-    {
-        plane.Engine.BeforeActivity = name => name == nameof(RunRecoveries) ? new TaskCompletionSource().Task : Task.CompletedTask;
-        await plane.SweepRecoveriesAsync();
-        await plane.Engine.EndOfAsync($"{RoutineReconcile.OperationId}-1");
-        Assert.Equal(1, plane.Engine.Runs(nameof(RepairReplicas)));
-    }
 
     private static Task<ClusterState> KeepOnlyAsync(ControlPlane plane, string channel) => plane.States.UpdateAsync(
         s => s with { Version = s.Version + 1, Channels = s.Channels.Where(c => c.Key == channel).ToDictionary(StringComparer.Ordinal) },

@@ -20,23 +20,25 @@ internal sealed class Recovery(World world, Region region)
     {
         for (var version = 0L; ; await actor.Sleep(20, 80))
         {
-            if (version == region.State.Version && !Plan(actor).IsDue(region.State))
+            if (version == region.State.Version && !Reports(actor).NeedPlan(region.State))
             {
                 continue;
             }
 
-            foreach (var intent in Plan(actor).Intents(region.State, Known, RecoveryBudget.Unlimited, sessionsAtOnce: 6))
+            foreach (var intent in Plan(actor, region.State).Intents)
             {
                 _registry.Apply(intent);
             }
 
             var active = Known.Values.SelectMany(c => c.Senders).Where(s => s.HasActiveSession);
             await Task.WhenAll(active.Select(sender => new RecoverySession(world, region, actor, sender).RunAsync(_registry)));
-            var written = await region.ControlPlane.ChangeAsync("reconcile", region.Id, state =>
-                Plan(actor).WithReadiness(state, ReplicaSets.Repair(state, region.Beats, HeartbeatTimeout, actor.GetUtcNow()), Known));
+            var written = await region.ControlPlane.ChangeAsync("reconcile", region.Id, state => Plan(actor, state).State);
             version = written?.Version ?? 0;
         }
     }
 
-    private RecoveryPlan Plan(Actor actor) => new(region.Beats, HeartbeatTimeout, ReadyLag, actor.GetUtcNow());
+    private ReplicaPlan Plan(Actor actor, ClusterState state) =>
+        new ReplicaPlanner(new ReplicaReadiness(Reports(actor), Known), RecoveryBudget.Unlimited, sessionsAtOnce: 6, _ => null).Plan(state);
+
+    private ReplicaReports Reports(Actor actor) => new(region.Beats, HeartbeatTimeout, ReadyLag, actor.GetUtcNow());
 }

@@ -49,7 +49,7 @@ internal sealed class RecoverySession(World world, Region region, Actor control,
             RecoveryActionKind.Unpin => run.Unpinned(),
             _ when channel.Term != sender.Epoch || channel.Leader is null => null,
             RecoveryActionKind.Truncate or RecoveryActionKind.Rebuild when await region.ControlPlane.ChangeAsync(
-                "unready", sender.Replica.ReplicaId, state => RecoveryPlan.WithoutReadiness(state, sender.Replica)) is null => null,
+                "unready", sender.Replica.ReplicaId, state => ReplicaReadiness.Revoke(state, sender.Replica)) is null => null,
             RecoveryActionKind.Connect =>
                 await CallReplicaAsync(f => f.ConnectAsync(new(Id, sender.Epoch, region.Nodes[channel.Leader!].Endpoint), default)) is null
                     ? null

@@ -7,7 +7,7 @@ using FsCheck.Fluent;
 namespace Baton.Core.Tests.Recovery;
 
 /// <summary>What should be recovered and who is ready, for any cluster, any accounts of nodes, and whatever is known of recoveries.</summary>
-public sealed class RecoveryPlanProperties
+public sealed class ReplicaPlannerProperties
 {
     private const long ReadyLag = 10;
 
@@ -19,9 +19,12 @@ public sealed class RecoveryPlanProperties
     /// <summary>A cluster as it was read.</summary>
     private sealed record Case(ClusterState State, IReadOnlyDictionary<string, NodeBeat> Beats, IReadOnlyDictionary<string, ChannelReplicas> Known, int AtOnce)
     {
-        public RecoveryPlan Plan() => new(Beats, Timeout, ReadyLag, Now);
+        public ReplicaReports Reports => new(Beats, Timeout, ReadyLag, Now);
 
-        public IReadOnlyList<AssignmentIntent> Intents(IReadOnlyDictionary<string, ChannelReplicas>? known = null) => Plan().Intents(State, known ?? Known, RecoveryBudget.Unlimited, AtOnce);
+        public ReplicaPlan Plan() => new ReplicaPlanner(new(Reports, Known), RecoveryBudget.Unlimited, AtOnce, _ => null).Plan(State);
+
+        public IReadOnlyList<AssignmentIntent> Intents(IReadOnlyDictionary<string, ChannelReplicas>? known = null) =>
+            (this with { Known = known ?? Known }).Plan().Intents;
 
         public int Active => Known.Values.Sum(c => c.Senders.Count(s => s.HasActiveSession));
 
@@ -51,8 +54,9 @@ public sealed class RecoveryPlanProperties
         from flushed in Gen.Elements(80L, 89L, 90L, 100L)
         from following in Gen.Elements(FollowState.Following, FollowState.Following, FollowState.CatchingUp, FollowState.Disconnected,
             FollowState.Diverged, FollowState.NeedsRebuild)
+        from term in Gen.Choose(1, 2)
         from away in Gen.Elements(100L, 5_000L)
-        select new HeartbeatChannel(channel, 1, role, flushed, flushed, State: role == Assignments.Replica ? following : null)
+        select new HeartbeatChannel(channel, term, role, flushed, flushed, State: role == Assignments.Replica ? following : null)
         {
             AwayMs = role == Assignments.Replica && following != FollowState.Following ? away : null,
         };
@@ -64,7 +68,7 @@ public sealed class RecoveryPlanProperties
 
     private static readonly Gen<ChannelState> Channel =
         from leader in Gen.Elements("n1", "n1", "n2", null)
-        from term in Gen.Choose(1, 3)
+        from term in Gen.Choose(1, 2)
         from replicas in Gen.SubListOf(NodeIds)
         from progress in Gen.Elements(Enum.GetValues<ReplicaProgress>()).ListOf(4)
         select new ChannelState(leader, term, 3, [.. replicas.Where(r => r != leader).Select((r, i) => new ReplicaState(r, ReplicaMode.Sync, progress[i], 70))], 0);
@@ -93,9 +97,9 @@ public sealed class RecoveryPlanProperties
     }
 
     private static Gen<ChannelReplicas> Known(string channel) =>
-        from epoch in Gen.Choose(0, 3)
+        from epoch in Gen.Choose(1, 3)
         from ids in Gen.SubListOf(NodeIds)
-        from senders in Gen.CollectToList(ids, id => Sender(channel, id, Math.Max(1, epoch)))
+        from senders in Gen.CollectToList(ids, id => Sender(channel, id, epoch))
         select new ChannelReplicas(channel, epoch, [.. senders]);
 
     private static readonly Gen<Case> Cases =
@@ -112,26 +116,26 @@ public sealed class RecoveryPlanProperties
             atOnce);
 
     [Fact]
-    public void In_sync_is_only_who_completed_a_session_at_the_channels_term_and_the_nodes_incarnation_or_is_silent_and_was() => Check(c =>
+    public void A_replica_comes_in_sync_only_if_it_follows_at_the_channels_term_and_needs_no_rebuild() => Check(c =>
     {
-        foreach (var (name, channel) in c.Plan().WithReadiness(c.State, c.State, c.Known).Channels)
+        foreach (var (name, channel) in c.Plan().State.Channels)
         {
-            foreach (var replica in channel.Replicas.Where(r => r.State == ReplicaProgress.InSync))
+            foreach (var nodeId in InSync(channel).Except(InSync(c.State.Channels[name]), StringComparer.Ordinal))
             {
-                var sender = c.Known.GetValueOrDefault(name)?.Find(replica.NodeId);
-                var completed = sender is { IsInSync: true } && sender.Epoch == channel.Term && sender.Endpoint == RecoveryPlan.EndpointOf(c.State.Nodes[replica.NodeId]);
-                var beat = c.Beats[replica.NodeId];
-                var isHeard = Now - beat.At < Timeout && beat.Channels.Any(s => s.Name == name && s.Role == Assignments.Replica);
-                var was = c.State.Channels[name].Replicas.Single(r => r.NodeId == replica.NodeId).State == ReplicaProgress.InSync;
-                Assert.True((completed && isHeard) || (was && !isHeard));
+                var said = c.Beats[nodeId].Channels.Last(s => s.Name == name && s.Role == Assignments.Replica);
+                Assert.Equal((FollowState.Following, channel.Term, true), (said.State, said.Term, Now - c.Beats[nodeId].At < Timeout));
+                Assert.NotEqual(ReplicaProgress.NeedsRebuild, c.Known.GetValueOrDefault(name)?.Find(nodeId)?.State);
             }
         }
+
+        static IEnumerable<string> InSync(ChannelState channel) =>
+            channel.Replicas.Where(r => r.State == ReplicaProgress.InSync).Select(r => r.NodeId);
     });
 
     [Fact]
     public void Nobody_who_says_that_his_copy_is_of_no_use_is_in_sync() => Check(c =>
     {
-        foreach (var (name, channel) in c.Plan().WithReadiness(c.State, c.State, c.Known).Channels)
+        foreach (var (name, channel) in c.Plan().State.Channels)
         {
             Assert.DoesNotContain(channel.Replicas, r => r.State == ReplicaProgress.InSync
                 && Now - c.Beats[r.NodeId].At < Timeout
@@ -142,11 +146,12 @@ public sealed class RecoveryPlanProperties
     [Fact]
     public void Nobody_is_in_sync_who_has_long_not_followed_a_leader_that_lives() => Check(c =>
     {
-        foreach (var (name, channel) in c.Plan().WithReadiness(c.State, c.State, c.Known).Channels.Where(o => o.Value.Leader is not null))
+        foreach (var (name, channel) in c.Plan().State.Channels.Where(o => o.Value.Leader is not null))
         {
-            var isLed = Account(c, channel.Leader!, name, Assignments.Leader) is not null;
+            var isLed = Account(c, channel.Leader!, name, Assignments.Leader)?.Term >= channel.Term;
             Assert.DoesNotContain(channel.Replicas, r => isLed && r.State == ReplicaProgress.InSync
-                && Account(c, r.NodeId, name, Assignments.Replica)?.AwayMs > Timeout.TotalMilliseconds);
+                && Account(c, r.NodeId, name, Assignments.Replica) is { } said
+                && said.Term == channel.Term && said.AwayMs > Timeout.TotalMilliseconds);
         }
 
         static HeartbeatChannel? Account(Case c, string node, string channel, string role) =>
@@ -154,20 +159,19 @@ public sealed class RecoveryPlanProperties
     });
 
     [Fact]
-    public void Readiness_touches_neither_leaders_nor_terms_nor_who_has_copies_and_said_again_changes_nothing() => Check(c =>
+    public void A_plan_changes_no_leader_or_term_and_the_next_one_changes_nothing() => Check(c =>
     {
-        var after = c.Plan().WithReadiness(c.State, c.State, c.Known);
+        var after = c.Plan().State;
         Assert.Equal(c.State.Nodes, after.Nodes);
         foreach (var (name, channel) in after.Channels)
         {
             var before = c.State.Channels[name];
             Assert.Equal(before, channel, Same);
-            Assert.Equal(before.Replicas.Select(r => (r.NodeId, r.Mode)), channel.Replicas.Select(r => (r.NodeId, r.Mode)));
         }
 
         Assert.Equal(c.State.Version + (ReferenceEquals(after, c.State) ? 0 : 1), after.Version);
         Assert.Equal(ReferenceEquals(after, c.State), c.State.Channels.All(o => o.Value.Replicas.SequenceEqual(after.Channels[o.Key].Replicas)));
-        Assert.Same(after, c.Plan().WithReadiness(after, after, c.Known));
+        Assert.Same(after, (c with { State = after }).Plan().State);
     });
 
     [Fact]
@@ -196,9 +200,9 @@ public sealed class RecoveryPlanProperties
     {
         foreach (var intent in c.Intents())
         {
-            var channel = c.State.Channels[intent.Channel];
+            var channel = c.Plan().State.Channels[intent.Channel];
             Assert.Equal(channel.Term, intent.Epoch);
-            Assert.All(intent.Replicas, r => Assert.True(c.State.Nodes[r.ReplicaId].RemovedAt is null && r.Endpoint == RecoveryPlan.EndpointOf(c.State.Nodes[r.ReplicaId])));
+            Assert.All(intent.Replicas, r => Assert.True(c.State.Nodes[r.ReplicaId].RemovedAt is null && r.Endpoint == ReplicaEndpoint.Of(c.State.Nodes[r.ReplicaId])));
             Assert.All(intent.RecoveryTargets.Keys, t => Assert.True(c.State.Nodes[t].IsCandidate && Now - c.Beats[t].At < Timeout && channel.Replicas.Any(r => r.NodeId == t)));
             Assert.Empty((c.Known.GetValueOrDefault(intent.Channel) ?? ChannelReplicas.Unknown(intent.Channel)).Apply(intent, 1_000).Result.SessionsFailed);
         }
@@ -208,8 +212,8 @@ public sealed class RecoveryPlanProperties
     public void Whatever_a_sweep_would_do_for_sessions_it_is_due_for() => Check(c =>
     {
         // What the state calls in sync by an earlier session is corrected by a pass first.
-        var settled = c with { State = c.Plan().WithReadiness(c.State, c.State, c.Known) };
-        Assert.True(settled.Plan().IsDue(settled.State) || settled.Intents().All(i => i.RecoveryTargets.Count == 0));
+        var settled = c with { State = c.Plan().State };
+        Assert.True(settled.Reports.NeedPlan(settled.State) || settled.Intents().All(i => i.RecoveryTargets.Count == 0));
     });
 
     private static EqualityComparer<ChannelState> Same { get; } = EqualityComparer<ChannelState>.Create(
