@@ -33,21 +33,30 @@ services:
 hooks:
   # Separate entries, because azd reloads its environment only between them.
   preprovision:
+    - { shell: sh, run: bash deploy/hooks/unpack.sh, interactive: true }
+    - { shell: sh, run: bash deploy/hooks/values.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/kube-config.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/settings.sh, interactive: true }
+    - { shell: sh, run: bash deploy/hooks/existing.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/secrets.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/certificates.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/providers.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/peering.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/private-network.sh --warn, interactive: true }
-  postprovision: { shell: sh, run: bash deploy/hooks/provisioned.sh, interactive: true }
+  postprovision:
+    - { shell: sh, run: bash deploy/hooks/provisioned.sh, interactive: true }
+    - { shell: sh, run: bash deploy/hooks/unpack.sh --provisioned, interactive: true }
   predeploy:
+    - { shell: sh, run: bash deploy/hooks/unpack.sh, interactive: true }
+    - { shell: sh, run: bash deploy/hooks/values.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/private-network.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/settings.sh, interactive: true }
   postdeploy:
     - { shell: sh, run: bash deploy/hooks/check.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/kafka-port.sh, interactive: true }
-  predown: { shell: sh, run: bash deploy/hooks/down.sh, interactive: true }
+  predown:
+    - { shell: sh, run: bash deploy/hooks/unpack.sh, interactive: true }
+    - { shell: sh, run: bash deploy/hooks/down.sh, interactive: true }
   postdown: { shell: sh, run: bash deploy/hooks/down.sh --restore, interactive: true }
 infra:
   provider: bicep

@@ -4,6 +4,9 @@ param clusterId string
 param subnetId string
 param isPrivate bool
 param endpointSubnetId string
+param zoneGroupId string
+param purgeProtection bool
+param expiryDays int
 param witnessId string
 param deployerId string
 param zoneRedundant bool
@@ -184,6 +187,8 @@ resource keyVault 'Microsoft.KeyVault/vaults@2026-02-01' = {
     sku: { family: 'A', name: 'standard' }
     enableRbacAuthorization: true
     enableSoftDelete: true
+    // Azure refuses the value false.
+    ...(purgeProtection ? { enablePurgeProtection: true } : {})
     // Templates still write secrets: they go through Resource Manager, which the vault's firewall does not cover.
     ...closed
   }
@@ -205,7 +210,14 @@ var endpointTargets = [
 module endpoints 'private-endpoint.bicep' = [
   for (target, i) in endpointTargets: if (isPrivate) {
     name: 'endpoint-${i}-${target.groupId}'
-    params: { location: location, tags: tags, subnetId: endpointSubnetId, targetId: target.id, groupId: target.groupId }
+    params: {
+      location: location
+      tags: tags
+      subnetId: endpointSubnetId
+      zoneGroupId: zoneGroupId
+      targetId: target.id
+      groupId: target.groupId
+    }
     dependsOn: [serviceBus::queue]
   }
 ]
@@ -224,6 +236,7 @@ module functionKey 'keys.bicep' = {
   name: 'function-key'
   params: {
     keyVaultName: keyVault.name
+    expiryDays: expiryDays
     readers: [programIdentities[0].name, ...(allowReleasedPrograms ? [programIdentities[1].name] : [])]
   }
 }
@@ -232,6 +245,7 @@ module clusterSecretValue 'secret-pair.bicep' = {
   name: 'cluster-secret'
   params: {
     keyVaultName: keyVault.name
+    expiryDays: expiryDays
     name: 'cluster-secret'
     value: clusterSecret
     alternate: alternateClusterSecret
@@ -243,6 +257,7 @@ module replicationSecretValue 'secret-pair.bicep' = {
   name: 'replication-secret'
   params: {
     keyVaultName: keyVault.name
+    expiryDays: expiryDays
     name: 'replication-secret'
     value: replicationSecret
     alternate: alternateReplicationSecret
@@ -254,6 +269,7 @@ module clientSecretValue 'secret-pair.bicep' = {
   name: 'client-secret'
   params: {
     keyVaultName: keyVault.name
+    expiryDays: expiryDays
     name: 'client-secret'
     value: clientSecret
     alternate: alternateClientSecret
@@ -265,6 +281,7 @@ module gatewaySecretValue 'secret-pair.bicep' = {
   name: 'gateway-secret'
   params: {
     keyVaultName: keyVault.name
+    expiryDays: expiryDays
     name: 'gateway-secret'
     value: gatewaySecret
     alternate: alternateGatewaySecret
@@ -277,6 +294,7 @@ module kafkaCertificateValue 'secret.bicep' = if (!empty(kafkaCertificate)) {
   name: 'kafka-certificate'
   params: {
     keyVaultName: keyVault.name
+    expiryDays: expiryDays
     name: 'kafka-certificate'
     value: kafkaCertificate
     readers: [programIdentities[1].name]
@@ -287,6 +305,7 @@ module nodeCertificate 'secret.bicep' = {
   name: 'node-certificate'
   params: {
     keyVaultName: keyVault.name
+    expiryDays: expiryDays
     name: 'node-certificate'
     value: base64ToString(tlsNodeCertificate)
     readers: [programIdentities[0].name]
@@ -296,7 +315,7 @@ module nodeCertificate 'secret.bicep' = {
 // No program reads it. It is kept for the next machine that runs azd.
 module caKey 'secret.bicep' = {
   name: 'tls-ca-key'
-  params: { keyVaultName: keyVault.name, name: 'tls-ca-key', value: tlsCaKey, readers: [] }
+  params: { keyVaultName: keyVault.name, expiryDays: expiryDays, name: 'tls-ca-key', value: tlsCaKey, readers: [] }
 }
 
 resource logs 'Microsoft.OperationalInsights/workspaces@2023-09-01' = {
@@ -465,7 +484,14 @@ resource controlPlane 'Microsoft.Web/sites@2024-04-01' = {
 // It also serves the app's scm host, to which azd uploads the package.
 module controlPlaneEndpoint 'private-endpoint.bicep' = if (isPrivate) {
   name: 'endpoint-sites'
-  params: { location: location, tags: tags, subnetId: endpointSubnetId, targetId: controlPlane.id, groupId: 'sites' }
+  params: {
+    location: location
+    tags: tags
+    subnetId: endpointSubnetId
+    zoneGroupId: zoneGroupId
+    targetId: controlPlane.id
+    groupId: 'sites'
+  }
   dependsOn: [controlPlane::settings]
 }
 
@@ -491,6 +517,7 @@ output controlPlanePrincipalId string = identity.properties.principalId
 output controlPlaneUrl string = 'https://${controlPlane.properties.defaultHostName}'
 output gatewayIdentityName string = programIdentities[1].name
 output insightsConnectionString string = insights.properties.ConnectionString
+output insightsId string = insights.id
 output keyVaultName string = keyVault.name
 output keyVaultUrl string = keyVault.properties.vaultUri
 output logsName string = logs.name

@@ -1,5 +1,8 @@
 // The gateways. azd deploys this with each image that it has built: azure.yaml.
+import { parseTags } from 'tags.bicep'
+
 param location string
+param customTags string = ''
 param image string
 param environmentName string
 param identityName string
@@ -55,7 +58,7 @@ resource keyVault 'Microsoft.KeyVault/vaults@2026-02-01' existing = {
 resource gateway 'Microsoft.App/containerApps@2025-01-01' = {
   name: 'gateway'
   location: location
-  tags: { 'azd-service-name': 'gateway' }
+  tags: { ...parseTags(customTags), 'azd-service-name': 'gateway' }
   identity: {
     type: 'UserAssigned'
     userAssignedIdentities: { '${identity.id}': {} }

@@ -1,6 +1,7 @@
 // Where nodes and gateways run. docs/reference/deployment.md says why nodes run on Kubernetes and gateways in Container Apps.
 param location string
 param tags object
+param teamTags object
 param clusterId string
 param nodes int
 param machineSize string
@@ -13,6 +14,8 @@ param gatewayIdentityName string
 param logsName string
 param isPrivate bool
 param networkId string
+param outboundType string
+param serviceCidr string
 
 var unique = uniqueString(resourceGroup().id, clusterId)
 var roles = loadJsonContent('roles.json')
@@ -36,12 +39,13 @@ resource gatewayIdentity 'Microsoft.ManagedIdentity/userAssignedIdentities@2023-
 }
 
 // Public also in a private cluster: the builds that azd runs in the registry come from outside the network.
-resource registry 'Microsoft.ContainerRegistry/registries@2023-07-01' = {
+resource registry 'Microsoft.ContainerRegistry/registries@2025-11-01' = {
   name: 'baton${unique}'
   location: location
   tags: tags
   sku: { name: 'Basic' }
-  properties: { adminUserEnabled: false }
+  // The other mode, which Azure will make the default, ignores the role AcrPull.
+  properties: { adminUserEnabled: false, roleAssignmentMode: 'LegacyRegistryPermissions' }
 }
 
 resource kubernetesIdentity 'Microsoft.ManagedIdentity/userAssignedIdentities@2023-01-31' = {
@@ -50,18 +54,10 @@ resource kubernetesIdentity 'Microsoft.ManagedIdentity/userAssignedIdentities@20
   tags: tags
 }
 
-resource nodeSubnet 'Microsoft.Network/virtualNetworks/subnets@2024-05-01' existing = {
-  name: '${split(nodeSubnetId, '/')[8]}/${last(split(nodeSubnetId, '/'))}'
-}
-
-resource subnetRole 'Microsoft.Authorization/roleAssignments@2022-04-01' = {
-  name: guid(nodeSubnetId, kubernetesIdentity.id, roles['Network Contributor'])
-  scope: nodeSubnet
-  properties: {
-    principalId: kubernetesIdentity.properties.principalId
-    principalType: 'ServicePrincipal'
-    roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roles['Network Contributor'])
-  }
+module nodeSubnet 'node-subnet.bicep' = {
+  name: 'node-subnet-${unique}'
+  scope: resourceGroup(split(nodeSubnetId, '/')[4])
+  params: { id: nodeSubnetId, identityId: kubernetesIdentity.id, principalId: kubernetesIdentity.properties.principalId }
 }
 
 resource kubernetes 'Microsoft.ContainerService/managedClusters@2025-05-01' = {
@@ -83,6 +79,8 @@ resource kubernetes 'Microsoft.ContainerService/managedClusters@2025-05-01' = {
       {
         name: nodePool
         mode: 'System'
+        type: 'VirtualMachineScaleSets'
+        tags: teamTags
         count: nodes
         availabilityZones: ['1', '2', '3']
         vmSize: machineSize
@@ -102,15 +100,18 @@ resource kubernetes 'Microsoft.ContainerService/managedClusters@2025-05-01' = {
       // Without a policy engine, Kubernetes accepts a NetworkPolicy and ignores it.
       networkDataplane: 'cilium'
       networkPolicy: 'cilium'
-      serviceCidr: '172.16.0.0/16'
-      dnsServiceIP: '172.16.0.10'
+      loadBalancerSku: 'standard'
+      outboundType: outboundType
+      serviceCidr: serviceCidr
+      dnsServiceIP: cidrHost(serviceCidr, 9)
     }
     oidcIssuerProfile: { enabled: true }
     securityProfile: { workloadIdentity: { enabled: true } }
     addonProfiles: { azureKeyvaultSecretsProvider: { enabled: true, config: { enableSecretRotation: 'true' } } }
+    // A channel and no version: AKS retires each version, and refuses a template with an older one than it has upgraded to.
     autoUpgradeProfile: { upgradeChannel: 'stable', nodeOSUpgradeChannel: 'NodeImage' }
   }
-  dependsOn: [subnetRole]
+  dependsOn: [nodeSubnet]
 }
 
 // Without a window, AKS may reimage the machines of both clusters of a pair at once. It needs four hours or more.
@@ -163,6 +164,7 @@ resource gateways 'Microsoft.App/managedEnvironments@2025-01-01' = {
     vnetConfiguration: { infrastructureSubnetId: gatewaySubnetId, internal: isPrivate }
     workloadProfiles: [{ name: 'Consumption', workloadProfileType: 'Consumption' }]
     zoneRedundant: true
+    // The newer destination, azure-monitor, needs a diagnostic setting, and only preview versions of that API work.
     appLogsConfiguration: {
       destination: 'log-analytics'
       logAnalyticsConfiguration: { customerId: logs.properties.customerId, sharedKey: logs.listKeys().primarySharedKey }
@@ -174,6 +176,7 @@ module gatewayZone 'private-zone.bicep' = if (isPrivate) {
   name: 'zone-gateways'
   params: {
     name: gateways.properties.defaultDomain
+    tags: teamTags
     networkId: networkId
     fallsBack: false
     records: [{ name: '*', address: gateways.properties.staticIp }]
@@ -183,4 +186,5 @@ module gatewayZone 'private-zone.bicep' = if (isPrivate) {
 output gatewayEnvironmentName string = gateways.name
 output gatewayUrl string = 'https://gateway.${gateways.properties.defaultDomain}'
 output kubernetesName string = kubernetes.name
+output nodeAddresses string = nodeSubnet.outputs.addresses
 output registryEndpoint string = registry.properties.loginServer

@@ -1,9 +1,13 @@
 // The nodes' function key. The Functions host creates it, and deploy/hooks/control-plane.sh stores it here before the nodes start.
 param keyVaultName string
+param expiryDays int
+param now string = utcNow('yyyy-MM-ddTHH:mm:ssZ')
 
 @description('Names of the identities that may read it.')
 param readers array
 
+// An hour early, because a policy measures the validity by the vault's clock.
+var attributes = expiryDays == 0 ? {} : { exp: dateTimeToEpoch(now) + (expiryDays * 86400 - 3600) }
 var roleIds = loadJsonContent('roles.json')
 var secretsUser = subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roleIds['Key Vault Secrets User'])
 
@@ -16,7 +20,7 @@ resource keyVault 'Microsoft.KeyVault/vaults@2026-02-01' existing = {
 resource secret 'Microsoft.KeyVault/vaults/secrets@2026-02-01' = {
   parent: keyVault
   name: 'function-key'
-  properties: { value: 'not yet deployed' }
+  properties: { value: 'not yet deployed', contentType: 'text/plain', attributes: attributes }
 }
 
 resource identities 'Microsoft.ManagedIdentity/userAssignedIdentities@2023-01-31' existing = [

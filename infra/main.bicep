@@ -1,6 +1,8 @@
 // One Baton cluster, whole: control plane, storage, nodes and gateways. azd builds the images and starts them: azure.yaml.
 targetScope = 'subscription'
 
+import { parseTags } from 'tags.bicep'
+
 @minLength(1)
 @maxLength(40)
 @description('Name of the azd environment; the resource group is named after it.')
@@ -113,6 +115,45 @@ param witnessId string = ''
 @description('The witness that the last provisioning connected to: the output BATON_CONNECTED_WITNESS_ID.')
 param connectedWitnessId string = ''
 
+@description('Tags for every resource: name=value;name=value.')
+param customTags string = ''
+
+@description('Addresses that get the alerts, separated by commas.')
+param alertEmail string = ''
+
+@description('An action group that gets the alerts. Without it or an address there are none.')
+param alertActionGroupId string = ''
+
+@allowed(['0', '1'])
+@description('With 1, node-0 keeps its version and settings. Only deploy/aks/node.tmpl.yaml applies it.')
+param heldNodes string
+
+@allowed(['true', 'false'])
+@description('Whether a deleted vault cannot be purged. That is irreversible, and blocks a rebuild under the same name for 90 days.')
+param purgeProtection string
+
+@description('Days after which the vault marks a secret as expired, or 0 for never. An expired secret can still be read.')
+param expiryDays string
+
+@description('This and the next three are subnets of an existing network, which deploy/hooks/existing.sh checks. Empty creates a network.')
+param nodeSubnetId string = ''
+param gatewaySubnetId string = ''
+param controlPlaneSubnetId string = ''
+param endpointSubnetId string = ''
+
+@description('The resource group id of central privatelink zones, or "policy" if Azure Policy registers endpoints. Empty creates zones.')
+param dnsZones string = ''
+
+@allowed(['loadBalancer', 'userDefinedRouting', 'userAssignedNATGateway'])
+@description('How the machines of the nodes reach the internet.')
+param outboundType string
+
+@description('Addresses of Kubernetes services. No connected network may use them.')
+param serviceCidr string
+
+@description('The output BATON_PACKED_SETTINGS of the last provisioning.')
+param provisionedSettings string = ''
+
 @description('The name that Kafka clients connect to. Without it there is no port for them.')
 param kafkaHost string = ''
 
@@ -173,14 +214,34 @@ param tlsCaKey string = ''
 param tlsNodeCertificate string = ''
 
 var trust = { ca: '${tlsCa},${tlsOtherCa}', serverName: 'node.baton.internal' }
-var tags = { 'azd-env-name': environmentName, 'baton-cluster': clusterId }
+
+// A private DNS zone takes 15 tags. Other resources take 50, of which this template and AKS need some.
+var maxTags = bool(privateNetwork) ? 15 : 30
+var teamTags = length(parseTags(customTags)) > maxTags
+  ? fail('BATON_TAGS has ${length(parseTags(customTags))} tags. Give at most ${maxTags}.')
+  : parseTags(customTags)
+var tags = { ...teamTags, 'azd-env-name': environmentName, 'baton-cluster': clusterId }
+
+// Azure cannot move AKS, the gateways' environment or an endpoint to another subnet, or change the services' addresses.
+var subnetIds = [nodeSubnetId, gatewaySubnetId, controlPlaneSubnetId, endpointSubnetId]
+var layout = empty(nodeSubnetId) ? '' : trim(toLower(join([bool(privateNetwork) ? 'private' : 'public', serviceCidr, ...subnetIds], ' ')))
+var provisionedLayout = empty(provisionedSettings) ? '' : base64ToJson(provisionedSettings).layout
+var createsNetwork = !empty(provisionedControlPlaneUrl) && layout != provisionedLayout
+  ? fail(join(
+      [
+        'BATON_NODE_SUBNET_ID, another subnet, BATON_SERVICE_CIDR or BATON_PRIVATE_NETWORK has changed. Azure cannot do that in place.'
+        'Deploy a new azd environment, or return to: ${empty(provisionedLayout) ? 'no subnet ids' : provisionedLayout}'
+      ],
+      ' '
+    ))
+  : empty(layout)
 
 // network.bicep names it so. The id therefore tells without a call to Azure, and before anything is changed.
 func isPrivateNetwork(id string) bool => contains(toLower(id), '/vnet-baton-private-')
 
 // Azure cannot convert the gateways' environment, the Kubernetes cluster or the Service Bus namespace. It would refuse only after
 // the storage account and the vault had been closed, or opened.
-var wasPrivate = isPrivateNetwork(provisionedNetworkId)
+var wasPrivate = empty(provisionedLayout) ? isPrivateNetwork(provisionedNetworkId) : startsWith(provisionedLayout, 'private')
 var isPrivate = !empty(provisionedControlPlaneUrl) && wasPrivate != bool(privateNetwork)
   ? fail(join(
       [
@@ -194,8 +255,8 @@ var isPrivate = !empty(provisionedControlPlaneUrl) && wasPrivate != bool(private
       : bool(privateNetwork)
 
 // Both need another region. They are done once, so that this cluster can be provisioned while that region is down.
-// deploy/hooks/peering.sh has them repeated after a cluster was rebuilt.
-var newPeerId = peerNetworkId == peeredNetworkId ? '' : peerNetworkId
+// deploy/hooks/peering.sh has them repeated after a cluster was rebuilt. A team that brings its network also connects it.
+var newPeerId = !createsNetwork || peerNetworkId == peeredNetworkId ? '' : peerNetworkId
 var newWitnessId = empty(witnessId) || witnessId == connectedWitnessId
   ? ''
   : !isPrivate
@@ -210,7 +271,7 @@ resource group 'Microsoft.Resources/resourceGroups@2024-03-01' = {
   tags: tags
 }
 
-module network 'network.bicep' = {
+module network 'network.bicep' = if (createsNetwork) {
   name: 'network'
   scope: group
   params: {
@@ -223,6 +284,17 @@ module network 'network.bicep' = {
   }
 }
 
+var networkId = createsNetwork ? network!.outputs.id : join(take(split(nodeSubnetId, '/'), 9), '/')
+
+// Zones get only the team's tags, because both clusters of a pair write them.
+module zones 'private-zone.bicep' = [
+  for zone in items(loadJsonContent('private-zones.json')): if (isPrivate && empty(dnsZones)) {
+    name: 'zone-${zone.key}'
+    scope: group
+    params: { name: zone.value, tags: teamTags, networkId: networkId, fallsBack: true }
+  }
+]
+
 module cluster 'cluster.bicep' = {
   name: 'cluster'
   scope: group
@@ -230,9 +302,12 @@ module cluster 'cluster.bicep' = {
     location: location
     tags: tags
     clusterId: clusterId
-    subnetId: network.outputs.controlPlaneSubnetId
+    subnetId: createsNetwork ? network!.outputs.controlPlaneSubnetId : controlPlaneSubnetId
     isPrivate: isPrivate
-    endpointSubnetId: network.outputs.endpointSubnetId
+    endpointSubnetId: createsNetwork ? network!.outputs.endpointSubnetId : endpointSubnetId
+    zoneGroupId: empty(dnsZones) ? group.id : dnsZones == 'policy' ? '' : dnsZones
+    purgeProtection: bool(purgeProtection)
+    expiryDays: int(expiryDays)
     witnessId: newWitnessId
     deployerId: deployerId
     zoneRedundant: bool(zoneRedundant)
@@ -254,6 +329,7 @@ module cluster 'cluster.bicep' = {
     tlsCaKey: tlsCaKey
     tlsNodeCertificate: tlsNodeCertificate
   }
+  dependsOn: [zones]
 }
 
 module hosts 'hosts.bicep' = {
@@ -267,21 +343,39 @@ module hosts 'hosts.bicep' = {
     machineSize: machineSize
     nodePool: nodePool
     maintenanceDay: maintenanceDay != 'auto' ? maintenanceDay : empty(peerNetworkId) ? 'Thursday' : 'Tuesday'
-    nodeSubnetId: network.outputs.nodeSubnetId
-    gatewaySubnetId: network.outputs.gatewaySubnetId
+    nodeSubnetId: createsNetwork ? network!.outputs.nodeSubnetId : nodeSubnetId
+    gatewaySubnetId: createsNetwork ? network!.outputs.gatewaySubnetId : gatewaySubnetId
+    outboundType: outboundType
+    serviceCidr: serviceCidr
+    teamTags: teamTags
     nodeIdentityName: cluster.outputs.nodeIdentityName
     gatewayIdentityName: cluster.outputs.gatewayIdentityName
     logsName: cluster.outputs.logsName
     isPrivate: isPrivate
-    networkId: network.outputs.id
+    networkId: networkId
   }
+}
+
+module alerts 'alerts.bicep' = if (!empty(alertEmail) || !empty(alertActionGroupId)) {
+  name: 'alerts'
+  scope: group
+  params: {
+    location: location
+    tags: tags
+    clusterId: clusterId
+    insightsId: cluster.outputs.insightsId
+    nodes: int(nodes)
+    emails: empty(alertEmail) ? [] : map(split(alertEmail, ','), email => trim(email))
+    actionGroupId: alertActionGroupId
+  }
+  dependsOn: [hosts]
 }
 
 // Both ways from here, like the peering. One after the other, because they write to the same zones.
 module namesThere 'private-names.bicep' = if (isPrivate && !empty(newPeerId)) {
   name: 'private-names-there'
   scope: group
-  params: { networkName: last(split(network.outputs.id, '/')), remoteId: newPeerId }
+  params: { networkName: last(split(networkId, '/')), remoteId: newPeerId, tags: teamTags }
   dependsOn: [hosts]
 }
 
@@ -290,7 +384,7 @@ var peer = split(empty(newPeerId) ? '/subscriptions/${subscription().subscriptio
 module namesBack 'private-names.bicep' = if (isPrivateNetwork(newPeerId)) {
   name: 'private-names-back'
   scope: resourceGroup(peer[2], peer[4])
-  params: { networkName: last(peer), remoteId: network.outputs.id }
+  params: { networkName: last(peer), remoteId: networkId, tags: teamTags }
   dependsOn: [namesThere]
 }
 
@@ -299,7 +393,7 @@ module provisioning 'provisioning.bicep' = {
   name: 'provisioning'
   scope: group
   params: { name: deployment().name }
-  dependsOn: [hosts, namesThere, namesBack]
+  dependsOn: [hosts, alerts, namesThere, namesBack]
 }
 
 // What the deployment of the nodes and the gateways refers to: deploy/aks/node.tmpl.yaml, gateway.parameters.json, deploy/hooks.
@@ -319,11 +413,11 @@ output BATON_GATEWAY_IDENTITY string = cluster.outputs.gatewayIdentityName
 output BATON_GATEWAY_URL string = hosts.outputs.gatewayUrl
 output BATON_KEY_VAULT_SCOPE string = 'https://${skip(environment().suffixes.keyvaultDns, 1)}/.default'
 output BATON_KEY_VAULT_URL string = cluster.outputs.keyVaultUrl
-output BATON_NETWORK_ID string = network.outputs.id
+output BATON_NETWORK_ID string = networkId
 output BATON_NODE_CERTIFICATE_FILE string = bool(tls) ? '/secrets/node.pem' : ''
 output BATON_NODE_CLIENT_ID string = cluster.outputs.nodeClientId
 output BATON_NODE_SCHEME string = bool(tls) ? 'HTTPS' : 'HTTP'
-output BATON_NODE_SUBNET string = network.outputs.nodeAddresses
+output BATON_NODE_SUBNET string = createsNetwork ? network!.outputs.nodeAddresses : hosts.outputs.nodeAddresses
 output BATON_OBSOLETE_ROLES string = join(cluster.outputs.obsoleteRoles, ' ')
 output BATON_OIDC_ISSUER string = empty(oidcAudience) ? '' : '${environment().authentication.loginEndpoint}${tenant().tenantId}/v2.0'
 output BATON_PEERED_NETWORK_ID string = peerNetworkId
@@ -369,3 +463,21 @@ output BATON_TLS_OTHER_CA string = tlsOtherCa
 output BATON_WITNESS_ID string = witnessId
 output BATON_WRITES_PER_SECOND string = writesPerSecond
 output BATON_ZONE_REDUNDANT string = zoneRedundant
+
+// A template may have only 64 outputs, and this is the last. Add further settings here: deploy/hooks/unpack.sh restores them.
+var packedSettings = {
+  BATON_ALERT_ACTION_GROUP_ID: alertActionGroupId
+  BATON_ALERT_EMAIL: alertEmail
+  BATON_CONTROL_PLANE_SUBNET_ID: controlPlaneSubnetId
+  BATON_DNS_ZONES: dnsZones
+  BATON_ENDPOINT_SUBNET_ID: endpointSubnetId
+  BATON_GATEWAY_SUBNET_ID: gatewaySubnetId
+  BATON_HELD_NODES: heldNodes
+  BATON_NODE_SUBNET_ID: nodeSubnetId
+  BATON_OUTBOUND_TYPE: outboundType
+  BATON_PURGE_PROTECTION: purgeProtection
+  BATON_SECRET_EXPIRY_DAYS: expiryDays
+  BATON_SERVICE_CIDR: serviceCidr
+  BATON_TAGS: customTags
+}
+output BATON_PACKED_SETTINGS string = base64(string({ settings: packedSettings, layout: layout }))

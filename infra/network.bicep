@@ -30,8 +30,8 @@ var inbound = [
 
 // The template owns the list of subnets, and would delete one that an operator adds. So it has one for their machines.
 var privateSubnets = [
-  { name: 'endpoints', properties: { addressPrefix: '10.${number}.0.128/26' } }
-  { name: 'clients', properties: { addressPrefix: '10.${number}.1.0/24' } }
+  { name: 'endpoints', properties: { addressPrefix: '10.${number}.0.128/26', networkSecurityGroup: { id: defaultRules.id } } }
+  { name: 'clients', properties: { addressPrefix: '10.${number}.1.0/24', networkSecurityGroup: { id: clientRules.id } } }
 ]
 
 resource nodeRules 'Microsoft.Network/networkSecurityGroups@2024-05-01' = {
@@ -57,6 +57,46 @@ resource nodeRules 'Microsoft.Network/networkSecurityGroups@2024-05-01' = {
   }
 }
 
+// Azure's default rules admit connected networks, and not the internet.
+resource defaultRules 'Microsoft.Network/networkSecurityGroups@2024-05-01' = {
+  name: 'nsg-baton-default-${uniqueString(resourceGroup().id, clusterId)}'
+  location: location
+  tags: tags
+}
+
+// Its rules are the operator's. Another deployment would delete them.
+@onlyIfNotExists()
+resource clientRules 'Microsoft.Network/networkSecurityGroups@2024-05-01' = if (isPrivate) {
+  name: 'nsg-baton-clients-${uniqueString(resourceGroup().id, clusterId)}'
+  location: location
+  tags: tags
+}
+
+resource gatewayRules 'Microsoft.Network/networkSecurityGroups@2024-05-01' = {
+  name: 'nsg-baton-gateways-${uniqueString(resourceGroup().id, clusterId)}'
+  location: location
+  tags: tags
+  properties: {
+    securityRules: [
+      {
+        name: 'clients'
+        properties: {
+          priority: 1000
+          direction: 'Inbound'
+          access: 'Allow'
+          protocol: 'Tcp'
+          // An internal environment has no public address, and its clients may come through a hub from any other.
+          sourceAddressPrefix: '*'
+          sourcePortRange: '*'
+          destinationAddressPrefix: '*'
+          // The load balancer of Container Apps forwards to ports in that range.
+          destinationPortRanges: ['80', '443', '9092', '30000-32767']
+        }
+      }
+    ]
+  }
+}
+
 // From API version 2025-07-01, new subnets have no outbound access by default. A machine in "clients" needs it to run azd.
 resource network 'Microsoft.Network/virtualNetworks@2024-05-01' = {
   // main.bicep tells by the name whether a cluster is private.
@@ -66,8 +106,14 @@ resource network 'Microsoft.Network/virtualNetworks@2024-05-01' = {
   properties: {
     addressSpace: { addressPrefixes: ['10.${number}.0.0/16'] }
     subnets: [
-      { name: 'control-plane', properties: { addressPrefix: '10.${number}.0.0/26', delegations: delegation } }
-      { name: 'gateways', properties: { addressPrefix: '10.${number}.0.64/26', delegations: delegation } }
+      {
+        name: 'control-plane'
+        properties: { addressPrefix: '10.${number}.0.0/26', delegations: delegation, networkSecurityGroup: { id: defaultRules.id } }
+      }
+      {
+        name: 'gateways'
+        properties: { addressPrefix: '10.${number}.0.64/26', delegations: delegation, networkSecurityGroup: { id: gatewayRules.id } }
+      }
       {
         name: 'nodes'
         properties: {
@@ -87,13 +133,6 @@ resource network 'Microsoft.Network/virtualNetworks@2024-05-01' = {
   resource gateways 'subnets' existing = { name: 'gateways' }
   resource nodes 'subnets' existing = { name: 'nodes' }
 }
-
-module zones 'private-zone.bicep' = [
-  for zone in items(loadJsonContent('private-zones.json')): if (isPrivate) {
-    name: 'zone-${zone.key}'
-    params: { name: zone.value, networkId: network.id, fallsBack: true }
-  }
-]
 
 // Both ways from here: the other cluster need not be deployed again.
 module there 'peering.bicep' = if (!empty(peerId)) {

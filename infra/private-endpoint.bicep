@@ -1,4 +1,4 @@
-// A private endpoint. Azure writes its address into this cluster's zone for the service, which network.bicep has created.
+// A private endpoint. Azure writes its address into the service's privatelink zone.
 param location string
 param tags object
 param subnetId string
@@ -6,6 +6,9 @@ param targetId string
 
 @description('The sub-resource to connect to: a key of private-zones.json.')
 param groupId string
+
+@description('The resource group of the zones. Empty leaves the record to Azure Policy.')
+param zoneGroupId string
 
 var zones = loadJsonContent('private-zones.json')
 
@@ -18,11 +21,11 @@ resource endpoint 'Microsoft.Network/privateEndpoints@2024-05-01' = {
     privateLinkServiceConnections: [{ name: groupId, properties: { privateLinkServiceId: targetId, groupIds: [groupId] } }]
   }
 
-  resource records 'privateDnsZoneGroups' = {
+  resource records 'privateDnsZoneGroups' = if (!empty(zoneGroupId)) {
     name: 'default'
     properties: {
       privateDnsZoneConfigs: [
-        { name: groupId, properties: { privateDnsZoneId: resourceId('Microsoft.Network/privateDnsZones', zones[groupId]) } }
+        { name: groupId, properties: { privateDnsZoneId: '${zoneGroupId}/providers/Microsoft.Network/privateDnsZones/${zones[groupId]}' } }
       ]
     }
   }

@@ -5,6 +5,7 @@
 // privatelink zones, and gets copies of the other's records. An endpoint keeps its address for life.
 param networkName string
 param remoteId string
+param tags object
 
 // All names of a cluster end alike: cluster.bicep, hosts.bicep.
 var unique = last(split(networkName, '-'))
@@ -32,6 +33,7 @@ module app 'private-zone.bicep' = {
   scope: resourceGroup(remote[2], remote[4])
   params: {
     name: zones.sites
+    tags: tags
     networkId: remoteId
     fallsBack: true
     records: [for name in appNames: { name: name, address: appRecord.properties.aRecords[0].ipv4Address }]
@@ -43,6 +45,7 @@ module vault 'private-zone.bicep' = {
   scope: resourceGroup(remote[2], remote[4])
   params: {
     name: zones.vault
+    tags: tags
     networkId: remoteId
     fallsBack: true
     records: [{ name: vaultName, address: vaultRecord.properties.aRecords[0].ipv4Address }]
@@ -52,5 +55,5 @@ module vault 'private-zone.bicep' = {
 // This zone's name is unique, so any network can link it.
 module gateway 'private-zone.bicep' = {
   name: 'peer-zone-gateways'
-  params: { name: gateways.properties.defaultDomain, networkId: remoteId, fallsBack: false }
+  params: { name: gateways.properties.defaultDomain, tags: tags, networkId: remoteId, fallsBack: false }
 }

@@ -1,5 +1,6 @@
 // A private DNS zone, its link to one network, and A records. Other links and records of an existing zone stay.
 param name string
+param tags object
 param networkId string
 param records { name: string, address: string }[] = []
 
@@ -9,10 +10,12 @@ param fallsBack bool
 resource zone 'Microsoft.Network/privateDnsZones@2024-06-01' = {
   name: name
   location: 'global'
+  tags: tags
 
   resource link 'virtualNetworkLinks' = {
     name: last(split(networkId, '/'))
     location: 'global'
+    tags: tags
     properties: {
       virtualNetwork: { id: networkId }
       registrationEnabled: false

@@ -1,6 +1,7 @@
 // A secret and its alternate, which programs also accept during a rotation: docs/operate/security.md.
 param keyVaultName string
 param name string
+param expiryDays int
 
 @description('Names of identities.')
 param readers array
@@ -18,13 +19,14 @@ param alternate string
 
 module main 'secret.bicep' = {
   name: '${name}-main'
-  params: { keyVaultName: keyVaultName, name: name, value: value, readers: readers }
+  params: { keyVaultName: keyVaultName, expiryDays: expiryDays, name: name, value: value, readers: readers }
 }
 
 module other 'secret.bicep' = {
   name: '${name}-alternate'
   params: {
     keyVaultName: keyVaultName
+    expiryDays: expiryDays
     name: 'alternate-${name}'
     value: empty(alternate) ? value : alternate
     readers: alternateReaders

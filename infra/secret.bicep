@@ -1,5 +1,7 @@
 // A secret in the vault, and who may read it. Each program reads those that it needs, and no other.
 param keyVaultName string
+param expiryDays int
+param now string = utcNow('yyyy-MM-ddTHH:mm:ssZ')
 param name string
 
 @description('Names of identities.')
@@ -8,6 +10,8 @@ param readers array
 @secure()
 param value string
 
+// An hour early, because a policy measures the validity by the vault's clock.
+var attributes = expiryDays == 0 ? {} : { exp: dateTimeToEpoch(now) + (expiryDays * 86400 - 3600) }
 var roleIds = loadJsonContent('roles.json')
 var secretsUser = subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roleIds['Key Vault Secrets User'])
 
@@ -16,7 +20,7 @@ resource keyVault 'Microsoft.KeyVault/vaults@2026-02-01' existing = {
 
   resource secret 'secrets' = {
     name: name
-    properties: { value: value }
+    properties: { value: value, contentType: 'text/plain', attributes: attributes }
   }
 }
 

@@ -136,7 +136,7 @@ jobs:
       - run: npm install --global azure-functions-core-tools@4
 
       # The pinned extension cannot connect to a local broker: Azure/azure-functions-dotnet-worker#3175.
-      # docs/operate/deploy.md asks for an upgrade too.
+      # docs/operate/deploy.md names the same version.
       - name: Publish the function app with a newer Service Bus extension
         run: |
           sed -i '/Worker.Extensions.ServiceBus"/s/"5.7.0"/"5.23.0"/' Directory.Packages.props

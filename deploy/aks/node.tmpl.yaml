@@ -80,10 +80,11 @@ spec:
   policyTypes: [Ingress, Egress]
   ingress:
     # Other nodes, and what runs outside Kubernetes: gateways, the control plane and the other cluster of a pair. No other pod.
+    # A team's networks may have any addresses. The subnet's security group decides which of them get here.
     - from:
         - podSelector:
             matchLabels: { app: node }
-        - ipBlock: { cidr: 10.0.0.0/8, except: ["{{.Env.BATON_NODE_SUBNET}}"] }
+        - ipBlock: { cidr: 0.0.0.0/0, except: ["{{.Env.BATON_NODE_SUBNET}}"] }
       ports:
         - { protocol: TCP, port: 7301 }
   egress:
@@ -91,6 +92,10 @@ spec:
     - to:
         - namespaceSelector: {}
         - ipBlock: { cidr: 0.0.0.0/0, except: [169.254.169.254/32] }
+    # With LocalDNS, which AKS may turn on by default, the resolver is on the machine itself. Only a rule without "to" matches that.
+    - ports:
+        - { protocol: UDP, port: 53 }
+        - { protocol: TCP, port: 53 }
 ---
 # Machines are drained one after the other: a node is back before the next one stops.
 apiVersion: policy/v1
@@ -112,6 +117,11 @@ spec:
   podManagementPolicy: Parallel
   # An update goes from node to node. Each gets the time to fetch its copies again: its disk goes with the old process.
   minReadySeconds: 30
+  # Pods below this ordinal keep their image and settings, even when they are recreated: docs/operate/upgrade.md.
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate:
+      partition: {{.Env.BATON_HELD_NODES}}
   selector:
     matchLabels: { app: node }
   template:
@@ -122,6 +132,9 @@ spec:
     spec:
       serviceAccountName: node
       priorityClassName: baton-node
+      # The machine's resolver, which also knows the private endpoints. A CoreDNS pod can die with the leader's machine, and then
+      # loses lookups during the failover. Nodes call each other by address, and need no name of Kubernetes.
+      dnsPolicy: Default
       # 3.5 times Node:DrainTimeoutMs for the hand-over and the checks of its journal, and then its last requests.
       terminationGracePeriodSeconds: 45
       topologySpreadConstraints:

@@ -61,3 +61,5 @@ read_secret function-key
 retry "probe the control plane" probe "$secret"
 echo "The cluster works: $result."
 echo "Both queue functions and an orchestration handled a probe."
+[ -n "${BATON_ALERT_EMAIL-}${BATON_ALERT_ACTION_GROUP_ID-}" ] || echo "To get alerts, set BATON_ALERT_EMAIL, and run azd provision."
+[ "${BATON_HELD_NODES-}" != 1 ] || echo "node-0 keeps its version and settings. To finish, set BATON_HELD_NODES to 0, and run azd up."

@@ -27,9 +27,20 @@ has_keys() {
   return 1
 }
 
-# store NAME VALUE
+# store NAME VALUE: with the content type and the expiry of infra/secret.bicep.
 store() {
-  retry "write $1 to the Key Vault" vault PUT "$1" "$(value=$2 jq -njc '{value: env.value}')"
+  local body
+  body=$(value=$2 jq -njc --argjson days "${BATON_SECRET_EXPIRY_DAYS:-0}" '{value: env.value, contentType: "text/plain"}
+    + if $days > 0 then {attributes: {exp: ((now | floor) + $days * 86400 - 3600)}} else {} end')
+  retry "write $1 to the Key Vault" put_secret "$1" "$body"
+}
+
+# A new role applies after a while, but a policy keeps refusing.
+put_secret() {
+  vault PUT "$1" "$2" && return
+  [[ $response != *ForbiddenByGovernancePolicy* ]] ||
+    fail "A policy refuses the secret $1: $failure"$'\n'"If it limits the validity, set BATON_SECRET_EXPIRY_DAYS, and run azd up."
+  return 1
 }
 
 retry "start the control plane" is_healthy

@@ -36,7 +36,7 @@ infra=$(dirname "$0")/../../infra
 while read -r keyword name _; do
   case $name in
     # These describe the resources that are deleted.
-    BATON_CONNECTED_WITNESS_ID | BATON_CONTROL_PLANE_URL | BATON_NETWORK_ID | BATON_PEERED_NETWORK_ID) ;;
+    BATON_CONNECTED_WITNESS_ID | BATON_CONTROL_PLANE_URL | BATON_NETWORK_ID | BATON_PACKED_SETTINGS | BATON_PEERED_NETWORK_ID) ;;
     BATON_*)
       if [ "$keyword" = output ] && [ -n "${!name+set}" ] && grep -qF "{$name=" "$infra/main.parameters.json"; then
         keep "$name" "${!name}"

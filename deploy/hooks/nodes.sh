@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs after the nodes' manifests are applied: waits until every node runs the new image.
+# Runs after the nodes' manifests are applied: waits until every node that is not held back runs the new image.
 source "$(dirname "$0")/requests.sh"
 
 kubectl=(kubectl --context "$AZURE_AKS_CLUSTER_NAME" --namespace baton)
@@ -7,6 +7,9 @@ kubectl=(kubectl --context "$AZURE_AKS_CLUSTER_NAME" --namespace baton)
   "${kubectl[@]}" get pods --output wide >&2
   fail "The nodes did not become ready. See: ${kubectl[*]} describe pods"
 }
+
+# The held node may need its old roles.
+[ "${BATON_HELD_NODES-}" != 1 ] || exit 0
 
 # A resource lock refuses the deletion of role assignments, so none is attempted unless the assignment exists.
 delete_role() {

@@ -23,6 +23,13 @@ is_deleted() {
 }
 
 list_resources
+
+# A team's own network outlives the cluster, and the team connects it.
+if [ -n "${BATON_NODE_SUBNET_ID-}" ]; then
+  [ -n "$(resource kv-baton-)" ] || forget BATON_CONNECTED_WITNESS_ID
+  exit 0
+fi
+
 network=$(resource vnet-baton-) disconnected=''
 if [ -z "$network" ]; then
   forget BATON_CONNECTED_WITNESS_ID

@@ -1,6 +1,8 @@
 // The witness of a pair, in a third region. It refers to no resource of either cluster, so it can be provisioned while one is down.
 targetScope = 'subscription'
 
+import { parseTags } from '../tags.bicep'
+
 @minLength(1)
 @maxLength(40)
 @description('Name of the azd environment; the resource group is named after it.')
@@ -31,6 +33,9 @@ param secondPrincipalId string
 @description('Whether only private endpoints reach the account. Each cluster creates its own. Empty leaves the account as it is.')
 param privateNetwork string = ''
 
+@description('Tags for every resource: name=value;name=value.')
+param customTags string = ''
+
 // Azure accepts both "East US" and "eastus".
 func regionName(region string) string => toLower(replace(region, ' ', ''))
 
@@ -42,7 +47,7 @@ var principalIds = firstPrincipalId == secondPrincipalId
   ? fail('BATON_FIRST_PRINCIPAL_ID and BATON_SECOND_PRINCIPAL_ID are both ${firstPrincipalId}. Take one from each cluster\'s environment.')
   : [firstPrincipalId, secondPrincipalId]
 
-var tags = { 'azd-env-name': environmentName }
+var tags = { ...parseTags(customTags), 'azd-env-name': environmentName }
 
 // A resource group's metadata is stored in its region.
 resource group 'Microsoft.Resources/resourceGroups@2024-03-01' = {

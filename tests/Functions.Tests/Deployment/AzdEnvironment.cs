@@ -23,6 +23,9 @@ internal sealed partial class AzdEnvironment
     /// <summary>That of the one in West US 2.</summary>
     public const string SecondPrincipal = "bbbbbbbb-0000-0000-0000-000000000000";
 
+    /// <summary>A team's tags.</summary>
+    public const string Tags = "cost-center=42; owner = Data team, a=b;";
+
     private const string KafkaHost = "kafka.example.com";
 
     // https://learn.microsoft.com/azure/developer/azure-developer-cli/manage-environment-variables
@@ -64,6 +67,10 @@ internal sealed partial class AzdEnvironment
     public static Lazy<Task<AzdEnvironment>> Changed { get; } = new(async () => await UpAsync(
         (await Full.Value).Values,
         ("BATON_ALLOW_RELEASED_PROGRAMS", "true"),
+        ("BATON_ALERT_EMAIL", "a@example.com, b@example.com"),
+        ("BATON_HELD_NODES", "1"),
+        ("BATON_PURGE_PROTECTION", "true"),
+        ("BATON_SECRET_EXPIRY_DAYS", "90"),
         ("BATON_CHANNEL_METRICS", "true"),
         ("BATON_DEFAULT_TOPIC_CONFIGS", "max.message.bytes=5000000;cleanup.policy=compact,delete"),
         ("BATON_GATEWAYS", "6"),
@@ -98,10 +105,15 @@ internal sealed partial class AzdEnvironment
         using var certificate = new NewCertificate(KafkaHost);
         return await (await Private.Value).SecondAsync(
             ("BATON_PRIVATE_NETWORK", "true"),
+            ("BATON_TAGS", Tags),
             ("BATON_WITNESS_ID", (string)(await PrivateWitness.Value).Outputs["BATON_WITNESS_ID"]!),
             ("BATON_KAFKA_HOST", KafkaHost),
             ("BATON_KAFKA_CERTIFICATE", certificate.Pfx));
     });
+
+    /// <summary>A private cluster in <see cref="TeamNetwork"/>, with the manual's settings for a landing zone.</summary>
+    public static Lazy<Task<AzdEnvironment>> Corp { get; } = new(() => UpAsync(
+        OfAzd, [.. TeamNetwork.Settings, ("BATON_TAGS", Tags), ("BATON_PURGE_PROTECTION", "true"), ("BATON_SECRET_EXPIRY_DAYS", "90")]));
 
     /// <summary>The variables.</summary>
     public IReadOnlyDictionary<string, string> Values { get; }
@@ -181,13 +193,14 @@ internal sealed partial class AzdEnvironment
             values[name] = value;
         }
 
-        await RunPreprovisionHookAsync(values);
+        await RunHookAsync(values, "preprovision");
         var main = await DeployAsync("main", [], values);
         foreach (var (name, value) in main.Outputs)
         {
             values[name] = Evaluate(name, (string)value!);
         }
 
+        await RunHookAsync(values, "postprovision");
         foreach (var name in AzdProject.Current.ImageVariables)
         {
             values[name] = "registry.invalid/image:1";
@@ -196,9 +209,10 @@ internal sealed partial class AzdEnvironment
         return new AzdEnvironment(values, main);
     }
 
-    private static async Task RunPreprovisionHookAsync(Dictionary<string, string> values)
+    private static async Task RunHookAsync(Dictionary<string, string> values, string hook)
     {
         await using var host = await HookHost.StartAsync();
+        await TeamNetwork.AddToAsync(host);
         foreach (var (name, value) in values)
         {
             host.Variables.TryAdd(name, value);
@@ -216,7 +230,7 @@ internal sealed partial class AzdEnvironment
         }
 
         var before = new Dictionary<string, string>(host.Variables, StringComparer.Ordinal);
-        await host.PassesAsync(service: null, "preprovision");
+        await host.PassesAsync(service: null, hook);
         foreach (var (name, value) in host.Variables.Except(before))
         {
             values[name] = value;

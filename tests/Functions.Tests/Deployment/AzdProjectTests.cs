@@ -56,6 +56,19 @@ public sealed partial class AzdProjectTests
         Assert.Empty(required.Except((await AzdEnvironment.Plain.Value).Values.Keys, StringComparer.Ordinal));
     }
 
+    [Fact]
+    public async Task The_manual_names_the_Service_Bus_extension_that_the_workflow_tests()
+    {
+        var replacement = (await CompiledInfra.ReadAsync(".github/workflows/ci.yml")).Split("Extensions.ServiceBus\"/s/")[1].Split('"');
+        var (pinned, tested) = (replacement[1], replacement[3]);
+        var packages = await CompiledInfra.ReadAsync("Directory.Packages.props");
+        var manual = await CompiledInfra.ReadAsync("docs/operate/deploy.md");
+
+        Assert.Contains($"Worker.Extensions.ServiceBus\" Version=\"{pinned}\"", packages, StringComparison.Ordinal);
+        Assert.Contains($"Worker.Extensions.ServiceBus` to {tested} ", manual, StringComparison.Ordinal);
+        Assert.DoesNotContain(".ci/run", manual, StringComparison.Ordinal);
+    }
+
     // Not one with a default: ${NAME:-x} or ${NAME-x}.
     [GeneratedRegex(@"\$\{?(?<name>(BATON|AZURE|SERVICE)_[A-Z_]+)\b(?!:?-)", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex RequiredVariable();

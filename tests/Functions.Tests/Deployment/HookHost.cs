@@ -41,6 +41,9 @@ internal sealed partial class HookHost : IAsyncDisposable
     /// <summary>The secrets of the Key Vault.</summary>
     public ConcurrentDictionary<string, string> Vault { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The body of each request that wrote a secret.</summary>
+    public ConcurrentQueue<JsonNode> WrittenSecrets { get; } = new();
+
     /// <summary>Method and path of each request so far.</summary>
     public ConcurrentQueue<string> Requests { get; } = new();
 
@@ -210,6 +213,7 @@ internal sealed partial class HookHost : IAsyncDisposable
             {
                 var secret = await JsonNode.ParseAsync(context.Request.Body, cancellationToken: context.RequestAborted);
                 Vault[name] = (string)secret!["value"]!;
+                WrittenSecrets.Enqueue(secret);
             }
 
             (status, body) = Vault.TryGetValue(name, out var text) ? (200, new JsonObject { ["value"] = text }.ToJsonString()) : (404, "");

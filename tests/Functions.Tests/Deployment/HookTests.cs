@@ -47,6 +47,33 @@ public sealed class HookTests : IAsyncLifetime
     }
 
     [Fact, Needs(Tool.Shell)]
+    public async Task The_keys_have_the_content_type_and_the_expiry_that_a_landing_zone_requires()
+    {
+        _host.Variables["BATON_SECRET_EXPIRY_DAYS"] = "90";
+        _host.Script("GET /api/health", (200, "{}"));
+        _host.Script(ListKeys, (200, Keys));
+
+        await _host.PassesAsync("control-plane", "postdeploy");
+
+        var limit = TimeProvider.System.GetUtcNow().AddDays(90).ToUnixTimeSeconds();
+        Assert.Equal(["text/plain", "text/plain"], _host.WrittenSecrets.Select(secret => (string?)secret["contentType"]));
+        Assert.All(_host.WrittenSecrets, secret => Assert.InRange((long)secret["attributes"]!["exp"]!, limit - 86_400, limit));
+
+        _host.Script("PUT /vault/secrets/function-key", (403, "ForbiddenByGovernancePolicy"));
+        Assert.Contains("set BATON_SECRET_EXPIRY_DAYS", await _host.FailsAsync("control-plane", "postdeploy"), StringComparison.Ordinal);
+    }
+
+    [Fact, Needs(Tool.Shell)]
+    public async Task A_held_node_keeps_its_roles()
+    {
+        _host.Variables["BATON_HELD_NODES"] = "1";
+
+        await _host.PassesAsync("node", "postdeploy");
+
+        Assert.Empty(_host.Requests);
+    }
+
+    [Fact, Needs(Tool.Shell)]
     public async Task The_probe_has_its_own_time_after_a_slow_start()
     {
         // The backoffs of the start add up to the timeout.

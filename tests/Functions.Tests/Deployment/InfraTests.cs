@@ -284,13 +284,12 @@ public sealed partial class InfraTests
     public async Task From_outside_Kubernetes_only_the_nodes_port_is_open_and_not_to_the_internet()
     {
         var azd = await AzdEnvironment.Full.Value;
-        var group = Assert.Single(azd.Main.Resources("Microsoft.Network/networkSecurityGroups"));
         var subnet = Assert.Single(azd.Main.Resources("Microsoft.Network/virtualNetworks"))["properties"]!["subnets"]!.AsArray()
             .Single(s => (string?)s!["name"] == "nodes")!["properties"]!;
+        var group = Assert.Single(azd.Main.All, r => (string?)r["id"] == (string?)subnet["networkSecurityGroup"]!["id"]);
         var rules = group["properties"]!["securityRules"]!.AsArray().Select(r => r!["properties"]!).OrderBy(r => (int)r["priority"]!)
             .Select(r => $"{r["access"]} {r["direction"]} from {r["sourceAddressPrefix"]} to {r["destinationPortRange"]}");
 
-        Assert.Equal((string?)group["id"], (string?)subnet["networkSecurityGroup"]!["id"]);
         Assert.Equal(
             [
                 $"Allow Inbound from {subnet["addressPrefix"]} to *",
@@ -317,6 +316,26 @@ public sealed partial class InfraTests
             rule["from"]!.AsArray(),
             nodes => Assert.Equal(app, (string?)nodes!["podSelector"]!["matchLabels"]!["app"]),
             others => Assert.Equal("10.3.16.0/20", (string?)others!["ipBlock"]!["except"]![0]));
+    }
+
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
+    public async Task A_node_uses_its_machines_resolver_and_may_reach_it_there()
+    {
+        var specs = await (await AzdEnvironment.Plain.Value).ManifestsAsync();
+        var anywhere = Assert.Single(specs["NetworkPolicy"]["egress"]!.AsArray(), rule => rule!["to"] is null)!;
+
+        Assert.Equal("Default", (string?)specs["StatefulSet"]["template"]!["spec"]!["dnsPolicy"]);
+        Assert.Equal(["UDP 53", "TCP 53"], anywhere["ports"]!.AsArray().Select(p => $"{p!["protocol"]} {p["port"]}"));
+    }
+
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
+    public async Task A_rollout_leaves_out_the_first_node_only_on_request()
+    {
+        Assert.Equal("0", await PartitionAsync(await AzdEnvironment.Plain.Value));
+        Assert.Equal("1", await PartitionAsync(await AzdEnvironment.Changed.Value));
+
+        static async Task<string?> PartitionAsync(AzdEnvironment azd) =>
+            (string?)(await azd.ManifestsAsync())["StatefulSet"]["updateStrategy"]!["rollingUpdate"]!["partition"];
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
@@ -407,6 +426,10 @@ public sealed partial class InfraTests
         var refreshed = azd.Values
             .Where(v => azd.Main.Outputs.ContainsKey(v.Key) || !v.Key.StartsWith("BATON_", StringComparison.Ordinal))
             .ToDictionary(StringComparer.Ordinal);
+        await using var host = await HookHost.StartAsync();
+        (host.Only, host.Variables["BATON_PACKED_SETTINGS"]) = ("unpack.sh", refreshed["BATON_PACKED_SETTINGS"]);
+        await host.PassesAsync(service: null, "preprovision");
+        refreshed = refreshed.UnionBy(host.Variables, v => v.Key, StringComparer.Ordinal).ToDictionary(StringComparer.Ordinal);
         var given = (await GivenAsync("infra/main.parameters.json")).Concat(await GivenAsync("infra/gateway.parameters.json"));
 
         Assert.All(given, parameter =>

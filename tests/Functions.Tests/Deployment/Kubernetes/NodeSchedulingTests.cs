@@ -67,6 +67,30 @@ public sealed class NodeSchedulingTests : IAsyncLifetime, IAsyncDisposable
         await UntilPlacedAsync("a", "b", "c");
     }
 
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep, Tool.Kubernetes)]
+    public async Task A_held_node_comes_back_with_its_old_image_until_the_upgrade_is_finished()
+    {
+        await StartAsync();
+        await DeployAsync("old");
+        await UntilPlacedAsync("a", "b", "c");
+
+        foreach (var (image, held, expected) in new[] { ("new", "1", "old new new"), ("v3", "1", "old v3 v3"), ("v3", "0", "v3 v3 v3") })
+        {
+            await DeployAsync(image, held);
+            var generation = await _kubernetes.KubectlAsync("get", "sts/node", "-n=baton", "--output=jsonpath={.metadata.generation}");
+            await _kubernetes.KubectlAsync(
+                "wait", "sts/node", "-n=baton", $"--for=jsonpath={{.status.observedGeneration}}={generation.Trim()}");
+
+            // As when AKS reimages the machines.
+            await _kubernetes.KubectlAsync("delete", "pods", "--all", "-n=baton", "--force");
+            await _kubernetes.UntilAsync($"the images are {expected}", async () =>
+            {
+                var images = await _kubernetes.KubectlAsync("get", "pods", "-n=baton", "--output=jsonpath={..spec.containers[0].image}");
+                return images.Trim() == expected ? null : images;
+            });
+        }
+    }
+
     // https://learn.microsoft.com/azure/aks/control-kubeconfig-access: with that integration, azd's user would need a role for it.
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Azd_may_create_the_priority_class_because_the_cluster_has_local_accounts_and_no_Entra_ID_integration()
@@ -91,10 +115,15 @@ public sealed class NodeSchedulingTests : IAsyncLifetime, IAsyncDisposable
         }
     }
 
-    private async Task DeployAsync()
+    private async Task DeployAsync(string image = "any", string held = "0")
     {
+        var values = new Dictionary<string, string>((await AzdEnvironment.Plain.Value).Values, StringComparer.Ordinal)
+        {
+            ["SERVICE_NODE_IMAGE_NAME"] = image,
+            ["BATON_HELD_NODES"] = held,
+        };
         var template = await CompiledInfra.ReadAsync("deploy/aks/node.tmpl.yaml");
-        await _kubernetes.ApplyAsync("baton", AzdEnvironment.Fill(template, (await AzdEnvironment.Plain.Value).Values));
+        await _kubernetes.ApplyAsync("baton", AzdEnvironment.Fill(template, values));
     }
 
     // What AKS leaves for pods of 2 vCPUs, 8 GiB and a disk of 64 GiB. Memory and disk are rounded down.

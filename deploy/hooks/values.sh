@@ -1,0 +1,29 @@
+#!/usr/bin/env bash
+# Runs before provisioning and before deploying, and refuses values that Azure would refuse only halfway, or not at all.
+source "$(dirname "$0")/requests.sh"
+
+# expect VARIABLE PATTERN ADVICE: an empty value stands for the default.
+expect() { [[ -z ${!1-} || ${!1} =~ ^($2)$ ]] || fail "$1 is ${!1}. $3"; }
+
+email='[^][:space:]@,;<>"\\]+@[[:alnum:]-]+(\.[[:alnum:]-]+)+'
+byte='(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])'
+
+# azd puts the value into JSON without escaping it. infra/tags.bicep checks the rest, also for the witness.
+expect BATON_TAGS '[^"\\]*' "Write name=value;name=value, without double quotes or backslashes."
+expect BATON_ALERT_EMAIL "$email( *, *$email)*" "Give e-mail addresses, separated by commas."
+expect BATON_NODES '[1-9][0-9]*' "Give a number from 1."
+expect BATON_HELD_NODES '0|1' "Give 1 to keep node-0 on its version, or 0."
+expect BATON_PURGE_PROTECTION 'true|false' "Give true or false."
+expect BATON_SECRET_EXPIRY_DAYS '0|[1-9][0-9]{0,2}' "Give 1 to 999 days, or 0 for no expiry."
+expect BATON_SERVICE_CIDR "($byte\.){3}0/(1[3-9]|2[0-4])" "Give an unused range from /13 to /24, such as 172.16.0.0/16."
+expect BATON_OUTBOUND_TYPE 'loadBalancer|userDefinedRouting|userAssignedNATGateway' \
+  "Give loadBalancer, userDefinedRouting or userAssignedNATGateway."
+
+if [ "${BATON_HELD_NODES-}" = 1 ]; then
+  [ -n "${AZURE_AKS_CLUSTER_NAME-}" ] || fail "BATON_HELD_NODES is 1, but this environment has no cluster to upgrade. Set it to 0."
+  [ "${BATON_NODES-}" != 1 ] || fail "BATON_HELD_NODES is 1, and so is BATON_NODES. No node would be upgraded. Set it to 0."
+  for name in BATON_ALTERNATE_{CLUSTER,REPLICATION,CLIENT,GATEWAY}_SECRET BATON_TLS_OTHER_CA; do
+    [ -z "${!name-}" ] || fail "BATON_HELD_NODES is 1, and $name is set. The held node does not restart, so the rotation would" \
+      "lock it out. Rotate before or after the upgrade."
+  done
+fi

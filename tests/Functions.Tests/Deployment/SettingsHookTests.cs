@@ -1,0 +1,70 @@
+using System.Text.Json;
+
+namespace Baton.Functions.Tests.Deployment;
+
+/// <summary><c>unpack.sh</c>, <c>values.sh</c> and <c>existing.sh</c> of <c>deploy/hooks</c>.</summary>
+[RealTime("child processes")]
+[Tier(Tier.Gate)]
+public sealed class SettingsHookTests
+{
+    [Theory, Needs(Tool.Shell)]
+    [InlineData("preprovision")]
+    [InlineData("predeploy")]
+    [InlineData("predown")]
+    public async Task A_node_that_another_machine_holds_back_is_released_only_on_purpose(string hook)
+    {
+        await using var host = await HookHost.StartAsync();
+        var variables = host.Variables;
+        (host.Only, variables["BATON_PACKED_SETTINGS"], variables["BATON_TAGS"]) = ("unpack.sh", Packed("0"), "owner=me");
+        await host.PassesAsync(service: null, hook);
+
+        variables["BATON_PACKED_SETTINGS"] = Packed("1");
+        Assert.Contains("BATON_HELD_NODES was \"0\"", await host.FailsAsync(service: null, hook), StringComparison.Ordinal);
+        Assert.Equal(("1", "owner=me"), (variables["BATON_HELD_NODES"], variables["BATON_TAGS"]));
+
+        variables["BATON_HELD_NODES"] = "0";
+        await host.PassesAsync(service: null, hook);
+        Assert.Equal("0", variables["BATON_HELD_NODES"]);
+
+        static string Packed(string held) => Convert.ToBase64String(
+            JsonSerializer.SerializeToUtf8Bytes(new { settings = new { BATON_HELD_NODES = held, BATON_TAGS = "" } }));
+    }
+
+    [Theory, Needs(Tool.Shell)]
+    [InlineData("BATON_TAGS", """{"owner": "Kim"}""", "name=value")]
+    [InlineData("BATON_ALERT_EMAIL", "a@example.com;b@example.com", "separated by commas")]
+    [InlineData("BATON_ALERT_ACTION_GROUP_ID", "on-call", "resource id")]
+    [InlineData("BATON_ALERT_ACTION_GROUP_ID", $"{TeamNetwork.ActionGroup}2", "does not have")]
+    [InlineData("BATON_SECRET_EXPIRY_DAYS", "90d", "1 to 999")]
+    [InlineData("BATON_HELD_NODES", "true", "Give 1")]
+    [InlineData("BATON_NODES", "1", "No node would be upgraded")]
+    [InlineData("BATON_ALTERNATE_CLUSTER_SECRET", "new", "lock it out")]
+    [InlineData("BATON_NODE_SUBNET_ID", "aks", "resource id")]
+    [InlineData("BATON_NODE_SUBNET_ID", $"{TeamNetwork.Id}/subnets/links", "needs 130 addresses")]
+    [InlineData("BATON_GATEWAY_SUBNET_ID", $"{TeamNetwork.Id}/subnets/links", "delegated to Microsoft.App")]
+    [InlineData("BATON_GATEWAY_SUBNET_ID", $"{TeamNetwork.Id}2/subnets/apps", "in the nodes' network")]
+    [InlineData("BATON_CONTROL_PLANE_SUBNET_ID", $"{TeamNetwork.Id}/subnets/APPS", "needs its own")]
+    [InlineData("BATON_ENDPOINT_SUBNET_ID", "", "all of the cluster's subnets")]
+    [InlineData("BATON_PRIVATE_NETWORK", "false", "Only a private cluster")]
+    [InlineData("BATON_DNS_ZONES", $"{TeamNetwork.Hub}2", "privatelink.blob")]
+    [InlineData("BATON_SERVICE_CIDR", "", "overlaps 172.16.4.0/22")]
+    [InlineData("BATON_OUTBOUND_TYPE", "userAssignedNATGateway", "NAT gateway")]
+    [InlineData("AZURE_LOCATION", "westus2", "eastus")]
+    public async Task A_bad_value_is_named_before_anything_is_changed(string setting, string value, string advice)
+    {
+        await using var host = await HookHost.StartAsync();
+        await TeamNetwork.AddToAsync(host);
+        foreach (var variable in TeamNetwork.Settings)
+        {
+            host.Variables[variable.Name] = variable.Value;
+        }
+
+        (host.Variables["AZURE_AKS_CLUSTER_NAME"], host.Variables["BATON_HELD_NODES"]) = ("aks", "1");
+        host.Variables[setting] = value;
+
+        var output = await host.FailsAsync(service: null, "preprovision");
+
+        Assert.All([setting, advice], text => Assert.Contains(text, output, StringComparison.Ordinal));
+        Assert.All(host.Requests, request => Assert.StartsWith("GET ", request, StringComparison.Ordinal));
+    }
+}
