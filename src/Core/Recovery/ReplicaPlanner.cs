@@ -32,12 +32,12 @@ public sealed class ReplicaPlanner(
 
     private ReplicaReports Reports => readiness.Reports;
 
-    /// <summary>Whether a stored recovery has no active session and no pending rebuild, and the cluster state has moved past it.</summary>
+    /// <summary>Whether a stored recovery has nothing left to complete, and the cluster state has moved past it.</summary>
     public static bool IsObsolete(ClusterState state, ChannelReplicas stored)
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(stored);
-        return IsOutdated(state, stored) && !stored.Senders.Any(s => s.HasActiveSession || s.State == ReplicaProgress.NeedsRebuild);
+        return IsOutdated(state, stored) && !stored.Senders.Any(ReplicaReadiness.IsUnfinished);
     }
 
     /// <summary>Plans from the cluster state as it was read.</summary>
@@ -120,7 +120,7 @@ public sealed class ReplicaPlanner(
             return false;
         }
 
-        return readiness.Unfinished(state, replica) is { } sender
+        return readiness.Unfinished(replica) is { } sender
             ? !(sender.HasActiveSession && ReplicaReadiness.IsCurrent(state, sender))
             : health == ReplicaHealth.NeedsSession;
     }

@@ -40,7 +40,7 @@ public sealed record ReplicaReadiness(ReplicaReports Reports, IReadOnlyDictionar
         var progress = report is null ? ReplicaProgress.Disconnected
             : Reports.HealthOf(replica.Channel, channel, replica.ReplicaId) == ReplicaHealth.Following ? ReplicaProgress.InSync
             : ReplicaSets.ProgressOf(report.State);
-        return Unfinished(state, replica) ?? new ReplicaSender(replica, ReplicaEndpoint.Of(node), channel.Term, progress);
+        return Unfinished(replica) ?? new ReplicaSender(replica, ReplicaEndpoint.Of(node), channel.Term, progress);
     }
 
     /// <summary>Whether a stored sender is of a listed replica, at its channel's term and its node's incarnation.</summary>
@@ -53,18 +53,17 @@ public sealed record ReplicaReadiness(ReplicaReports Reports, IReadOnlyDictionar
 
     internal ReplicaSender? Stored(ReplicaKey replica) => Recoveries.GetValueOrDefault(replica.Channel)?.Find(replica.ReplicaId);
 
-    /// <summary>The stored sender, if only a completed session can make its replica ready.</summary>
-    internal ReplicaSender? Unfinished(ClusterState state, ReplicaKey replica) =>
-        Stored(replica) is { Stopped: false } sender
-        && (sender.State == ReplicaProgress.NeedsRebuild || (sender.Session is not null && IsCurrent(state, sender)))
-            ? sender
-            : null;
+    /// <summary>Whether only a completed session can make the sender's replica ready.</summary>
+    internal static bool IsUnfinished(ReplicaSender sender) =>
+        !sender.Stopped && (sender.Session is not null || sender.State == ReplicaProgress.NeedsRebuild);
+
+    internal ReplicaSender? Unfinished(ReplicaKey replica) => Stored(replica) is { } sender && IsUnfinished(sender) ? sender : null;
 
     /// <summary>What the cluster state should say of a replica.</summary>
     internal ReplicaState Judge(ClusterState state, string name, ReplicaState replica)
     {
         var report = Reports.OfReplica(name, replica.NodeId);
-        var progress = (Unfinished(state, new(name, replica.NodeId)), Reports.HealthOf(name, state.Channels[name], replica.NodeId)) switch
+        var progress = (Unfinished(new(name, replica.NodeId)), Reports.HealthOf(name, state.Channels[name], replica.NodeId)) switch
         {
             ({ State: ReplicaProgress.NeedsRebuild }, _) => ReplicaProgress.NeedsRebuild,
             (null, ReplicaHealth.Following) when state.Nodes[replica.NodeId].IsCandidate => ReplicaProgress.InSync,

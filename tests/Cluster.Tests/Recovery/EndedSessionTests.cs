@@ -54,7 +54,8 @@ public sealed class EndedSessionTests
             events.Where(e => e.SessionId == session).TakeLast(2));
         Assert.Contains(events, e => e.Event == "sender_removed");
         Assert.Equal([scene.Node.Host], (await scene.Channel.RecoveriesAsync()).Select(r => r.ReplicaId));
-        await scene.AssertSettledAsync();
+        await scene.Channel.UntilInSyncAsync();
+        await scene.AssertHasLogAsync();
     });
 
     [Fact]

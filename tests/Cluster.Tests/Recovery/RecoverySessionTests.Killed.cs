@@ -11,10 +11,10 @@ public sealed partial class RecoverySessionTests
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 12)];
 
-    // The control plane learns of a node's death by its next poll of the session or by the node's join, whichever comes first.
+    // The control plane learns of a node's death by the next step of the session or by the node's join, whichever comes first.
     [Theory]
     [InlineData(true, "^session_invalidated: epoch_advanced_to_")]
-    [InlineData(false, "^(session_invalidated: endpoint_changed|catchup_progress_failed)")]
+    [InlineData(false, "^(session_invalidated: endpoint_changed|catchup_progress_failed|completion_rejected)")]
     public Task A_catch_up_whose_leader_or_node_dies_ends_and_another_session_follows(bool ofLeader, string ending) =>
         RunAsync(async channel =>
         {
@@ -38,11 +38,7 @@ public sealed partial class RecoverySessionTests
             var (leader, node) = (await channel.LeaderAsync(), (await channel.ReplicasAsync())[random.Next(2)]);
             var before = await channel.LastSessionAsync(node);
             node.KillForNow();
-            if (random.Next(4) > 0)
-            {
-                await channel.AddForeignRecordsAsync(node, random.Next(1, 2_000));
-            }
-
+            await channel.AddForeignRecordsAsync(node, random.Next(1, 2_000));
             var last = await channel.WriteAsync(random.Next(1, 4_000));
             var crash = cluster.CrashControlPlaneAsync(cluster.A, nth: seed, takesEffect: random.Next(2) == 0);
             node.Start();

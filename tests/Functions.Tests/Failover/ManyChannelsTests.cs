@@ -92,9 +92,14 @@ public sealed class ManyChannelsTests(ModelAccounts storage) : IClassFixture<Mod
         Assert.InRange(plane.Storage.Calls.Count, 1, 4);
         Assert.Empty(plane.Engine.InstanceIds);
 
-        await (opens ? plane.SendHeartbeatsAsync() : Task.CompletedTask);
-        await TestMachine.AdvanceAsync(opens ? TimeSpan.FromSeconds(1) : ReconcileRequests.MaxTakeover);
-        Assert.True(handling.IsCompletedSuccessfully);
+        if (opens)
+        {
+            await plane.SendHeartbeatsAsync();
+        }
+
+        var began = TestMachine.Time.GetTimestamp();
+        await handling;
+        Assert.Equal(opens ? 1 : ReconcileRequests.MaxTakeover.TotalSeconds, TestMachine.Time.GetElapsedTime(began).TotalSeconds, 1.5);
         await plane.PassIsOverAsync();
         Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Failover);
     }

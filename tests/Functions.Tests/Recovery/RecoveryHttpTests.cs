@@ -110,6 +110,7 @@ public sealed class RecoveryHttpTests(ModelAccounts storage) : IClassFixture<Mod
         await using var plane = await storage.StartRecoveriesAsync(["ch1", "ch2"], replicas: 2);
         await plane.SweepRecoveriesAsync();
         await plane.CompleteSessionsAsync();
+        await plane.ReportLsnsAsync();
 
         async Task<string[]> ReplicasAsync(string? query) =>
             [.. (await plane.CallAsync<RecoveryRead>((f, r) => f.ReplicasAsync(r, default), null, query)).Read<RecoveryView[]>().Select(v => $"{v.Channel}/{v.ReplicaId} {v.State} {v.Epoch}")];

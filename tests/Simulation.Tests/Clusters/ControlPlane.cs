@@ -37,8 +37,12 @@ internal sealed class ControlPlane(World world, Region region)
         knowsConsumerProtocol: true,
         (int)Feature.LatestLevel).State;
 
-    public Task<NodeState?> JoinAsync(SimNode node) => world.Network.CallAsync(
-        node.Actor, Actor, async () => (await ChangeAsync("join", node.Id, state => Join(state, node)))?.Nodes[node.Id]);
+    public Task<NodeState?> JoinAsync(SimNode node) => world.Network.CallAsync(node.Actor, Actor, async () =>
+    {
+        // As the real join does, so that no heartbeat of the previous incarnation counts for this one.
+        region.Beats.Remove(node.Id);
+        return (await ChangeAsync("join", node.Id, state => Join(state, node)))?.Nodes[node.Id];
+    });
 
     public void Report(Actor reporter, FailureEvidence evidence) => world.Network.Send(reporter, Actor, () => world.Scheduler.Start(
         ChangeAsync(
