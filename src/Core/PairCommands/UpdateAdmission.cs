@@ -78,18 +78,20 @@ public sealed record UpdateAdmission(string ClusterId, ReplicateConfigurationMet
     }
 
     /// <summary>Decides about a force update; null if that depends on a <paramref name="reading"/> of the witness.</summary>
-    /// <param name="update">The <see cref="Completed"/> request.</param>
+    /// <param name="wanted">The configuration of the <see cref="Completed"/> request.</param>
+    /// <param name="takesBack">That request lets a primary be promoted.</param>
+    /// <param name="ignoresWitness">That request overrides the witness.</param>
     /// <param name="isEnabled">The setting allows force updates.</param>
     /// <param name="reading">The witness, once it has been read.</param>
-    public ForceUpdateDecision? Promotion(UpdateReplicateConfigurationRequest update, bool isEnabled, WitnessReading? reading)
+    public ForceUpdateDecision? Promotion(
+        ReplicateConfiguration? wanted, bool takesBack, bool ignoresWitness, bool isEnabled, WitnessReading? reading)
     {
-        ArgumentNullException.ThrowIfNull(update);
-        if (CountsAsReplaced(update, reading) is not { } isReplaced)
+        if (CountsAsReplaced(takesBack, ignoresWitness, reading) is not { } isReplaced)
         {
             return null;
         }
 
-        var decision = ForceUpdateCheck.Check(update.Configuration, Meta, ClusterId, isEnabled, isReplaced);
+        var decision = ForceUpdateCheck.Check(wanted, Meta, ClusterId, isEnabled, isReplaced);
         return (decision, Row.Role) switch
         {
             (ForceUpdateDecision.Refused(var error), { Candidates: [var other] } role) when isEnabled && !isReplaced =>
@@ -97,7 +99,7 @@ public sealed record UpdateAdmission(string ClusterId, ReplicateConfigurationMet
                 {
                     Fix = CommandRules.TakeBackAdvice(other.ClusterId, role.Witness is not null),
                 }),
-            (ForceUpdateDecision.Proceed, not (Secondary or Replaced) and { Witness: not null }) when !update.IgnoreWitness =>
+            (ForceUpdateDecision.Proceed, not (Secondary or Replaced) and { Witness: not null }) when !ignoresWitness =>
                 new ForceUpdateDecision.Refused(ApiError.Conflict(
                     "A take-back overrides the witness and removes it: add `--ignore-witness` (\"ignoreWitness\": true).")),
             _ => decision,
@@ -139,14 +141,14 @@ public sealed record UpdateAdmission(string ClusterId, ReplicateConfigurationMet
 
     private static ReplicateCluster? AddressOf(MirrorPeer? peer) => peer is null ? null : new(peer.ClusterId, peer.Uri, null);
 
-    private bool? CountsAsReplaced(UpdateReplicateConfigurationRequest update, WitnessReading? reading) => Row.Role switch
+    private bool? CountsAsReplaced(bool takesBack, bool ignoresWitness, WitnessReading? reading) => Row.Role switch
     {
         // Further secondaries would go on following it, or its successor.
         Replaced replaced => replaced.Peers.Count <= 1,
-        { Candidates.Count: 1 } when update.TakeBack => true,
+        { Candidates.Count: 1 } when takesBack => true,
 
         // It has not read the witness yet, or cannot. Its listed secondary may have promoted itself.
-        (Primary or HandingOver) and { Witness: { } witness } when update.IgnoreWitness => reading switch
+        (Primary or HandingOver) and { Witness: { } witness } when ignoresWitness => reading switch
         {
             null => null,
             { Record: { } record } => WitnessRules.OwnedBy(record, ClusterId, Row.Version) is null,

@@ -15,7 +15,7 @@ public sealed class UpdateAdmissionTests
     [Fact]
     public void A_primary_refuses_a_force_update_in_the_released_words_and_names_the_take_back()
     {
-        var error = Assert.IsType<ForceUpdateDecision.Refused>(At(Unwitnessed).Promotion(Promotion, isEnabled: true, null)).Error;
+        var error = Assert.IsType<ForceUpdateDecision.Refused>(Decide(Unwitnessed, takesBack: false, isEnabled: true)).Error;
 
         var problem = Problem.From(error);
         Assert.Equal(400, problem.Status);
@@ -26,11 +26,9 @@ public sealed class UpdateAdmissionTests
     [Fact]
     public void A_take_back_overrides_neither_the_setting_nor_the_witness()
     {
-        var takeBack = Promotion with { TakeBack = true };
-
-        Assert.IsType<ForceUpdateDecision.Proceed>(At(Unwitnessed).Promotion(takeBack, isEnabled: true, null));
-        Assert.IsType<ForceUpdateDecision.Refused>(At(Unwitnessed).Promotion(takeBack, isEnabled: false, null));
-        Assert.IsType<ForceUpdateDecision.Refused>(At(Witnessed).Promotion(takeBack, isEnabled: true, null));
+        Assert.IsType<ForceUpdateDecision.Proceed>(Decide(Unwitnessed, takesBack: true, isEnabled: true));
+        Assert.IsType<ForceUpdateDecision.Refused>(Decide(Unwitnessed, takesBack: true, isEnabled: false));
+        Assert.IsType<ForceUpdateDecision.Refused>(Decide(Witnessed, takesBack: true, isEnabled: true));
     }
 
     [Fact]
@@ -41,6 +39,9 @@ public sealed class UpdateAdmissionTests
         Assert.NotNull(At(Unwitnessed).CheckFlags(Promotion with { TakeBack = true, ForceUpdate = false }));
         Assert.NotNull(At(Promotion.Configuration!).CheckFlags(Promotion with { TakeBack = true }));
     }
+
+    private static ForceUpdateDecision? Decide(ReplicateConfiguration current, bool takesBack, bool isEnabled) =>
+        At(current).Promotion(Promotion.Configuration, takesBack, ignoresWitness: false, isEnabled, reading: null);
 
     private static UpdateAdmission At(ReplicateConfiguration configuration) =>
         new("c1", new(configuration, 1, false, null), new ReplicateStanding(0, false).After(PairEvent.Of(configuration, "c1")));

@@ -61,7 +61,8 @@ internal sealed class Commands(Rules rules)
         // The check of a primary that may be replaced reads the witness, or fails to.
         WitnessReading[] readings = [new(world.Witness), new(null)];
         if (CommandRules.ClusterToReplace(admission.View()) is null || admission.CheckFlags(sent) is not null
-            || !readings.Any(reading => admission.Promotion(update, isEnabled: true, reading) is ForceUpdateDecision.Proceed))
+            || !readings.Any(reading => admission.Promotion(
+                update.Configuration, update.TakeBack, update.IgnoreWitness, isEnabled: true, reading) is ForceUpdateDecision.Proceed))
         {
             return null;
         }
