@@ -124,7 +124,9 @@ internal static class Composition
         services.AddSingleton<TombstoneStore>();
         services.AddSingleton<BroadcastStore>();
         services.AddSingleton<LockStore>();
-        services.AddSingleton<CallbackLocks>();
+        services.AddSingleton<CallbackRunner>();
+        services.AddSingleton<IBroadcastCallback, ConfigurationCallback>();
+        services.AddSingleton<IExclusiveBroadcaster, BeginAlter>();
         services.AddSingleton<TimelineStore>();
         services.AddSingleton<CommandLog>();
         services.AddSingleton<HeldReports>();
@@ -141,7 +143,8 @@ internal static class Composition
         services.AddSingleton<SwitchoverSchedule>();
         services.AddSingleton<ChannelControl>();
         services.AddSingleton<ExpectedPromotion>();
-        services.AddSingleton<FenceIn>();
+        services.AddSingleton<LockAndDecide>();
+        services.AddSingleton<IExclusiveBroadcaster, LockAndDecide>();
         services.AddSingleton<AppendForcedConfig>();
         services.AddSingleton<PersistForcedConfig>();
         services.AddSingleton<PlanSupplement>();

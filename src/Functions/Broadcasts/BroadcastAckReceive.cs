@@ -7,15 +7,13 @@ using Baton.Functions.Operations;
 namespace Baton.Functions.Broadcasts;
 
 /// <summary>
-/// <c>POST /api/broadcasts/{id}/acks</c>: a node says that a broadcast's record, which came by replication, is durable on a vchannel. The last ack starts
-/// the operation that carries the callback out. A crash between the two: the node has no answer and sends the ack again, which changes
-/// nothing but finds the task complete and starts the operation.
+/// <c>POST /api/broadcasts/{id}/acks</c>: a node reports that a replicated broadcast's record is durable on a vchannel. The last ack starts
+/// the operation that runs the callback. After a crash between the two, the node's retry starts it.
 /// </summary>
 internal sealed class BroadcastAckReceive(ClusterAccess access, BroadcastStore broadcasts, OperationStarter starter)
 {
     private const int MaxBodyBytes = 4 * 1024 * 1024;
 
-    /// <summary>Stores the ack.</summary>
     [Function("BroadcastAck")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "broadcasts/{id}/acks")] HttpRequest request,
@@ -29,11 +27,10 @@ internal sealed class BroadcastAckReceive(ClusterAccess access, BroadcastStore b
 
         var task = await broadcasts.AckAsync(id, body.VChannel, body.Ack, body.Message, body.Source, cancellationToken);
 
-        // A pending task has its operation since it was created here; a tombstone needs none.
+        // A pending task was created here, with its operation. A tombstone needs none.
         if (task.State == BroadcastState.Replicated && BroadcastRules.AllAcked(task))
         {
-            var operationId = BroadcastViews.OperationId(id);
-            await starter.RequestAsync(client, operationId, "Broadcast", new BroadcastInput(operationId, id), OperationStarter.UnlessSucceeded, CancellationToken.None);
+            await BroadcastOrchestration.StartAsync(starter, client, id, CancellationToken.None);
         }
 
         return Results.Json(task.ToView(), BatonJson.Options);
@@ -46,7 +43,7 @@ internal sealed class BroadcastAckReceive(ClusterAccess access, BroadcastStore b
             throw new ApiException(ApiErrorCode.InvalidArgument, "An ack needs 'vchannel', 'ack' and 'message'.");
         }
 
-        // No id is given out below one that was heard of: one at the end of the numbers would be the last.
+        // New ids lie above every id seen, so a huge one would exhaust them.
         if (!ExactNumbers.IsPosition(id) || body.Ack.TimeTick < 0 || body.Ack.Lsn < 0)
         {
             throw new ApiException(
@@ -59,7 +56,8 @@ internal sealed class BroadcastAckReceive(ClusterAccess access, BroadcastStore b
             throw new ApiException(ApiErrorCode.InvalidArgument, "'message.resourceKeys' must not contain null.");
         }
 
-        if (body.Message.VChannels is not { Count: > 0 } || !body.Message.VChannels.All(VChannels.IsValid) || !body.Message.VChannels.Contains(body.VChannel, StringComparer.Ordinal))
+        if (body.Message.VChannels is not { Count: > 0 } || !body.Message.VChannels.All(VChannels.IsValid)
+            || !body.Message.VChannels.Contains(body.VChannel, StringComparer.Ordinal))
         {
             throw new ApiException(
                 ApiErrorCode.InvalidArgument, "The ack's message must list valid vchannels, including the acknowledged one.");

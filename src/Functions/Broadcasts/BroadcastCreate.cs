@@ -4,16 +4,13 @@ using Baton.Core.Broadcasts;
 using Baton.Core.Replication;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
-using Baton.Functions.Replication;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.Broadcasts;
 
 /// <summary>
-/// <c>POST /api/broadcasts</c>: one message to many vchannels, all or eventually all. A look is asked for, the task is stored, then its
-/// operation is asked for. A crash between the last two leaves a task that <see cref="OrphanSweep"/> begins, or the same request (same
-/// <c>broadcastId</c>) when it comes again; whoever sent it had no answer. An app that is told to stop takes none any more (case B57), and
-/// what it has begun to store it also starts.
+/// <c>POST /api/broadcasts</c>: sends one message to many vchannels, eventually to all. Schedules a sweep, stores the task, then starts its
+/// operation. After a crash between the last two, <see cref="OrphanSweep"/> or a retry with the same <c>broadcastId</c> starts it.
 /// </summary>
 internal sealed class BroadcastCreate(
     BroadcastStore broadcasts,
@@ -28,7 +25,6 @@ internal sealed class BroadcastCreate(
 {
     private const int MaxBodyBytes = 2 * 1024 * 1024;
 
-    /// <summary>Stores the task and starts it.</summary>
     [Function("BroadcastCreate")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "broadcasts")] HttpRequest request,
@@ -56,8 +52,9 @@ internal sealed class BroadcastCreate(
             throw new ApiException(ApiErrorCode.Conflict, $"Broadcast {id} already exists with a different message.");
         }
 
-        await starter.RequestAsync(client, BroadcastViews.OperationId(id), "Broadcast", new BroadcastInput(BroadcastViews.OperationId(id), id), OperationStarter.UnlessSucceeded, CancellationToken.None);
-        return Results.Json(task.ToView(), BatonJson.Options, statusCode: task.State == BroadcastState.Tombstone ? StatusCodes.Status200OK : StatusCodes.Status202Accepted);
+        await BroadcastOrchestration.StartAsync(starter, client, id, CancellationToken.None);
+        var status = task.State == BroadcastState.Tombstone ? StatusCodes.Status200OK : StatusCodes.Status202Accepted;
+        return Results.Json(task.ToView(), BatonJson.Options, statusCode: status);
     }
 
     private void RefuseWhileStopping()
@@ -72,9 +69,10 @@ internal sealed class BroadcastCreate(
         }
     }
 
-    // The operation outlives its broadcast's tombstone. A task made anew would never be carried out: what has succeeded does not run again.
+    // The operation outlives the tombstone. A new task would never be delivered, since a succeeded operation does not run again.
     private async Task<bool> WasCollectedAsync(long broadcastId, CancellationToken cancellationToken) =>
-        await operations.ReadHeadAsync(BroadcastViews.OperationId(broadcastId), cancellationToken) is { Status: Core.Operations.OperationStatus.Succeeded }
+        await operations.ReadHeadAsync(BroadcastViews.OperationId(broadcastId), cancellationToken)
+            is { Status: Core.Operations.OperationStatus.Succeeded }
         && await broadcasts.ReadAsync(broadcastId, cancellationToken) is null;
 
     private async Task CheckAsync(BroadcastMessage message, long? broadcastId, CancellationToken cancellationToken)
@@ -96,9 +94,9 @@ internal sealed class BroadcastCreate(
         }
 
         var state = (await states.ReadAsync(cancellationToken)).State;
-        if (BroadcastRules.Check(message, [.. state.PChannels.Select(c => c.Key)]) is { } wrong)
+        if (BroadcastRules.Check(message, [.. state.PChannels.Select(c => c.Key)]) is { } invalid)
         {
-            throw wrong.ToException();
+            throw invalid.ToException();
         }
 
         var stored = await configurations.ReadAsync(cancellationToken);

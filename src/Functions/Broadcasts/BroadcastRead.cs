@@ -7,7 +7,6 @@ namespace Baton.Functions.Broadcasts;
 /// <summary><c>GET /api/broadcasts/{id}</c>.</summary>
 internal sealed class BroadcastRead(BroadcastStore broadcasts)
 {
-    /// <summary>Answers one task.</summary>
     [Function("BroadcastRead")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "broadcasts/{id}")] HttpRequest request,
@@ -25,7 +24,6 @@ internal sealed class BroadcastList(BroadcastStore broadcasts)
 {
     private const int MaxTasks = 1_000;
 
-    /// <summary>Answers the tasks.</summary>
     [Function("BroadcastList")]
     [KnowsQuery("state")]
     public async Task<IResult> RunAsync(
@@ -35,7 +33,8 @@ internal sealed class BroadcastList(BroadcastStore broadcasts)
         BroadcastState? state = null;
         if (request.Query["state"].ToString() is { Length: > 0 } text)
         {
-            state = Enum.TryParse<BroadcastState>(text, ignoreCase: true, out var parsed) && Enum.IsDefined(parsed) && !char.IsAsciiDigit(text[0])
+            state = Enum.TryParse<BroadcastState>(text, ignoreCase: true, out var parsed) && Enum.IsDefined(parsed)
+                && !char.IsAsciiDigit(text[0])
                 ? parsed
                 : throw new ApiException(ApiErrorCode.InvalidArgument, "'state' must be pending, replicated, tombstone or done.");
         }
@@ -43,4 +42,20 @@ internal sealed class BroadcastList(BroadcastStore broadcasts)
         var tasks = await broadcasts.ListAsync(state, MaxTasks, cancellationToken);
         return Results.Json(tasks.Select(t => t.ToView()), BatonJson.Options);
     }
+}
+
+/// <summary>Tasks as the API shows them.</summary>
+internal static class BroadcastViews
+{
+    public static BroadcastView ToView(this BroadcastTask task) => new(
+        task.BroadcastId,
+        task.Message.Kind,
+        task.State,
+        task.State is BroadcastState.Pending or BroadcastState.Replicated ? task.PendingVChannels : [],
+        [.. task.Message.VChannels
+            .Where(v => task.Acks.ContainsKey(v))
+            .Select(v => new BroadcastAckView(v, task.Acks[v].Lsn, task.Acks[v].TimeTick))],
+        task.CreatedAt);
+
+    public static string OperationId(long broadcastId) => $"broadcast-{broadcastId}";
 }

@@ -7,44 +7,37 @@ using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Broadcasts;
 
-/// <summary>A broadcast task as it is stored.</summary>
-/// <param name="Task">The task.</param>
-/// <param name="SourceClusterId">Where it was replicated from, if it was.</param>
-/// <param name="SourceTimeTick">The highest time tick of its records over there.</param>
-/// <param name="ETag">The row's version.</param>
-/// <param name="Place">Key of the row with its place in the order of callbacks, if there is one.</param>
-internal sealed record StoredBroadcast(BroadcastTask Task, string? SourceClusterId = null, long? SourceTimeTick = null, ETag ETag = default, string? Place = null);
+/// <summary>
+/// A task's row. A replicated task has its source cluster, and the highest time tick of its records there. <c>Place</c> is the key of its
+/// row in the order of callbacks.
+/// </summary>
+internal sealed record StoredBroadcast(
+    BroadcastTask Task, string? SourceClusterId = null, long? SourceTimeTick = null, ETag ETag = default, string? Place = null);
 
-/// <summary>A change of one task among many.</summary>
-/// <param name="Known">The task as it was read.</param>
-/// <param name="Rule">The pure rule that changes it.</param>
+/// <summary>A task as it was read, and the pure rule that changes it.</summary>
 internal sealed record BroadcastChange(StoredBroadcast Known, Func<BroadcastTask, BroadcastTask> Rule);
 
-/// <summary>Table <c>BroadcastTasks</c>: the tasks in the order of ids, their places in the order of callbacks, and the counter that gives ids out.</summary>
+/// <summary>Table <c>BroadcastTasks</c>: the tasks by id, their places in the order of callbacks, and the id counter.</summary>
 internal sealed class BroadcastStore(ControlPlaneTables tables, TombstoneStore tombstones, TimeProvider time, ConditionalWrite conditional)
 {
     private const string Partition = BroadcastRows.Partition;
     private const string CounterPartition = "ids";
     private const string CounterRow = "last";
 
-    /// <summary>The task, or null.</summary>
     public async Task<StoredBroadcast?> ReadAsync(long broadcastId, CancellationToken cancellationToken)
     {
-        var row = await tables.BroadcastTasks.GetEntityIfExistsAsync<TableEntity>(Partition, BroadcastRows.Key(broadcastId), cancellationToken: cancellationToken);
+        var row = await tables.BroadcastTasks.GetEntityIfExistsAsync<TableEntity>(
+            Partition, BroadcastRows.Key(broadcastId), cancellationToken: cancellationToken);
         return row.HasValue ? BroadcastRows.ToStored(row.Value!) : null;
     }
 
-    /// <summary>A task that must be there; null where it has ended and is collected.</summary>
-    /// <exception cref="InvalidOperationException">It was never there.</exception>
+    /// <summary>Null if the task's tombstone was collected. Throws if the task never existed.</summary>
     public async Task<StoredBroadcast?> ReadUnlessCollectedAsync(long broadcastId, CancellationToken cancellationToken) =>
         await ReadAsync(broadcastId, cancellationToken) is { } stored ? stored
         : (await tombstones.ReadCollectedAsync(cancellationToken)).HighestId >= broadcastId ? null
         : throw new InvalidOperationException($"There is no broadcast {broadcastId}.");
 
-    /// <summary>Tasks in the order of their ids.</summary>
-    /// <param name="state">Only those in this state; all when null.</param>
-    /// <param name="max">How many at most.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>Tasks in the order of their ids; in any state if <paramref name="state"/> is null.</summary>
     public async Task<IReadOnlyList<BroadcastTask>> ListAsync(BroadcastState? state, int max, CancellationToken cancellationToken)
     {
         var filter = state is null
@@ -55,19 +48,20 @@ internal sealed class BroadcastStore(ControlPlaneTables tables, TombstoneStore t
 
     /// <summary>Every task whose callback is still to be done.</summary>
     public Task<IReadOnlyList<BroadcastTask>> ListIncompleteAsync(CancellationToken cancellationToken) => ListAsync(
-        TableClient.CreateQueryFilter($"PartitionKey eq {Partition} and (State eq {nameof(BroadcastState.Pending)} or State eq {nameof(BroadcastState.Replicated)})"),
+        TableClient.CreateQueryFilter(
+            $"PartitionKey eq {Partition} and (State eq {nameof(BroadcastState.Pending)} or State eq {nameof(BroadcastState.Replicated)})"),
         int.MaxValue,
         cancellationToken);
 
-    /// <summary>Places before <paramref name="place"/>, in their order: keys alone are read.</summary>
-    /// <param name="place">The place of who asks.</param>
-    /// <param name="maxKnown">How many with a known tick at most; they come behind those without.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    public async Task<IReadOnlyList<CallbackPlace>> ListPlacesBeforeAsync(CallbackPlace place, int maxKnown, CancellationToken cancellationToken)
+    /// <summary>The earlier places in order: all without a tick, then at most <paramref name="maxKnown"/> with one.</summary>
+    public async Task<IReadOnlyList<CallbackPlace>> ListPlacesBeforeAsync(
+        CallbackPlace place, int maxKnown, CancellationToken cancellationToken)
     {
         var places = new List<CallbackPlace>();
-        var filter = TableClient.CreateQueryFilter($"PartitionKey eq {Partition} and RowKey ge {BroadcastRows.PlacePrefix} and RowKey lt {BroadcastRows.Key(place)}");
-        await foreach (var row in tables.BroadcastTasks.QueryAsync<TableEntity>(filter, select: ["PartitionKey", "RowKey"], cancellationToken: cancellationToken))
+        var filter = TableClient.CreateQueryFilter(
+            $"PartitionKey eq {Partition} and RowKey ge {BroadcastRows.PlacePrefix} and RowKey lt {BroadcastRows.Key(place)}");
+        await foreach (var row in tables.BroadcastTasks.QueryAsync<TableEntity>(
+            filter, select: ["PartitionKey", "RowKey"], cancellationToken: cancellationToken))
         {
             places.Add(BroadcastRows.ToPlace(row.RowKey));
             if (places[^1].ControlTick > 0 && --maxKnown == 0)
@@ -79,10 +73,8 @@ internal sealed class BroadcastStore(ControlPlaneTables tables, TombstoneStore t
         return places;
     }
 
-    /// <summary>
-    /// Takes away the place of a task that nobody works for, so that it is met once. Whatever changes the task meanwhile wins, and a later change gives the place back.
-    /// </summary>
-    public async Task GiveUpPlaceAsync(StoredBroadcast broadcast, CancellationToken cancellationToken)
+    /// <summary>Removes the place of an abandoned task. A concurrent change wins, and a later one restores the place.</summary>
+    public async Task RemovePlaceAsync(StoredBroadcast broadcast, CancellationToken cancellationToken)
     {
         try
         {
@@ -93,15 +85,15 @@ internal sealed class BroadcastStore(ControlPlaneTables tables, TombstoneStore t
         }
         catch (RequestFailedException e) when (ConditionalWrite.IsLostRace(e))
         {
-            // It has changed, and keeps its place or has none any more.
+            // The concurrent change has decided about the place.
         }
     }
 
-    /// <summary>A new id, above every id given out or heard of here before.</summary>
+    /// <summary>A new id, above every id that this cluster has allocated or seen.</summary>
     public Task<long> AllocateIdAsync(CancellationToken cancellationToken) =>
         MoveCounterAsync(last => BroadcastIds.Next(last, time.GetUtcNow()), cancellationToken);
 
-    /// <summary>Inserts a task that is not there; answers what is there then.</summary>
+    /// <summary>Inserts the task unless it exists. Returns the stored one.</summary>
     public async Task<BroadcastTask> AddAsync(BroadcastTask task, CancellationToken cancellationToken)
     {
         try
@@ -115,13 +107,15 @@ internal sealed class BroadcastStore(ControlPlaneTables tables, TombstoneStore t
         }
     }
 
-    /// <summary>Changes a task by a pure rule until the write wins. A rule that answers the same task writes nothing.</summary>
-    public Task<BroadcastTask> UpdateAsync(long broadcastId, Func<BroadcastTask, BroadcastTask> rule, CancellationToken cancellationToken) =>
+    /// <summary>Applies a pure rule until the write wins. A rule that returns the same task writes nothing.</summary>
+    public Task<BroadcastTask> UpdateAsync(
+        long broadcastId, Func<BroadcastTask, BroadcastTask> rule, CancellationToken cancellationToken) =>
         conditional.RunAsync(
             $"broadcast {broadcastId}",
             async ct =>
             {
-                var stored = await ReadAsync(broadcastId, ct) ?? throw new InvalidOperationException($"There is no broadcast {broadcastId}.");
+                var stored = await ReadAsync(broadcastId, ct)
+                    ?? throw new InvalidOperationException($"There is no broadcast {broadcastId}.");
                 var next = rule(stored.Task);
                 if (!ReferenceEquals(next, stored.Task))
                 {
@@ -132,7 +126,7 @@ internal sealed class BroadcastStore(ControlPlaneTables tables, TombstoneStore t
             },
             cancellationToken);
 
-    /// <summary>Changes tasks in their order, as many as possible in one write. Where somebody else changed one meanwhile, those are changed one after the other.</summary>
+    /// <summary>Applies the changes in order, in batches. A batch that loses a race is repeated task by task.</summary>
     public async Task UpdateAsync(IReadOnlyList<BroadcastChange> changes, CancellationToken cancellationToken)
     {
         foreach (var batch in Batches(changes))
@@ -151,8 +145,14 @@ internal sealed class BroadcastStore(ControlPlaneTables tables, TombstoneStore t
         }
     }
 
-    /// <summary>Takes in the ack of a node; an unknown id becomes a replicated task, unless it is that of a tombstone that is gone.</summary>
-    public Task<BroadcastTask> AckAsync(long broadcastId, string vchannel, BroadcastAck ack, BroadcastMessage message, SourcePosition? source, CancellationToken cancellationToken) =>
+    /// <summary>Stores a node's ack. An unknown id becomes a replicated task, unless its tombstone was collected.</summary>
+    public Task<BroadcastTask> AckAsync(
+        long broadcastId,
+        string vchannel,
+        BroadcastAck ack,
+        BroadcastMessage message,
+        SourcePosition? source,
+        CancellationToken cancellationToken) =>
         conditional.RunAsync(
             $"broadcast {broadcastId}",
             async ct =>
@@ -166,14 +166,16 @@ internal sealed class BroadcastStore(ControlPlaneTables tables, TombstoneStore t
                 var next = BroadcastRules.Ack(stored?.Task, broadcastId, vchannel, ack, message, time.GetUtcNow());
                 if (stored is null)
                 {
-                    // First the counter, then the task: an id that this cluster has heard of is never given out here again.
+                    // The counter first, so that this id is never allocated here.
                     await MoveCounterAsync(last => Math.Max(last, broadcastId), ct);
                     await WriteAsync(BroadcastRows.Change(null, new StoredBroadcast(next, source?.ClusterId, source?.TimeTick)), ct);
                 }
                 else if (!ReferenceEquals(next, stored.Task))
                 {
                     var tick = source is null ? stored.SourceTimeTick : Math.Max(stored.SourceTimeTick ?? 0, source.TimeTick);
-                    await WriteAsync(BroadcastRows.Change(stored, stored with { Task = next, SourceClusterId = stored.SourceClusterId ?? source?.ClusterId, SourceTimeTick = tick }), ct);
+                    var from = stored.SourceClusterId ?? source?.ClusterId;
+                    var acked = stored with { Task = next, SourceClusterId = from, SourceTimeTick = tick };
+                    await WriteAsync(BroadcastRows.Change(stored, acked), ct);
                 }
 
                 return next;
@@ -185,7 +187,8 @@ internal sealed class BroadcastStore(ControlPlaneTables tables, TombstoneStore t
             "the broadcast id counter",
             async ct =>
             {
-                var row = await tables.BroadcastTasks.GetEntityIfExistsAsync<TableEntity>(CounterPartition, CounterRow, cancellationToken: ct);
+                var row = await tables.BroadcastTasks.GetEntityIfExistsAsync<TableEntity>(
+                    CounterPartition, CounterRow, cancellationToken: ct);
                 var last = row.HasValue ? row.Value!.GetInt64("Last")!.Value : 0;
                 var next = move(last);
                 if (next == last)
@@ -216,8 +219,9 @@ internal sealed class BroadcastStore(ControlPlaneTables tables, TombstoneStore t
         return tasks;
     }
 
-    // In the service's limits: 100 rows and 4 MiB a transaction; a task has up to three rows to write.
-    private static IEnumerable<List<(BroadcastChange Change, IReadOnlyList<TableTransactionAction> Actions)>> Batches(IReadOnlyList<BroadcastChange> changes)
+    // A transaction holds at most 100 rows and 4 MiB. A task has up to three rows to write.
+    private static IEnumerable<List<(BroadcastChange Change, IReadOnlyList<TableTransactionAction> Actions)>> Batches(
+        IReadOnlyList<BroadcastChange> changes)
     {
         const long MaxBytes = 3 * 1024 * 1024;
         var batch = new List<(BroadcastChange Change, IReadOnlyList<TableTransactionAction> Actions)>();

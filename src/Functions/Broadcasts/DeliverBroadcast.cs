@@ -9,52 +9,39 @@ using Baton.Functions.Topology;
 
 namespace Baton.Functions.Broadcasts;
 
-/// <summary>A broadcast to deliver.</summary>
-/// <param name="OperationId">The operation it is delivered for.</param>
-/// <param name="BroadcastId">The broadcast.</param>
-internal sealed record BroadcastDelivery(string OperationId, long BroadcastId);
-
-/// <summary>How far a delivery is.</summary>
-/// <param name="Missing">Vchannels that are still without it, each with the reason; none when the task is a tombstone.</param>
-/// <param name="WaitsFor">Delivered everywhere, but the callback of this broadcast comes first.</param>
-/// <param name="Overtaken">This cluster has become a secondary, and nothing more of it can be appended: its locks must go.</param>
+/// <summary>The result of a round of delivery.</summary>
+/// <param name="Missing">The vchannels that still lack the broadcast.</param>
+/// <param name="WaitsFor">An earlier broadcast whose callback must run first.</param>
+/// <param name="Overtaken">This cluster has become a secondary, so the broadcast must release its locks.</param>
 internal sealed record DeliveryProgress(IReadOnlyList<MissingVChannel> Missing, long? WaitsFor = null, bool Overtaken = false)
 {
     /// <summary>Delivered everywhere, callback done.</summary>
     [JsonIgnore]
     public bool Done => Missing.Count == 0 && WaitsFor is null;
 
-    /// <summary>What is missing, in words.</summary>
     public string Describe() => WaitsFor is { } ahead
         ? $"is waiting for the callback of broadcast {ahead}"
         : $"is missing on {StepText.List([.. Missing.Select(m => $"{m.VChannel}: {m.Reason}")])}";
 }
 
-/// <summary>A vchannel that is still without a broadcast, and why.</summary>
 internal sealed record MissingVChannel(string VChannel, string Reason);
 
 /// <summary>
-/// Activity: one round of delivering a broadcast. Idempotent, whatever it was interrupted at:
-/// <list type="number">
-/// <item>a tombstone is left as it is, and so is one that is collected;</item>
-/// <item>the missing vchannels are appended in parallel under the broadcast's own id; one that had it already answers from its log;</item>
-/// <item>the acks of those that succeeded are stored, in one write; a crash before it repeats appends that answer from the log;</item>
-/// <item>when all have acked and it is this broadcast's turn: the callback, which finds its own write when it is repeated; then the tombstone.</item>
-/// </list>
+/// Activity: one idempotent round of delivery. Appends to the missing vchannels in parallel, and stores their acks in one write. When all
+/// have acked, <see cref="CallbackRunner"/> finishes the task. A tombstone is left alone.
 /// </summary>
 internal sealed class DeliverBroadcast(
     BroadcastStore broadcasts,
     ChannelControl channels,
-    CallbackLocks turns,
+    CallbackRunner callbacks,
     ClusterStateStore states,
     ReplicateConfigurationStore configurations,
     ClusterOptions cluster,
     TimeProvider time,
     ILogger<DeliverBroadcast> logger)
 {
-    /// <summary>Does one round.</summary>
     [Function(nameof(DeliverBroadcast))]
-    public async Task<DeliveryProgress> RunAsync([ActivityTrigger] BroadcastDelivery delivery, CancellationToken cancellationToken)
+    public async Task<DeliveryProgress> RunAsync([ActivityTrigger] BroadcastInput delivery, CancellationToken cancellationToken)
     {
         var stored = await broadcasts.ReadUnlessCollectedAsync(delivery.BroadcastId, cancellationToken);
         if (stored is not { Task: { State: BroadcastState.Pending or BroadcastState.Replicated } task })
@@ -72,25 +59,29 @@ internal sealed class DeliverBroadcast(
             }
         }
 
-        return new DeliveryProgress([], WaitsFor: await turns.RunAsync(stored with { Task = task }, cancellationToken));
+        return new DeliveryProgress([], WaitsFor: await callbacks.RunAsync(stored with { Task = task }, cancellationToken));
     }
 
-    // A change of configuration passes on a secondary too; of anything else the nodes take no more, and its locks would stand in a promotion's way.
+    // A secondary's nodes accept only configuration changes. Any other broadcast's locks would block a promotion.
     private async Task<bool> IsOvertakenAsync(BroadcastTask task, CancellationToken cancellationToken) =>
         task.State == BroadcastState.Pending
         && !BroadcastRules.IsConfigChange(task.Message)
-        && ReplicateRoles.RoleOf((await configurations.ReadAsync(cancellationToken)).Meta.Configuration, cluster.Id) == ClusterRole.Secondary;
+        && ReplicateRoles.RoleOf((await configurations.ReadAsync(cancellationToken)).Meta.Configuration, cluster.Id)
+            == ClusterRole.Secondary;
 
-    private async Task<(DeliveryProgress Progress, BroadcastTask Task)> AppendMissingAsync(BroadcastTask task, CancellationToken cancellationToken)
+    private async Task<(DeliveryProgress Progress, BroadcastTask Task)> AppendMissingAsync(
+        BroadcastTask task, CancellationToken cancellationToken)
     {
         var known = new KnownState((await states.ReadAsync(cancellationToken)).State);
         var appends = await Task.WhenAll(task.PendingVChannels.Select(v => AppendAsync(task, v, known, cancellationToken)));
         var now = time.GetUtcNow();
         var acked = await broadcasts.UpdateAsync(
             task.BroadcastId,
-            t => appends.Where(a => a.Ack is not null).Aggregate(t, (current, a) => BroadcastRules.Ack(current, t.BroadcastId, a.VChannel, a.Ack!, t.Message, now)),
+            t => appends.Where(a => a.Ack is not null)
+                .Aggregate(t, (current, a) => BroadcastRules.Ack(current, t.BroadcastId, a.VChannel, a.Ack!, t.Message, now)),
             cancellationToken);
-        return (new DeliveryProgress([.. appends.Where(a => a.Ack is null).Select(a => new MissingVChannel(a.VChannel, a.Reason!))]), acked);
+        var missing = appends.Where(a => a.Ack is null).Select(a => new MissingVChannel(a.VChannel, a.Reason!));
+        return (new DeliveryProgress([.. missing]), acked);
     }
 
     private async Task<(string VChannel, BroadcastAck? Ack, string? Reason)> AppendAsync(
@@ -102,7 +93,8 @@ internal sealed class DeliverBroadcast(
         }
         catch (Exception e) when (e is NodeCallException or ApiException)
         {
-            logger.LogWarning("Broadcast {BroadcastId} could not be appended to {VChannel}: {Reason}", task.BroadcastId, vchannel, e.Message);
+            logger.LogWarning(
+                "Broadcast {BroadcastId} could not be appended to {VChannel}: {Reason}", task.BroadcastId, vchannel, e.Message);
             return (vchannel, null, e.Message);
         }
     }

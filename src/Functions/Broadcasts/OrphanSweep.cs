@@ -3,25 +3,22 @@ using Baton.Functions.Operations;
 
 namespace Baton.Functions.Broadcasts;
 
-/// <summary>
-/// Begins broadcasts whose task was stored and whose operation was never asked for, since the process that took the request died in between. They would stay half made, and a node of another
-/// cluster would wait for them in vain. Their requests had no answer, so whoever sent one may send it again: the same task, the same operation.
-/// </summary>
-internal sealed class OrphanSweep(BroadcastStore broadcasts, OperationStore operations, OperationStarter starter, TimeProvider time, ILogger<OrphanSweep> logger)
+/// <summary>Starts broadcasts whose process died between storing the task and starting the operation.</summary>
+internal sealed class OrphanSweep(
+    BroadcastStore broadcasts, OperationStore operations, OperationStarter starter, TimeProvider time, ILogger<OrphanSweep> logger)
 {
-    /// <summary>How old a task must be: a younger one is about to be begun by whoever stored it. Begun twice does no harm.</summary>
+    /// <summary>A younger task is left to the process that stored it. A second start is harmless.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
     private const int MaxPerRun = 1_000;
 
-    /// <summary>One run.</summary>
-    /// <returns>Whether there is more to look after: a task that is young, or whose operation has begun here.</returns>
+    /// <summary>Returns whether another sweep is needed: a task is too young, or was just started.</summary>
     public async Task<bool> RunAsync(DurableTaskClient client, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
         var isMore = false;
 
-        // A change of configuration is made by an operation, which is there before its task.
+        // A configuration change has its operation before its task.
         var pending = await broadcasts.ListAsync(BroadcastState.Pending, MaxPerRun, cancellationToken);
         foreach (var task in pending.Where(t => !BroadcastRules.IsConfigChange(t.Message)))
         {
@@ -31,11 +28,10 @@ internal sealed class OrphanSweep(BroadcastStore broadcasts, OperationStore oper
                 continue;
             }
 
-            var id = BroadcastViews.OperationId(task.BroadcastId);
-            if (await operations.ReadHeadAsync(id, cancellationToken) is null)
+            if (await operations.ReadHeadAsync(BroadcastViews.OperationId(task.BroadcastId), cancellationToken) is null)
             {
                 logger.LogWarning("Broadcast {BroadcastId} was stored but never started; starting it now", task.BroadcastId);
-                await starter.RequestAsync(client, id, "Broadcast", new BroadcastInput(id, task.BroadcastId), OperationStarter.UnlessSucceeded, cancellationToken);
+                await BroadcastOrchestration.StartAsync(starter, client, task.BroadcastId, cancellationToken);
                 isMore = true;
             }
         }

@@ -7,19 +7,16 @@ using Baton.Functions.Topology;
 
 namespace Baton.Functions.Broadcasts;
 
-/// <summary>What became of an attempt to take a broadcast's locks.</summary>
-/// <param name="HeldBy">Who is in the way; null when they are held now, or not needed.</param>
-/// <param name="Refused">The broadcast cannot be carried out any more.</param>
+/// <summary>Who blocks the broadcast, or why it is rejected. With neither, it may be delivered.</summary>
 internal sealed record BroadcastLocks(IReadOnlyList<string>? HeldBy = null, ApiError? Refused = null);
 
 /// <summary>
-/// Activity: takes the locks of a pending task as its operation, then looks at the cluster's role under them. On a cluster that has become a secondary meanwhile nothing more
-/// can be appended, so nothing is held: a broadcast must not stand in the way of the promotion that completes it. What nobody has appended yet is refused; what is half delivered waits
-/// without locks; what is acked everywhere needs none for its callback.
+/// Activity: takes a pending task's locks, then checks the cluster's role under them. On a secondary it keeps none, since they would block
+/// a promotion. There an unsent broadcast is rejected, a half-delivered one waits, and a complete one runs its callback.
 /// </summary>
-internal sealed class TakeBroadcastLocks(BroadcastStore broadcasts, LockStore locks, ReplicateConfigurationStore configurations, ClusterOptions cluster, TimeProvider time)
+internal sealed class TakeBroadcastLocks(
+    BroadcastStore broadcasts, LockStore locks, ReplicateConfigurationStore configurations, ClusterOptions cluster, TimeProvider time)
 {
-    /// <summary>One attempt.</summary>
     [Function(nameof(TakeBroadcastLocks))]
     public async Task<BroadcastLocks> RunAsync([ActivityTrigger] BroadcastInput input, CancellationToken cancellationToken)
     {
@@ -29,7 +26,8 @@ internal sealed class TakeBroadcastLocks(BroadcastStore broadcasts, LockStore lo
             return new BroadcastLocks();
         }
 
-        if (await locks.TryAcquireAsync(input.OperationId, ResourceLocks.KeysOf(task.Message.ResourceKeys), cancellationToken) is { } heldBy)
+        var keys = ResourceLocks.KeysOf(task.Message.ResourceKeys);
+        if (await locks.TryAcquireAsync(input.OperationId, keys, cancellationToken) is { } heldBy)
         {
             return new BroadcastLocks(HeldBy: heldBy);
         }
@@ -43,7 +41,9 @@ internal sealed class TakeBroadcastLocks(BroadcastStore broadcasts, LockStore lo
         if (task.Acks.Count > 0)
         {
             await locks.ReleaseAsync(input.OperationId, cancellationToken);
-            return BroadcastRules.AllAcked(task) ? new BroadcastLocks() : new BroadcastLocks(HeldBy: ["this cluster to be a primary again, or to be promoted"]);
+            return BroadcastRules.AllAcked(task)
+                ? new BroadcastLocks()
+                : new BroadcastLocks(HeldBy: ["this cluster to be a primary again, or to be promoted"]);
         }
 
         await broadcasts.UpdateAsync(input.BroadcastId, t => BroadcastRules.Refuse(t, time.GetUtcNow()), cancellationToken);

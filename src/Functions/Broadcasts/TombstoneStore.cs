@@ -6,30 +6,32 @@ using Baton.Functions.Hosting;
 namespace Baton.Functions.Broadcasts;
 
 /// <summary>
-/// The ended tasks of table <c>BroadcastTasks</c>, and one row of what is remembered of those that are gone. Both are in one partition: a tombstone goes in the transaction that remembers
-/// it, so whoever finds no task and reads that row afterwards finds it remembered.
+/// The ended tasks of table <c>BroadcastTasks</c>, and one row that summarises the collected ones. One transaction deletes tombstones and
+/// updates that row, so a reader that misses a task finds it in the summary.
 /// </summary>
 internal sealed class TombstoneStore(ControlPlaneTables tables)
 {
-    /// <summary>Tombstones that go in one transaction, with the row that remembers them.</summary>
+    /// <summary>Tombstones deleted in one transaction.</summary>
     public const int MaxBatch = 90;
 
-    // Behind the keys of tasks and of places.
+    // Sorts after the keys of tasks and places.
     private const string Row = "tombstones-collected";
     private const string Partition = BroadcastRows.Partition;
 
-    /// <summary>What is remembered.</summary>
-    public async Task<CollectedTombstones> ReadCollectedAsync(CancellationToken cancellationToken) => (await ReadRowAsync(cancellationToken)).Collected;
+    public async Task<CollectedTombstones> ReadCollectedAsync(CancellationToken cancellationToken) =>
+        (await ReadRowAsync(cancellationToken)).Collected;
 
-    /// <summary>Ended tasks with the time of their end, in the order of ids; nothing else of them is read.</summary>
+    /// <summary>Ended tasks in the order of their ids.</summary>
     public async Task<IReadOnlyList<(long BroadcastId, DateTimeOffset EndedAt)>> ListAsync(int max, CancellationToken cancellationToken)
     {
         var ended = new List<(long BroadcastId, DateTimeOffset EndedAt)>();
+        var (tombstone, done) = (nameof(BroadcastState.Tombstone), nameof(BroadcastState.Done));
         var filter = TableClient.CreateQueryFilter(
-            $"PartitionKey eq {Partition} and RowKey lt {BroadcastRows.PlacePrefix} and (State eq {nameof(BroadcastState.Tombstone)} or State eq {nameof(BroadcastState.Done)})");
-        await foreach (var row in tables.BroadcastTasks.QueryAsync<TableEntity>(filter, select: ["PartitionKey", "RowKey", BroadcastRows.EndedAt], cancellationToken: cancellationToken))
+            $"PartitionKey eq {Partition} and RowKey lt {BroadcastRows.PlacePrefix} and (State eq {tombstone} or State eq {done})");
+        await foreach (var row in tables.BroadcastTasks.QueryAsync<TableEntity>(
+            filter, select: ["PartitionKey", "RowKey", BroadcastRows.EndedAt], cancellationToken: cancellationToken))
         {
-            // One of a version that did not keep the time counts as old.
+            // Older versions stored no time. Their rows count as old.
             ended.Add((BroadcastRows.ToId(row.RowKey), row.GetDateTimeOffset(BroadcastRows.EndedAt) ?? DateTimeOffset.MinValue));
             if (ended.Count == max)
             {
@@ -40,18 +42,17 @@ internal sealed class TombstoneStore(ControlPlaneTables tables)
         return ended;
     }
 
-    /// <summary>Removes ended tasks and remembers them, all or none; none where they, or what is remembered, changed meanwhile.</summary>
+    /// <summary>Deletes all or none. False if a task or the summary changed meanwhile.</summary>
     public async Task<bool> RemoveAsync(IReadOnlyList<StoredBroadcast> ended, CancellationToken cancellationToken)
     {
         var (collected, etag) = await ReadRowAsync(cancellationToken);
         var row = new TableEntity(Partition, Row);
         row.SetValue(collected.With(ended.Select(e => e.Task)));
-        var remember = ConditionalWrite.Write(row, etag);
+        var deletes = ended.Select(e => new TableTransactionAction(
+            TableTransactionActionType.Delete, new TableEntity(Partition, BroadcastRows.Key(e.Task.BroadcastId)), e.ETag));
         try
         {
-            await tables.BroadcastTasks.SubmitTransactionAsync(
-                [remember, .. ended.Select(e => new TableTransactionAction(TableTransactionActionType.Delete, new TableEntity(Partition, BroadcastRows.Key(e.Task.BroadcastId)), e.ETag))],
-                cancellationToken);
+            await tables.BroadcastTasks.SubmitTransactionAsync([ConditionalWrite.Write(row, etag), .. deletes], cancellationToken);
             return true;
         }
         catch (RequestFailedException e) when (ConditionalWrite.IsLostRace(e))

@@ -2,29 +2,26 @@ using Baton.Core.Broadcasts;
 
 namespace Baton.Functions.Broadcasts;
 
-/// <summary>
-/// Collects tombstones by age and count, oldest first. A run is bounded; what is left goes in the next. Two at once, or one that is lost: each transaction removes
-/// some and remembers them, or does nothing.
-/// </summary>
-internal sealed class TombstoneSweep(BroadcastStore broadcasts, TombstoneStore tombstones, TombstoneOptions options, TimeProvider time, ILogger<TombstoneSweep> logger)
+/// <summary>Collects tombstones by age and count, oldest first. Each batch is a transaction, so runs may overlap or crash.</summary>
+internal sealed class TombstoneSweep(
+    BroadcastStore broadcasts, TombstoneStore tombstones, TombstoneOptions options, TimeProvider time, ILogger<TombstoneSweep> logger)
 {
-    /// <summary>Tombstones that one run removes at most.</summary>
     public const int MaxPerRun = 1_800;
 
-    private const int ReadsAtOnce = 15;
+    private const int MaxParallelReads = 15;
 
-    /// <summary>One run.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        // No more than count and run allow for need be known: the oldest come first.
+        // The oldest come first, so the rest cannot affect this run.
         var ended = await tombstones.ListAsync(options.MaxCount + MaxPerRun, cancellationToken);
         var removed = 0;
-        foreach (var batch in TombstoneRule.Collect(ended, options.MaxAge, options.MaxCount, TombstoneOptions.LeastAge, time.GetUtcNow()).Take(MaxPerRun).Chunk(TombstoneStore.MaxBatch))
+        var due = TombstoneRule.Collect(ended, options.MaxAge, options.MaxCount, TombstoneOptions.LeastAge, time.GetUtcNow());
+        foreach (var batch in due.Take(MaxPerRun).Chunk(TombstoneStore.MaxBatch))
         {
             var tasks = await ReadAsync(batch, cancellationToken);
             if (tasks.Count > 0 && !await tombstones.RemoveAsync(tasks, cancellationToken))
             {
-                // Another run is at it.
+                // Another run is deleting them.
                 break;
             }
 
@@ -40,9 +37,9 @@ internal sealed class TombstoneSweep(BroadcastStore broadcasts, TombstoneStore t
     private async Task<IReadOnlyList<StoredBroadcast>> ReadAsync(IReadOnlyList<long> ids, CancellationToken cancellationToken)
     {
         var tasks = new List<StoredBroadcast>();
-        foreach (var some in ids.Chunk(ReadsAtOnce))
+        foreach (var chunk in ids.Chunk(MaxParallelReads))
         {
-            tasks.AddRange((await Task.WhenAll(some.Select(id => broadcasts.ReadAsync(id, cancellationToken)))).OfType<StoredBroadcast>());
+            tasks.AddRange((await Task.WhenAll(chunk.Select(id => broadcasts.ReadAsync(id, cancellationToken)))).OfType<StoredBroadcast>());
         }
 
         return [.. tasks.Where(t => t.Task.State is BroadcastState.Tombstone or BroadcastState.Done)];

@@ -11,11 +11,11 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.ForcedPromotion;
 
 /// <summary>A channel that has the forced configuration in its log.</summary>
-/// <param name="VChannel">The vchannel it was appended to: the channel, or the control vchannel on the first.</param>
-/// <param name="Ack">Where it stands.</param>
+/// <param name="VChannel">The channel, or the control vchannel on the first one.</param>
+/// <param name="Ack">The record's position.</param>
 /// <param name="RolledBack">How many open transactions it ended.</param>
-/// <param name="LastReplicated">What the channel had last taken over from the old primary.</param>
-/// <param name="Missing">What the old primary had deleted before it could be sent.</param>
+/// <param name="LastReplicated">The last record from the old primary.</param>
+/// <param name="Missing">Records that the old primary deleted before it could send them.</param>
 internal sealed record AppendedChannel(
     string VChannel, BroadcastAck Ack, int RolledBack, ReplicateCheckpoint? LastReplicated, IReadOnlyList<LsnRange>? Missing = null);
 
@@ -23,48 +23,46 @@ internal sealed record AppendedChannel(
 internal sealed record AppendedChannels(IReadOnlyList<AppendedChannel> Channels);
 
 /// <summary>
-/// Step 2 of a promotion: one round with all channels that are missing. Each node's log is what counts, idempotent by broadcast
-/// id, whoever leads by then; the note "appended" keeps what they answered, so that a channel that is done is not asked again. A
-/// leader that cannot be reached is failed over first. When a node answers, its transactions are rolled back, the channel is
-/// writable, and every broadcast record before it has been acked here, so that step 4 misses none.
+/// Step 2: appends the forced configuration to the channels that lack it. The broadcast id makes that idempotent under any leader. An
+/// unreachable leader is failed over first. When a node responds, the channel's transactions are rolled back, it accepts writes, and all
+/// its earlier broadcast records are acked here, so step 4 misses none.
 /// </summary>
 internal sealed class AppendForcedConfig(
     OperationStore operations, ChannelControl channels, KnownNames names, TimeProvider time, ILogger<AppendForcedConfig> logger)
 {
-    /// <summary>The note that holds the <see cref="AppendedChannels"/>.</summary>
     public const string NoteName = "appended";
 
-    /// <summary>The channels that are done by now.</summary>
     public static async Task<IReadOnlyList<AppendedChannel>> ReadAsync(
         OperationStore operations, string operationId, CancellationToken cancellationToken) =>
         (await operations.ReadNoteAsync<AppendedChannels>(operationId, NoteName, cancellationToken))?.Channels ?? [];
 
-    /// <summary>One round. A node that cannot do it is an answer, not a failure: the promotion shows it and comes back.</summary>
-    public async Task<PromotionRound> RunAsync(string operationId, Fenced fenced, ClusterState state, CancellationToken cancellationToken)
+    /// <summary>One round. A failed append is shown in the step's text, and retried in the next round.</summary>
+    public async Task<PromotionRound> RunAsync(
+        string operationId, PromotionDecision decision, ClusterState state, CancellationToken cancellationToken)
     {
         var before = await ReadAsync(operations, operationId, cancellationToken);
-        await RecordAsync(operationId, before.Count, fenced, [], cancellationToken);
-        var missing = fenced.Message.VChannels.Except(before.Select(d => d.VChannel), StringComparer.Ordinal).ToList();
+        await RecordAsync(operationId, before.Count, decision, [], cancellationToken);
+        var missing = decision.Message.VChannels.Except(before.Select(d => d.VChannel), StringComparer.Ordinal).ToList();
         if (missing.Count == 0)
         {
             return PromotionRound.Promoted;
         }
 
-        var (appended, failed) = await AppendAsync(operationId, missing, fenced, state, cancellationToken);
+        var (appended, failed) = await AppendAsync(operationId, missing, decision, state, cancellationToken);
         var done = appended.Count == 0 ? before : (await operations.ChangeNoteAsync<AppendedChannels>(
             operationId,
             NoteName,
-            kept => new AppendedChannels([.. (kept?.Channels ?? []).Concat(appended).DistinctBy(a => a.VChannel, StringComparer.Ordinal)]),
+            note => new AppendedChannels([.. (note?.Channels ?? []).Concat(appended).DistinctBy(a => a.VChannel, StringComparer.Ordinal)]),
             cancellationToken)).Channels;
-        await RecordAsync(operationId, done.Count, fenced, failed, cancellationToken);
-        return done.Count == fenced.Message.VChannels.Count ? PromotionRound.Promoted
+        await RecordAsync(operationId, done.Count, decision, failed, cancellationToken);
+        return done.Count == decision.Message.VChannels.Count ? PromotionRound.Promoted
             : done.Count > before.Count ? PromotionRound.Advanced
             : PromotionRound.NodesMissing;
     }
 
-    // Each leader has its share of the calls that may be under way: one that hangs holds up no channels but its own.
+    // Each leader has its share of the calls in flight, so one that hangs delays only its own channels.
     private async Task<(IReadOnlyCollection<AppendedChannel> Appended, IReadOnlyCollection<string> Failed)> AppendAsync(
-        string operationId, IReadOnlyList<string> missing, Fenced fenced, ClusterState state, CancellationToken cancellationToken)
+        string operationId, IReadOnlyList<string> missing, PromotionDecision decision, ClusterState state, CancellationToken token)
     {
         var (began, known) = (time.GetTimestamp(), new KnownState(state));
         var (appended, failed) = (new ConcurrentQueue<AppendedChannel>(), new ConcurrentQueue<string>());
@@ -74,7 +72,7 @@ internal sealed class AppendForcedConfig(
         var share = new ParallelOptions
         {
             MaxDegreeOfParallelism = Math.Max(1, NodeClient.MaxControlCalls / leaders.Count),
-            CancellationToken = cancellationToken,
+            CancellationToken = token,
         };
         await Task.WhenAll(leaders.Select(leader => Parallel.ForEachAsync(leader, share, async (vchannel, ct) =>
         {
@@ -86,7 +84,7 @@ internal sealed class AppendForcedConfig(
                     return;
                 }
 
-                appended.Enqueue(await AppendAsync(operationId, vchannel, fenced, known, ct));
+                appended.Enqueue(await AppendAsync(operationId, vchannel, decision, known, ct));
             }
             catch (Exception e) when (e is NodeCallException or ApiException)
             {
@@ -102,9 +100,9 @@ internal sealed class AppendForcedConfig(
     }
 
     private async Task<AppendedChannel> AppendAsync(
-        string operationId, string vchannel, Fenced fenced, KnownState known, CancellationToken cancellationToken)
+        string operationId, string vchannel, PromotionDecision decision, KnownState known, CancellationToken cancellationToken)
     {
-        var response = await channels.AppendAsync(fenced.BroadcastId, vchannel, fenced.Message, known, cancellationToken);
+        var response = await channels.AppendAsync(decision.BroadcastId, vchannel, decision.Message, known, cancellationToken);
         if (!response.Duplicate)
         {
             var channel = VChannels.ChannelOf(vchannel);
@@ -118,10 +116,10 @@ internal sealed class AppendForcedConfig(
     }
 
     private Task RecordAsync(
-        string operationId, int done, Fenced fenced, IReadOnlyCollection<string> failed, CancellationToken cancellationToken)
+        string operationId, int done, PromotionDecision decision, IReadOnlyCollection<string> failed, CancellationToken cancellationToken)
     {
         var waitingFor = failed.Count == 0 ? null : $"; waiting for {StepText.List([.. failed.Order(StringComparer.Ordinal)])}";
-        var detail = $"{done} of {fenced.Message.VChannels.Count} channels{waitingFor}";
-        return operations.RecordStepAsync(operationId, PromotionSteps.Append, nameof(PromotionSteps.Append), detail, cancellationToken);
+        var detail = $"{done} of {decision.Message.VChannels.Count} channels{waitingFor}";
+        return operations.RecordAsync(operationId, PromotionStep.Append, detail, cancellationToken);
     }
 }

@@ -7,32 +7,28 @@ using Baton.Functions.Topology;
 
 namespace Baton.Functions.ForcedPromotion;
 
-/// <summary>
-/// What the report of a promotion would say if it were ordered now, for a dry run. The leader of each channel is asked; one that does not
-/// answer keeps nobody waiting, since whoever asks has a failure at hand.
-/// </summary>
+/// <summary>Predicts a promotion's report for a dry run. It runs during an outage, so a silent leader delays it only briefly.</summary>
 internal sealed class ExpectedPromotion(
     ClusterStateStore states, NodeClient nodes, MirrorNodes mirror, PlanSupplement supplement, TimeProvider time)
 {
     /// <summary>For all channels together.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(5);
 
-    private const int CallsAtOnce = 32;
+    private const int MaxParallelCalls = 32;
 
-    /// <summary>Looks. Writes nothing.</summary>
-    public async Task<PromotionReport> LookAsync(
-        Core.Replication.ReplicateConfiguration inForce, PromotionMode? promoteAs, CancellationToken cancellationToken)
+    public async Task<PromotionReport> PreviewAsync(
+        Core.Replication.ReplicateConfiguration current, PromotionMode? promoteAs, CancellationToken cancellationToken)
     {
-        var topics = inForce.Topics is null ? null : mirror.LossAsync(inForce.MaxLagMs, TimeSpan.Zero, cancellationToken);
-        var broadcasts = supplement.LookAsync(long.MaxValue, cancellationToken);
+        var topics = current.Topics is null ? null : mirror.LossAsync(current.MaxLagMs, TimeSpan.Zero, cancellationToken);
+        var broadcasts = supplement.PreviewAsync(long.MaxValue, cancellationToken);
         var state = (await states.ReadAsync(cancellationToken)).State;
         var channels = state.PChannels.Where(c => topics is null || c.Value.TopicId is null).OrderBy(c => c.Value.Index).ToList();
         var found = new (LastReplicated Last, int OpenTransactions)[channels.Count];
-        using var over = new CancellationTokenSource(Patience, time);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, over.Token);
-        var atOnce = new ParallelOptions { MaxDegreeOfParallelism = CallsAtOnce, CancellationToken = cancellationToken };
-        await Parallel.ForEachAsync(channels.Index(), atOnce, async (channel, _) =>
-            found[channel.Index] = await LookAsync(state, channel.Item.Key, channel.Item.Value, limit.Token));
+        using var timeout = new CancellationTokenSource(StatusTimeout, time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = MaxParallelCalls, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync(channels.Index(), parallel, async (channel, _) =>
+            found[channel.Index] = await PreviewAsync(state, channel.Item.Key, channel.Item.Value, limit.Token));
         cancellationToken.ThrowIfCancellationRequested();
         List<LastReplicated> last = [.. found.Select(f => f.Last)];
         var plan = await broadcasts;
@@ -48,7 +44,7 @@ internal sealed class ExpectedPromotion(
         return topics is null ? report : (await topics).PromotedAs(promoteAs).AddTo(report, time.GetUtcNow());
     }
 
-    private async Task<(LastReplicated Last, int OpenTransactions)> LookAsync(
+    private async Task<(LastReplicated Last, int OpenTransactions)> PreviewAsync(
         ClusterState state, string name, ChannelState channel, CancellationToken limit)
     {
         if (channel.Leader is not { } leader)

@@ -1,126 +1,48 @@
-using System.Text.Json.Serialization;
-using Baton.Core.Mirror;
-using Baton.Core.Operations;
 using Baton.Functions.Operations;
+using Baton.Functions.Replication;
 
 namespace Baton.Functions.ForcedPromotion;
 
 /// <summary>
-/// A forced promotion. What it promotes to is no business of an orchestration: see
-/// <see cref="Replication.WantedConfiguration"/>.
-/// </summary>
-/// <param name="OperationId">Its operation: the same configuration asked for at the same version is the same promotion.</param>
-/// <param name="RequestedAt">When it was asked for (UTC).</param>
-/// <param name="Order">Who asked for it, and why, if they said so.</param>
-internal sealed record PromotionInput(string OperationId, DateTimeOffset RequestedAt, OrderNote? Order = null)
-{
-    /// <summary>The operator's choice of mode. The stored input has it as text, which the task hub's serializer must read too.</summary>
-    [JsonConverter(typeof(JsonStringEnumConverter<PromotionMode>))]
-    public PromotionMode? PromoteAs { get; init; }
-
-    /// <summary>The operator's override of the witness.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IgnoreWitness { get; init; }
-
-    /// <summary>The operator lets a primary be promoted.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool TakeBack { get; init; }
-
-    /// <summary>See <see cref="PairEvent.Forced.AboveEpoch"/>.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public long AboveEpoch { get; init; }
-}
-
-/// <summary>A promotion as its activities get it.</summary>
-/// <param name="OperationId">Its operation.</param>
-/// <param name="InstanceId">The orchestration instance that they work for.</param>
-/// <param name="RequestedAt">When it was asked for (UTC).</param>
-/// <param name="Order">Who asked for it, and why, if they said so.</param>
-internal sealed record PromotionWork(string OperationId, string InstanceId, DateTimeOffset RequestedAt, OrderNote? Order = null)
-{
-    /// <summary>The operator's choice of mode.</summary>
-    public PromotionMode? PromoteAs { get; init; }
-
-    /// <summary>The operator's override of the witness.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IgnoreWitness { get; init; }
-
-    /// <summary>The operator lets a primary be promoted.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool TakeBack { get; init; }
-
-    /// <summary>See <see cref="PairEvent.Forced.AboveEpoch"/>.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public long AboveEpoch { get; init; }
-}
-
-/// <summary>How far a round of a promotion came.</summary>
-internal enum PromotionRound
-{
-    /// <summary>There is nothing left to do: the operation is ended, by this round or before.</summary>
-    Ended,
-
-    /// <summary>Every channel takes writes.</summary>
-    Promoted,
-
-    /// <summary>It got on, and more is to be done at once.</summary>
-    Advanced,
-
-    /// <summary>Others hold the cluster.</summary>
-    LockHeld,
-
-    /// <summary>Nodes could not do what was asked of them, and it got no further.</summary>
-    NodesMissing,
-}
-
-/// <summary>
-/// Promotes a secondary at once, without its primary. An activity costs a round trip through the task hub, so there are two: one
-/// until every channel takes writes, one for the rest. Each does a round, bounded in time; waits lie between rounds. All progress
-/// is in rows, none in the history: whatever dies, the next round, attempt or late repeat reads them and goes on.
+/// Promotes a secondary at once, without its primary. <see cref="ReplicateConfigurationUpdate"/> validates the request, and the five steps
+/// follow in this file. They share two activities, since each costs a round trip through the task hub. An activity runs one bounded round,
+/// and the orchestrator waits between rounds. All progress is in table rows, so any later round or attempt continues from there.
 /// <code>
-/// step        who changes what, in this order                 a crash before, in the middle or after leaves
+/// step        writes, in this order                           a crash before, during or after it leaves
 /// PromoteChannels
-///  FenceIn    step row; lock row (exclusive cluster);         a running operation, perhaps with the lock: the next run enters
-///             note "fence"; broadcast task and                again. Without note: the checks run again. With note: the same
-///             timeline row                                    broadcast id, no check (it has been decided), the missing rows
-///  Append     step row; each node's log; note "appended"      promoted channels stay promoted. Those in the note are not asked
-///             and the step's text                             again; others answer from their log, by the same broadcast id
+///  FenceIn    step row; lock row (exclusive cluster); with a  a running operation, perhaps with the lock: the next run takes it
+///             witness, its claim and note "pair"; note        again. Without the note "fence" it validates again. With it, it
+///             "fence"; broadcast task and timeline row        keeps the broadcast id, and only writes the missing rows
+///  Append     step row; each node's log; note "appended"      promoted channels, which stay so. Those in the note are skipped;
+///             and the step's text                             the others recognise the broadcast id in their log
 /// CompletePromotion
-///  Persist    step row; the task's acks; the configuration    acks without configuration: written then. Configuration: known
-///             row in one conditional write                    by the operation's id and the broadcast's, not written again
-///  Supplement step row; note "supplement"; for each 100       the plan is what the note says; there is none before the
-///             broadcasts: task rows (ignored), nodes' logs,   configuration. Each hundred is idempotent, a tombstone is left
-///             task rows (acks, after the callback             alone, and the note "supplemented" says which are done
+///  Persist    step row; the task's acks; the configuration    acks without the configuration: it is written then. A stored one
+///             row in one conditional write                    names the operation and the broadcast, and is not written again
+///  Supplement step row; note "supplement"; for each 100       the plan in the note, never before the configuration. Each batch
+///             broadcasts: task rows (ignored), nodes' logs,   is idempotent, a tombstone is left alone, and the note
+///             task rows (acks, after the callback             "supplemented" says which are done
 ///             tombstone), note "supplemented" and text
-///  Report     step row; result row; timeline row and the      a result means that everything before is done: the next run
-///             promotion's own tombstone                       writes the rest of this line from it
+///  Report     step row; result row; timeline row and the      a result, which means that all earlier steps are done: the next
+///             promotion's own tombstone                       run repeats only the writes after it
 ///  (end)      lock row; head row                              no lock, a result, a running head: the next run ends it
 /// </code>
-/// The result is stored before the lock goes, so a run that finds no result still holds the lock. One that comes late, after the
-/// operation's end, finds that and does nothing. An instance that is lost is followed by the next attempt
-/// (<see cref="OperationSweep"/>), from the operation's input.
+/// The result is stored before the lock is released, so a run that finds no result still holds the lock. A run after the operation's end
+/// does nothing. If the instance is lost, <see cref="OperationSweep"/> starts the next attempt from the stored input.
 /// </summary>
 internal static class ForcedPromotionOrchestration
 {
     /// <summary>The orchestration's name, and its operations' kind.</summary>
     public const string Name = "ForcedPromotion";
 
-    /// <summary>The orchestrator. ContinueAsNew bounds the history; what is done stays done.</summary>
     [Function(Name)]
     public static async Task RunAsync([OrchestrationTrigger] TaskOrchestrationContext context)
     {
         var promotion = context.GetInput<PromotionInput>()!;
-        var work = new PromotionWork(promotion.OperationId, context.InstanceId, promotion.RequestedAt, promotion.Order)
-        {
-            PromoteAs = promotion.PromoteAs,
-            IgnoreWitness = promotion.IgnoreWitness,
-            TakeBack = promotion.TakeBack,
-            AboveEpoch = promotion.AboveEpoch,
-        };
+        var attempt = promotion with { InstanceId = context.InstanceId };
         var (activity, waits) = (nameof(PromoteChannels), 0);
         for (var round = 0; round < Backoff.RoundsPerExecution; round++)
         {
-            switch (await context.CallActivityAsync<PromotionRound>(activity, work, Backoff.Storage))
+            switch (await context.CallActivityAsync<PromotionRound>(activity, attempt, Backoff.Storage))
             {
                 case PromotionRound.Ended:
                     return;
@@ -143,27 +65,90 @@ internal static class ForcedPromotionOrchestration
     }
 }
 
-/// <summary>The steps' names, the same in code, API, timeline and docs, and their order.</summary>
-internal static class PromotionSteps
+/// <summary>Activity: steps 1 and 2, after which every channel accepts writes.</summary>
+internal sealed class PromoteChannels(
+    OperationStore operations, LockAndDecide lockAndDecide, AppendForcedConfig append, FinishOperation finish)
 {
-    /// <summary>Takes the cluster lock and checks again.</summary>
-    public const int FenceIn = 1;
+    [Function(nameof(PromoteChannels))]
+    public async Task<PromotionRound> RunAsync([ActivityTrigger] PromotionInput promotion, CancellationToken cancellationToken)
+    {
+        var (id, instanceId) = (promotion.OperationId, promotion.InstanceId!);
+        var isRunning = operations.IsAtWorkAsync(id, instanceId, cancellationToken);
+        var result = operations.ReadResultAsync<UpdateResult>(id, cancellationToken);
+        await Task.WhenAll(isRunning, result);
+        if (!await isRunning)
+        {
+            return PromotionRound.Ended;
+        }
 
-    /// <summary>Appends the forced configuration to every channel.</summary>
-    public const int Append = 2;
+        // An earlier run has reported, and may have released the lock. Only the end is missing.
+        if (await result is { Promotion: not null })
+        {
+            return PromotionRound.Promoted;
+        }
 
-    /// <summary>Writes the configuration.</summary>
-    public const int Persist = 3;
+        // 1. Take the cluster lock, and validate again under it.
+        var outcome = await result is null ? await lockAndDecide.RunAsync(promotion, cancellationToken) : new LockOutcome();
+        if (outcome.IsBlocked)
+        {
+            return PromotionRound.LockHeld;
+        }
 
-    /// <summary>Completes half-delivered broadcasts.</summary>
-    public const int Supplement = 4;
+        if (outcome is not { Decision: { } decision, State: { } state })
+        {
+            await finish.RunAsync(new OperationEnd(id, instanceId, outcome.Refused), cancellationToken);
+            return PromotionRound.Ended;
+        }
 
-    /// <summary>Reports.</summary>
-    public const int Report = 5;
+        // 2. Append the forced configuration to every channel, which rolls back its open transactions.
+        return await append.RunAsync(id, decision, state, cancellationToken);
+    }
+}
 
-    /// <summary>
-    /// A round begins nothing more after this. What is under way then ends by the limits of calls to nodes: before the sweep takes the
-    /// attempt for lost, and far from the ten minutes after which the host ends an activity.
-    /// </summary>
-    public static readonly TimeSpan MaxRound = TimeSpan.FromSeconds(5);
+/// <summary>Activity: steps 3 to 5, and the operation's end.</summary>
+internal sealed class CompletePromotion(
+    OperationStore operations,
+    PersistForcedConfig persist,
+    PlanSupplement plan,
+    SupplementBroadcasts supplement,
+    ReportPromotion report,
+    FinishOperation finish)
+{
+    [Function(nameof(CompletePromotion))]
+    public async Task<PromotionRound> RunAsync([ActivityTrigger] PromotionInput promotion, CancellationToken cancellationToken)
+    {
+        var (id, instanceId) = (promotion.OperationId, promotion.InstanceId!);
+        var isRunning = operations.IsAtWorkAsync(id, instanceId, cancellationToken);
+        var result = operations.ReadResultAsync<UpdateResult>(id, cancellationToken);
+        var noted = LockAndDecide.ReadAsync(operations, id, cancellationToken);
+        var planned = PlanSupplement.ReadAsync(operations, id, cancellationToken);
+        await Task.WhenAll(isRunning, result, noted, planned);
+        if (!await isRunning)
+        {
+            return PromotionRound.Ended;
+        }
+
+        var decision = await noted;
+        var storedReport = (await result)?.Promotion;
+        if (storedReport is null)
+        {
+            // 3. Persist the configuration. A stored plan proves that this is done.
+            if (await planned is null)
+            {
+                await persist.RunAsync(promotion, decision, cancellationToken);
+            }
+
+            // 4. Supplement the broadcasts that the old primary left half delivered.
+            var incomplete = await planned ?? await plan.RunAsync(id, decision.BroadcastId, cancellationToken);
+            if (await supplement.RunAsync(id, incomplete, cancellationToken) is { } unfinished)
+            {
+                return unfinished;
+            }
+        }
+
+        // 5. Report, and release the lock.
+        await report.RunAsync(promotion, decision, storedReport, cancellationToken);
+        await finish.RunAsync(new OperationEnd(id, instanceId), cancellationToken);
+        return PromotionRound.Ended;
+    }
 }

@@ -13,10 +13,8 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.ForcedPromotion;
 
 /// <summary>
-/// Step 3 of a promotion: every channel has the configuration by now. Stores the acks with the promotion's own task, then the
-/// configuration in one conditional write: forced, now, version + 1. A repeat finds the operation's id in the row, or a broadcast
-/// of this cluster that is no older, and writes nothing. A configuration that arrived by replication since the check is
-/// overwritten: the channels have left their source.
+/// Step 3: stores the channels' acks, then the forced configuration in one conditional write. A configuration that has arrived by
+/// replication since the validation is overwritten, because the channels have left their source.
 /// </summary>
 internal sealed class PersistForcedConfig(
     OperationStore operations,
@@ -29,27 +27,27 @@ internal sealed class PersistForcedConfig(
     ConditionalWrite conditional,
     ILogger<PersistForcedConfig> logger)
 {
-    /// <summary>Persists it.</summary>
-    public async Task RunAsync(string operationId, Fenced fenced, PromotionMode? promoteAs, CancellationToken cancellationToken)
+    public async Task RunAsync(PromotionInput promotion, PromotionDecision decision, CancellationToken cancellationToken)
     {
-        await operations.RecordStepAsync(operationId, PromotionSteps.Persist, nameof(PromotionSteps.Persist), null, cancellationToken);
+        var operationId = promotion.OperationId;
+        await operations.RecordAsync(operationId, PromotionStep.Persist, null, cancellationToken);
         var appended = await AppendForcedConfig.ReadAsync(operations, operationId, cancellationToken);
-        var configuration = fenced.Message.AlterReplicateConfig!.Configuration;
+        var configuration = decision.Message.AlterReplicateConfig!.Configuration;
         var now = time.GetUtcNow();
         await broadcasts.UpdateAsync(
-            fenced.BroadcastId,
+            decision.BroadcastId,
             task => appended.Aggregate(task, (t, a) => BroadcastRules.Ack(t, t.BroadcastId, a.VChannel, a.Ack, t.Message, now)),
             cancellationToken);
 
-        if (fenced.WasReplaced)
+        if (decision.WasReplaced)
         {
-            await conditional.RunAsync("the CDC tasks", ct => EndTasksAsync(fenced, ct), cancellationToken);
+            await conditional.RunAsync("the CDC tasks", ct => EndTasksAsync(decision, ct), cancellationToken);
         }
 
-        var wonBy = fenced.HasWitness ? operationId : null;
-        var forced = new PairEvent.Forced(configuration.Topics, fenced.BroadcastId, promoteAs, wonBy, fenced.SkippedWitness)
+        var wonBy = decision.HasWitness ? operationId : null;
+        var forced = new PairEvent.Forced(configuration.Topics, decision.BroadcastId, promotion.PromoteAs, wonBy, decision.SkippedWitness)
         {
-            AboveEpoch = fenced.AboveEpoch,
+            AboveEpoch = decision.AboveEpoch,
         };
         var stored = await conditional.RunAsync("the replicate configuration", StoreAsync, cancellationToken);
         logger.LogInformation(
@@ -57,15 +55,15 @@ internal sealed class PersistForcedConfig(
 
         async Task<StoredConfiguration> StoreAsync(CancellationToken ct)
         {
-            // No lock keeps out a process that slept, so the broadcast id tells a repeat that comes after another change.
+            // No lock stops a stalled process, so the broadcast id identifies a repeat that comes after another change.
             var current = await configurations.ReadAsync(ct);
-            if (current.ChangeId == operationId || current.OwnBroadcastId >= fenced.BroadcastId)
+            if (current.ChangeId == operationId || current.OwnBroadcastId >= decision.BroadcastId)
             {
                 return current;
             }
 
             // A switchover may have arrived since the claim, and this cluster may have listed the other one as its secondary.
-            if (fenced.HasWitness && WitnessChange.MustRelease(current.Role, configuration))
+            if (decision.HasWitness && WitnessChange.MustRelease(current.Role, configuration))
             {
                 if (await witness.ReleaseAsync(operationId, configuration, ct) is { } failure)
                 {
@@ -78,16 +76,16 @@ internal sealed class PersistForcedConfig(
 
             var left = LeftBy(appended, current.Meta);
             var meta = new ReplicateConfigurationMeta(configuration, current.Meta.Version, ForceUpdated: true, now, left);
-            var next = current with { Meta = meta, ChangeId = operationId, OwnBroadcastId = fenced.BroadcastId };
+            var next = current with { Meta = meta, ChangeId = operationId, OwnBroadcastId = decision.BroadcastId };
             return await configurations.PutInForceAsync(current, next, forced, ct);
         }
     }
 
     // They would hold the channels' logs for the lost successor. They are read first: a later attach changes them before the configuration.
-    private async Task<bool> EndTasksAsync(Fenced fenced, CancellationToken ct)
+    private async Task<bool> EndTasksAsync(PromotionDecision decision, CancellationToken ct)
     {
         var rows = await tasks.ListAsync(ct);
-        var isDue = ((await configurations.ReadAsync(ct)).OwnBroadcastId ?? 0) < fenced.BroadcastId;
+        var isDue = ((await configurations.ReadAsync(ct)).OwnBroadcastId ?? 0) < decision.BroadcastId;
         if (isDue)
         {
             var open = rows.Where(r => r.Task.State != CdcTaskState.Ended);
@@ -97,16 +95,16 @@ internal sealed class PersistForcedConfig(
         return isDue;
     }
 
-    // The source by the channels' own account where they have one: a configuration may have arrived here since.
+    // Prefers the source that the channels name, since another configuration may have arrived here.
     private LeftSource? LeftBy(IReadOnlyList<AppendedChannel> appended, ReplicateConfigurationMeta current)
     {
-        var taken = appended.Select(a => a.LastReplicated).OfType<ReplicateCheckpoint>().ToList();
-        var source = taken.FirstOrDefault()?.ClusterId ?? ReplicateRoles.SourceOf(current.Configuration, cluster.Id);
+        var checkpoints = appended.Select(a => a.LastReplicated).OfType<ReplicateCheckpoint>().ToList();
+        var source = checkpoints.FirstOrDefault()?.ClusterId ?? ReplicateRoles.SourceOf(current.Configuration, cluster.Id);
         return source is null
             ? current.Left
             : new LeftSource(
                 source,
-                taken.Where(t => string.Equals(t.ClusterId, source, StringComparison.Ordinal)).Select(t => t.TimeTick).DefaultIfEmpty().Max(),
+                checkpoints.Where(t => t.ClusterId == source).Select(t => t.TimeTick).DefaultIfEmpty().Max(),
                 appended.ToDictionary(a => VChannels.ChannelOf(a.VChannel), a => a.Ack.Lsn, StringComparer.Ordinal));
     }
 }

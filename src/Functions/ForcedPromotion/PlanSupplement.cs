@@ -7,13 +7,9 @@ using Baton.Functions.Topology;
 
 namespace Baton.Functions.ForcedPromotion;
 
-/// <summary>
-/// What a promotion completes: the note "supplement". Some 70 bytes a broadcast, a tenth of it compressed: tens of thousands fit
-/// its row.
-/// </summary>
-/// <param name="Steps">The broadcasts, in the order of their ids.</param>
-/// <param name="LeftIncomplete">Those that stay incomplete: because supplementation is switched off, or, and then they are among
-/// the steps too, on channels that this cluster does not have.</param>
+/// <summary>The note "supplement". A broadcast takes about 70 bytes, a tenth of that compressed, so tens of thousands fit.</summary>
+/// <param name="Steps">The broadcasts to complete, in the order of their ids.</param>
+/// <param name="LeftIncomplete">All, if supplementation is off. Otherwise the steps that need a channel which this cluster lacks.</param>
 internal sealed record SupplementPlan(IReadOnlyList<SupplementedBroadcast> Steps, IReadOnlyList<SupplementedBroadcast> LeftIncomplete)
 {
     /// <summary>How many are complete afterwards.</summary>
@@ -21,33 +17,30 @@ internal sealed record SupplementPlan(IReadOnlyList<SupplementedBroadcast> Steps
     public int Completed => Steps.ExceptBy(LeftIncomplete.Select(b => b.BroadcastId), b => b.BroadcastId).Count();
 }
 
-/// <summary>One broadcast to complete.</summary>
-/// <param name="BroadcastId">Which.</param>
-/// <param name="Kind">What it does.</param>
-/// <param name="VChannels">How many vchannels were without it.</param>
-/// <param name="MarkIgnored">It is a stale change of configuration.</param>
+/// <summary>A broadcast, and how many vchannels lacked it. <c>MarkIgnored</c> is set for a stale configuration change.</summary>
 internal sealed record SupplementedBroadcast(long BroadcastId, string Kind, int VChannels, bool MarkIgnored);
 
 /// <summary>
-/// First part of step 4 of a promotion: what is incomplete, kept as the note "supplement", so that every attempt completes (and
-/// the report counts) the same broadcasts. After step 2 no more can turn up: the nodes have acked what they had, and accept
-/// nothing from the old primary.
+/// Step 4, first part: stores the list of incomplete broadcasts, so that every attempt completes and reports the same ones. No more can
+/// appear after step 2: the nodes have acked what they had, and accept nothing from the old primary.
 /// </summary>
-internal sealed class PlanSupplement(OperationStore operations, BroadcastStore broadcasts, ClusterStateStore states, ForceUpdateOptions forceUpdate, ILogger<PlanSupplement> logger)
+internal sealed class PlanSupplement(
+    OperationStore operations,
+    BroadcastStore broadcasts,
+    ClusterStateStore states,
+    ForceUpdateOptions forceUpdate,
+    ILogger<PlanSupplement> logger)
 {
-    /// <summary>The note that holds the <see cref="SupplementPlan"/>.</summary>
     public const string NoteName = "supplement";
 
-    /// <summary>The plan, or null before there is one.</summary>
     public static Task<SupplementPlan?> ReadAsync(OperationStore operations, string operationId, CancellationToken cancellationToken) =>
         operations.ReadNoteAsync<SupplementPlan>(operationId, NoteName, cancellationToken);
 
-    /// <summary>Plans it, once; answers the plan that counts.</summary>
+    /// <summary>Returns the first plan that any attempt has stored.</summary>
     public async Task<SupplementPlan> RunAsync(string operationId, long broadcastId, CancellationToken cancellationToken)
     {
-        await operations.RecordStepAsync(
-            operationId, PromotionSteps.Supplement, nameof(PromotionSteps.Supplement), null, cancellationToken);
-        var plan = await LookAsync(broadcastId, cancellationToken);
+        await operations.RecordAsync(operationId, PromotionStep.Supplement, null, cancellationToken);
+        var plan = await PreviewAsync(broadcastId, cancellationToken);
         foreach (var step in plan.Steps)
         {
             logger.LogInformation(
@@ -58,8 +51,8 @@ internal sealed class PlanSupplement(OperationStore operations, BroadcastStore b
         return await operations.KeepNoteAsync(operationId, NoteName, plan, cancellationToken);
     }
 
-    /// <summary>What is incomplete now, beside the promotion's own broadcast.</summary>
-    public async Task<SupplementPlan> LookAsync(long broadcastId, CancellationToken cancellationToken)
+    /// <summary>The broadcasts that are incomplete now, except the promotion's own. Writes nothing.</summary>
+    public async Task<SupplementPlan> PreviewAsync(long broadcastId, CancellationToken cancellationToken)
     {
         var state = (await states.ReadAsync(cancellationToken)).State;
         var incomplete = BroadcastRules.Supplement(await broadcasts.ListIncompleteAsync(cancellationToken), broadcastId)

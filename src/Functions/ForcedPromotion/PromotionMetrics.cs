@@ -3,7 +3,6 @@ using Baton.Core.Api;
 
 namespace Baton.Functions.ForcedPromotion;
 
-/// <summary>Metrics of force updates.</summary>
 internal static class PromotionMetrics
 {
     private static readonly Meter Meter = new("Baton.ForcedPromotion");
@@ -11,7 +10,8 @@ internal static class PromotionMetrics
         Meter.CreateCounter<long>("baton_force_update_total", description: "Force updates by outcome.");
     private static readonly Histogram<double> Duration = Meter.CreateHistogram<double>(
         "baton_force_update_duration_seconds", "s", "Duration of a force update, from request to completion.");
-    private static readonly Counter<long> TxnRollback = Meter.CreateCounter<long>("baton_txn_rollback_after_failover_total", description: "Open transactions ended by a forced configuration.");
+    private static readonly Counter<long> TxnRollback = Meter.CreateCounter<long>(
+        "baton_txn_rollback_after_failover_total", description: "Open transactions ended by a forced configuration.");
     private static readonly Counter<long> Supplementation = Meter.CreateCounter<long>(
         "baton_broadcast_supplementation_total", description: "Half-delivered broadcasts that a promotion found.");
     private static readonly Histogram<long> SupplementationVChannels = Meter.CreateHistogram<long>(
@@ -20,7 +20,6 @@ internal static class PromotionMetrics
     /// <summary>Counts a force update that ended without a promotion.</summary>
     public static void Count(string status) => Total.Add(1, Tag("status", status));
 
-    /// <summary>Counts the transactions that were rolled back on a channel.</summary>
     public static void RolledBack(string channel, PartitionName? partition, int count)
     {
         if (partition is var (topic, number))
@@ -33,7 +32,6 @@ internal static class PromotionMetrics
         }
     }
 
-    /// <summary>Counts a broadcast that a promotion completed.</summary>
     public static void Supplemented(string kind, int vchannels)
     {
         Supplementation.Add(1, Tag("kind", kind), Tag("status", "succeeded"));
@@ -43,13 +41,12 @@ internal static class PromotionMetrics
     /// <summary>Counts a round of a promotion after which a broadcast was still missing somewhere.</summary>
     public static void SupplementFailed(string kind) => Supplementation.Add(1, Tag("kind", kind), Tag("status", "failed"));
 
-    /// <summary>Counts a promotion that is done.</summary>
     public static void Finished(PromotionReport report, SupplementPlan plan)
     {
         Count("succeeded");
         Duration.Record(report.ElapsedMs / 1_000.0);
 
-        // Switched off by setting, there are no steps.
+        // A plan has no steps if supplementation is off.
         foreach (var kind in plan.LeftIncomplete.GroupBy(b => b.Kind, StringComparer.Ordinal))
         {
             Supplementation.Add(kind.Count(), Tag("kind", kind.Key), Tag("status", plan.Steps.Count > 0 ? "noChannel" : "switchedOff"));

@@ -7,8 +7,8 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.ForcedPromotion;
 
 /// <summary>
-/// Puts a <see cref="SuspendedProtection"/> into force by the updates of <c>baton rpo</c> and <c>baton witness set</c>, with their checks.
-/// It keeps nothing: the write that stores a part in the configuration also ends that part's suspension.
+/// Restores a <see cref="SuspendedProtection"/> by the updates of <c>baton rpo</c> and <c>baton witness set</c>, with their checks. It has
+/// no state: the write that stores a part in the configuration also ends that part's suspension.
 /// </summary>
 internal sealed class ProtectionRestorer(MirrorNodes nodes, WitnessGuard guard, AutomaticOperations automatic)
 {

@@ -12,11 +12,9 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.ForcedPromotion;
 
 /// <summary>
-/// <c>PUT /api/replicate-configuration</c>. Checks at once, then starts the operation (or joins the one that does the same) and waits for its end. Nothing is
-/// written before every check has passed; the operation checks again under the cluster lock, since the role may change in between.
-/// <para>
-/// A force update goes on in <see cref="ForcedPromotionOrchestration"/>, a normal one in <see cref="AlterReplicateConfigurationOrchestration"/>.
-/// </para>
+/// <c>PUT /api/replicate-configuration</c>: validates, starts or joins the operation, and waits for its end. The operation validates again
+/// under the cluster lock, since the role may change. A force update continues in <see cref="ForcedPromotionOrchestration"/>, a normal one
+/// in <see cref="AlterReplicateConfigurationOrchestration"/>.
 /// </summary>
 internal sealed class ReplicateConfigurationUpdate(
     ReplicateConfigurationStore configurations,
@@ -24,9 +22,9 @@ internal sealed class ReplicateConfigurationUpdate(
     OperationStore operations,
     OperationStarter starter,
     OperationWait waiting,
-    UpdateResponses answers,
+    UpdateResponses responses,
     TargetStatuses targets,
-    CommandLog orders,
+    CommandLog commands,
     ExpectedPromotion expected,
     AttachGuard guard,
     WitnessGuard witness,
@@ -38,7 +36,6 @@ internal sealed class ReplicateConfigurationUpdate(
 {
     private const int MaxBodyBytes = 1024 * 1024;
 
-    /// <summary>Updates the configuration.</summary>
     [Function("ReplicateConfigurationUpdate")]
     [KnowsQuery("dryRun")]
     public async Task<IResult> RunAsync(
@@ -55,15 +52,15 @@ internal sealed class ReplicateConfigurationUpdate(
 
         var stored = await configurations.ReadAsync(cancellationToken);
         var admission = stored.Admission(cluster.Id);
-        if (admission.CheckFlags(update) is { } wrong)
+        if (admission.CheckFlags(update) is { } invalid)
         {
-            throw wrong.ToException();
+            throw invalid.ToException();
         }
 
         var wanted = MirrorConfiguration.Kept(update.Configuration, stored.Meta.Configuration);
         update = admission.Completed(update with { Configuration = ReplicateTokens.Kept(wanted, stored.Meta.Configuration) });
         var unchanged = update.ForceUpdate
-            ? IsForceUnchanged(await witness.AdmitPromotionAsync(stored, update, forceUpdate.Enabled, cancellationToken))
+            ? await IsForceUnchangedAsync(update, stored, cancellationToken)
             : await IsUnchangedAsync(update, stored, cancellationToken);
         if (!unchanged && await witness.CheckAsync(update, cancellationToken) is { } refusal)
         {
@@ -74,34 +71,37 @@ internal sealed class ReplicateConfigurationUpdate(
         stored = await GuardAsync(update, stored, dryRun, cancellationToken);
         var allowed = unchanged || update.ForceUpdate ? null : await veto.AskAsync(update, stored.Meta, dryRun, cancellationToken);
         var operation = unchanged
-            ? await AuthorAsync(stored, cancellationToken)
+            ? await LastPromotionAsync(stored, cancellationToken)
             : dryRun ? null : await StartAsync(client, update, stored.Meta);
         if (operation is null || (unchanged && !operation.Running))
         {
-            var answer = unchanged
-                ? answers.Of(UpdateOutcome.Unchanged, stored, promotion: null, operation?.Id) with
+            var response = unchanged
+                ? responses.Of(UpdateOutcome.Unchanged, stored, promotion: null, operation?.Id) with
                 {
                     Targets = await targets.ReadAsync(stored, TimeSpan.Zero, cancellationToken),
                 }
-                : answers.Of(
+                : responses.Of(
                     UpdateOutcome.Validated,
                     stored,
                     update.ForceUpdate && ReplicateRoles.SourceOf(stored.Meta.Configuration, cluster.Id) is not null
-                        ? await expected.LookAsync(stored.Meta.Configuration!, update.PromoteAs, cancellationToken)
+                        ? await expected.PreviewAsync(stored.Meta.Configuration!, update.PromoteAs, cancellationToken)
                         : null,
                     operationId: null);
-            return Results.Json(answer with { Hook = allowed }, BatonJson.Options);
+            return Results.Json(response with { Hook = allowed }, BatonJson.Options);
         }
 
         var (begun, wait) = (time.GetTimestamp(), TimeSpan.FromMilliseconds(update.WaitMs));
         var head = await waiting.WaitAsync(operation.Id, wait, cancellationToken);
 
-        // Whoever promotes has a failure at hand, and gets the answer at once.
-        return await AnswerAsync(request, head, update.ForceUpdate ? TimeSpan.Zero : wait - time.GetElapsedTime(begun), cancellationToken);
+        // A promotion happens during an outage, so its response does not wait for targets.
+        return await RespondAsync(request, head, update.ForceUpdate ? TimeSpan.Zero : wait - time.GetElapsedTime(begun), cancellationToken);
     }
 
-    private bool IsForceUnchanged(ForceUpdateDecision decision)
+    private async Task<bool> IsForceUnchangedAsync(
+        UpdateReplicateConfigurationRequest update, StoredConfiguration stored, CancellationToken cancellationToken)
     {
+        var decision = await witness.AdmitPromotionAsync(
+            stored, update.Configuration, update.TakeBack, update.IgnoreWitness, forceUpdate.Enabled, cancellationToken);
         if (decision is ForceUpdateDecision.Refused(var error))
         {
             logger.LogWarning("Rejected a force update: {Reason} (forceUpdate=true)", error.Detail);
@@ -162,63 +162,53 @@ internal sealed class ReplicateConfigurationUpdate(
             + "clusters first and remove failed ones, or list the partitions in pchannels (`baton attach --pchannels`).");
     }
 
-    // Who put in force what this request asks for. While that promotion is still at work, this is a second request for it and gets the same
-    // answer as the first; afterwards it is a repeat, and unchanged. A broadcast that brought it is nobody's request: its operation has no result.
-    private async Task<OperationHead?> AuthorAsync(StoredConfiguration stored, CancellationToken cancellationToken) =>
-        stored.ChangeId is { } id && await operations.ReadHeadAsync(id, cancellationToken) is { Kind: ForcedPromotionOrchestration.Name } head ? head : null;
+    // The promotion that stored the current configuration. While it runs, a repeated request joins it; later it gets "unchanged". A
+    // broadcast's operation cannot be joined, since it has no result.
+    private async Task<OperationHead?> LastPromotionAsync(StoredConfiguration stored, CancellationToken cancellationToken) =>
+        stored.ChangeId is { } id
+            && await operations.ReadHeadAsync(id, cancellationToken) is { Kind: ForcedPromotionOrchestration.Name } head ? head : null;
 
     // No cancellation token: once the checks have passed, the caller's disconnect changes nothing.
     private async Task<OperationHead> StartAsync(
         DurableTaskClient client, UpdateReplicateConfigurationRequest update, ReplicateConfigurationMeta meta)
     {
-        var (configuration, suffix) = (update.Configuration!, update.IgnoreWitness ? "-override" : "");
+        var configuration = update.Configuration!;
         if (update.ForceUpdate)
         {
-            suffix += update.AboveEpoch is { } epoch ? $"-above-{epoch}" : update.TakeBack ? "-back" : "";
-            var id = PromotionOperationId.For(configuration, meta, update.PromoteAs) + suffix;
-            var input = new PromotionInput(id, time.GetUtcNow(), CommandAuthor.Present)
-            {
-                PromoteAs = update.PromoteAs,
-                IgnoreWitness = update.IgnoreWitness,
-                TakeBack = update.TakeBack,
-                AboveEpoch = update.AboveEpoch ?? 0,
-            };
-            await WantedConfiguration.KeepAsync(operations, id, configuration, CancellationToken.None);
-            return await starter.RequestAsync(client, id, ForcedPromotionOrchestration.Name, input, OperationStarter.UnlessSucceeded, CancellationToken.None);
+            var promotion = PromotionInput.Of(update, meta, time.GetUtcNow(), CommandAuthor.Present);
+            return await RequestAsync(promotion.OperationId, ForcedPromotionOrchestration.Name, promotion);
         }
-        else
-        {
-            var id = AlterOperationId.For(configuration, meta) + suffix;
-            var ofSecondary = ReplicateRoles.RoleOf(meta.Configuration, cluster.Id) == ClusterRole.Secondary;
-            var input = new AlterInput(id, ofSecondary, update.RotateTokens, update.ReadOnly) { IgnoreWitness = update.IgnoreWitness };
-            await WantedConfiguration.KeepAsync(operations, id, configuration, CancellationToken.None);
-            var head = await starter.RequestAsync(
-                client,
-                id,
-                AlterReplicateConfigurationOrchestration.Name,
-                input,
-                OperationStarter.UnlessSucceeded,
-                CancellationToken.None);
-            if (head.Requests == 1)
-            {
-                var option = update.Discard ? ", with discard" : update.ReadOnly ? ", with readOnly" : "";
-                option += update.IgnoreWitness ? ", ignoring the witness" : "";
-                await orders.NoteAsync($"A new replicate configuration was requested{option}.", id);
-            }
 
-            return head;
+        var id = AlterOperationId.For(configuration, meta) + (update.IgnoreWitness ? "-override" : "");
+        var ofSecondary = ReplicateRoles.RoleOf(meta.Configuration, cluster.Id) == ClusterRole.Secondary;
+        var input = new AlterInput(id, ofSecondary, update.RotateTokens, update.ReadOnly) { IgnoreWitness = update.IgnoreWitness };
+        var head = await RequestAsync(id, AlterReplicateConfigurationOrchestration.Name, input);
+        if (head.Requests == 1)
+        {
+            var option = update.Discard ? ", with discard" : update.ReadOnly ? ", with readOnly" : "";
+            option += update.IgnoreWitness ? ", ignoring the witness" : "";
+            await commands.NoteAsync($"A new replicate configuration was requested{option}.", id);
+        }
+
+        return head;
+
+        async Task<OperationHead> RequestAsync<T>(string operationId, string kind, T options)
+        {
+            await WantedConfiguration.KeepAsync(operations, operationId, configuration, CancellationToken.None);
+            return await starter.RequestAsync(client, operationId, kind, options, OperationStarter.UnlessSucceeded, CancellationToken.None);
         }
     }
 
-    private async Task<IResult> AnswerAsync(HttpRequest request, OperationHead head, TimeSpan wait, CancellationToken cancellationToken)
+    private async Task<IResult> RespondAsync(HttpRequest request, OperationHead head, TimeSpan wait, CancellationToken cancellationToken)
     {
         switch (head.Status)
         {
             case OperationStatus.Running:
                 var statusUrl = new Uri($"{request.Scheme}://{request.Host}/api/operations/{head.Id}");
-                return Results.Json(new OperationAccepted(head.Id, statusUrl), BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
+                return Results.Json(
+                    new OperationAccepted(head.Id, statusUrl), BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
             case OperationStatus.Succeeded:
-                return Results.Json(await answers.OfAsync(head.Id, wait, cancellationToken), BatonJson.Options);
+                return Results.Json(await responses.OfAsync(head.Id, wait, cancellationToken), BatonJson.Options);
             default:
                 throw (head.Error ?? new ApiError(ApiErrorCode.Conflict, $"Operation {head.Id} was terminated by an operator."))
                     .ToException();

@@ -11,11 +11,7 @@ using Baton.Functions.Replication;
 
 namespace Baton.Functions.ForcedPromotion;
 
-/// <summary>
-/// Step 5 of a promotion. Keeps the report as the operation's result (the first one stays, and the rest is written from it), puts
-/// it on the timeline, and makes a tombstone of the promotion's own task. Lock and head row are left to
-/// <see cref="FinishOperation"/>.
-/// </summary>
+/// <summary>Step 5: stores the report as the operation's result, adds it to the timeline, and ends the promotion's own task.</summary>
 internal sealed class ReportPromotion(
     OperationStore operations,
     BroadcastStore broadcasts,
@@ -27,34 +23,32 @@ internal sealed class ReportPromotion(
     /// <summary>For the nodes to accept writes to the topics. Beyond it, the report says what it does not know.</summary>
     private static readonly TimeSpan TopicsWithin = TimeSpan.FromSeconds(10);
 
-    /// <summary>Reports it.</summary>
-    /// <param name="promotion">The promotion.</param>
-    /// <param name="fenced">What it decided.</param>
-    /// <param name="kept">The report, where a run before this one has kept it.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    public async Task RunAsync(PromotionWork promotion, Fenced fenced, PromotionReport? kept, CancellationToken cancellationToken)
+    /// <summary>The first stored report stays: <paramref name="stored"/>, if an earlier run has stored one.</summary>
+    public async Task RunAsync(
+        PromotionInput promotion, PromotionDecision decision, PromotionReport? stored, CancellationToken cancellationToken)
     {
         var id = promotion.OperationId;
-        var report = kept ?? await KeepAsync(promotion, fenced, cancellationToken);
+        var report = stored ?? await StoreAsync(promotion, decision, cancellationToken);
         var end = promotion.RequestedAt.AddMilliseconds(report.ElapsedMs);
         await Task.WhenAll(
             timeline.AddAsync(
                 new TimelineEntry($"{id}-finished", TimelineKinds.PromotionFinished, end, Summary(report), id, Timings(report.Steps, end))
                     .OrderedBy(promotion.Order),
                 cancellationToken),
-            EndBroadcastAsync(fenced.BroadcastId, cancellationToken));
+            EndBroadcastAsync(decision.BroadcastId, cancellationToken));
     }
 
-    private async Task<PromotionReport> KeepAsync(PromotionWork promotion, Fenced fenced, CancellationToken cancellationToken)
+    private async Task<PromotionReport> StoreAsync(
+        PromotionInput promotion, PromotionDecision decision, CancellationToken cancellationToken)
     {
         var id = promotion.OperationId;
-        await operations.RecordStepAsync(id, PromotionSteps.Report, nameof(PromotionSteps.Report), null, cancellationToken);
+        await operations.RecordAsync(id, PromotionStep.Report, null, cancellationToken);
         var planned = PlanSupplement.ReadAsync(operations, id, cancellationToken);
         var appended = AppendForcedConfig.ReadAsync(operations, id, cancellationToken);
         var steps = operations.ReadStepsAsync(id, cancellationToken);
         await Task.WhenAll(planned, appended, steps);
         var plan = await planned ?? throw new InvalidOperationException($"Promotion {id} has no plan to report.");
-        var topics = fenced.MirrorsTopics ? await mirror.LossAsync(fenced.MaxLagMs, TopicsWithin, cancellationToken) : null;
+        var topics = decision.MirrorsTopics ? await mirror.LossAsync(decision.MaxLagMs, TopicsWithin, cancellationToken) : null;
         var report = Report(promotion, await appended, plan, await steps, time.GetUtcNow());
         report = topics?.PromotedAs(promotion.PromoteAs).AddTo(report, promotion.RequestedAt) ?? report;
         if (!await operations.KeepResultAsync(id, new UpdateResult(UpdateOutcome.Applied, report), cancellationToken))
@@ -67,7 +61,7 @@ internal sealed class ReportPromotion(
         return report;
     }
 
-    // An operation that was left just before its end may be taken up when its tombstone is long collected.
+    // An operation that crashed just before its end may resume after its tombstone was collected.
     private async Task EndBroadcastAsync(long broadcastId, CancellationToken cancellationToken)
     {
         if (await broadcasts.ReadUnlessCollectedAsync(broadcastId, cancellationToken) is { } stored)
@@ -78,7 +72,7 @@ internal sealed class ReportPromotion(
     }
 
     private static PromotionReport Report(
-        PromotionWork promotion,
+        PromotionInput promotion,
         IReadOnlyList<AppendedChannel> appended,
         SupplementPlan plan,
         IReadOnlyList<OperationStep> steps,
@@ -118,5 +112,6 @@ internal sealed class ReportPromotion(
     };
 
     private static List<TimelineStep> Timings(IReadOnlyList<OperationStep> steps, DateTimeOffset end) =>
-        [.. steps.Select((s, i) => new TimelineStep(s.Name, Math.Max(0, (long)((i + 1 < steps.Count ? steps[i + 1].At : end) - s.At).TotalMilliseconds), s.Detail))];
+        [.. steps.Select((s, i) => new TimelineStep(
+            s.Name, Math.Max(0, (long)((i + 1 < steps.Count ? steps[i + 1].At : end) - s.At).TotalMilliseconds), s.Detail))];
 }

@@ -9,13 +9,13 @@ namespace Baton.Functions.ForcedPromotion;
 
 /// <summary>
 /// <c>PUT /api/mirror/suspended</c>: replaces the <see cref="SuspendedProtection"/>. That raises the version, which stops a restoration
-/// that has not begun. One that has begun is awaited, so that the response shows what it has put into force.
+/// that has not begun. One that has begun is awaited, so that the response shows what it has applied.
 /// </summary>
 internal sealed class SuspendedProtectionUpdate(
     ReplicateConfigurationStore configurations,
     OperationStore operations,
     OperationWait waiting,
-    CommandLog orders,
+    CommandLog commands,
     ClusterOptions cluster,
     ConditionalWrite conditional)
 {
@@ -23,7 +23,7 @@ internal sealed class SuspendedProtectionUpdate(
 
     private static readonly TimeSpan OperationTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Responds with the configuration in force.</summary>
+    /// <summary>Responds with the current configuration.</summary>
     [Function("SuspendedProtectionUpdate")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Admin, "put", Route = "mirror/suspended")] HttpRequest request,
@@ -36,7 +36,7 @@ internal sealed class SuspendedProtectionUpdate(
         }
 
         var before = await conditional.RunAsync("the replicate configuration", ct => ReplaceAsync(wanted, ct), cancellationToken);
-        await orders.NoteAsync(wanted is { MaxLagMs: null, Witness: null }
+        await commands.NoteAsync(wanted is { MaxLagMs: null, Witness: null }
             ? "The suspended RPO and witness were dropped."
             : $"The suspended RPO and witness were {(wanted.IsRestoring ? "scheduled to be restored" : "changed")}.");
         if (ProtectionRestorer.OperationUnder(before) is { } id

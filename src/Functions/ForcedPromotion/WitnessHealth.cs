@@ -16,9 +16,7 @@ internal sealed class WitnessHealth(
     ClusterOptions cluster,
     ConditionalWrite conditional)
 {
-    /// <summary>The status; null without a witness.</summary>
-    /// <param name="mirroring">The nodes' status, which is awaited only after the witness was read.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>Null without a witness. The nodes' status is awaited only after the witness was read.</summary>
     public Task<WitnessStatus?> CheckAsync(Task<MirrorStatus> mirroring, CancellationToken cancellationToken) => conditional.RunAsync(
         "the witness",
         async ct =>

@@ -10,8 +10,8 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.ForcedPromotion;
 
 /// <summary>
-/// Carries out <see cref="WitnessRules"/> when a node reports, and with the timer. It keeps nothing, and retries nothing but lost races:
-/// nodes report again for as long as there is something to do.
+/// Applies <see cref="WitnessRules"/> on a node's report and on the timer. It has no state, and retries only lost races: nodes repeat their
+/// reports while there is something to do.
 /// </summary>
 internal sealed class WitnessReconciler(
     WitnessStore store,
@@ -33,10 +33,7 @@ internal sealed class WitnessReconciler(
     // One run for each queue. While the witness hangs, the reports of all nodes must not take the slots that node failovers need.
     private readonly int[] _isRunning = new int[2];
 
-    /// <summary>Takes the steps that are due.</summary>
-    /// <param name="client">The engine.</param>
-    /// <param name="reportedBy">The node that has reported a loss; null for routine work.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>Runs the due steps. <paramref name="reportedBy"/> is the node that reported a loss; null for routine work.</summary>
     public async Task RunAsync(DurableTaskClient client, string? reportedBy, CancellationToken cancellationToken)
     {
         var queue = reportedBy is null ? 0 : 1;

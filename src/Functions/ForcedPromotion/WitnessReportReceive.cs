@@ -13,7 +13,6 @@ internal sealed class WitnessReportReceive(ClusterAccess access, IMessageQueues 
 {
     private const int MaxBodyBytes = 1024;
 
-    /// <summary>Queues or handles it, and responds with 202.</summary>
     [Function("WitnessReport")]
     [KnowsQuery(FailureMessages.Direct)]
     public async Task<IResult> RunAsync(

@@ -5,11 +5,9 @@ using Baton.Functions.Operations;
 
 namespace Baton.Functions.Replication;
 
-/// <summary>A normal update. To what: see <see cref="WantedConfiguration"/>.</summary>
+/// <summary>A normal update to a <see cref="WantedConfiguration"/>.</summary>
 /// <param name="OperationId">Its operation.</param>
-/// <param name="OfSecondary">
-/// It was asked of a secondary, where it means "wait until this arrives". If a promotion comes before it gets the lock, it must not become an order to the new primary.
-/// </param>
+/// <param name="OfSecondary">A secondary got it, and only waits for it. If promoted meanwhile, the cluster must not apply it.</param>
 /// <param name="RotateTokens">Tokens may change. Without it, an update that waited behind a rotation cannot restore the old ones.</param>
 /// <param name="ReadOnly">The secondaries that it detaches keep rejecting writes.</param>
 internal sealed record AlterInput(
@@ -28,25 +26,22 @@ internal sealed record AlterInput(
 }
 
 /// <summary>
-/// A normal update of the replicate configuration. Which of the two ways it goes is decided by the role, under the lock.
+/// A normal update of the replicate configuration. A primary broadcasts it, and a secondary waits for it. The role is read under the lock.
 /// <code>
-/// step            who changes what                              a crash leaves
-/// Begin           BeginAlter: lock row, note, task row          the lock of a running operation, perhaps a note: the next attempt enters again and
-///                                                               makes the task with the same id
-/// Broadcast       DeliverBroadcast: nodes' logs, acks, then     whatever was appended; the next attempt appends the rest, and the callback finds
-/// (primary)       the callback's configuration row, tombstone   its own write
-/// WaitForArrival  nobody here: the callback of the broadcast    nothing: the next attempt looks again. No lock is held, so that a promotion
-/// (secondary)     that comes by replication                     can overtake; then this fails with Conflict
-/// Finish          KeepAlterResult: result row; FinishOperation: a result without an end: the next attempt finds it and only finishes. The result is
-///                 lock row, head row                            stored before the lock goes: who finds none still holds it
+/// step            writes                                        a crash leaves
+/// Begin           BeginAlter: lock row, note, task row          the lock, perhaps the note: the next attempt creates the same task
+/// Broadcast       DeliverBroadcast: nodes' logs, acks, then     some appends: the next attempt appends the rest, and the callback
+/// (primary)       the callback's configuration row, tombstone   finds its own write
+/// WaitForArrival  nothing: the replicated broadcast's callback  nothing. No lock is held, so a promotion can overtake the update,
+/// (secondary)     stores the configuration                      which then fails with Conflict
+/// Finish          KeepAlterResult: result row; FinishOperation: a result: the next attempt only finishes. An attempt that finds no
+///                 lock row, head row                            result still holds the lock
 /// </code>
 /// </summary>
 internal static class AlterReplicateConfigurationOrchestration
 {
-    /// <summary>The orchestration's name.</summary>
     public const string Name = "AlterReplicateConfiguration";
 
-    /// <summary>The orchestrator.</summary>
     [Function(Name)]
     public static async Task RunAsync([OrchestrationTrigger] TaskOrchestrationContext context)
     {
@@ -66,7 +61,8 @@ internal static class AlterReplicateConfigurationOrchestration
 
         if (begun.Refused is not null || begun.Ended)
         {
-            await context.CallActivityAsync<bool>(nameof(FinishOperation), new OperationEnd(input.OperationId, context.InstanceId, begun.Refused), Backoff.Storage);
+            await context.CallActivityAsync<bool>(
+                nameof(FinishOperation), new OperationEnd(input.OperationId, context.InstanceId, begun.Refused), Backoff.Storage);
             return;
         }
 
@@ -90,7 +86,7 @@ internal static class AlterReplicateConfigurationOrchestration
     private static async Task<OperationEnd?> BroadcastAsync(TaskOrchestrationContext context, AlterInput input, long broadcastId)
     {
         await context.CallActivityAsync(nameof(RecordStep), new StepToRecord(input.OperationId, 2, "Broadcast"), Backoff.Storage);
-        var delivered = await BroadcastRounds.DeliverAsync(context, new BroadcastDelivery(input.OperationId, broadcastId), 2, "Broadcast");
+        var delivered = await BroadcastOrchestration.DeliverAsync(context, new BroadcastInput(input.OperationId, broadcastId), "Broadcast");
         return delivered ? new OperationEnd(input.OperationId, context.InstanceId) : null;
     }
 

@@ -9,24 +9,22 @@ using Baton.Functions.Topology;
 
 namespace Baton.Functions.Replication;
 
-/// <summary>How a normal update goes on.</summary>
-/// <param name="HeldBy">Not yet: the cluster lock is held.</param>
-/// <param name="Ended">Nothing more to do: it is in force, or was before.</param>
-/// <param name="Refused">It cannot be done.</param>
-/// <param name="BroadcastId">On the primary: the broadcast to deliver. Null on a secondary: the configuration arrives by replication.</param>
-internal sealed record AlterBegun(IReadOnlyList<string>? HeldBy = null, bool Ended = false, ApiError? Refused = null, long? BroadcastId = null);
+/// <summary>How a normal update continues.</summary>
+/// <param name="HeldBy">These operations hold the cluster lock.</param>
+/// <param name="Ended">The configuration has been applied already.</param>
+/// <param name="Refused">Why it is rejected.</param>
+/// <param name="BroadcastId">The broadcast that a primary delivers; null on a secondary.</param>
+internal sealed record AlterBegun(
+    IReadOnlyList<string>? HeldBy = null, bool Ended = false, ApiError? Refused = null, long? BroadcastId = null);
 
-/// <summary>
-/// Which way the first attempt took, by the role it found. Every later one keeps to it: an update that waits on a secondary must not turn into one that
-/// a newly promoted primary carries out.
-/// </summary>
-/// <param name="BroadcastId">The broadcast of a primary's update; null when a secondary waits, or it is refused.</param>
-/// <param name="Refused">Why a switchover was called off after it had paused the writes.</param>
+/// <summary>The first attempt's decision. Later ones follow it, so a promotion cannot turn a secondary's wait into a broadcast.</summary>
+/// <param name="BroadcastId">Null if a secondary waits, or the update is rejected.</param>
+/// <param name="Refused">Why a switchover was aborted after it had paused the writes.</param>
 internal sealed record AlterNote(long? BroadcastId, ApiError? Refused = null);
 
 /// <summary>
-/// Activity: takes the exclusive cluster lock, looks at role, equality and validity under it, and on a primary makes the broadcast. The note in
-/// the operation fixes the broadcast's id before its task is made, so a crash in between makes the same task at the next attempt.
+/// Activity: takes the exclusive cluster lock, validates the update under it, and on a primary creates the broadcast. The
+/// <see cref="AlterNote"/> stores the broadcast's id first, so an attempt after a crash creates the same task.
 /// </summary>
 internal sealed class BeginAlter(
     OperationStore operations,
@@ -38,12 +36,13 @@ internal sealed class BeginAlter(
     RpoWithdrawal withdrawal,
     WitnessGuard witness,
     ClusterOptions cluster,
-    TimeProvider time)
+    TimeProvider time) : IExclusiveBroadcaster
 {
-    /// <summary>The note that holds the <see cref="AlterNote"/>.</summary>
     public const string NoteName = "way";
 
-    /// <summary>One attempt.</summary>
+    public async Task<long?> ReadBroadcastIdAsync(string operationId, CancellationToken cancellationToken) =>
+        (await operations.ReadNoteAsync<AlterNote>(operationId, NoteName, cancellationToken))?.BroadcastId;
+
     [Function(nameof(BeginAlter))]
     public async Task<AlterBegun> RunAsync([ActivityTrigger] AlterInput input, CancellationToken cancellationToken)
     {
@@ -53,14 +52,14 @@ internal sealed class BeginAlter(
             return new AlterBegun(Ended: true);
         }
 
-        var taken = await operations.ReadNoteAsync<AlterNote>(input.OperationId, NoteName, cancellationToken);
-        if (taken is { Refused: { } calledOff })
+        var note = await operations.ReadNoteAsync<AlterNote>(input.OperationId, NoteName, cancellationToken);
+        if (note is { Refused: { } aborted })
         {
             await handover.ResumeAsync(input.OperationId, cancellationToken);
-            return new AlterBegun(Refused: calledOff);
+            return new AlterBegun(Refused: aborted);
         }
 
-        if (taken is { BroadcastId: null })
+        if (note is { BroadcastId: null })
         {
             return await WaitAsync(input, cancellationToken);
         }
@@ -70,9 +69,9 @@ internal sealed class BeginAlter(
             return new AlterBegun(HeldBy: heldBy);
         }
 
-        if (taken is not null)
+        if (note is not null)
         {
-            return await BroadcastAsync(input, taken.BroadcastId.Value, cancellationToken);
+            return await BroadcastAsync(input, note.BroadcastId.Value, cancellationToken);
         }
 
         var wanted = await WantedConfiguration.ReadAsync(operations, input.OperationId, cancellationToken);
@@ -140,7 +139,7 @@ internal sealed class BeginAlter(
             : ApiError.InvalidArgument(
                 "topics cannot change in an update that reverses the replication direction: send two separate updates");
 
-    // Without the lock, which it took a moment ago: a promotion must be able to overtake it.
+    // A promotion must be able to overtake the wait.
     private async Task<AlterBegun> WaitAsync(AlterInput input, CancellationToken cancellationToken)
     {
         await locks.ReleaseAsync(input.OperationId, cancellationToken);

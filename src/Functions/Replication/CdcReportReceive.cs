@@ -6,16 +6,16 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Replication;
 
 /// <summary>
-/// <c>POST /api/cdc-tasks/{channel}/{targetCluster}/report</c>: the leader of a source channel says that the target is none any more, or that it was promoted in this cluster's place. A report without answer is sent again.
+/// <c>POST /api/cdc-tasks/{channel}/{targetCluster}/report</c>: a source channel's leader reports that the target has left, or was
+/// promoted in this cluster's place. It retries until it gets a response.
 /// <code>
-/// step        writes                                        a crash leaves
-/// Row         the task's row                                a superseded task in a cluster that does not know it yet: the report comes again, changes
-///                                                           nothing in the row, and goes on here
-/// Supersede   the configuration's row, first report only    a superseded cluster without timeline entry: written by the next report of any channel. Its time is that
-/// Tell        the timeline, always the same entry           of the supersession, so it is one entry
+/// writes, in this order                       a crash leaves
+/// the task's row                              a superseded task in a cluster that is not: the retry continues from here
+/// the configuration's row, first report only  no timeline entry: the next report of any channel writes it
+/// the timeline                                one entry, since it always has the time of the supersession
 /// </code>
-/// The configuration is read before the row and written under the condition that it is the same. An operator who attaches this cluster again, or keeps it, replaces or ends the task, and then
-/// writes the configuration: a report that comes late meets another task or an ended one, and one that is overtaken loses its write and begins again.
+/// The configuration is read before the task, and written only if unchanged. An attach or detach replaces or ends the task, then writes
+/// the configuration. So a late report finds another task or an ended one, and an overtaken report loses its write and starts again.
 /// </summary>
 internal sealed class CdcReportReceive(
     ClusterAccess access,
@@ -28,7 +28,6 @@ internal sealed class CdcReportReceive(
 {
     private const int MaxBodyBytes = 512 * 1024;
 
-    /// <summary>Takes the report.</summary>
     [Function("CdcReport")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "cdc-tasks/{channel}/{targetCluster}/report")] HttpRequest request,
@@ -38,18 +37,18 @@ internal sealed class CdcReportReceive(
         var (channel, target) = (request.RouteId("channel"), request.RouteId("targetCluster"));
         var report = await RequestBody.ReadAsync<CdcReport>(request, MaxBodyBytes, cancellationToken);
         var task = await conditional.RunAsync(
-            $"the CDC task for channel {channel} and cluster {target}", ct => TakeAsync(channel, target, report, ct), cancellationToken);
+            $"the CDC task for channel {channel} and cluster {target}", ct => ApplyAsync(channel, target, report, ct), cancellationToken);
         return Results.Json(task.ToView(), BatonJson.Options);
     }
 
-    private async Task<CdcTask> TakeAsync(string channel, string target, CdcReport report, CancellationToken cancellationToken)
+    private async Task<CdcTask> ApplyAsync(string channel, string target, CdcReport report, CancellationToken cancellationToken)
     {
         var configuration = await configurations.ReadAsync(cancellationToken);
         var stored = await tasks.ReadAsync(channel, target, cancellationToken)
             ?? throw new ApiException(ApiErrorCode.NotFound, $"There is no CDC task for channel {channel} and cluster {target}.");
-        if (CdcTaskRules.Check(stored.Task, cluster.Id, report) is { } wrong)
+        if (CdcTaskRules.Check(stored.Task, cluster.Id, report) is { } invalid)
         {
-            throw wrong.ToException();
+            throw invalid.ToException();
         }
 
         var task = CdcTaskRules.Report(stored.Task, report, configuration.Meta);
@@ -74,7 +73,7 @@ internal sealed class CdcReportReceive(
                 task.State);
         }
 
-        // A cluster that is no target by the configuration in force supersedes nothing: its tasks are about to be ended.
+        // A cluster that is no longer a target supersedes nothing: its tasks are about to end.
         if (task.State == CdcTaskState.Superseded && report.Departure is { } departure
             && (configuration.Superseded is not null || CdcTaskRules.HasEdge(configuration.Meta.Configuration, cluster.Id, departure.By)))
         {

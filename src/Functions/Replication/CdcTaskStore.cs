@@ -6,29 +6,26 @@ using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Replication;
 
-/// <summary>A CDC task as it is stored.</summary>
-/// <param name="Task">The task.</param>
-/// <param name="ETag">The row's version.</param>
 internal sealed record StoredCdcTask(CdcTask Task, ETag ETag);
 
 /// <summary>
-/// Table <c>CdcTasks</c>: one row a channel and target cluster, all in one partition, so that those of many channels are written in a few calls.
+/// Table <c>CdcTasks</c>: one row per channel and target cluster. All are in one partition, so a few calls write many channels.
 /// <code>
-/// who                                  writes                                   under which condition
-/// ConfigurationCallback                new tasks; superseded ones ended         each row is what it was before the configuration was read
-/// CdcReportReceive                     superseded, with salvage; ended          the row is what was read
-/// CdcTasksGiveUp                       ended                                    the rows are what they were before the configuration was read
+/// who                    writes                            if the row is unchanged since
+/// ConfigurationCallback  new tasks; superseded ones ended  before the configuration was read
+/// CdcReportReceive       superseded, with salvage; ended   it was read
+/// CdcTasksGiveUp         ended                             before the configuration was read
 /// </code>
-/// A row's version is that of the configuration which it belongs to: one above the version in force was written by a callback that has not finished, and shows nowhere.
+/// A task has the version of its configuration. One above the current version comes from an unfinished callback, and is hidden.
 /// </summary>
 internal sealed class CdcTaskStore(ControlPlaneTables tables)
 {
     private const string Partition = "task";
 
-    /// <summary>The task of this pair, or null.</summary>
     public async Task<StoredCdcTask?> ReadAsync(string channel, string targetCluster, CancellationToken cancellationToken)
     {
-        var row = await tables.CdcTasks.GetEntityIfExistsAsync<TableEntity>(Partition, RowKey(channel, targetCluster), cancellationToken: cancellationToken);
+        var row = await tables.CdcTasks.GetEntityIfExistsAsync<TableEntity>(
+            Partition, RowKey(channel, targetCluster), cancellationToken: cancellationToken);
         return row.HasValue ? ToStored(row.Value!) : null;
     }
 
@@ -36,7 +33,8 @@ internal sealed class CdcTaskStore(ControlPlaneTables tables)
     public async Task<IReadOnlyList<StoredCdcTask>> ListAsync(CancellationToken cancellationToken)
     {
         var rows = new List<StoredCdcTask>();
-        await foreach (var row in tables.CdcTasks.QueryAsync<TableEntity>(TableClient.CreateQueryFilter($"PartitionKey eq {Partition}"), cancellationToken: cancellationToken))
+        var filter = TableClient.CreateQueryFilter($"PartitionKey eq {Partition}");
+        await foreach (var row in tables.CdcTasks.QueryAsync<TableEntity>(filter, cancellationToken: cancellationToken))
         {
             rows.Add(ToStored(row));
         }
@@ -44,21 +42,19 @@ internal sealed class CdcTaskStore(ControlPlaneTables tables)
         return [.. rows.OrderBy(r => r.Task.Channel, StringComparer.Ordinal).ThenBy(r => r.Task.TargetCluster, StringComparer.Ordinal)];
     }
 
-    /// <summary>
-    /// Writes <paramref name="changed"/>, each under the condition that its row is what it was among <paramref name="read"/>, or still not there. A hundred at a time, each hundred whole or not at all.
-    /// </summary>
-    /// <exception cref="RequestFailedException">Somebody else wrote in between: <see cref="ConditionalWrite.IsLostRace"/>.</exception>
+    /// <summary>Writes tasks whose rows are still as <paramref name="read"/>, or still absent. Each hundred is one transaction.</summary>
+    /// <exception cref="RequestFailedException">A row has changed: see <see cref="ConditionalWrite.IsLostRace"/>.</exception>
     public async Task WriteAsync(IReadOnlyList<StoredCdcTask> read, IReadOnlyList<CdcTask> changed, CancellationToken cancellationToken)
     {
         var before = read.ToDictionary(r => (r.Task.Channel, r.Task.TargetCluster));
         foreach (var batch in changed.Chunk(ControlPlaneTables.MaxTransactionActions))
         {
-            await tables.CdcTasks.SubmitTransactionAsync(batch.Select(task => ToAction(task, before.GetValueOrDefault((task.Channel, task.TargetCluster)))), cancellationToken);
+            await tables.CdcTasks.SubmitTransactionAsync(
+                batch.Select(task => ToAction(task, before.GetValueOrDefault((task.Channel, task.TargetCluster)))), cancellationToken);
         }
     }
 
-    /// <summary>Writes <paramref name="next"/> if its row still is what was <paramref name="read"/>.</summary>
-    /// <exception cref="RequestFailedException">Somebody else wrote in between: <see cref="ConditionalWrite.IsLostRace"/>.</exception>
+    /// <summary>As <see cref="WriteAsync"/>, for one task.</summary>
     public Task ReplaceAsync(StoredCdcTask read, CdcTask next, CancellationToken cancellationToken) =>
         tables.CdcTasks.UpdateEntityAsync(ToRow(next), read.ETag, TableUpdateMode.Replace, cancellationToken);
 
@@ -69,7 +65,7 @@ internal sealed class CdcTaskStore(ControlPlaneTables tables)
             return new TableTransactionAction(TableTransactionActionType.Add, ToRow(task));
         }
 
-        // Only the state, which is a column of its own: a hundred salvage lists could be too much for one transaction.
+        // Writes only the state's column: a hundred salvage lists could exceed a transaction's size.
         return before.Task with { State = task.State } == task
             ? new TableTransactionAction(TableTransactionActionType.UpdateMerge, KeysOf(task), before.ETag)
             : new TableTransactionAction(TableTransactionActionType.UpdateReplace, ToRow(task), before.ETag);
@@ -82,7 +78,8 @@ internal sealed class CdcTaskStore(ControlPlaneTables tables)
         return row;
     }
 
-    private static TableEntity KeysOf(CdcTask task) => new(Partition, RowKey(task.Channel, task.TargetCluster)) { ["State"] = task.State.ToString() };
+    private static TableEntity KeysOf(CdcTask task) =>
+        new(Partition, RowKey(task.Channel, task.TargetCluster)) { ["State"] = task.State.ToString() };
 
     private static StoredCdcTask ToStored(TableEntity row) =>
         new(row.GetRequired<CdcTask>() with { State = Enum.Parse<CdcTaskState>(row.GetString("State")!) }, row.ETag);

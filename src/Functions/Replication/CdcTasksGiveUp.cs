@@ -6,18 +6,17 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Replication;
 
 /// <summary>
-/// <c>DELETE /api/cdc-tasks/{targetCluster}</c>: gives up the tasks of a target that is gone for good. A configuration has dropped it, but it will never confirm that. Writes the rows, then raises the version of the
-/// configuration, at which nodes ask for their tasks again; a crash between leaves nodes that go on trying until the same request comes again.
+/// <c>DELETE /api/cdc-tasks/{targetCluster}</c>: ends the tasks of a lost target, which will never confirm its removal. Writes the rows,
+/// then raises the configuration's version so that nodes read them. After a crash in between, nodes keep trying until a retry.
 /// </summary>
 internal sealed class CdcTasksGiveUp(
     CdcTaskStore tasks,
     ReplicateConfigurationStore configurations,
-    CommandLog orders,
+    CommandLog commands,
     ClusterOptions cluster,
     ConditionalWrite conditional,
     ILogger<CdcTasksGiveUp> logger)
 {
-    /// <summary>Gives them up.</summary>
     [Function("CdcTasksGiveUp")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Admin, "delete", Route = "cdc-tasks/{targetCluster}")] HttpRequest request,
@@ -29,7 +28,7 @@ internal sealed class CdcTasksGiveUp(
             $"the CDC tasks for cluster {target}",
             async ct =>
             {
-                // The rows first: a configuration that makes this a target again changes them before itself, so that one of the two reads, or a write, meets it.
+                // Rows first: an attach writes them before the configuration, so one of the reads, or the write, notices it.
                 var rows = await tasks.ListAsync(ct);
                 var configuration = await configurations.ReadAsync(ct);
                 if (CdcTaskRules.HasEdge(configuration.Meta.Configuration, cluster.Id, target))
@@ -40,9 +39,9 @@ internal sealed class CdcTasksGiveUp(
                 }
 
                 var known = rows.Where(r => r.Task.TargetCluster == target && r.Task.Version <= configuration.Meta.Version).ToList();
-                CdcTask[] over = [.. known.Where(r => r.Task.State != CdcTaskState.Ended).Select(r => r.Task with { State = CdcTaskState.Ended })];
-                await tasks.WriteAsync(rows, over, ct);
-                ended += over.Length;
+                var open = known.Select(r => r.Task).Where(t => t.State != CdcTaskState.Ended).ToList();
+                await tasks.WriteAsync(rows, [.. open.Select(t => t with { State = CdcTaskState.Ended })], ct);
+                ended += open.Count;
                 if (known.Count > 0)
                 {
                     await configurations.RaiseVersionAsync(configuration, ct);
@@ -53,7 +52,7 @@ internal sealed class CdcTasksGiveUp(
             cancellationToken);
 
         logger.LogWarning("An operator abandoned {Tasks} CDC tasks to cluster {Target}", ended, target);
-        await orders.NoteAsync($"Replication to cluster {target} was abandoned: the cluster is permanently lost.");
+        await commands.NoteAsync($"Replication to cluster {target} was abandoned: the cluster is permanently lost.");
         return Results.Json(new CdcTasksGivenUp(ended), BatonJson.Options);
     }
 }

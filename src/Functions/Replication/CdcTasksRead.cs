@@ -7,9 +7,7 @@ using Baton.Functions.Topology;
 
 namespace Baton.Functions.Replication;
 
-/// <summary>
-/// <c>GET /api/cdc-tasks?state=…</c>: the tasks of the configuration in force, for operators and for nodes. A node shows the cluster's secret and gets the targets' tokens; nobody else sees them.
-/// </summary>
+/// <summary><c>GET /api/cdc-tasks?state=…</c>: the current configuration's tasks. Only nodes get the targets' tokens.</summary>
 internal sealed class CdcTasksRead(
     ClusterAccess access,
     CdcTaskStore tasks,
@@ -17,7 +15,6 @@ internal sealed class CdcTasksRead(
     ClusterStateStore states,
     HeartbeatStore heartbeats)
 {
-    /// <summary>Answers the tasks.</summary>
     [Function("CdcTasksRead")]
     [KnowsQuery("state")]
     public async Task<IResult> RunAsync(
@@ -25,16 +22,16 @@ internal sealed class CdcTasksRead(
         CancellationToken cancellationToken)
     {
         var state = StateOf(request);
-        var others = (Beats: heartbeats.ReadBeatsAsync(cancellationToken), State: states.ReadAsync(cancellationToken));
+        var others = (Reports: heartbeats.ReadBeatsAsync(cancellationToken), State: states.ReadAsync(cancellationToken));
 
-        // The configuration first: what is written behind this read has a higher version, and whoever waits for that asks again.
+        // The configuration first: any later write has a higher version, at which nodes read again.
         var version = (await configurations.ReadStandingAsync(cancellationToken)).Version;
         var rows = await tasks.ListAsync(cancellationToken);
-        var (beats, present) = (await others.Beats, (await others.State).State);
+        var (reports, cluster) = (await others.Reports, (await others.State).State);
         var withTokens = access.IsNode(request);
         var shown = rows.Select(r => r.Task).Where(t => t.Version <= version && (state is null || t.State == state));
         return Results.Json(
-            new CdcTasksView(version, [.. shown.Select(t => t.ToView(withTokens, t.ProgressIn(present, beats)))]),
+            new CdcTasksView(version, [.. shown.Select(t => t.ToView(withTokens, t.ProgressIn(cluster, reports)))]),
             BatonJson.Options);
     }
 
@@ -42,7 +39,8 @@ internal sealed class CdcTasksRead(
     {
         var text = request.Query["state"].ToString();
         return text.Length == 0 ? null
-            : Enum.TryParse<CdcTaskState>(text, ignoreCase: true, out var state) && Enum.IsDefined(state) && !char.IsAsciiDigit(text[0]) ? state
+            : Enum.TryParse<CdcTaskState>(text, ignoreCase: true, out var state) && Enum.IsDefined(state) && !char.IsAsciiDigit(text[0])
+                ? state
             : throw new ApiException(ApiErrorCode.InvalidArgument, "'state' must be running, superseded or ended.");
     }
 }
@@ -50,36 +48,33 @@ internal sealed class CdcTasksRead(
 /// <summary><c>GET /api/salvage</c>: the records that only this cluster has since another was promoted in its place.</summary>
 internal sealed class SalvageRead(CdcTaskStore tasks, ReplicateConfigurationStore configurations, MirrorNodes mirror)
 {
-    /// <summary>Answers them. While this cluster is superseded, channels that nobody has looked at yet are listed too, as such.</summary>
+    /// <summary>While this cluster is superseded, channels that no leader has checked yet are listed as unknown.</summary>
     [Function("SalvageRead")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "salvage")] HttpRequest request,
         CancellationToken cancellationToken)
     {
-        var standing = await configurations.ReadStandingAsync(cancellationToken);
+        var current = await configurations.ReadStandingAsync(cancellationToken);
         var rows = await tasks.ListAsync(cancellationToken);
-        var listed = rows.Select(r => r.Task).Where(t => t.Version <= standing.Version && (t.Departure is not null || (t.State == CdcTaskState.Running && t.TargetCluster == standing.Superseded?.By)));
+        var listed = rows.Select(r => r.Task).Where(t => t.Version <= current.Version
+            && (t.Departure is not null || (t.State == CdcTaskState.Running && t.TargetCluster == current.Superseded?.By)));
         var channels = listed.Select(t => new ChannelSalvage(t.Channel, t.TargetCluster, t.Departure?.From.Lsn, t.Salvage));
-        var partitions = standing.Role is { Topics: not null } role
-            ? await mirror.SalvageAsync(standing.Superseded?.By ?? (role as PairRole.Secondary)?.Source.ClusterId ?? "", cancellationToken)
+        var partitions = current.Role is { Topics: not null } role
+            ? await mirror.SalvageAsync(current.Superseded?.By ?? (role as PairRole.Secondary)?.Source.ClusterId ?? "", cancellationToken)
             : [];
-        return Results.Json(new SalvageView(standing.Superseded, [.. channels, .. partitions]), BatonJson.Options);
+        return Results.Json(new SalvageView(current.Superseded, [.. channels, .. partitions]), BatonJson.Options);
     }
 }
 
 /// <summary>Tasks as the API shows them.</summary>
 internal static class CdcTaskViews
 {
-    /// <summary>
-    /// How far a task is by its channel's leader; null where that has not spoken of this one yet, but perhaps of an earlier one of the
-    /// same pair.
-    /// </summary>
-    public static CdcProgress? ProgressIn(this CdcTask task, ClusterState state, IReadOnlyDictionary<string, NodeBeat> beats) =>
-        NodeBeat.OfLeader(beats, task.Channel, state.Channels.GetValueOrDefault(task.Channel))?.Cdc?
+    /// <summary>The progress that the channel's leader has reported; null if none, or only for an earlier task of the pair.</summary>
+    public static CdcProgress? ProgressIn(this CdcTask task, ClusterState state, IReadOnlyDictionary<string, NodeBeat> reports) =>
+        NodeBeat.OfLeader(reports, task.Channel, state.Channels.GetValueOrDefault(task.Channel))?.Cdc?
             .FirstOrDefault(p => string.Equals(p?.TargetCluster, task.TargetCluster, StringComparison.Ordinal)
                 && (p!.BroadcastId ?? task.BroadcastId) == task.BroadcastId);
 
-    /// <summary>The view of a task.</summary>
     public static CdcTaskView ToView(this CdcTask task, bool withToken = false, CdcProgress? progress = null) => new(
         task.Channel,
         task.TargetCluster,

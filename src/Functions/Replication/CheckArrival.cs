@@ -6,24 +6,20 @@ using Baton.Functions.Topology;
 
 namespace Baton.Functions.Replication;
 
-/// <summary>Activity: keeps the result of an update that is in force. The first result stays.</summary>
+/// <summary>Activity: stores the result of an applied update. The first result stays.</summary>
 internal sealed class KeepAlterResult(OperationStore operations)
 {
-    /// <summary>Keeps it.</summary>
     [Function(nameof(KeepAlterResult))]
     public Task RunAsync([ActivityTrigger] AlterInput input, CancellationToken cancellationToken) =>
         operations.KeepResultAsync(input.OperationId, new UpdateResult(UpdateOutcome.Applied), cancellationToken);
 }
 
-/// <summary>Whether the configuration that a secondary waits for is there.</summary>
-/// <param name="Arrived">It is.</param>
-/// <param name="Overtaken">It will not come: why.</param>
+/// <summary>Whether the configuration has arrived, or why it never will.</summary>
 internal sealed record ArrivalState(bool Arrived, ApiError? Overtaken = null);
 
-/// <summary>Activity: looks whether the configuration that a secondary was asked for has arrived by replication.</summary>
+/// <summary>Activity: checks whether the configuration that a secondary waits for has arrived by replication.</summary>
 internal sealed class CheckArrival(ReplicateConfigurationStore configurations, OperationStore operations, ClusterOptions cluster)
 {
-    /// <summary>Looks once.</summary>
     [Function(nameof(CheckArrival))]
     public async Task<ArrivalState> RunAsync([ActivityTrigger] AlterInput input, CancellationToken cancellationToken)
     {
@@ -40,7 +36,7 @@ internal sealed class CheckArrival(ReplicateConfigurationStore configurations, O
             : new ArrivalState(Arrived: false, Overtaken(meta));
     }
 
-    /// <summary>Why an update that was asked of a secondary comes to nothing once <paramref name="meta"/> has made the cluster primary.</summary>
+    /// <summary>The error of a secondary's update once <paramref name="meta"/> has made the cluster a primary.</summary>
     public static ApiError Overtaken(ReplicateConfigurationMeta meta) => ApiError.Conflict(meta.ForceUpdated
         ? "A forced promotion superseded this update: the cluster is now a primary, and no longer replicates from its former primary."
         : $"Another configuration (version {meta.Version}) superseded this update: the cluster is no longer a secondary.");

@@ -9,17 +9,15 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Replication;
 
 /// <summary>
-/// The callback of broadcasts: one that changes the replicate configuration puts it in force here once every channel has it. Other kinds are the
-/// business of the log's users and have none. Runs at least once.
+/// Applies a broadcast's replicate configuration once every channel has it. Other kinds of broadcast have no callback.
 /// <code>
-/// step            writes                             a crash leaves
-/// Tasks           CDC tasks of new pairs of channel  tasks above the version in force, which nobody is shown: the next run finds them by the broadcast,
-///                 and target; superseded ones ended  makes the others, and goes on
-/// Configuration   the row, version + 1; clears a     a configuration without timeline entry. It is known by the broadcast, so a repeat writes nothing
-///                 supersession
+/// writes, in this order                         a crash leaves
+/// new CDC tasks; superseded ones ended          hidden tasks above the current version: the next run finds them, and adds the rest
+/// the configuration's row, with version + 1     no timeline entry. The row names the broadcast, so a repeat writes nothing
+/// and without a supersession
 /// </code>
-/// So a configuration in force has its tasks. Both are written only if they are what they were when this was decided (tasks are read before the configuration), so that a worker that slept in between, while others finished
-/// this and what came after it, loses its write and decides again.
+/// So the current configuration always has its tasks. Tasks are read before the configuration, and both are written only if unchanged. A
+/// worker that stalled while others went on loses its write, and decides again.
 /// </summary>
 internal sealed class ConfigurationCallback(
     ReplicateConfigurationStore configurations,
@@ -29,14 +27,11 @@ internal sealed class ConfigurationCallback(
     ClusterOptions cluster,
     TimeProvider time,
     ConditionalWrite conditional,
-    ILogger<ConfigurationCallback> logger)
+    ILogger<ConfigurationCallback> logger) : IBroadcastCallback
 {
-    /// <summary>Runs the callback of a broadcast that is acked everywhere.</summary>
     public async Task RunAsync(StoredBroadcast broadcast, CancellationToken cancellationToken)
     {
         var task = broadcast.Task;
-
-        // A promotion's own change is put in force by the promotion itself: it must not look like a change that undoes it.
         if (!HasWork(task))
         {
             return;
@@ -44,7 +39,7 @@ internal sealed class ConfigurationCallback(
 
         var change = task.Message.AlterReplicateConfig!;
         var (refused, changed) = await conditional.RunAsync(
-            "the replicate configuration", ct => PutInForceAsync(broadcast, change, ct), cancellationToken);
+            "the replicate configuration", ct => ApplyAsync(broadcast, change, ct), cancellationToken);
         if (refused is not null)
         {
             logger.LogWarning("Rejected the configuration of broadcast {BroadcastId}: {Reason}", task.BroadcastId, refused);
@@ -64,14 +59,14 @@ internal sealed class ConfigurationCallback(
         }
     }
 
-    /// <summary>Whether the callback of <paramref name="task"/> does anything.</summary>
+    /// <summary>False also for a promotion's own broadcast: the promotion applies it, and a callback would undo that.</summary>
     public static bool HasWork(BroadcastTask task) =>
         task.Message.AlterReplicateConfig is { Ignored: false } change && !(change.Forced && task.State == BroadcastState.Pending);
 
-    /// <summary>What a broadcast's write of the configuration is known by.</summary>
-    public static string ChangeId(long broadcastId) => BroadcastViews.OperationId(broadcastId);
+    private static string ChangeId(long broadcastId) => BroadcastViews.OperationId(broadcastId);
 
-    private async Task<(string? Refused, bool Changed)> PutInForceAsync(StoredBroadcast broadcast, AlterReplicateConfig change, CancellationToken cancellationToken)
+    private async Task<(string? Refused, bool Changed)> ApplyAsync(
+        StoredBroadcast broadcast, AlterReplicateConfig change, CancellationToken cancellationToken)
     {
         var rows = await tasks.ListAsync(cancellationToken);
         var stored = await configurations.ReadAsync(cancellationToken);
@@ -92,7 +87,7 @@ internal sealed class ConfigurationCallback(
             var id = ChangeId(broadcast.Task.BroadcastId);
             return await witness.ReleaseAsync(id, change.Configuration, cancellationToken) is { } failure
                 ? throw failure.ToException()
-                : await PutInForceAsync(broadcast, change, cancellationToken);
+                : await ApplyAsync(broadcast, change, cancellationToken);
         }
 
         var cdc = new CdcChange(
@@ -111,23 +106,26 @@ internal sealed class ConfigurationCallback(
         return (null, true);
     }
 
-    private (string? Refused, StoredConfiguration? Next) Decide(StoredConfiguration stored, StoredBroadcast broadcast, AlterReplicateConfig change)
+    private (string? Refused, StoredConfiguration? Next) Decide(
+        StoredConfiguration stored, StoredBroadcast broadcast, AlterReplicateConfig change)
     {
         var arrived = broadcast.Task.State == BroadcastState.Replicated;
 
         // Two configurations of one source may complete at the same time; the older must not be written after the newer.
-        if (arrived && stored.ArrivedFrom is not null && stored.ArrivedFrom == broadcast.SourceClusterId && stored.ArrivedBroadcastId > broadcast.Task.BroadcastId)
+        if (arrived && stored.ArrivedFrom is not null && stored.ArrivedFrom == broadcast.SourceClusterId
+            && stored.ArrivedBroadcastId > broadcast.Task.BroadcastId)
         {
             return ($"broadcast {stored.ArrivedBroadcastId} of the same source is newer", null);
         }
 
-        // A worker that slept between reading the task and this, while others finished it: written once, and perhaps changed since.
+        // This worker stalled after reading the task. Another has applied it, and the configuration may have changed since.
         if (!arrived && stored.OwnBroadcastId >= broadcast.Task.BroadcastId)
         {
             return (null, null);
         }
 
-        var decision = ConfigArrival.Decide(stored.Meta, cluster.Id, change, arrived ? new ConfigOrigin(broadcast.SourceClusterId ?? "", broadcast.SourceTimeTick ?? 0) : null);
+        var origin = arrived ? new ConfigOrigin(broadcast.SourceClusterId ?? "", broadcast.SourceTimeTick ?? 0) : null;
+        var decision = ConfigArrival.Decide(stored.Meta, cluster.Id, change, origin);
         return decision.Outcome switch
         {
             ConfigArrivalOutcome.Refuse => (decision.Reason, null),
@@ -136,7 +134,7 @@ internal sealed class ConfigurationCallback(
         };
     }
 
-    // What is known of an earlier force is kept: what is older than it stays refused.
+    // Keeps the record of an earlier promotion, so that older configurations stay rejected.
     private static StoredConfiguration Accept(
         StoredConfiguration stored, StoredBroadcast broadcast, AlterReplicateConfig change, bool arrived) => stored with
         {
@@ -147,5 +145,7 @@ internal sealed class ConfigurationCallback(
         };
 
     private Task AddEntryAsync(string kind, BroadcastTask task, string summary, CancellationToken cancellationToken) =>
-        timeline.AddAsync(new TimelineEntry($"{kind}-{task.BroadcastId}", kind, time.GetUtcNow(), summary, BroadcastViews.OperationId(task.BroadcastId)), cancellationToken);
+        timeline.AddAsync(
+            new TimelineEntry($"{kind}-{task.BroadcastId}", kind, time.GetUtcNow(), summary, BroadcastViews.OperationId(task.BroadcastId)),
+            cancellationToken);
 }

@@ -6,16 +6,16 @@ using Baton.Functions.Topology;
 
 namespace Baton.Functions.Replication;
 
-/// <summary>What the control plane asks its nodes about mirroring. No question costs more than one call to each node.</summary>
+/// <summary>Queries the nodes about mirroring. A query costs at most one call to each node.</summary>
 internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurationStore configurations, NodeClient nodes, TimeProvider time)
 {
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The status, once every node has heard the configuration in force. Where there is none, its one problem says why.</summary>
+    /// <summary>The status, once every node has the current configuration. If it cannot be read, its one problem says why.</summary>
     public async Task<MirrorStatus> StatusAsync(bool withPartitions, CancellationToken cancellationToken)
     {
-        var standing = await configurations.ReadStandingAsync(cancellationToken);
-        if (standing.Role is not { Topics: { } topics } mirror)
+        var current = await configurations.ReadStandingAsync(cancellationToken);
+        if (current.Role is not { Topics: { } topics } mirror)
         {
             return new MirrorStatus(null, 0, TakesWrites: true, 0, 0, 0, [], []);
         }
@@ -26,7 +26,7 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
             try
             {
                 var query = string.Create(
-                    CultureInfo.InvariantCulture, $"version={standing.Version}&partitions={(withPartitions ? "true" : "false")}");
+                    CultureInfo.InvariantCulture, $"version={current.Version}&partitions={(withPartitions ? "true" : "false")}");
                 return await nodes.MirrorAsync<MirrorStatus>(leader.Endpoint, $"status?{query}", cancellationToken);
             }
             catch (NodeCallException e)
@@ -38,20 +38,20 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
         return new MirrorStatus(topics, 0, TakesWrites: false, 0, 0, 0, [], [$"Mirroring could not be checked: {reason}."])
         {
             MaxLagMs = mirror.MaxLagMs,
-            SupersededBy = standing.Superseded?.By,
+            SupersededBy = current.Superseded?.By,
         };
     }
 
-    /// <summary>The first status of which <paramref name="holds"/> is true, or the last one within <paramref name="longest"/>.</summary>
+    /// <summary>The first status of which <paramref name="holds"/> is true, or the last one within <paramref name="timeout"/>.</summary>
     public async Task<MirrorStatus> WaitAsync(
-        Func<MirrorStatus, bool> holds, bool withPartitions, TimeSpan longest, CancellationToken cancellationToken)
+        Func<MirrorStatus, bool> holds, bool withPartitions, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
         while (true)
         {
             var status = await StatusAsync(withPartitions, cancellationToken);
             var elapsed = time.GetElapsedTime(began);
-            if (holds(status) || elapsed >= longest)
+            if (holds(status) || elapsed >= timeout)
             {
                 return status;
             }
@@ -61,11 +61,9 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
     }
 
     /// <summary>
-    /// What a promotion costs the topics. Asking has every node hear the configuration, so after a promotion it also opens the writes.
+    /// What a promotion costs the topics, given the primary's bound on lag. The query makes every node read the configuration, so after a
+    /// promotion it also opens the writes. Waits up to <paramref name="wait"/> for that, and for every partition's leader.
     /// </summary>
-    /// <param name="maxLagMs">The bound on lag that the primary had.</param>
-    /// <param name="wait">How long to wait for writes to be accepted, and for every partition's leader.</param>
-    /// <param name="cancellationToken">Gives up.</param>
     public async Task<TopicLoss> LossAsync(long? maxLagMs, TimeSpan wait, CancellationToken cancellationToken)
     {
         var status = await WaitAsync(
@@ -110,7 +108,7 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
             ? await TryAsync<MirrorRoleView>(leader.Endpoint, "role", cancellationToken)
             : null;
 
-    /// <summary>What only this cluster has of its partitions. One that no leader has looked at is listed as unknown.</summary>
+    /// <summary>The records that only this cluster has. A partition that no leader has checked is listed as unknown.</summary>
     public async Task<IReadOnlyList<ChannelSalvage>> SalvageAsync(string other, CancellationToken cancellationToken)
     {
         var state = (await states.ReadAsync(cancellationToken)).State;
@@ -118,9 +116,9 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
             state.Channels.Where(c => c.Value.TopicId is not null).ToLookup(c => c.Value.Leader, c => c.Key, StringComparer.Ordinal);
         var found = await Task.WhenAll(partitions.Select(async led =>
         {
-            var said = led.Key is null ? null : await TryAsync<NodeSalvage>(state.Nodes[led.Key].Endpoint, "salvage", cancellationToken);
-            var unknown = led.Except(said?.Checked ?? [], StringComparer.Ordinal).Select(c => new ChannelSalvage(c, other, null, null));
-            return (said?.Channels ?? []).IntersectBy(led, c => c.Channel, StringComparer.Ordinal).Concat(unknown);
+            var salvage = led.Key is null ? null : await TryAsync<NodeSalvage>(state.Nodes[led.Key].Endpoint, "salvage", cancellationToken);
+            var unknown = led.Except(salvage?.Checked ?? [], StringComparer.Ordinal).Select(c => new ChannelSalvage(c, other, null, null));
+            return (salvage?.Channels ?? []).IntersectBy(led, c => c.Channel, StringComparer.Ordinal).Concat(unknown);
         }));
         return [.. found.SelectMany(f => f).OrderBy(c => c.Channel, StringComparer.Ordinal)];
     }

@@ -9,9 +9,9 @@ namespace Baton.Functions.Replication;
 /// <c>POST /api/mirror/confirm-primary</c>: an operator ends the wait of a <see cref="ReturningPrimary"/>. Nothing is stored, since the
 /// next outage needs a decision of its own. The metadata leader is told, and vouches to the other nodes.
 /// </summary>
-internal sealed class PrimaryConfirm(ReplicateConfigurationStore configurations, MirrorNodes nodes, CommandLog orders)
+internal sealed class PrimaryConfirm(ReplicateConfigurationStore configurations, MirrorNodes nodes, CommandLog commands)
 {
-    /// <summary>Longer than a node's check and the pause before its next one.</summary>
+    /// <summary>Longer than a node's check plus its backoff.</summary>
     private static readonly TimeSpan SpreadsWithin = TimeSpan.FromSeconds(10);
 
     /// <summary>Responds with the status, once no node waits.</summary>
@@ -29,7 +29,7 @@ internal sealed class PrimaryConfirm(ReplicateConfigurationStore configurations,
             throw ApiError.Conflict($"Cluster {other} is the primary. If it is lost, run `baton promote`.").ToException();
         }
 
-        await orders.NoteAsync("An operator confirmed that no secondary was promoted.");
+        await commands.NoteAsync("An operator confirmed that no secondary was promoted.");
         var status = await nodes.WaitAsync(s => !s.AwaitsPeer, withPartitions: false, SpreadsWithin, cancellationToken);
         return Results.Json(status, BatonJson.Options);
     }

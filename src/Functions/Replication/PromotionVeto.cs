@@ -11,8 +11,8 @@ using Baton.Functions.Operations;
 namespace Baton.Functions.Replication;
 
 /// <summary>
-/// Shows a planned promotion to the hook that may refuse it, before anything is written. No answer is a refusal, too: whoever has set the
-/// hook wants to be asked, and nobody waits for a planned change as for a failover. An order may go round it.
+/// Calls the veto hook before a promotion writes anything. For a planned one, which is not urgent, no response counts as a rejection. The
+/// request may skip the hook.
 /// </summary>
 internal sealed class PromotionVeto(
     HookOptions options,
@@ -24,25 +24,16 @@ internal sealed class PromotionVeto(
     IdSource ids,
     ILogger<PromotionVeto> logger)
 {
-    private const string WayRound =
-        "To skip the hook, send \"ignoreVeto\": true, or run `baton switchover --ignore-veto`.";
+    private const string SkipAdvice = "To skip the hook, send \"ignoreVeto\": true, or run `baton switchover --ignore-veto`.";
 
-    /// <summary>Asks the hook about an update, where that is a planned promotion and there is a hook.</summary>
-    /// <param name="update">The update, which is no force update.</param>
-    /// <param name="inForce">The configuration in force.</param>
-    /// <param name="dryRun">Nothing will be done, and nothing is put on the timeline.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>What the hook says; null where it was not asked.</returns>
-    /// <exception cref="ApiException"><see cref="ApiErrorCode.Conflict"/>: it refuses, or says nothing.</exception>
+    /// <summary>The hook's consent to a normal update; null if it was not called. A dry run leaves no timeline entry.</summary>
+    /// <exception cref="ApiException"><see cref="ApiErrorCode.Conflict"/>: the hook rejects it, or does not respond.</exception>
     public async Task<VetoAnswer?> AskAsync(
-        UpdateReplicateConfigurationRequest update,
-        ReplicateConfigurationMeta inForce,
-        bool dryRun,
-        CancellationToken cancellationToken)
+        UpdateReplicateConfigurationRequest update, ReplicateConfigurationMeta current, bool dryRun, CancellationToken cancellationToken)
     {
         if (options.VetoUrl is not { } hook
-            || PlannedPromotion.PromotedBy(inForce.Configuration, update.Configuration, cluster.Id) is not { } to
-            || await IsUnderWayAsync(update.Configuration!, inForce, cancellationToken))
+            || PlannedPromotion.PromotedBy(current.Configuration, update.Configuration, cluster.Id) is not { } to
+            || await IsRunningAsync(update.Configuration!, current, cancellationToken))
         {
             return null;
         }
@@ -50,27 +41,27 @@ internal sealed class PromotionVeto(
         var id = $"msg_{ids.NewGuid():N}";
         if (update.IgnoreVeto)
         {
-            await TellAsync("was requested without calling the veto hook");
+            await RecordAsync("was requested without calling the veto hook");
             return null;
         }
 
-        var planned = new HookEvent(PlannedPromotion.Type, new PlannedPromotion(cluster.Id, to, inForce.Version, dryRun));
+        var planned = new HookEvent(PlannedPromotion.Type, new PlannedPromotion(cluster.Id, to, current.Version, dryRun));
         var body = JsonSerializer.SerializeToUtf8Bytes(planned.ToBody(id, time.GetUtcNow()), BatonJson.Options);
         var reply = await client.PostAsync(hook, id, body, wantsAnswer: true, cancellationToken);
-        var answer = reply.Problem is null ? VetoAnswer.Read(reply.Answer) : null;
-        if (answer is { Allow: true })
+        var verdict = reply.Problem is null ? VetoAnswer.Read(reply.Answer) : null;
+        if (verdict is { Allow: true })
         {
-            return answer with { Reason = answer.Reason is null ? null : OneLine.Of(answer.Reason) };
+            return verdict with { Reason = verdict.Reason is null ? null : OneLine.Of(verdict.Reason) };
         }
 
         var silence = reply.Problem ?? $"{hook.Authority} responded without \"allow\": true or false";
-        var refusal = answer is null
+        var refusal = verdict is null
             ? $"the veto hook (Hooks:VetoUrl) must allow it, but {silence}"
-            : $"the veto hook (Hooks:VetoUrl) rejected it: {OneLine.Of(answer.Reason ?? "no reason given")}";
-        await TellAsync($"did not start: {refusal}");
-        throw ApiError.Conflict($"Cluster {to} was not promoted: {refusal.TrimEnd('.')}. {WayRound}").ToException();
+            : $"the veto hook (Hooks:VetoUrl) rejected it: {OneLine.Of(verdict.Reason ?? "no reason given")}";
+        await RecordAsync($"did not start: {refusal}");
+        throw ApiError.Conflict($"Cluster {to} was not promoted: {refusal.TrimEnd('.')}. {SkipAdvice}").ToException();
 
-        async Task TellAsync(string what)
+        async Task RecordAsync(string what)
         {
             logger.LogWarning("The planned promotion of cluster {To} {What} (dry run: {DryRun})", to, what, dryRun);
             if (!dryRun)
@@ -99,13 +90,13 @@ internal sealed class PromotionVeto(
             logger.LogWarning("The automatic promotion goes on without the veto hook: {Reason}", reply.Problem);
         }
 
-        return reply.Problem is null && VetoAnswer.Read(reply.Answer) is { Allow: false } answer
-            ? $"the veto hook (Hooks:VetoUrl) rejected it: {OneLine.Of(answer.Reason ?? "no reason given").TrimEnd('.')}"
+        return reply.Problem is null && VetoAnswer.Read(reply.Answer) is { Allow: false } verdict
+            ? $"the veto hook (Hooks:VetoUrl) rejected it: {OneLine.Of(verdict.Reason ?? "no reason given").TrimEnd('.')}"
             : null;
     }
 
-    // Who asks for the same again joins what was allowed when it began.
-    private async Task<bool> IsUnderWayAsync(
-        Core.Replication.ReplicateConfiguration wanted, ReplicateConfigurationMeta inForce, CancellationToken cancellationToken) =>
-        await operations.ReadHeadAsync(AlterOperationId.For(wanted, inForce), cancellationToken) is { Running: true };
+    // A repeated request joins the operation that the hook has allowed.
+    private async Task<bool> IsRunningAsync(
+        ReplicateConfiguration wanted, ReplicateConfigurationMeta current, CancellationToken cancellationToken) =>
+        await operations.ReadHeadAsync(AlterOperationId.For(wanted, current), cancellationToken) is { Running: true };
 }

@@ -7,7 +7,6 @@ namespace Baton.Functions.Replication;
 /// <summary><c>GET /api/replicate-configuration</c>.</summary>
 internal sealed class ReplicateConfigurationRead(ReplicateConfigurationStore configurations, ClusterOptions cluster)
 {
-    /// <summary>Answers what is in force.</summary>
     [Function("ReplicateConfigurationRead")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "replicate-configuration")] HttpRequest request,

@@ -4,10 +4,9 @@ using Baton.Functions.Operations;
 
 namespace Baton.Functions.Replication;
 
-/// <summary><c>GET /api/switchover?to=</c>: what waits for its time, and whether a switchover to a cluster could begin now.</summary>
+/// <summary><c>GET /api/switchover?to=</c>: the scheduled switchover, and whether one to that cluster could start now.</summary>
 internal sealed class SwitchoverRead(SwitchoverSchedule schedule)
 {
-    /// <summary>Answers both.</summary>
     [Function("SwitchoverRead")]
     [KnowsQuery("to", "ignoreVeto")]
     public async Task<IResult> RunAsync(
@@ -22,51 +21,46 @@ internal sealed class SwitchoverRead(SwitchoverSchedule schedule)
     }
 }
 
-/// <summary>
-/// <c>PUT /api/switchover</c>: a secondary is to be the primary at a set time. What must hold is looked at then; only an order that names
-/// no secondary of this cluster is refused now.
-/// </summary>
+/// <summary><c>PUT /api/switchover</c>: schedules one. Only the roles are checked now; the rest is checked when it is due.</summary>
 internal sealed class SwitchoverOrder(SwitchoverSchedule schedule, SweepSchedule sweeps, TimeProvider time)
 {
     private const int MaxBodyBytes = 16 * 1024;
 
-    private static readonly TimeSpan Furthest = TimeSpan.FromDays(366);
+    private static readonly TimeSpan MaxLeadTime = TimeSpan.FromDays(366);
 
-    /// <summary>Keeps it.</summary>
     [Function("SwitchoverOrder")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Admin, "put", Route = "switchover")] HttpRequest request,
         CancellationToken cancellationToken)
     {
-        var order = await RequestBody.ReadAsync<ScheduleSwitchoverRequest>(request, MaxBodyBytes, cancellationToken);
-        var left = order.At - time.GetUtcNow();
-        if (left <= TimeSpan.Zero || left > Furthest)
+        var body = await RequestBody.ReadAsync<ScheduleSwitchoverRequest>(request, MaxBodyBytes, cancellationToken);
+        var left = body.At - time.GetUtcNow();
+        if (left <= TimeSpan.Zero || left > MaxLeadTime)
         {
             throw new ApiException(
                 ApiErrorCode.InvalidArgument,
-                $"'at' must be in the future, by at most {Furthest.TotalDays:0} days; it is {InWords.Time(order.At)}.");
+                $"'at' must be in the future, by at most {MaxLeadTime.TotalDays:0} days; it is {InWords.Time(body.At)}.");
         }
 
-        var roles = await schedule.CheckRolesAsync(order.To, cancellationToken);
-        if (roles.FirstOrDefault(r => !r.Passed) is { } wrong)
+        var roles = await schedule.CheckRolesAsync(body.To, cancellationToken);
+        if (roles.FirstOrDefault(r => !r.Passed) is { } invalid)
         {
-            throw new ApiException(ApiErrorCode.Conflict, $"Precondition failed: {wrong.What} ({wrong.Detail}).");
+            throw new ApiException(ApiErrorCode.Conflict, $"Precondition failed: {invalid.What} ({invalid.Detail}).");
         }
 
-        var kept = await schedule.KeepAsync(order.To, order.At, cancellationToken);
-        if (left < SwitchoverSchedule.InSight)
+        var scheduled = await schedule.KeepAsync(body.To, body.At, cancellationToken);
+        if (left < SwitchoverSchedule.Horizon)
         {
             await sweeps.RequestAsync(left, cancellationToken);
         }
 
-        return Results.Json(kept, BatonJson.Options);
+        return Results.Json(scheduled, BatonJson.Options);
     }
 }
 
-/// <summary><c>DELETE /api/switchover</c>: cancels the one that waits for its time.</summary>
+/// <summary><c>DELETE /api/switchover</c>: cancels the scheduled switchover, and returns it.</summary>
 internal sealed class SwitchoverCancel(SwitchoverSchedule schedule)
 {
-    /// <summary>Cancels it, and answers what it was.</summary>
     [Function("SwitchoverCancel")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Admin, "delete", Route = "switchover")] HttpRequest request,

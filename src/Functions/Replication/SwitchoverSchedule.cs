@@ -9,14 +9,13 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Replication;
 
 /// <summary>
-/// The one switchover between clusters that waits for its time: a row in table <c>Operations</c>. Nothing runs for it until then. The
-/// timer reads the row with its look every five minutes, and has another look come at the very moment.
+/// The one scheduled switchover: a row in table <c>Operations</c>. The timer's sweep reads it every five minutes, and schedules another
+/// sweep for the exact time.
 /// <code>
 /// when it is due, in this order                               a crash leaves
-/// the preconditions are looked at; where one fails, a line    a row that is due: all of it happens again
-/// on the timeline says so, and the row goes
-/// note with the configuration; the operation's id in the row  the same, or a row that is decided: its operation is asked for
-/// the operation; a line on the timeline; the row goes         an operation that runs: asked for again, it is the same one
+/// preconditions; if one fails: timeline entry, row deleted    a due row: everything is repeated
+/// note with the configuration; the operation's id in the row  the same, or a decided row: its operation is started
+/// the operation; timeline entry; row deleted                  a running operation: the next start joins it
 /// </code>
 /// </summary>
 internal sealed class SwitchoverSchedule(
@@ -33,16 +32,15 @@ internal sealed class SwitchoverSchedule(
     TimeProvider time,
     ConditionalWrite conditional)
 {
-    /// <summary>One that could not begin within this time does not begin any more: nobody expects it then.</summary>
-    public static readonly TimeSpan Latest = TimeSpan.FromMinutes(15);
+    /// <summary>A switchover that is later than this is skipped, since nobody expects it any more.</summary>
+    public static readonly TimeSpan MaxDelay = TimeSpan.FromMinutes(15);
 
-    /// <summary>A little more than the timer's interval: before that, the next run of the timer is soon enough.</summary>
-    public static readonly TimeSpan InSight = TimeSpan.FromMinutes(6);
+    /// <summary>A little more than the timer's interval. A switchover further away is left to the timer's next run.</summary>
+    public static readonly TimeSpan Horizon = TimeSpan.FromMinutes(6);
 
     private const string Partition = "switchover";
     private const string RowKey = "scheduled";
 
-    /// <summary>What waits; null where nothing does.</summary>
     public async Task<ScheduledSwitchover?> ReadAsync(CancellationToken cancellationToken) =>
         (await ReadRowAsync(cancellationToken))?.Switchover;
 
@@ -53,17 +51,13 @@ internal sealed class SwitchoverSchedule(
         return PlannedSwitchover.CheckRoles(cluster.Id, stored.Meta.Configuration, stored.Superseded, to);
     }
 
-    /// <summary>What must hold for a switchover, as it is now. The hook that may refuse it is asked last.</summary>
-    /// <param name="to">The secondary that is to be the primary.</param>
-    /// <param name="asksHook">Whether the hook is asked.</param>
-    /// <param name="dryRun">Nothing will be done, and the hook is told so.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>The preconditions of a switchover to the secondary <paramref name="to"/>. The veto hook is called last.</summary>
     public async Task<IReadOnlyList<Precondition>> CheckAsync(string to, bool asksHook, bool dryRun, CancellationToken cancellationToken)
     {
         var stored = await configurations.ReadAsync(cancellationToken);
         var state = (await states.ReadAsync(cancellationToken)).State;
-        var standings = await targets.ReadAsync(stored, TimeSpan.Zero, cancellationToken);
-        var target = standings?.FirstOrDefault(s => string.Equals(s.ClusterId, to, StringComparison.Ordinal));
+        var statuses = await targets.ReadAsync(stored, TimeSpan.Zero, cancellationToken);
+        var target = statuses?.FirstOrDefault(s => string.Equals(s.ClusterId, to, StringComparison.Ordinal));
         var own = PlannedSwitchover.Check(state, stored.Meta.Configuration, stored.Superseded, target, to);
         if (stored.Meta.Configuration?.Topics is not null && own.All(p => p.Passed))
         {
@@ -78,8 +72,8 @@ internal sealed class SwitchoverSchedule(
             : own;
     }
 
-    /// <summary>Keeps one. The same again changes nothing.</summary>
-    /// <exception cref="ApiException"><see cref="ApiErrorCode.Conflict"/>: another waits.</exception>
+    /// <summary>Schedules a switchover. A repeat changes nothing.</summary>
+    /// <exception cref="ApiException"><see cref="ApiErrorCode.Conflict"/>: another is scheduled.</exception>
     public async Task<ScheduledSwitchover> KeepAsync(string to, DateTimeOffset at, CancellationToken cancellationToken)
     {
         var wanted = new ScheduledSwitchover(to, at.ToUniversalTime(), time.GetUtcNow());
@@ -89,16 +83,17 @@ internal sealed class SwitchoverSchedule(
         }
         catch (RequestFailedException e) when (ConditionalWrite.IsLostRace(e))
         {
-            return await ReadAsync(cancellationToken) is { } kept && (kept.To, kept.At) == (wanted.To, wanted.At)
-                ? kept
+            return await ReadAsync(cancellationToken) is { } stored && (stored.To, stored.At) == (wanted.To, wanted.At)
+                ? stored
                 : throw new ApiException(ApiErrorCode.Conflict, "Another switchover is already scheduled: cancel it first.");
         }
 
-        await SayAsync(wanted, "scheduled", $"A switchover to {to} is scheduled for {InWords.Time(wanted.At)}.", null, cancellationToken);
+        await AddEntryAsync(
+            wanted, "scheduled", $"A switchover to {to} is scheduled for {InWords.Time(wanted.At)}.", null, cancellationToken);
         return wanted;
     }
 
-    /// <summary>Cancels the one that waits. Null where none does any more.</summary>
+    /// <summary>Null if none is scheduled, or it has started.</summary>
     public async Task<ScheduledSwitchover?> CancelAsync(CancellationToken cancellationToken)
     {
         var cancelled = await conditional.RunAsync(
@@ -117,14 +112,13 @@ internal sealed class SwitchoverSchedule(
         if (cancelled is not null)
         {
             var summary = $"The switchover to {cancelled.To} at {InWords.Time(cancelled.At)} was cancelled.";
-            await SayAsync(cancelled, "cancelled", summary, null, cancellationToken);
+            await AddEntryAsync(cancelled, "cancelled", summary, null, cancellationToken);
         }
 
         return cancelled;
     }
 
-    /// <summary>Carries out what is due.</summary>
-    /// <returns>How long the next look may wait; null where nothing is in sight.</returns>
+    /// <summary>Starts the switchover if it is due. Returns the delay until the next sweep; null if the timer suffices.</summary>
     public async Task<TimeSpan?> RunAsync(DurableTaskClient client, CancellationToken cancellationToken)
     {
         if (await ReadRowAsync(cancellationToken) is not { } row)
@@ -135,7 +129,7 @@ internal sealed class SwitchoverSchedule(
         var left = row.Switchover.At - time.GetUtcNow();
         if (left > TimeSpan.Zero)
         {
-            return left < InSight ? left : null;
+            return left < Horizon ? left : null;
         }
 
         try
@@ -149,20 +143,20 @@ internal sealed class SwitchoverSchedule(
         }
         catch (RequestFailedException e) when (ConditionalWrite.IsLostRace(e))
         {
-            // Cancelled in this moment, or carried out by another look.
+            // It was just cancelled, or another sweep has started it.
             return SweepSchedule.Soon;
         }
     }
 
     private async Task<Precondition?> AskHookAsync(
-        ReplicateConfigurationMeta inForce, string to, bool dryRun, CancellationToken cancellationToken)
+        ReplicateConfigurationMeta current, string to, bool dryRun, CancellationToken cancellationToken)
     {
         const string what = "the hook allows it";
         try
         {
-            var order = new UpdateReplicateConfigurationRequest(PlannedSwitchover.Turned(inForce.Configuration!, to));
-            return await veto.AskAsync(order, inForce, dryRun, cancellationToken) is { } said
-                ? new Precondition(what, true, said.Reason ?? "no reason given")
+            var update = new UpdateReplicateConfigurationRequest(PlannedSwitchover.Turned(current.Configuration!, to));
+            return await veto.AskAsync(update, current, dryRun, cancellationToken) is { } verdict
+                ? new Precondition(what, true, verdict.Reason ?? "no reason given")
                 : null;
         }
         catch (ApiException e) when (e.Error.Code == ApiErrorCode.Conflict)
@@ -174,8 +168,8 @@ internal sealed class SwitchoverSchedule(
     private async Task<Row?> DecideAsync(Row row, TimeSpan late, CancellationToken cancellationToken)
     {
         var to = row.Switchover.To;
-        List<string> failed = late > Latest
-            ? [$"the control plane was down for {Latest.TotalMinutes:0} minutes after the scheduled time"]
+        List<string> failed = late > MaxDelay
+            ? [$"the control plane was down for {MaxDelay.TotalMinutes:0} minutes after the scheduled time"]
             :
             [
                 .. (await CheckAsync(to, asksHook: true, dryRun: false, cancellationToken))
@@ -187,7 +181,7 @@ internal sealed class SwitchoverSchedule(
             var reasons = string.Join("; ", failed);
             var summary =
                 $"The switchover to {to} at {InWords.Time(row.Switchover.At)} did not start, and nothing was changed: {reasons}.";
-            await SayAsync(row.Switchover, "skipped", summary, null, cancellationToken);
+            await AddEntryAsync(row.Switchover, "skipped", summary, null, cancellationToken);
             await tables.Operations.DeleteEntityAsync(Partition, RowKey, row.ETag, cancellationToken);
             return null;
         }
@@ -212,11 +206,11 @@ internal sealed class SwitchoverSchedule(
             OperationStarter.UnlessSucceeded,
             cancellationToken);
         var summary = $"The switchover to {row.Switchover.To} that was scheduled for {InWords.Time(row.Switchover.At)} has started.";
-        await SayAsync(row.Switchover, "begun", summary, id, cancellationToken);
+        await AddEntryAsync(row.Switchover, "begun", summary, id, cancellationToken);
         await tables.Operations.DeleteEntityAsync(Partition, RowKey, row.ETag, cancellationToken);
     }
 
-    private Task SayAsync(
+    private Task AddEntryAsync(
         ScheduledSwitchover switchover, string what, string summary, string? operationId, CancellationToken cancellationToken)
     {
         var id = $"switchover-{switchover.ScheduledAt.UtcTicks}-{what}";
@@ -254,9 +248,6 @@ internal sealed class SwitchoverSchedule(
             : null;
     }
 
-    /// <summary>The row.</summary>
-    /// <param name="Switchover">What it says.</param>
-    /// <param name="OperationId">The operation that it has become, once that is decided.</param>
-    /// <param name="ETag">Its version.</param>
+    /// <summary><c>OperationId</c> is set once the switchover is decided.</summary>
     private sealed record Row(ScheduledSwitchover Switchover, string? OperationId, ETag ETag);
 }

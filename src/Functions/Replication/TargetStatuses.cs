@@ -6,25 +6,19 @@ using Baton.Functions.Topology;
 
 namespace Baton.Functions.Replication;
 
-/// <summary>
-/// How the clusters stand that this one replicates to, by the leaders' last heartbeats: whoever has just attached one is told whether it
-/// gets what it should.
-/// </summary>
+/// <summary>The status of each cluster that this one replicates to, from the leaders' last heartbeats.</summary>
 internal sealed class TargetStatuses(
     CdcTaskStore tasks, ClusterStateStore states, HeartbeatStore heartbeats, ClusterOptions cluster, TimeProvider time)
 {
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-    private static readonly CdcPhase[] LeastFirst =
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly CdcPhase[] WorstFirst =
         [CdcPhase.Superseded, CdcPhase.Refused, CdcPhase.HistoryGone, CdcPhase.Connecting, CdcPhase.Shipping];
 
     /// <summary>
-    /// The standings, in the order of the clusters; null where this cluster has no targets. Waits until every leader that is heard of has
-    /// got to know how its target stands, but not for long: one that cannot be reached keeps it from knowing.
+    /// Null without targets. Waits until every reporting leader knows its target's status, but only briefly, since a target may be
+    /// unreachable.
     /// </summary>
-    /// <param name="stored">The configuration in force.</param>
-    /// <param name="wait">The longest that the caller waits.</param>
-    /// <param name="cancellationToken">Gives up.</param>
     public async Task<IReadOnlyList<TargetStanding>?> ReadAsync(
         StoredConfiguration stored, TimeSpan wait, CancellationToken cancellationToken)
     {
@@ -34,23 +28,23 @@ internal sealed class TargetStatuses(
             return null;
         }
 
-        var (begun, bound) = (time.GetTimestamp(), wait < LongestWait ? wait : LongestWait);
+        var (begun, bound) = (time.GetTimestamp(), wait < MaxWait ? wait : MaxWait);
         while (true)
         {
             var state = (await states.ReadAsync(cancellationToken)).State;
-            var beats = await heartbeats.ReadBeatsAsync(cancellationToken);
+            var reports = await heartbeats.ReadBeatsAsync(cancellationToken);
             var rows = await tasks.ListAsync(cancellationToken);
             var present = rows.Select(r => r.Task)
                 .Where(t => t.Version <= stored.Meta.Version && t.State != CdcTaskState.Ended)
-                .ToLookup(t => t.TargetCluster, t => (t.Channel, Progress: t.ProgressIn(state, beats)), StringComparer.Ordinal);
+                .ToLookup(t => t.TargetCluster, t => (t.Channel, Progress: t.ProgressIn(state, reports)), StringComparer.Ordinal);
             var awaited = present.SelectMany(t => t).Any(t => t.Progress is null or { Phase: CdcPhase.Connecting }
-                && NodeBeat.OfLeader(beats, t.Channel, state.Channels.GetValueOrDefault(t.Channel)) is not null);
+                && NodeBeat.OfLeader(reports, t.Channel, state.Channels.GetValueOrDefault(t.Channel)) is not null);
             if (!awaited || time.GetElapsedTime(begun) >= bound)
             {
                 return [.. targets.Select(t => Of(t, [.. present[t]]))];
             }
 
-            await Task.Delay(Pause, time, cancellationToken);
+            await Task.Delay(PollInterval, time, cancellationToken);
         }
     }
 
@@ -62,10 +56,10 @@ internal sealed class TargetStatuses(
                 target, null, null, "the channel leaders have not reported its replication status yet: see GET /api/cdc-tasks");
         }
 
-        var least = channels.Select(c => c.Progress!).MinBy(p => Array.IndexOf(LeastFirst, p.Phase))!;
+        var worst = channels.Select(c => c.Progress!).MinBy(p => Array.IndexOf(WorstFirst, p.Phase))!;
         var missing = channels.Where(c => c.Progress!.Missing is { Count: > 0 })
             .ToDictionary(c => c.Channel, c => c.Progress!.Missing!, StringComparer.Ordinal);
         return new TargetStanding(
-            target, least.Phase, channels.Max(c => c.Progress!.LagMs), least.Reason, missing.Count > 0 ? missing : null);
+            target, worst.Phase, channels.Max(c => c.Progress!.LagMs), worst.Reason, missing.Count > 0 ? missing : null);
     }
 }

@@ -18,8 +18,8 @@ namespace Baton.Functions.Replication;
 /// decide    the caller: the note, a broadcast or a refusal  the first note stays, so no attempt resumes writes that another hands over
 /// resume    after a refusal, the configuration's row       paused writes; the next attempt finds the refusal and resumes
 /// </code>
-/// After a broadcast, the pause ends with the write that puts the new configuration in force. Every write of the row raises its version,
-/// which is what the nodes are asked to have heard.
+/// After a broadcast, the write that applies the new configuration ends the pause. Every write raises the row's version, which the nodes
+/// must have read before they report.
 /// </summary>
 internal sealed class TopicHandover(
     ReplicateConfigurationStore configurations,
@@ -70,7 +70,7 @@ internal sealed class TopicHandover(
     public Task ResumeAsync(string operationId, CancellationToken cancellationToken) =>
         SetAsync(operationId, successor: null, cancellationToken);
 
-    /// <summary>Ends a pause whose operation was ended or given up before it had decided.</summary>
+    /// <summary>Ends a pause whose operation ended before it had decided.</summary>
     public async Task ResumeIfAbandonedAsync(CancellationToken cancellationToken)
     {
         if ((await configurations.ReadStandingAsync(cancellationToken)).Role?.Handover?.OperationId is { } id
@@ -85,9 +85,9 @@ internal sealed class TopicHandover(
     }
 
     /// <summary>Null as soon as the successor is known to have been promoted: there is nothing to hand over then.</summary>
-    private async Task<MirrorStatus?> WaitAsync(Func<MirrorStatus, bool> holds, string successor, TimeSpan longest, CancellationToken ct)
+    private async Task<MirrorStatus?> WaitAsync(Func<MirrorStatus, bool> holds, string successor, TimeSpan timeout, CancellationToken ct)
     {
-        var status = await nodes.WaitAsync(s => holds(s) || s.SupersededBy == successor, withPartitions: false, longest, ct);
+        var status = await nodes.WaitAsync(s => holds(s) || s.SupersededBy == successor, withPartitions: false, timeout, ct);
         return status.SupersededBy == successor ? null : status;
     }
 
@@ -95,7 +95,7 @@ internal sealed class TopicHandover(
         "the replicate configuration",
         async ct =>
         {
-            // The row before the note: an attempt that slept until another had decided loses its write, or sees the note.
+            // The row before the note: an attempt that stalled until another had decided loses its write, or sees the note.
             var stored = await configurations.ReadAsync(ct);
             var isDue = successor is null
                 ? stored.Role?.Handover?.OperationId == operationId

@@ -1,34 +1,52 @@
 using Baton.Core.Api;
+using Baton.Core.PairCommands;
+using Baton.Core.Replication;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
 using Baton.Functions.Topology;
+using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Replication;
 
-/// <summary>
-/// What an update of the replicate configuration is answered with: whoever waits for it gets the same as whoever looks at its operation
-/// later.
-/// </summary>
+/// <summary>The stored result of a configuration update or a forced promotion.</summary>
+internal sealed record UpdateResult(UpdateOutcome Outcome, PromotionReport? Promotion = null);
+
+/// <summary>Requests for the same configuration at the same version share one operation.</summary>
+internal static class AlterOperationId
+{
+    public static string For(Configuration configuration, ReplicateConfigurationMeta meta) =>
+        $"alter-{meta.Version}-{ReplicateEquality.Fingerprint(configuration)}";
+}
+
+/// <summary>The stored configuration as the API shows it.</summary>
+internal static class ConfigurationViews
+{
+    /// <summary>The view; tokens are never shown.</summary>
+    public static ReplicateConfigurationView ToView(this StoredConfiguration stored, string clusterId) =>
+        stored.Admission(clusterId).View();
+
+    /// <summary>The rules for updating this configuration.</summary>
+    public static UpdateAdmission Admission(this StoredConfiguration stored, string clusterId) =>
+        new(clusterId, stored.Meta, stored.Standing);
+}
+
+/// <summary>The response to a configuration update: the same for a caller that waits and one that reads the operation later.</summary>
 internal sealed class UpdateResponses(
     OperationStore operations, ReplicateConfigurationStore configurations, TargetStatuses targets, ClusterOptions cluster)
 {
-    /// <summary>The answer of an operation that has succeeded, with what is in force now.</summary>
-    /// <param name="operationId">The operation.</param>
-    /// <param name="wait">How long the clusters that this one replicates to may take to say how they stand.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>For a succeeded operation, with the current configuration. Waits up to <paramref name="wait"/> for the targets.</summary>
     public async Task<UpdateReplicateConfigurationResponse> OfAsync(string operationId, TimeSpan wait, CancellationToken cancellationToken)
     {
         var result = await operations.ReadResultAsync<UpdateResult>(operationId, cancellationToken)
             ?? throw new InvalidDataException($"Operation {operationId} succeeded without a result.");
-        var inForce = await configurations.ReadAsync(cancellationToken);
-        return Of(result.Outcome, inForce, result.Promotion, operationId) with
+        var current = await configurations.ReadAsync(cancellationToken);
+        return Of(result.Outcome, current, result.Promotion, operationId) with
         {
-            Targets = await targets.ReadAsync(inForce, wait, cancellationToken),
+            Targets = await targets.ReadAsync(current, wait, cancellationToken),
         };
     }
 
-    /// <summary>The answer of an update that writes nothing more.</summary>
     public UpdateReplicateConfigurationResponse Of(
-        UpdateOutcome outcome, StoredConfiguration inForce, PromotionReport? promotion, string? operationId) =>
-        new(outcome, inForce.ToView(cluster.Id), promotion, operationId);
+        UpdateOutcome outcome, StoredConfiguration current, PromotionReport? promotion, string? operationId) =>
+        new(outcome, current.ToView(cluster.Id), promotion, operationId);
 }

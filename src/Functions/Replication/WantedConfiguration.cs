@@ -6,21 +6,19 @@ using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 namespace Baton.Functions.Replication;
 
 /// <summary>
-/// The configuration that an operation was asked for. It holds other clusters' tokens, and the platform shows the inputs and outputs of
-/// orchestrations to whoever may look at them: so it stands with the operation, and in none of those. Operations that the first version
-/// began have it in their stored input, and there it stays.
+/// The configuration that an operation applies. It holds other clusters' tokens, and Durable shows orchestrations' inputs and outputs, so
+/// it is stored as a note. Operations of the first release have it in their stored input.
 /// </summary>
 internal static class WantedConfiguration
 {
     private const string NoteName = "configuration";
     private const string InputProperty = "configuration";
 
-    /// <summary>Keeps it before the operation is asked for. The same operation is always for the same one.</summary>
+    /// <summary>Call it before starting the operation. The operation's id determines the configuration.</summary>
     public static Task KeepAsync(
         OperationStore operations, string operationId, Configuration configuration, CancellationToken cancellationToken) =>
         operations.KeepNoteAsync(operationId, NoteName, configuration, cancellationToken);
 
-    /// <summary>Reads it.</summary>
     public static async Task<Configuration> ReadAsync(OperationStore operations, string operationId, CancellationToken cancellationToken)
     {
         if (await operations.ReadNoteAsync<Configuration>(operationId, NoteName, cancellationToken) is { } noted)

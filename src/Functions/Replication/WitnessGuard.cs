@@ -44,19 +44,24 @@ internal sealed class WitnessGuard(
 
     /// <summary>See <see cref="UpdateAdmission.Promotion"/>.</summary>
     public async Task<ForceUpdateDecision> AdmitPromotionAsync(
-        StoredConfiguration stored, UpdateReplicateConfigurationRequest update, bool isEnabled, CancellationToken cancellationToken) =>
-        stored.Admission(cluster.Id).Promotion(update, isEnabled, reading: null)
+        StoredConfiguration stored,
+        Configuration? wanted,
+        bool takesBack,
+        bool ignoresWitness,
+        bool isEnabled,
+        CancellationToken cancellationToken) =>
+        stored.Admission(cluster.Id).Promotion(wanted, takesBack, ignoresWitness, isEnabled, reading: null)
         ?? await conditional.RunAsync(
             "the witness",
             async ct =>
             {
                 var row = await configurations.ReadAsync(ct);
                 var reading = row.Role?.Witness is { } witness ? (await ReadAsync(row, new WitnessStep.Read(witness), ct)).Reading : null;
-                return row.Admission(cluster.Id).Promotion(update, isEnabled, reading)!;
+                return row.Admission(cluster.Id).Promotion(wanted, takesBack, ignoresWitness, isEnabled, reading)!;
             },
             cancellationToken);
 
-    /// <summary>Writes what a primary owes the witness before it broadcasts <paramref name="wanted"/>. Null if it may.</summary>
+    /// <summary>Updates the witness before a primary broadcasts <paramref name="wanted"/>. Null if it may proceed.</summary>
     public async Task<ApiError?> PrepareAsync(AlterInput input, Configuration wanted, CancellationToken ct) =>
         (await RunAsync(new WitnessChange(cluster.Id, wanted, input.IgnoreWitness, input.OperationId).UpdateStages, ct)).Refusal;
 
@@ -87,7 +92,7 @@ internal sealed class WitnessGuard(
         var hasSkipped = false;
         foreach (var stage in stages)
         {
-            if (await RunAsync(async stored => hasSkipped |= !await TakeAsync(stage, stored, ct), ct) is { } refusal)
+            if (await RunAsync(async stored => hasSkipped |= !await RunStageAsync(stage, stored, ct), ct) is { } refusal)
             {
                 return (refusal, hasSkipped);
             }
@@ -116,7 +121,7 @@ internal sealed class WitnessGuard(
     }
 
     /// <summary>Returns false if the stage has gone on although the witness failed.</summary>
-    private async Task<bool> TakeAsync(WitnessStage stage, StoredConfiguration stored, CancellationToken ct)
+    private async Task<bool> RunStageAsync(WitnessStage stage, StoredConfiguration stored, CancellationToken ct)
     {
         var (step, reading, snapshot) = await DecideAsync(stage, stored, ct);
         if (step is WitnessStep.Write write && await store.TryWriteAsync(snapshot!, write, ct) is { } failure)

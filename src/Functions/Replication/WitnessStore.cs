@@ -9,14 +9,9 @@ using Baton.Storage.Witness;
 
 namespace Baton.Functions.Replication;
 
-/// <summary>The configuration's row and the witness, as both were at one moment.</summary>
-/// <param name="Stored">The row.</param>
-/// <param name="Blob">Where the witness is.</param>
-/// <param name="Record">Its content.</param>
-/// <param name="ETag">Its version.</param>
+/// <summary>The configuration's row and the witness, as both were at one moment. The ETag is the witness's.</summary>
 internal sealed record WitnessSnapshot(StoredConfiguration Stored, WitnessBlob Blob, WitnessRecord Record, ETag ETag)
 {
-    /// <summary>The configuration's version.</summary>
     public long Version => Stored.Meta.Version;
 
     /// <summary>Replaces the witness if it is unchanged. Does nothing if <paramref name="next"/> is the record that was read.</summary>
@@ -24,7 +19,7 @@ internal sealed record WitnessSnapshot(StoredConfiguration Stored, WitnessBlob B
         ReferenceEquals(next, Record) ? Task.CompletedTask : Blob.WriteAsync(next, ETag, ct);
 }
 
-/// <summary>Reads the witness. Call it inside <see cref="Hosting.ConditionalWrite"/>: a row that changed meanwhile is a lost race.</summary>
+/// <summary>Reads the witness. Call it inside <see cref="ConditionalWrite"/>: a row that changed meanwhile is a lost race.</summary>
 internal sealed class WitnessStore(
     BatonStorage storage, ReplicateConfigurationStore configurations, ClusterStateStore states, ClusterOptions cluster, TimeProvider time)
 {

@@ -94,7 +94,7 @@ public sealed class KilledPromotionTests
         async Task RunSleeperAsync()
         {
             var input = await region.ControlPlane.Service<OperationStore>().ReadInputAsync(id, default);
-            var work = new PromotionWork(id, $"{id}-1", input.Deserialize<PromotionInput>(BatonJson.Options)!.RequestedAt);
+            var work = input.Deserialize<PromotionInput>(BatonJson.Options)! with { InstanceId = $"{id}-1" };
             isSleeper.Value = true;
             if (await region.ControlPlane.Service<PromoteChannels>().RunAsync(work, default) == PromotionRound.Promoted)
             {

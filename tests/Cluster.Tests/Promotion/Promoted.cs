@@ -27,7 +27,7 @@ internal static class Promoted
     /// <summary>The part of that which later updates leave as it is.</summary>
     public static async Task AssertAppendedOnceAsync(Region region, string id, string vchannels = "ch1_vcontrol ch2")
     {
-        var own = (await FenceIn.ReadAsync(region.ControlPlane.Service<OperationStore>(), id, default)).BroadcastId;
+        var own = (await LockAndDecide.ReadAsync(region.ControlPlane.Service<OperationStore>(), id, default)).BroadcastId;
         var records = (await region.BroadcastRecordsAsync()).FindAll(record => record.BroadcastId == own);
         Assert.Equal(vchannels, records.VChannelsOf(own));
         Assert.All(records, record => Assert.True(record.Change().Forced));

@@ -134,7 +134,8 @@ public sealed class CallbackOrderTests(ModelAccounts storage) : IClassFixture<Mo
             async () => (await plane.Operations.ReadStepsAsync(operationId, default)).Any(s => s.Detail == detail), detail);
 
     private static Task<DeliveryProgress> DeliverAsync(ControlPlane plane, long id) =>
-        plane.RunAsync<DeliverBroadcast, DeliveryProgress>(f => f.RunAsync(new BroadcastDelivery(BroadcastViews.OperationId(id), id), default));
+        plane.RunAsync<DeliverBroadcast, DeliveryProgress>(
+            f => f.RunAsync(new BroadcastInput(BroadcastViews.OperationId(id), id), default));
 
     // This cluster's own broadcast, which is acked everywhere and behind all others: only its callback is left.
     private static async Task ResumeDeliveredAsync(ControlPlane plane, long id)

@@ -119,7 +119,7 @@ public sealed class ForcedPromotionTests(ModelAccounts storage) : IClassFixture<
         Assert.Equal(OperationStatus.Failed, (await FinishedAsync(plane, id)).Status);
         await plane.PutInForceAsync(Clusters.AToB);
 
-        var work = new PromotionWork(id, $"{id}-1", TestMachine.Time.GetUtcNow());
+        var work = new PromotionInput(id, TestMachine.Time.GetUtcNow()) { InstanceId = $"{id}-1" };
         var late = await plane.RunAsync<PromoteChannels, PromotionRound>(f => f.RunAsync(work, default));
 
         Assert.Equal(PromotionRound.Ended, late);

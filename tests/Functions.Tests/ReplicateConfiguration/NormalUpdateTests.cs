@@ -160,7 +160,7 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
 
         await plane.RunAsync<PersistForcedConfig, bool>(async f =>
         {
-            await f.RunAsync(id, await FenceIn.ReadAsync(plane.Operations, id, default), promoteAs: null, default);
+            await f.RunAsync(new PromotionInput(id, default), await LockAndDecide.ReadAsync(plane.Operations, id, default), default);
             return true;
         });
 
