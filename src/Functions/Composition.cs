@@ -95,6 +95,8 @@ internal static class Composition
         services.AddSingleton<HeartbeatStore>();
         services.AddSingleton<HttpHeartbeatMonitor>();
         services.AddSingleton<NodeAdmission>();
+        services.AddSingleton(s => s.GetRequiredService<FailoverOptions>()
+            .ForNodes(s.GetRequiredService<RecoveryOptions>().ReadyLag, s.GetRequiredService<PlacementOptions>().LeaderPolicy));
         services.AddSingleton<CircuitStore>();
         services.AddSingleton<NodeReconciler>();
         services.AddSingleton<ReconcileRequests>();
@@ -119,7 +121,7 @@ internal static class Composition
         services.AddSingleton<IAbandonedOperation, AbandonedRebalance>();
         services.AddSingleton<IAbandonedOperation, AdvanceRestore>();
         services.AddSingleton<ReplicaRepair>();
-        services.AddSingleton<RebalanceCancellation>();
+        services.AddSingleton<RebalanceRun>();
         services.AddSingleton<RebalanceSweep>();
         services.AddSingleton<TombstoneStore>();
         services.AddSingleton<BroadcastStore>();
@@ -139,7 +141,7 @@ internal static class Composition
         services.AddSingleton<FastPath>();
         services.AddSingleton<FailureReportHandler>();
         services.AddHostedService<FailoverWarmUp>();
-        services.AddSingleton<SwitchoverTarget>();
+        services.AddSingleton<MoveTarget>();
         services.AddSingleton<SwitchoverSchedule>();
         services.AddSingleton<ChannelControl>();
         services.AddSingleton<ExpectedPromotion>();

@@ -56,11 +56,11 @@ internal sealed class HttpHeartbeatMonitor(
             _nextPoll = TimeSpan.MaxValue;
         }
 
-        var pause = Interval;
+        var delay = Interval;
         try
         {
             using var limit = new Deadline(PollTimeout, time, cancellationToken);
-            pause = await PollAsync(state, sender, began, limit.Token);
+            delay = await PollAsync(state, sender, began, limit.Token);
         }
         catch (Exception e)
         {
@@ -71,7 +71,7 @@ internal sealed class HttpHeartbeatMonitor(
         {
             lock (_lock)
             {
-                _nextPoll = began + pause;
+                _nextPoll = began + delay;
             }
         }
     }

@@ -9,12 +9,12 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Compat;
 
 /// <summary>
-/// <c>POST /api/nodes/{nodeId}/heartbeat</c>: a node that does not write its row itself says that it lives and hears what it should own
-/// now. A node that was moved away from, or that speaks for an older incarnation, is told to join again: until then it owns nothing and is
-/// no candidate. One that was removed is told so, and ends.
+/// <c>POST /api/nodes/{nodeId}/heartbeat</c>: stores the heartbeat of a node that does not write its own row, and returns its assignments.
+/// A node that was failed over, or has an old incarnation, must rejoin: until then it owns nothing and is no candidate. A removed node is
+/// told so, and exits.
 /// <para>
-/// A beat that says that its node leaves is a failover on the node's own word: the fast path runs here, in the node's own request. A crash before the write: nothing has happened,
-/// and the node, which got no answer, says it again. After the write: its channels have new leaders; said again, it changes nothing, and its answer is the same.
+/// The heartbeat of a leaving node runs the failover's fast path within this request. After a crash the node retries. If the state was
+/// already written, the retry changes nothing and gets the same response.
 /// </para>
 /// </summary>
 internal sealed class NodeHeartbeat(
@@ -29,7 +29,6 @@ internal sealed class NodeHeartbeat(
 {
     private const int MaxBodyBytes = 8 * 1024 * 1024;
 
-    /// <summary>Keeps the beat and answers the node's assignments.</summary>
     [Function("NodeHeartbeat")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "nodes/{nodeId}/heartbeat")] HttpRequest request,
@@ -37,20 +36,20 @@ internal sealed class NodeHeartbeat(
     {
         access.RequireNode(request);
         var nodeId = request.RouteId("nodeId");
-        var beat = await RequestBody.ReadAsync<HeartbeatRequest>(request, MaxBodyBytes, cancellationToken);
-        Check(beat);
-        if (beat.Leaving)
+        var heartbeat = await RequestBody.ReadAsync<HeartbeatRequest>(request, MaxBodyBytes, cancellationToken);
+        Check(heartbeat);
+        if (heartbeat.Leaving)
         {
-            return await LeaveAsync(nodeId, beat, cancellationToken);
+            return await LeaveAsync(nodeId, heartbeat, cancellationToken);
         }
 
-        return Results.Json(await KeepAsync(nodeId, beat, cancellationToken), BatonJson.Options);
+        return Results.Json(await StoreAsync(nodeId, heartbeat, cancellationToken), BatonJson.Options);
     }
 
-    // Whoever looks at the cluster reads every beat that is kept, list by list.
-    private static void Check(HeartbeatRequest beat)
+    // A null in a stored heartbeat would break every reader of the cluster's status.
+    private static void Check(HeartbeatRequest heartbeat)
     {
-        if (HasNull(beat.Channels) || beat.Channels.Any(c => HasNull(c.Cdc) || HasNull(c.Missing)))
+        if (HasNull(heartbeat.Channels) || heartbeat.Channels.Any(c => HasNull(c.Cdc) || HasNull(c.Missing)))
         {
             throw new ApiException(
                 ApiErrorCode.InvalidArgument, "'channels', and the 'cdc' and 'missing' lists in it, must not contain null.");
@@ -59,22 +58,22 @@ internal sealed class NodeHeartbeat(
 
     private static bool HasNull<T>(IReadOnlyList<T>? list) => list?.Any(item => item is null) == true;
 
-    private async Task<HeartbeatResponse> KeepAsync(string nodeId, HeartbeatRequest beat, CancellationToken cancellationToken)
+    private async Task<HeartbeatResponse> StoreAsync(string nodeId, HeartbeatRequest heartbeat, CancellationToken cancellationToken)
     {
-        var standing = ReadStandingAsync(nodeId, cancellationToken);
+        var replication = ReadStandingAsync(nodeId, cancellationToken);
         var state = (await states.ReadOnceAsync(cancellationToken)).State;
-        var answer = Assignments.Answer(state, nodeId, beat.Incarnation);
-        if (answer.MustRejoin || answer.Removed)
+        var response = Assignments.Answer(state, nodeId, heartbeat.Incarnation);
+        if (response.MustRejoin || response.Removed)
         {
-            return answer;
+            return response;
         }
 
-        await heartbeats.WriteAsync(nodeId, beat.Channels ?? [], cancellationToken);
+        await heartbeats.WriteAsync(nodeId, heartbeat.Channels ?? [], cancellationToken);
         await monitor.PollAsync(state, nodeId, cancellationToken);
-        return answer with { Replication = await standing };
+        return response with { Replication = await replication };
     }
 
-    // A node lives however the cluster replicates: what cannot be read is left out, and the node keeps what it knows. It must not look silent for that.
+    // A failed read must not make the node appear dead. The response omits the status, and the node keeps its last one.
     private async Task<ReplicateStanding?> ReadStandingAsync(string nodeId, CancellationToken cancellationToken)
     {
         try
@@ -88,17 +87,17 @@ internal sealed class NodeHeartbeat(
         }
     }
 
-    // The beat itself is not kept: from here on the node is marked failed, and nobody asks when it was last heard of until it joins again.
-    private async Task<IResult> LeaveAsync(string nodeId, HeartbeatRequest beat, CancellationToken cancellationToken)
+    // This heartbeat is not stored: the node is marked as failed, so its heartbeats do not matter until it rejoins.
+    private async Task<IResult> LeaveAsync(string nodeId, HeartbeatRequest heartbeat, CancellationToken cancellationToken)
     {
         using var span = FailoverTrace.Begin(FastPath.Span)?.SetTag("baton.node", nodeId);
-        var evidence = new FailureEvidence(nodeId, FailureEvidenceKind.Leaving, beat.Incarnation);
+        var evidence = new FailureEvidence(nodeId, FailureEvidenceKind.Leaving, heartbeat.Incarnation);
 
         // No queue redelivers this report, and nodes that stop together conflict more than once.
         var plan = await conditional.RunAsync(
             "the cluster state",
-            ct => fastPath.RunAsync(evidence, $"leaving-{beat.Incarnation}-{nodeId}", "it is stopping", observedAt: null, ct),
+            ct => fastPath.RunAsync(evidence, $"leaving-{heartbeat.Incarnation}-{nodeId}", "it is stopping", observedAt: null, ct),
             cancellationToken);
-        return Results.Json(Assignments.AnswerLeaving(plan.State, nodeId, beat), BatonJson.Options);
+        return Results.Json(Assignments.AnswerLeaving(plan.State, nodeId, heartbeat), BatonJson.Options);
     }
 }

@@ -11,7 +11,7 @@ namespace Baton.Functions.Monitoring;
 /// <summary>Finds what has expired in table <c>Operations</c>.</summary>
 internal sealed class ExpiredOperations(ControlPlaneTables tables, OperationStore operations)
 {
-    // Keys are note-{name}-{the run's first attempt}, and plans add a round: see SwitchoverPlans and RebalanceCancellation.
+    // Keys are note-{name}-{the run's first attempt}, and plans add a round: see MoveRecords and RebalanceRun.
     private static readonly string NotesOfOneRun = string.Join(
         " or ", new[] { "plan", "rebalance", "cancel" }.Select(name => $"(RowKey ge 'note-{name}-' and RowKey lt 'note-{name}.')"));
 

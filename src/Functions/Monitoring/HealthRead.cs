@@ -8,19 +8,18 @@ using Baton.Functions.Topology;
 
 namespace Baton.Functions.Monitoring;
 
-/// <summary>What a probe is told.</summary>
 internal sealed record HealthView(string Status, string ClusterId, ClusterRole Role);
 
-/// <summary>Probes, by GET or HEAD. Anonymous, so they say nothing but health and role.</summary>
+/// <summary>Health probes, by GET or HEAD. They are anonymous, so they reveal only health and role.</summary>
 internal sealed class HealthRead(
     ReplicateConfigurationStore configurations, MirrorNodes nodes, ClusterOptions cluster, TimeProvider time, ILogger<HealthRead> logger)
 {
-    /// <summary>A probe waits no longer than this for storage: slow is as good as gone for whoever asks.</summary>
+    /// <summary>Slower storage counts as unavailable.</summary>
     private static readonly TimeSpan StorageTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary><c>GET /api/health</c>: 200 while storage answers, else 503.</summary>
+    /// <summary><c>GET /api/health</c>: 200 while storage responds, else 503.</summary>
     [Function("HealthRead")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Anonymous, "get", "head", Route = "health")] HttpRequest request,
@@ -71,7 +70,8 @@ internal sealed class HealthRead(
         {
             return await configurations.ReadAsync(limit.Token);
         }
-        catch (Exception e) when (e is Azure.RequestFailedException or OperationCanceledException or AggregateException && !cancellationToken.IsCancellationRequested)
+        catch (Exception e) when (e is Azure.RequestFailedException or OperationCanceledException or AggregateException
+            && !cancellationToken.IsCancellationRequested)
         {
             logger.LogError("The storage health probe failed: {Reason}", e.Message);
             throw new ApiException(ApiErrorCode.Unavailable, "Storage is unavailable.") { RetryAfterSeconds = 1 };

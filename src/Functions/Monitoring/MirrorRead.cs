@@ -8,7 +8,6 @@ namespace Baton.Functions.Monitoring;
 /// <summary><c>GET /api/mirror?partitions=</c>: how far the topics are mirrored.</summary>
 internal sealed class MirrorRead(MirrorNodes nodes, WitnessHealth witness)
 {
-    /// <summary>Responds with the status.</summary>
     [Function("MirrorRead")]
     [KnowsQuery("partitions")]
     public async Task<IResult> RunAsync(

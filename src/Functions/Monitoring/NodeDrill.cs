@@ -11,19 +11,18 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Monitoring;
 
 /// <summary>
-/// <c>POST /api/nodes/{nodeId}/drill</c>: a leader fails on purpose, in a cluster that can bear it. The node does nothing but fall silent;
-/// who notices, and who leads next, is as after any failure.
+/// <c>POST /api/nodes/{nodeId}/drill</c>: fails a leader on purpose, if the cluster can tolerate it. The node only stops responding, so
+/// detection and failover run as after a real failure.
 /// </summary>
 internal sealed class NodeDrill(
     ClusterStateStore states, OperationStore operations, NodeClient nodes, TimelineStore timeline, TimeProvider time, IdSource ids)
 {
     private const int MaxBodyBytes = 16 * 1024;
 
-    // They come and go by themselves, and a failover overtakes them.
-    private static readonly string[] KindsOfEveryDay =
+    // These start automatically and yield to a failover, so they do not block a drill.
+    private static readonly string[] RoutineKinds =
         [ReconcileOrchestration.Name, RecoveryPairOrchestration.Name, RecoverySessionOrchestration.Name];
 
-    /// <summary>Looks whether the cluster can bear it, and lets the node fail.</summary>
     [Function("NodeDrill")]
     [KnowsQuery("dryRun")]
     public async Task<IResult> RunAsync(
@@ -31,8 +30,8 @@ internal sealed class NodeDrill(
         CancellationToken cancellationToken)
     {
         var nodeId = request.RouteId("nodeId");
-        var order = await RequestBody.ReadAsync(request, new DrillRequest(), MaxBodyBytes, cancellationToken);
-        if (order.OutageMs is < DrillRequest.ShortestOutageMs or > DrillRequest.LongestOutageMs)
+        var body = await RequestBody.ReadAsync(request, new DrillRequest(), MaxBodyBytes, cancellationToken);
+        if (body.OutageMs is < DrillRequest.ShortestOutageMs or > DrillRequest.LongestOutageMs)
         {
             throw new ApiException(
                 ApiErrorCode.InvalidArgument,
@@ -40,10 +39,10 @@ internal sealed class NodeDrill(
         }
 
         var running = await operations.ListRunningAsync(cancellationToken);
-        var underWay = running.Where(h => !KindsOfEveryDay.Contains(h.Kind, StringComparer.Ordinal)).Select(h => h.Id).ToList();
+        var blocking = running.Where(h => !RoutineKinds.Contains(h.Kind, StringComparer.Ordinal)).Select(h => h.Id).ToList();
         var state = (await states.ReadAsync(cancellationToken)).State;
-        var preconditions = DrillCheck.Of(state, nodeId, underWay, time.GetUtcNow());
-        if (request.IsDryRun(order.DryRun))
+        var preconditions = DrillCheck.Of(state, nodeId, blocking, time.GetUtcNow());
+        if (request.IsDryRun(body.DryRun))
         {
             return Results.Json(new DrillView(nodeId, preconditions), BatonJson.Options);
         }
@@ -54,18 +53,18 @@ internal sealed class NodeDrill(
                 ApiErrorCode.Conflict, $"The cluster is not ready for a drill. Failed preconditions: {string.Join("; ", failed)}.");
         }
 
-        await OrderAsync(state.Nodes[nodeId].Endpoint, nodeId, order.OutageMs, cancellationToken);
+        await StartOutageAsync(state.Nodes[nodeId].Endpoint, nodeId, body.OutageMs, cancellationToken);
 
-        // The node fails now: whoever hung up wants it on the timeline all the same.
+        // The outage has begun, so it is recorded even if the caller disconnects.
         var id = $"drill-{ids.NewGuid():N}";
-        var seconds = (order.OutageMs / 1_000d).ToString("0.#", CultureInfo.InvariantCulture);
+        var seconds = (body.OutageMs / 1_000d).ToString("0.#", CultureInfo.InvariantCulture);
         var summary = $"Drill: node {nodeId} stops responding for {seconds} s.";
         var entry = new TimelineEntry(id, TimelineKinds.Drill, time.GetUtcNow(), summary);
         await timeline.AddAsync(entry.OrderedBy(CommandAuthor.Present), CancellationToken.None);
         return Results.Json(new DrillView(nodeId, preconditions, id), BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
     }
 
-    private async Task OrderAsync(Uri endpoint, string nodeId, int outageMs, CancellationToken cancellationToken)
+    private async Task StartOutageAsync(Uri endpoint, string nodeId, int outageMs, CancellationToken cancellationToken)
     {
         try
         {
@@ -80,12 +79,11 @@ internal sealed class NodeDrill(
     }
 }
 
-/// <summary><c>PUT /api/drills/{drillId}</c>: what the clients of a drill saw becomes a line of the timeline.</summary>
+/// <summary><c>PUT /api/drills/{drillId}</c>: adds what a drill's clients observed to the timeline.</summary>
 internal sealed class DrillReportReceive(TimelineStore timeline, TimeProvider time)
 {
     private const int MaxBodyBytes = 16 * 1024;
 
-    /// <summary>Keeps it.</summary>
     [Function("DrillReportReceive")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "put", Route = "drills/{drillId}")] HttpRequest request,

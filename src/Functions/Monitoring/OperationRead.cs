@@ -4,13 +4,13 @@ using Baton.Functions.ForcedPromotion;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
 using Baton.Functions.Replication;
+using Baton.Storage.Status;
 
 namespace Baton.Functions.Monitoring;
 
 /// <summary><c>GET /api/operations/{id}</c>.</summary>
-internal sealed class OperationRead(OperationStore operations, UpdateResponses answers, RetentionOptions retention)
+internal sealed class OperationRead(OperationStore operations, UpdateResponses responses, RetentionOptions retention)
 {
-    /// <summary>Answers how an operation stands.</summary>
     [Function("OperationRead")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "operations/{id}")] HttpRequest request,
@@ -25,8 +25,34 @@ internal sealed class OperationRead(OperationStore operations, UpdateResponses a
         var isUpdate = operation.Kind is ForcedPromotionOrchestration.Name or AlterReplicateConfigurationOrchestration.Name;
         return Results.Json(
             isUpdate && operation.Status == OperationStatus.Succeeded
-                ? operation with { Result = await answers.OfAsync(id, TimeSpan.Zero, cancellationToken) }
+                ? operation with { Result = await responses.OfAsync(id, TimeSpan.Zero, cancellationToken) }
                 : operation,
             BatonJson.Options);
+    }
+}
+
+/// <summary><c>GET /api/operations?status=running&amp;last=20</c>: the newest operations, or the newest of those that run.</summary>
+internal sealed class OperationsRead(ControlPlaneTables tables, OlderOperations older)
+{
+    private const int MaxOperations = 100;
+
+    [Function("OperationsRead")]
+    [KnowsQuery("status", "last")]
+    public async Task<IResult> RunAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "operations")] HttpRequest request,
+        CancellationToken cancellationToken)
+    {
+        var last = request.QueryInt32("last", byDefault: 20, min: 1, max: MaxOperations);
+        var onlyRunning = request.Query["status"].ToString() switch
+        {
+            "" => false,
+            "running" => true,
+            _ => throw new ApiException(ApiErrorCode.InvalidArgument, "'status' must be running. Omit it to list all operations."),
+        };
+        await older.PlaceAllAsync(cancellationToken);
+        IReadOnlyList<Operation> found = onlyRunning
+            ? await OperationRow.ReadRunningAsync(tables.Operations, last, cancellationToken)
+            : await OperationRow.ReadNewestAsync(tables.Operations, last, cancellationToken);
+        return Results.Json(found, BatonJson.Options);
     }
 }

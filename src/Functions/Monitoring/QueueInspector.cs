@@ -6,47 +6,46 @@ using Baton.Functions.Messaging;
 namespace Baton.Functions.Monitoring;
 
 /// <summary>
-/// Looks into the queues as any receiver may, without taking a message. The management API of Service Bus counts further, but does not say
-/// why a message was given up, and is not there on one machine.
+/// Peeks at the queues as an ordinary receiver. Service Bus's management API can count more messages, but it does not say why one was
+/// dead-lettered, and a local cluster lacks it.
 /// </summary>
 internal sealed class QueueInspector(ServiceBusClient client, TimeProvider time)
 {
-    private static readonly TimeSpan NoMoreAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReceiveTimeout = TimeSpan.FromSeconds(1);
 
-    // Messages that cannot be handled go to a queue of their own at once; those whose handling failed ten times end in the sub-queue.
+    // An invalid message goes to a separate queue at once. One that fails ten deliveries goes to the dead-letter sub-queue.
     private static readonly Dictionary<string, string> DeadLetterQueues = new(StringComparer.Ordinal)
     {
         [QueueNames.Urgent] = QueueNames.UrgentDeadLetter,
         [QueueNames.Routine] = QueueNames.RoutineDeadLetter,
     };
 
-    /// <summary>How each queue stands.</summary>
-    /// <exception cref="ApiException"><see cref="ApiErrorCode.Unavailable"/>: they cannot be looked into.</exception>
+    /// <summary>The status of each queue.</summary>
+    /// <exception cref="ApiException"><see cref="ApiErrorCode.Unavailable"/>: they cannot be reached.</exception>
     public Task<QueueView[]> ReadAsync(CancellationToken cancellationToken) =>
-        AskAsync(() => Task.WhenAll(DeadLetterQueues.Keys.Select(name => ReadAsync(name, cancellationToken))), cancellationToken);
+        CallAsync(() => Task.WhenAll(DeadLetterQueues.Keys.Select(name => ReadAsync(name, cancellationToken))), cancellationToken);
 
-    /// <summary>Deletes what was given up of a queue.</summary>
-    /// <returns>How many messages that were.</returns>
+    /// <summary>Deletes a queue's dead letters and returns their number.</summary>
     /// <exception cref="ApiException">
     /// <see cref="ApiErrorCode.NotFound"/>: there is no such queue. <see cref="ApiErrorCode.Unavailable"/>: it cannot be reached.
     /// </exception>
-    public Task<int> ForgetAsync(string name, CancellationToken cancellationToken) => DeadLetterQueues.TryGetValue(name, out var own)
-        ? AskAsync(
-            async () => await ForgetAsync(own, SubQueue.None, cancellationToken)
-                + await ForgetAsync(name, SubQueue.DeadLetter, cancellationToken),
+    public Task<int> PurgeAsync(string name, CancellationToken cancellationToken) => DeadLetterQueues.TryGetValue(name, out var own)
+        ? CallAsync(
+            async () => await PurgeAsync(own, SubQueue.None, cancellationToken)
+                + await PurgeAsync(name, SubQueue.DeadLetter, cancellationToken),
             cancellationToken)
         : throw new ApiException(
             ApiErrorCode.NotFound, $"There is no queue '{name}'. The queues are {string.Join(" and ", DeadLetterQueues.Keys)}.");
 
-    private static async Task<T> AskAsync<T>(Func<Task<T>> ask, CancellationToken cancellationToken)
+    private static async Task<T> CallAsync<T>(Func<Task<T>> call, CancellationToken cancellationToken)
     {
         try
         {
-            return await ask();
+            return await call();
         }
         catch (Exception e) when (e is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
         {
-            // Beside its own exceptions the client lets those of sockets and identities through.
+            // The client also throws socket and credential exceptions.
             throw new ApiException(
                 ApiErrorCode.Unavailable,
                 $"Failed to access the queues: {(e as ServiceBusException)?.Reason.ToString() ?? e.GetType().Name}. "
@@ -87,26 +86,26 @@ internal sealed class QueueInspector(ServiceBusClient client, TimeProvider time)
         var found = new List<ServiceBusReceivedMessage>();
         while (QueueView.MostCounted - found.Count is > 0 and var room)
         {
-            var some = await receiver.PeekMessagesAsync(room, cancellationToken: cancellationToken);
-            if (some.Count == 0)
+            var batch = await receiver.PeekMessagesAsync(room, cancellationToken: cancellationToken);
+            if (batch.Count == 0)
             {
                 break;
             }
 
-            found.AddRange(some);
+            found.AddRange(batch);
         }
 
         return found;
     }
 
-    private async Task<int> ForgetAsync(string queue, SubQueue part, CancellationToken cancellationToken)
+    private async Task<int> PurgeAsync(string queue, SubQueue part, CancellationToken cancellationToken)
     {
         await using var receiver = client.CreateReceiver(queue, new ServiceBusReceiverOptions { SubQueue = part });
         var deleted = 0;
-        while (await receiver.ReceiveMessagesAsync(QueueView.MostCounted, NoMoreAfter, cancellationToken) is { Count: > 0 } some)
+        while (await receiver.ReceiveMessagesAsync(QueueView.MostCounted, ReceiveTimeout, cancellationToken) is { Count: > 0 } batch)
         {
-            await Task.WhenAll(some.Select(m => receiver.CompleteMessageAsync(m, cancellationToken)));
-            deleted += some.Count;
+            await Task.WhenAll(batch.Select(m => receiver.CompleteMessageAsync(m, cancellationToken)));
+            deleted += batch.Count;
         }
 
         return deleted;

@@ -4,23 +4,21 @@ using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Monitoring;
 
-/// <summary><c>GET /api/queues</c>: what waits, what was given up, and what to do about it.</summary>
+/// <summary><c>GET /api/queues</c>: waiting messages, dead letters, and what to do about them.</summary>
 internal sealed class QueuesRead(QueueInspector queues)
 {
-    /// <summary>Answers how each queue stands.</summary>
     [Function("QueuesRead")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "queues")] HttpRequest request,
         CancellationToken cancellationToken) => Results.Json(await queues.ReadAsync(cancellationToken), BatonJson.Options);
 }
 
-/// <summary><c>DELETE /api/queues/{name}/dead-letters</c>: forgets what was given up.</summary>
+/// <summary><c>DELETE /api/queues/{name}/dead-letters</c>.</summary>
 internal sealed class DeadLettersDelete(QueueInspector queues)
 {
-    /// <summary>Deletes them.</summary>
     [Function("DeadLettersDelete")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "queues/{name}/dead-letters")] HttpRequest request,
         CancellationToken cancellationToken) =>
-        Results.Json(new DeadLettersDeleted(await queues.ForgetAsync(request.RouteId("name"), cancellationToken)), BatonJson.Options);
+        Results.Json(new DeadLettersDeleted(await queues.PurgeAsync(request.RouteId("name"), cancellationToken)), BatonJson.Options);
 }

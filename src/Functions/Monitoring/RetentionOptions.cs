@@ -6,14 +6,10 @@ namespace Baton.Functions.Monitoring;
 /// <param name="Days"><c>History:RetentionDays</c>, default 30. 0 keeps everything.</param>
 internal sealed record RetentionOptions(int Days)
 {
-    /// <summary>The setting's name.</summary>
     public const string Setting = "History:RetentionDays";
 
-    /// <summary>Whether nothing expires.</summary>
     public bool KeepsForever => Days == 0;
 
-    /// <summary>Reads and validates the setting.</summary>
-    /// <exception cref="InvalidSettingException">It is invalid.</exception>
     public static RetentionOptions From(IConfiguration configuration) =>
         new(configuration.Whole(Setting, byDefault: 30, min: 0, max: 36_500));
 }

@@ -5,6 +5,11 @@ using Baton.Functions.Operations;
 
 namespace Baton.Functions.Monitoring;
 
+/// <summary>One unit of a <see cref="RetentionSweep"/>'s work. It is safe to interrupt, to repeat, and to run twice at once.</summary>
+/// <param name="What">What it deletes, for the log.</param>
+/// <param name="RunAsync">Deletes it.</param>
+internal sealed record Deletion(string What, Func<Task> RunAsync);
+
 /// <summary>
 /// Deletes history that is older than <see cref="RetentionOptions"/> allows. The timer calls it every five minutes. One row says when the
 /// next sweep is due: an hour after a sweep that left nothing, otherwise at once. Until then a call costs one point read.

@@ -10,7 +10,6 @@ namespace Baton.Functions.Monitoring;
 /// <summary><c>GET /api/status/service</c>: what the cluster cannot serve. It needs neither a gateway nor a metadata leader.</summary>
 internal sealed class ServiceRead(BatonStorage storage, ClusterOptions cluster, NodeClient nodes, TimeProvider time)
 {
-    /// <summary>Responds with the report.</summary>
     [Function("ServiceRead")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "status/service")] HttpRequest request,

@@ -7,9 +7,7 @@ using Baton.Storage.Status;
 
 namespace Baton.Functions.Monitoring;
 
-/// <summary>
-/// The status page of the control plane, and what it shows. It keeps the app awake: a gateway has the same without that.
-/// </summary>
+/// <summary>The status page and its data. An open page keeps the app from scaling to zero; a gateway's page does not.</summary>
 internal sealed class StatusRead(StatusReader reader, MirrorNodes nodes)
 {
     /// <summary><c>GET /api/status</c>: the page.</summary>
@@ -17,7 +15,7 @@ internal sealed class StatusRead(StatusReader reader, MirrorNodes nodes)
     public static Task<IResult> PageAsync([HttpTrigger(AuthorizationLevel.Anonymous, "get", Route = "status")] HttpRequest request) =>
         Task.FromResult(StatusPageFiles.Answer(request.HttpContext));
 
-    /// <summary><c>GET /api/status/files/{name}</c>: what belongs to it.</summary>
+    /// <summary><c>GET /api/status/files/{name}</c>: the page's assets.</summary>
     [Function("StatusPageFile")]
     public static Task<IResult> FileAsync(
         [HttpTrigger(AuthorizationLevel.Anonymous, "get", Route = "status/files/{name}")] HttpRequest request) =>

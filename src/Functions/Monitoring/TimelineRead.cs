@@ -6,7 +6,6 @@ namespace Baton.Functions.Monitoring;
 /// <summary><c>GET /api/timeline?last=100</c>: what happened, newest first.</summary>
 internal sealed class TimelineRead(TimelineStore timeline)
 {
-    /// <summary>Answers the newest entries.</summary>
     [Function("TimelineRead")]
     [KnowsQuery("last")]
     public async Task<IResult> RunAsync(

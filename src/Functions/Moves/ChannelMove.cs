@@ -1,4 +1,6 @@
+using System.Globalization;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
 using Baton.Functions.Topology;
@@ -7,14 +9,13 @@ using Rules = Baton.Core.Cluster.Switchover;
 namespace Baton.Functions.Moves;
 
 /// <summary>
-/// <c>POST /api/channels/{name}/move</c>: a planned switchover. What can be seen to be wrong is refused at once, and nothing is written then; the rest is the operation's
-/// (<see cref="ChannelMoveOrchestration"/>). A channel that is there already is an operation that changes nothing.
+/// <c>POST /api/channels/{name}/move</c>: starts or joins a <see cref="ChannelMoveOrchestration"/>. An invalid move is refused before
+/// anything is written. A move to the current leader is an operation that changes nothing.
 /// </summary>
-internal sealed class ChannelMove(ClusterStateStore states, SwitchoverTarget target, OperationStarter starter)
+internal sealed class ChannelMove(ClusterStateStore states, MoveTarget target, OperationStarter starter)
 {
     private const int MaxBodyBytes = 16 * 1024;
 
-    /// <summary>Starts the move, or joins the same one.</summary>
     [Function("ChannelMove")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "channels/{name}/move")] HttpRequest request,
@@ -35,8 +36,123 @@ internal sealed class ChannelMove(ClusterStateStore states, SwitchoverTarget tar
         }
 
         // From here on the caller's disconnect changes nothing.
-        var id = SwitchoverOperationId.OfMove(name, body.To!);
-        var head = await starter.RequestAsync(client, id, ChannelMoveOrchestration.Name, new MoveInput(id, name, body.To!), OperationStarter.Always, CancellationToken.None);
+        var id = MoveOperationId.OfMove(name, body.To!);
+        var head = await starter.RequestAsync(
+            client, id, ChannelMoveOrchestration.Name, new MoveInput(id, name, body.To!), OperationStarter.Always, CancellationToken.None);
         return Accepted.Of(request, head);
+    }
+}
+
+internal sealed record MoveInput(string OperationId, string Channel, string To);
+
+/// <summary>
+/// Moves a channel's leadership between live nodes. The old leader serves until the new one fences it in the log, so the channel is
+/// unavailable only while it opens.
+/// <code>
+/// step     writes, in order                       after a crash
+/// Plan     PlanMove: step, state, note "plan"     no state: the checks run again. State without note: the move is found done, and
+///          (if refused: step, timeline)           noted. Note: it is followed, whatever has happened to the channel since
+/// Open     OpenMoved: step, hint to the leader    a leader without its hint gets the assignment with its next heartbeat
+/// Confirm  ConfirmMoved: step                     the next attempt polls again, for at most 60 s
+/// Report   ReportMove: step, timeline,            at most one extra reconciliation
+///          the reconciliation's head
+/// (end)    FinishOperation: head                  the next attempt repeats the steps and changes nothing
+/// </code>
+/// A concurrent failover wins, and the operation fails with that reason. <see cref="OperationSweep"/> restarts a lost instance.
+/// </summary>
+internal static class ChannelMoveOrchestration
+{
+    /// <summary>The orchestration's name, and its operations' kind.</summary>
+    public const string Name = "move";
+
+    [Function(Name)]
+    public static async Task RunAsync([OrchestrationTrigger] TaskOrchestrationContext context)
+    {
+        var input = context.GetInput<MoveInput>()!;
+        var planned = await context.CallActivityAsync<Planned>(nameof(PlanMove), input, Backoff.Storage);
+        var error = planned.Refused ?? await HandOverAsync(context, input);
+        await context.CallActivityAsync<bool>(
+            nameof(FinishOperation), new OperationEnd(input.OperationId, context.InstanceId, error), Backoff.Storage);
+    }
+
+    private static async Task<ApiError?> HandOverAsync(TaskOrchestrationContext context, MoveInput input)
+    {
+        var round = new MoveRound(input.OperationId, 0);
+        await context.CallActivityAsync(nameof(OpenMoved), round, Backoff.Storage);
+        var confirmation = await ConfirmMoved.WaitAsync(context, round);
+        var error = confirmation switch
+        {
+            { Superseded.Length: > 0 } => ApiError.Conflict(
+                $"A failover interrupted the move: channel {confirmation.Superseded}. Repeat the request if you still want to move it."),
+            { Pending: > 0 } => ConfirmMoved.Unconfirmed(confirmation),
+            _ => null,
+        };
+        var summary = $"Channel {input.Channel} was moved to node {input.To}{(error is null ? "." : $", but: {error.Detail}")}";
+        await context.CallActivityAsync(
+            ReportMove.Name, new MoveToReport(input.OperationId, TimelineKinds.Moved, summary), Backoff.Storage);
+        return error;
+    }
+}
+
+/// <summary>
+/// Activity: writes the new leader to the state, then stores the plan. If a crash and a failover both come in between, the next attempt
+/// moves the channel again.
+/// </summary>
+internal sealed class PlanMove(
+    OperationStore operations, ClusterStateStore states, MoveTarget target, TimeProvider time, ILogger<PlanMove> logger)
+{
+    [Function(nameof(PlanMove))]
+    public async Task<Planned> RunAsync([ActivityTrigger] MoveInput move, CancellationToken cancellationToken)
+    {
+        await operations.RecordStepAsync(move.OperationId, MoveStep.Plan, null, cancellationToken);
+        var round = new MoveRound(move.OperationId, 0);
+        if (await operations.ReadPlanAsync(round, cancellationToken) is not null)
+        {
+            return new Planned();
+        }
+
+        if ((await states.ReadAsync(cancellationToken)).State.Channels.GetValueOrDefault(move.Channel)?.Leader != move.To
+            && await target.CheckAsync(move.To, cancellationToken) is { } silent)
+        {
+            return new Planned(silent);
+        }
+
+        var result = await states.ApplyAsync(s => Rules.Move(s, move.Channel, move.To), cancellationToken);
+        if (result.Error is { } refused)
+        {
+            return new Planned(refused);
+        }
+
+        IReadOnlyList<LeaderMove> moves = result.Changed
+            ? result.Moves
+            : [new LeaderMove(move.Channel, move.To, move.To, result.State.Channels[move.Channel].Term)];
+        await operations.KeepPlanAsync(round, new MovePlan(time.GetUtcNow(), moves), cancellationToken);
+        logger.LogInformation(
+            "Moved channel {Channel} to node {NodeId} at term {Term} ({OperationId})",
+            move.Channel,
+            move.To,
+            moves[0].Term,
+            move.OperationId);
+        return new Planned();
+    }
+}
+
+/// <summary>Checks a target's heartbeats, which the state lacks. A channel moved to a silent node would soon fail over again.</summary>
+internal sealed class MoveTarget(HeartbeatStore heartbeats, FailoverOptions options, TimeProvider time)
+{
+    /// <summary>Why <paramref name="nodeId"/> cannot lead, or null if it can.</summary>
+    public async Task<ApiError?> CheckAsync(string nodeId, CancellationToken cancellationToken)
+    {
+        // Taken before the read, so that a slow read does not count as the node's silence.
+        var now = time.GetUtcNow();
+        var lastHeartbeats = await heartbeats.ReadAllAsync(cancellationToken);
+        var silence = now - lastHeartbeats.GetValueOrDefault(nodeId);
+        return silence < options.HeartbeatTimeout
+            ? null
+            : ApiError.Conflict(lastHeartbeats.ContainsKey(nodeId)
+                ? string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"Node '{nodeId}' has sent no heartbeat for {(long)silence.TotalMilliseconds} ms: choose another node.")
+                : $"Node '{nodeId}' has sent no heartbeat: choose another node.");
     }
 }

@@ -3,43 +3,40 @@ using Baton.Functions.Operations;
 
 namespace Baton.Functions.Moves;
 
-/// <summary>A rebalance, and where it is.</summary>
-/// <param name="OperationId">Its operation.</param>
-/// <param name="Pass">How often copies and leaderships have been gone through.</param>
-/// <param name="Round">How many plans of leaderships it has made.</param>
+/// <summary>A rebalance, with its completed passes over replicas and leaders, and its completed batches of leader moves.</summary>
 internal sealed record RebalanceInput(string OperationId, int Pass = 0, int Round = 0);
 
 /// <summary>
-/// Evens out copies and leaderships over the nodes. The state says what is under way: a copy that is leaving and the one that takes its place, a leader that has not opened yet.
+/// Balances replicas and leaders over the nodes. The moves in flight are in the cluster state: leaving replicas, their replacements, and
+/// leaders that have not opened yet.
 /// <code>
-/// step     who changes what, in this order                      a crash leaves
-/// Plan     PlanRebalance: step row, note "rebalance"            nothing: the note counts what was to move, for the report
-/// Copies   MoveCopies: state row (as any repair, and marks on   marked copies and their targets: any repair goes on with them, and so does the next attempt. No more are begun than may be under way, whoever
-///          the next copies), step row                           counts them
-/// Leaders  MoveLeaders: step row, state row (new leaders of     no state: nothing has happened. State without note: those leaders learn it from their heartbeats, and the next attempt plans what is
-///          a few channels), note "plan"                         left. Note: it is kept to
-/// Open     OpenMoved: step row; one call per new leader         leaders that were not told learn it from their heartbeats
-/// Confirm  ConfirmMoved: step row                               nothing: the next attempt looks again, for 60 s at most
-/// Report   ReportRebalance: state row (no marks) if it failed,  at most the row once more, which is one and the same
-///          step row, timeline row
-/// (end)    FinishOperation: head row                            a running head: the next attempt finds nothing to move, and ends
-/// (given up, by the sweep) AbandonedRebalance: no marks           a running head: the next sweep does it again
+/// step         writes, in order                        after a crash
+/// Plan         PlanRebalance: step, note "rebalance"   nothing to repair: the note only holds the counts for the report
+/// Copies       MoveReplicas: state (repairs, and       any repair continues the marked moves, and so does the next attempt.
+///              marks on leaving replicas), step        The limit on moves in flight still holds
+/// Leaders      MoveLeaders: step, state, note "plan"   no state: nothing has happened. State without note: heartbeats tell those
+///                                                      leaders, and the next attempt plans the rest. Note: it is followed
+/// Open         OpenMoved: step, a hint per leader      a leader without its hint gets the assignment with its next heartbeat
+/// Confirm      ConfirmMoved: step                      the next attempt polls again, for at most 60 s
+/// Report       ReportRebalance: state (clears the      the same timeline entry is written again
+///              marks, if failed), step, timeline
+/// (end)        FinishOperation: head                   the next attempt finds nothing to move, and ends
+/// (abandoned)  AbandonedRebalance: clears the marks    the next sweep repeats it
 /// </code>
-/// A failover in the middle wins: what it has changed is not moved by an older plan, since every step plans on the state as it is. Where leaderships have moved more copies can, so both are gone through again until nothing is left to
-/// move, <see cref="MaxPasses"/> times at most. Cancelled (note "cancel"), it begins nothing more, and takes its marks back.
+/// A concurrent failover wins, since every step plans on the current state. Leader moves can allow more replica moves, so passes repeat
+/// until nothing is left. Once cancelled (note "cancel"), it starts no more moves and clears its marks.
 /// </summary>
 internal static class RebalanceOrchestration
 {
     /// <summary>The orchestration's name, and its operations' kind.</summary>
     public const string Name = "rebalance";
 
-    /// <summary>How often copies and leaderships are gone through. Two passes are enough where nothing else happens, and the third finds nothing.</summary>
+    /// <summary>An undisturbed cluster needs two passes, and the third finds nothing.</summary>
     public const int MaxPasses = 5;
 
-    /// <summary>How long copies may go without one more of them being where it belongs.</summary>
-    public static readonly TimeSpan CopiesLimit = TimeSpan.FromMinutes(10);
+    /// <summary>How long it waits without any replica move completing.</summary>
+    public static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(10);
 
-    /// <summary>The orchestrator.</summary>
     [Function(Name)]
     public static async Task RunAsync([OrchestrationTrigger] TaskOrchestrationContext context)
     {
@@ -57,20 +54,21 @@ internal static class RebalanceOrchestration
         }
 
         await context.CallActivityAsync(nameof(ReportRebalance), new RebalanceToReport(input.OperationId, error), Backoff.Storage);
-        await context.CallActivityAsync<bool>(nameof(FinishOperation), new OperationEnd(input.OperationId, context.InstanceId, error), Backoff.Storage);
+        await context.CallActivityAsync<bool>(
+            nameof(FinishOperation), new OperationEnd(input.OperationId, context.InstanceId, error), Backoff.Storage);
     }
 
-    // One pass an execution; one with many leaderships takes several.
+    // An execution runs at most one pass. A pass with many leader moves takes several executions.
     private static async Task<(ApiError? Error, RebalanceInput? Again)> PassAsync(TaskOrchestrationContext context, RebalanceInput input)
     {
-        if (await CopiesAsync(context, input) is { } stuck)
+        if (await ReplicasAsync(context, input) is { } stuck)
         {
             return (stuck, null);
         }
 
         for (var round = 0; round < Backoff.RoundsPerExecution / 2; round++)
         {
-            var next = new SwitchoverRound(input.OperationId, input.Round + round);
+            var next = new MoveRound(input.OperationId, input.Round + round);
             var moved = await context.CallActivityAsync<LeadersMoved>(nameof(MoveLeaders), next, Backoff.Storage);
             if (moved.Cancelled)
             {
@@ -80,7 +78,7 @@ internal static class RebalanceOrchestration
             if (moved.Moves > 0)
             {
                 await context.CallActivityAsync(nameof(OpenMoved), next, Backoff.Storage);
-                var confirmation = await ConfirmOrchestration.WaitAsync(context, next);
+                var confirmation = await ConfirmMoved.WaitAsync(context, next);
                 if (confirmation.Pending > 0)
                 {
                     return (ConfirmMoved.Unconfirmed(confirmation), null);
@@ -101,7 +99,7 @@ internal static class RebalanceOrchestration
             }
             else
             {
-                // A node that is silent is heard of again by then, or will soon be no member that counts.
+                // By then a silent target has sent a heartbeat again, or is about to be failed over.
                 await Backoff.Copies.WaitAsync(context, input.Pass + 2);
                 return (null, input with { Pass = input.Pass + 1, Round = next.Round + 1 });
             }
@@ -110,38 +108,38 @@ internal static class RebalanceOrchestration
         return (null, input with { Round = input.Round + (Backoff.RoundsPerExecution / 2) });
     }
 
-    private static async Task<ApiError?> CopiesAsync(TaskOrchestrationContext context, RebalanceInput input)
+    private static async Task<ApiError?> ReplicasAsync(TaskOrchestrationContext context, RebalanceInput input)
     {
         var fewest = int.MaxValue;
         var waiting = new WaitingTime(context);
-        for (var look = 0; ; look++)
+        for (var poll = 0; ; poll++)
         {
-            var copies = await context.CallActivityAsync<CopiesMoving>(nameof(MoveCopies), input, Backoff.Storage);
-            if (copies.Cancelled)
+            var replicas = await context.CallActivityAsync<ReplicasMoving>(MoveReplicas.Name, input, Backoff.Storage);
+            if (replicas.Cancelled)
             {
                 return Cancelled;
             }
 
-            if (copies.Left == 0)
+            if (replicas.Left == 0)
             {
                 return null;
             }
 
             var waited = waiting.Look();
-            if (copies.Left < fewest)
+            if (replicas.Left < fewest)
             {
-                (fewest, look) = (copies.Left, 0);
+                (fewest, poll) = (replicas.Left, 0);
                 waiting.Restart();
             }
-            else if (waited >= CopiesLimit)
+            else if (waited >= StallTimeout)
             {
                 return new ApiError(
                     ApiErrorCode.Unavailable,
-                    $"No replica caught up on its target node for {CopiesLimit.TotalMinutes:0} min ({copies.Waiting}). "
+                    $"No replica caught up on its target node for {StallTimeout.TotalMinutes:0} min ({replicas.Waiting}). "
                     + "See GET /api/recovery/replicas for the cause, then retry.");
             }
 
-            await Backoff.Copies.WaitAsync(context, look);
+            await Backoff.Copies.WaitAsync(context, poll);
         }
     }
 

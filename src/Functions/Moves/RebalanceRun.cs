@@ -3,46 +3,40 @@ using Baton.Functions.Operations;
 
 namespace Baton.Functions.Moves;
 
-/// <summary>How much was to move when a rebalance began.</summary>
-/// <param name="Copies">Copies.</param>
-/// <param name="Leaders">Leaderships.</param>
+/// <summary>The planned moves at the start of a rebalance. <c>Copies</c> is the stored name of the replica moves.</summary>
 internal sealed record RebalanceCounts(int Copies, int Leaders)
 {
-    /// <summary>Both.</summary>
     public int Left => Copies + Leaders;
 }
 
-/// <summary>Somebody wants it to end.</summary>
 internal sealed record CancelNote(DateTimeOffset At);
 
-/// <summary>The cluster's one rebalance, and what is noted with it. Notes outlive a run: each names the run that it belongs to.</summary>
-internal sealed class RebalanceCancellation(OperationStore operations, TimeProvider time)
+/// <summary>The notes of the cluster's single rebalance operation. Notes outlive a run, so each note's name includes its run.</summary>
+internal sealed class RebalanceRun(OperationStore operations, TimeProvider time)
 {
-    /// <summary>The one operation.</summary>
     public const string OperationId = "rebalance";
 
-    /// <summary>Asks the present run to end. Null where none is running.</summary>
-    public async Task<OperationHead?> CancelAsync(CancellationToken cancellationToken)
+    /// <summary>Requests that the current run ends. Null if none is running.</summary>
+    public async Task<OperationHead?> CancelAsync(CancellationToken ct)
     {
-        if (await operations.ReadHeadAsync(OperationId, cancellationToken) is not { Running: true } head)
+        if (await operations.ReadHeadAsync(OperationId, ct) is not { Running: true } head)
         {
             return null;
         }
 
-        await operations.KeepNoteAsync(OperationId, NoteOf("cancel", head), new CancelNote(time.GetUtcNow()), cancellationToken);
+        await operations.KeepNoteAsync(OperationId, NoteOf("cancel", head), new CancelNote(time.GetUtcNow()), ct);
         return head;
     }
 
-    /// <summary>Whether the present run is to end.</summary>
-    public async Task<bool> IsAskedForAsync(CancellationToken cancellationToken) =>
-        await operations.ReadNoteAsync<CancelNote>(OperationId, NoteOf("cancel", await HeadAsync(cancellationToken)), cancellationToken) is not null;
+    public async Task<bool> IsCancelledAsync(CancellationToken ct) =>
+        await operations.ReadNoteAsync<CancelNote>(OperationId, NoteOf("cancel", await HeadAsync(ct)), ct) is not null;
 
-    /// <summary>What the present run was to move; the first count stays.</summary>
-    public async Task<RebalanceCounts> KeepCountsAsync(RebalanceCounts counts, CancellationToken cancellationToken) =>
-        await operations.KeepNoteAsync(OperationId, NoteOf("rebalance", await HeadAsync(cancellationToken)), counts, cancellationToken);
+    /// <summary>Stores the counts unless this run has some already, and returns the stored ones.</summary>
+    public async Task<RebalanceCounts> KeepCountsAsync(RebalanceCounts counts, CancellationToken ct) =>
+        await operations.KeepNoteAsync(OperationId, NoteOf("rebalance", await HeadAsync(ct)), counts, ct);
 
-    private async Task<OperationHead> HeadAsync(CancellationToken cancellationToken) =>
-        await operations.ReadHeadAsync(OperationId, cancellationToken) ?? throw new InvalidOperationException($"There is no operation {OperationId}.");
+    private Task<OperationHead> HeadAsync(CancellationToken ct) => operations.RequireHeadAsync(OperationId, ct);
 
-    private static string NoteOf(string what, OperationHead head) => string.Create(CultureInfo.InvariantCulture, $"{what}-{head.FirstAttempt}");
+    private static string NoteOf(string what, OperationHead head) =>
+        string.Create(CultureInfo.InvariantCulture, $"{what}-{head.FirstAttempt}");
 }

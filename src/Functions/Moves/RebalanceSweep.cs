@@ -10,28 +10,25 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Moves;
 
 /// <summary>
-/// Asks for a rebalance once a change of the members is older than the delay and every copy has come in sync, which is what a new node's
-/// channels need to be led by it.
+/// Starts a rebalance once a membership change is older than the delay and all replicas are in sync, so that a new node can lead.
 /// <para>
-/// Members are nodes in their incarnations: a node that joins changes them, one that fails does not until it joins again or is removed. A
-/// row says since when they are as they are, and which were done with: each change is looked at once, so what an operator has moved since,
-/// or did not want to move, stays as it is. A crash after the request and before that is kept: it is asked for again, and finds nothing to
-/// move. A new leader policy counts as a change of the members.
+/// A join, a removal and a new leader policy each count as a change; a node's failure does not. One row holds the membership, its age, and
+/// the last membership handled. Each change is handled once, so an operator's later moves or cancellation stand. A crash between the
+/// request and the row's write repeats the request, which finds nothing to move.
 /// </para>
 /// </summary>
 internal sealed class RebalanceSweep(
     ControlPlaneTables tables, ClusterStateStore states, OperationStarter starter, PlacementOptions placement, TimeProvider time)
 {
     private const string Row = "members";
-    private const string SeenProperty = "Seen";
+    private const string HandledProperty = "Seen";
     private const string MembersProperty = "Members";
     private const string SinceProperty = "Since";
 
-    // A copy that does not come in sync at all must not keep the others from their places.
+    // A replica that never catches up must not block the other moves.
     private const int LongestWaitInDelays = 10;
 
-    /// <summary>Looks, and asks if it is time.</summary>
-    /// <returns>How long the next look may wait; null where the members are done with.</returns>
+    /// <summary>Returns when the next sweep is due, or null if the current membership has been handled.</summary>
     public async Task<TimeSpan?> RunAsync(DurableTaskClient client, CancellationToken cancellationToken)
     {
         if (!placement.AutoRebalance)
@@ -42,14 +39,14 @@ internal sealed class RebalanceSweep(
         var state = (await states.ReadAsync(cancellationToken)).State;
         var (members, now) = ($"{MembersOf(state)} {placement.LeaderPolicy}", time.GetUtcNow());
         var found = await tables.Operations.GetEntityIfExistsAsync<TableEntity>(
-            RebalanceCancellation.OperationId, Row, cancellationToken: cancellationToken);
-        var row = found.HasValue ? found.Value! : new TableEntity(RebalanceCancellation.OperationId, Row);
-        if (row.GetString(SeenProperty) == members)
+            RebalanceRun.OperationId, Row, cancellationToken: cancellationToken);
+        var row = found.HasValue ? found.Value! : new TableEntity(RebalanceRun.OperationId, Row);
+        if (row.GetString(HandledProperty) == members)
         {
             return null;
         }
 
-        // Nodes come and go in a pause because somebody works on them.
+        // During a pause, membership changes are maintenance.
         if (state.IsPausedAt(now))
         {
             return state.Pause!.Until - now;
@@ -77,17 +74,20 @@ internal sealed class RebalanceSweep(
             await RebalanceStart.RequestAsync(client, starter, cancellationToken);
         }
 
-        row[SeenProperty] = members;
+        row[HandledProperty] = members;
         await tables.Operations.UpsertEntityAsync(row, TableUpdateMode.Replace, cancellationToken);
         return null;
     }
 
     private static string MembersOf(ClusterState state)
     {
-        var members = state.Nodes.Where(n => n.Value.RemovedAt is null).OrderBy(n => n.Key, StringComparer.Ordinal).Select(n => string.Create(CultureInfo.InvariantCulture, $"{n.Key} {n.Value.Incarnation}"));
+        var members = state.Nodes.Where(n => n.Value.RemovedAt is null)
+            .OrderBy(n => n.Key, StringComparer.Ordinal)
+            .Select(n => string.Create(CultureInfo.InvariantCulture, $"{n.Key} {n.Value.Incarnation}"));
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', members))));
     }
 
     private static bool IsSettled(ClusterState state) => state.Channels.Values.All(c =>
-        c.Leader is null || c.Replicas.All(r => r.State == ReplicaProgress.InSync || state.Nodes.GetValueOrDefault(r.NodeId) is not { IsCandidate: true }));
+        c.Leader is null || c.Replicas.All(
+            r => r.State == ReplicaProgress.InSync || state.Nodes.GetValueOrDefault(r.NodeId) is not { IsCandidate: true }));
 }

@@ -31,7 +31,6 @@ internal sealed class AdvanceRestore(
     /// <inheritdoc/>
     public string Kind => RestoreOrchestration.Name;
 
-    /// <summary>Runs them.</summary>
     [Function(nameof(AdvanceRestore))]
     public async Task<RestoreOutcome> RunAsync([ActivityTrigger] RestoreAttempt attempt, CancellationToken ct)
     {

@@ -8,21 +8,21 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Topics;
 
 /// <summary>
-/// <c>PUT /api/channels/{name}</c>: creates a channel and gives it its first leader; 200 when it is there already. The name of one that carries a topic's partition is taken (409). While clusters
-/// replicate, the channel takes no writes until a configuration names it: it is created on every cluster first, and then the longer configuration is sent to the primary.
+/// <c>PUT /api/channels/{name}</c>: creates a channel with its first leader. Returns 200 if it exists, and 409 if a topic's partition has
+/// the name. While clusters replicate, the channel accepts no writes until a configuration lists it: create it on every cluster first, then
+/// send the new configuration to the primary.
 /// </summary>
 internal sealed class ChannelCreate(
     ClusterStateStore states,
     OpenHints hints,
     SweepSchedule sweeps,
-    CommandLog orders,
+    CommandLog commands,
     PlacementOptions placement,
     FailoverOptions failover,
     TimeProvider time)
 {
     private const int MaxBodyBytes = 16 * 1024;
 
-    /// <summary>Creates the channel.</summary>
     [Function("ChannelCreate")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "put", Route = "channels/{name}")] HttpRequest request,
@@ -49,7 +49,7 @@ internal sealed class ChannelCreate(
                 await sweeps.RequestAsync(SweepSchedule.Soon, cancellationToken);
             }
 
-            await orders.NoteAsync($"Channel {name} was created.");
+            await commands.NoteAsync($"Channel {name} was created.");
         }
 
         return Results.Json(

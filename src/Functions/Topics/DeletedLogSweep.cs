@@ -9,8 +9,8 @@ using Baton.Storage.Wal.Store;
 namespace Baton.Functions.Topics;
 
 /// <summary>
-/// Deletes the logs of channels that the cluster's state has not had for <see cref="DeletedLogOptions.Retention"/>. A run that is lost,
-/// and two at once, leave what the next run goes on with.
+/// Deletes the logs of channels that have been absent from the cluster state for <see cref="DeletedLogOptions.Retention"/>. It is safe to
+/// interrupt, and to run twice at once.
 /// </summary>
 internal sealed class DeletedLogSweep(
     WalStore logs,
@@ -25,10 +25,9 @@ internal sealed class DeletedLogSweep(
     /// <summary>With the timer's other parts, a run stays below the function's timeout of ten minutes.</summary>
     public static readonly TimeSpan MaxDuration = TimeSpan.FromMinutes(3);
 
-    /// <summary>One run.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        // A state without metadata is that of a cluster which no node of this version has joined: it says nothing about logs.
+        // Without a metadata channel no node of this version has joined, and the state says nothing about logs.
         if (!(await states.ReadAsync(cancellationToken)).State.Channels.ContainsKey(MetadataChannel.Name))
         {
             return;
@@ -37,10 +36,11 @@ internal sealed class DeletedLogSweep(
         using var deadline = new Deadline(MaxDuration, time, cancellationToken);
         try
         {
-            var gone = await logs.DiscardAsync(WantedAsync, options.Retention, deadline.Token);
-            if (gone.Count > 0)
+            var deleted = await logs.DiscardAsync(RetainedAsync, options.Retention, deadline.Token);
+            if (deleted.Count > 0)
             {
-                logger.LogInformation("Deleted the logs of {Count} deleted channels: {Channels}", gone.Count, string.Join(", ", gone));
+                logger.LogInformation(
+                    "Deleted the logs of {Count} deleted channels: {Channels}", deleted.Count, string.Join(", ", deleted));
             }
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
@@ -49,17 +49,17 @@ internal sealed class DeletedLogSweep(
         }
     }
 
-    // What the configuration names is replicated or promoted, and what a promoted cluster lacks is looked for in the log until this one is
-    // attached again or kept. A task above the version in force is one of a configuration that is about to be.
-    private async Task<IReadOnlySet<string>> WantedAsync(CancellationToken cancellationToken)
+    // A channel in the configuration is replicated or promoted. A superseded task's log holds what the promoted cluster lacks, until this
+    // cluster is attached again or kept. A task above the current version belongs to a pending configuration.
+    private async Task<IReadOnlySet<string>> RetainedAsync(CancellationToken cancellationToken)
     {
         var rows = await tasks.ListAsync(cancellationToken);
-        var inForce = (await configurations.ReadAsync(cancellationToken)).Meta;
+        var current = (await configurations.ReadAsync(cancellationToken)).Meta;
         var state = (await states.ReadAsync(cancellationToken)).State;
         return state.Channels.Keys
-            .Concat(inForce.Configuration?.Find(cluster.Id)?.PChannels?.OfType<string>() ?? [])
+            .Concat(current.Configuration?.Find(cluster.Id)?.PChannels?.OfType<string>() ?? [])
             .Concat(rows.Select(r => r.Task).Where(t => t.State == CdcTaskState.Superseded
-                || t.Version > inForce.Version).Select(t => t.Channel))
+                || t.Version > current.Version).Select(t => t.Channel))
             .ToHashSet(StringComparer.Ordinal);
     }
 }

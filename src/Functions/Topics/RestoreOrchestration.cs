@@ -15,7 +15,6 @@ internal static class RestoreOrchestration
     /// <summary>The orchestration's name, and its operations' kind.</summary>
     public const string Name = "RestoreTopic";
 
-    /// <summary>The orchestrator.</summary>
     [Function(Name)]
     public static async Task RunAsync([OrchestrationTrigger] TaskOrchestrationContext context)
     {

@@ -5,7 +5,6 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Restore;
 using Baton.Functions.Hosting;
-using Baton.Functions.Moves;
 using Baton.Functions.Operations;
 using Baton.Functions.Topology;
 

@@ -6,18 +6,19 @@ using Baton.Functions.Hosting;
 namespace Baton.Functions.Topology;
 
 /// <summary>
-/// Table <c>Nodes</c>, partition <c>circuit</c>: a row for each node that calls have failed on lately, read by every instance of this app. A closed circuit without failures has no row, so a healthy
-/// cluster costs one query that finds nothing. Failovers never look here.
+/// The circuit breakers that all instances share: table <c>Nodes</c>, partition <c>circuit</c>. Only a node with recent failed calls has a
+/// row, so a healthy cluster costs one empty query. Failovers ignore the circuits.
 /// </summary>
 internal sealed class CircuitStore(ControlPlaneTables tables, ConditionalWrite conditional)
 {
     private const string Partition = "circuit";
 
-    /// <summary>Every circuit that is not closed and clean, by node id.</summary>
+    /// <summary>The circuits that are open or have failures, by node id.</summary>
     public async Task<IReadOnlyDictionary<string, NodeCircuit>> ReadAllAsync(CancellationToken cancellationToken)
     {
         var circuits = new Dictionary<string, NodeCircuit>(StringComparer.Ordinal);
-        await foreach (var row in tables.Nodes.QueryAsync<TableEntity>(TableClient.CreateQueryFilter($"PartitionKey eq {Partition}"), cancellationToken: cancellationToken))
+        var filter = TableClient.CreateQueryFilter($"PartitionKey eq {Partition}");
+        await foreach (var row in tables.Nodes.QueryAsync<TableEntity>(filter, cancellationToken: cancellationToken))
         {
             circuits[row.RowKey] = row.GetRequired<NodeCircuit>();
         }
@@ -25,8 +26,7 @@ internal sealed class CircuitStore(ControlPlaneTables tables, ConditionalWrite c
         return circuits;
     }
 
-    /// <summary>Applies a rule to a node's circuit until its write wins. A rule that answers the same circuit writes nothing.</summary>
-    /// <returns>The circuit afterwards.</returns>
+    /// <summary>Applies a rule, retrying on conflicts, and returns the result. An unchanged circuit is not written.</summary>
     public Task<NodeCircuit> UpdateAsync(string nodeId, Func<NodeCircuit, NodeCircuit> rule, CancellationToken cancellationToken) =>
         conditional.RunAsync(
             $"the circuit of node {nodeId}",
@@ -44,7 +44,7 @@ internal sealed class CircuitStore(ControlPlaneTables tables, ConditionalWrite c
             cancellationToken);
 
     /// <summary>
-    /// The node's circuit if a call to it may be begun now, else null. The one call of a half-open circuit is given to one asker: the write that says so lets one win, and who loses is told no.
+    /// The node's circuit if a call may start now, else null. A conditional write gives a half-open circuit's trial call to one caller.
     /// </summary>
     public async Task<NodeCircuit?> TryBeginAsync(string nodeId, DateTimeOffset now, CancellationToken cancellationToken)
     {

@@ -11,26 +11,26 @@ using Baton.Storage.Tables;
 
 namespace Baton.Functions.Topology;
 
-/// <summary>Table <c>ClusterState</c>: one row, one conditional write a change. Whoever the row names leads: it is the verdict, everything else follows it.</summary>
+/// <summary>Table <c>ClusterState</c>: one row, changed by conditional writes. It alone decides who leads each channel.</summary>
 internal sealed class ClusterStateStore(
     ControlPlaneTables tables, ClusterOptions cluster, ConditionalWrite conditional, KnownNames names, ILogger<ClusterStateStore> logger)
 {
     private Action<ClusterState> _written = _ => { };
 
-    // Only saves work: every read still asks storage, and uses this where the row is the same.
+    // Saves only the decoding of an unchanged row: every read still goes to storage.
     private volatile StoredClusterState? _last;
 
-    /// <summary>From now on tells <paramref name="listener"/> of every state that this process writes, as soon as it is written.</summary>
+    /// <summary>Calls <paramref name="listener"/> with every state that this process writes.</summary>
     public void WhenWritten(Action<ClusterState> listener) => _written += listener;
 
     /// <summary>The state; an empty one before the first node joins.</summary>
     public Task<StoredClusterState> ReadAsync(CancellationToken cancellationToken) => ReadAsync(tables.ClusterState, cancellationToken);
 
-    /// <summary>The same by a single attempt, for one who tries again at a pace of its own.</summary>
+    /// <summary>Reads without retries, for a caller with its own backoff.</summary>
     public Task<StoredClusterState> ReadOnceAsync(CancellationToken cancellationToken) =>
         ReadAsync(tables.ClusterStateOnce, cancellationToken);
 
-    /// <summary>The state's version alone, by a single attempt: what a waiting watcher reads again and again.</summary>
+    /// <summary>Reads only the version, without retries.</summary>
     public Task<long> ReadVersionOnceAsync(CancellationToken cancellationToken) =>
         ClusterStateRow.ReadVersionAsync(tables.ClusterStateOnce, cluster.Id, cancellationToken);
 
@@ -44,21 +44,18 @@ internal sealed class ClusterStateStore(
     }
 
     /// <summary>
-    /// Writes <paramref name="next"/> if nobody has written since <paramref name="read"/>, by a single attempt. After a <see cref="StorageFault"/> it may have been written all the same: read
-    /// before deciding again.
+    /// Writes <paramref name="next"/> if the row is unchanged since <paramref name="read"/>, without retries. After a
+    /// <see cref="StorageFault"/> the write may have succeeded: read before deciding again.
     /// </summary>
-    /// <exception cref="RequestFailedException">409 or 412: somebody has (<see cref="ConditionalWrite.IsLostRace"/>).</exception>
-    public Task WriteOnceAsync(StoredClusterState read, ClusterState next, CancellationToken cancellationToken) => WriteAsync(tables.ClusterStateOnce, read, next, cancellationToken);
+    /// <exception cref="RequestFailedException">The row has changed: <see cref="ConditionalWrite.IsLostRace"/>.</exception>
+    public Task WriteOnceAsync(StoredClusterState read, ClusterState next, CancellationToken cancellationToken) =>
+        WriteAsync(tables.ClusterStateOnce, read, next, cancellationToken);
 
-    /// <summary>Applies a pure rule until its write wins. A rule that answers the same state (or null) writes nothing.</summary>
-    /// <returns>The state that is in force afterwards.</returns>
+    /// <summary>Applies a pure rule, retrying on conflicts, and returns the current state. Null or no change writes nothing.</summary>
     public Task<ClusterState> UpdateAsync(Func<ClusterState, ClusterState?> rule, CancellationToken cancellationToken) =>
         UpdateAsync((state, _) => Task.FromResult(rule(state)), cancellationToken);
 
-    /// <summary>
-    /// The same for a rule that goes by more than the state, and reads it each time after the state: what it has read is then no older
-    /// than what it changes.
-    /// </summary>
+    /// <summary>The same for a rule that reads other data. It runs after each read, so that data is no older than the state.</summary>
     public Task<ClusterState> UpdateAsync(
         Func<ClusterState, CancellationToken, Task<ClusterState?>> rule, CancellationToken cancellationToken) =>
         conditional.RunAsync(

@@ -1,34 +1,46 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Retries;
+using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Topology;
 
+/// <summary>How soon long polls see a cluster state that another instance wrote.</summary>
+/// <param name="Interval">
+/// How often the state's version is read while a long poll waits. On average a gateway sees another instance's failover half an interval
+/// late. Each interval costs one small read.
+/// </param>
+internal sealed record LongPollOptions(TimeSpan Interval)
+{
+    public static LongPollOptions Default { get; } = new(TimeSpan.FromMilliseconds(25));
+
+    public static LongPollOptions From(IConfiguration configuration) =>
+        new(configuration.Milliseconds("Route:LookMs", byDefault: (int)Default.Interval.TotalMilliseconds, min: 5, max: 5_000));
+}
+
 /// <summary>
-/// Lets long polls wait for a newer cluster state. One loop reads for all who wait, and only while somebody does: without gateways there is no read at all. What this process writes
-/// itself wakes them at once; what another instance writes is found at the next look, after <see cref="LongPollOptions.Look"/> at most.
+/// Lets long polls wait for a newer cluster state. One loop reads for all waiters, and only while there are any. A write by this process
+/// wakes them at once, and one by another instance within <see cref="LongPollOptions.Interval"/>.
 /// <para>
-/// A storage service that does not answer for a while is no reason to send thousands of gateways away with an error, to come back at once: the loop goes on trying, and they wait on. Whose wait
-/// ends meanwhile is told that nothing newer is known, which is true. Only one who came when the storage was away already, and for whose whole wait nothing could be read, gets an error.
-/// </para>
-/// <para>
-/// A version above the stored one, as after the storage was restored, waits like any other and gets no state that is older than what its gateway has.
+/// During a storage outage the loop retries and the waiters stay, since thousands of gateways would retry an error at once. A wait fails
+/// only if it began during the outage and no read succeeded. A waiter that is ahead of the stored version, as after a restore of the
+/// storage, waits like any other and never gets an older state.
 /// </para>
 /// </summary>
 internal sealed class ClusterStateWatcher
 {
-    // What a route change after an outage of the storage may be late by.
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
+    // Bounds the delay of a route change after a storage outage.
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(100);
 
-    // Who waits for less than a read takes is still answered by what is stored.
-    private static readonly TimeSpan FirstReadPatience = TimeSpan.FromSeconds(2);
+    // A wait that is shorter than one read still gets the stored state.
+    private static readonly TimeSpan FirstReadTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ClusterStateStore _store;
     private readonly LongPollOptions _options;
     private readonly TimeProvider _time;
     private readonly ILogger<ClusterStateWatcher> _logger;
     private readonly Lock _lock = new();
-    private TaskCompletionSource _news = NewNews();
+    private TaskCompletionSource _changed = NewSignal();
     private ClusterState? _known;
     private int _waiting;
     private bool _watching;
@@ -36,7 +48,7 @@ internal sealed class ClusterStateWatcher
     public ClusterStateWatcher(ClusterStateStore store, LongPollOptions options, TimeProvider time, ILogger<ClusterStateWatcher> logger)
     {
         (_store, _options, _time, _logger) = (store, options, time, logger);
-        store.WhenWritten(Take);
+        store.WhenWritten(OnWritten);
     }
 
     /// <summary>The state once its version is above <paramref name="since"/>, or null when <paramref name="wait"/> is over first.</summary>
@@ -45,13 +57,13 @@ internal sealed class ClusterStateWatcher
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var until = Task.Delay(wait, _time, over.Token);
-        var patient = false;
+        var extended = false;
         Enter();
         try
         {
             while (true)
             {
-                var (known, news) = Look();
+                var (known, changed) = Snapshot();
                 if (known?.Version > since)
                 {
                     return known;
@@ -65,7 +77,7 @@ internal sealed class ClusterStateWatcher
                         return null;
                     }
 
-                    if (patient)
+                    if (extended)
                     {
                         throw new ApiException(ApiErrorCode.Unavailable, "The cluster state cannot be read now. Retry the request.")
                         {
@@ -73,11 +85,11 @@ internal sealed class ClusterStateWatcher
                         };
                     }
 
-                    patient = true;
-                    until = Task.Delay(wait < FirstReadPatience ? FirstReadPatience - wait : TimeSpan.Zero, _time, over.Token);
+                    extended = true;
+                    until = Task.Delay(wait < FirstReadTimeout ? FirstReadTimeout - wait : TimeSpan.Zero, _time, over.Token);
                 }
 
-                await Task.WhenAny(news, until);
+                await Task.WhenAny(changed, until);
             }
         }
         finally
@@ -87,17 +99,17 @@ internal sealed class ClusterStateWatcher
         }
     }
 
-    private static TaskCompletionSource NewNews() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private (ClusterState? Known, Task News) Look()
+    private (ClusterState? Known, Task Changed) Snapshot()
     {
         lock (_lock)
         {
-            return (_known, _news.Task);
+            return (_known, _changed.Task);
         }
     }
 
-    // What an earlier loop knew may be old by now: each begins by reading.
+    // An earlier loop's state may be stale, so each loop starts with a read.
     private void Enter()
     {
         lock (_lock)
@@ -123,7 +135,7 @@ internal sealed class ClusterStateWatcher
     // Owned by the waiters, and never throws: it ends when nobody waits.
     private async Task WatchAsync()
     {
-        var backoff = new ExponentialBackoff(_options.Look.TotalMilliseconds, LongestPause.TotalMilliseconds);
+        var backoff = new ExponentialBackoff(_options.Interval.TotalMilliseconds, MaxBackoff.TotalMilliseconds);
         for (var failures = 0; !StopIfUnwatched();)
         {
             try
@@ -141,13 +153,13 @@ internal sealed class ClusterStateWatcher
                 }
             }
 
-            await Task.Delay(failures == 0 ? _options.Look : backoff.Step(failures), _time);
+            await Task.Delay(failures == 0 ? _options.Interval : backoff.Step(failures), _time);
         }
     }
 
     private async Task ReadAsync()
     {
-        var before = Look().Known;
+        var before = Snapshot().Known;
         if (before is not null && await _store.ReadVersionOnceAsync(CancellationToken.None) == before.Version)
         {
             return;
@@ -156,31 +168,31 @@ internal sealed class ClusterStateWatcher
         var read = (await _store.ReadOnceAsync(CancellationToken.None)).State;
         lock (_lock)
         {
-            // What was written here while this read was under way is newer than what it brought.
+            // A state that this process wrote during the read may be newer.
             if (ReferenceEquals(_known, before) || read.Version > _known!.Version)
             {
-                Tell(read);
+                Publish(read);
             }
         }
     }
 
-    private void Take(ClusterState written)
+    private void OnWritten(ClusterState written)
     {
         lock (_lock)
         {
             if (_watching && (_known is null || written.Version > _known.Version))
             {
-                Tell(written);
+                Publish(written);
             }
         }
     }
 
-    private void Tell(ClusterState state)
+    private void Publish(ClusterState state)
     {
         _known = state;
-        var news = _news;
-        _news = NewNews();
-        news.SetResult();
+        var changed = _changed;
+        _changed = NewSignal();
+        changed.SetResult();
     }
 
     private bool StopIfUnwatched()

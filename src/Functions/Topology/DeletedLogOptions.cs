@@ -4,12 +4,9 @@ using Baton.Functions.Hosting;
 namespace Baton.Functions.Topology;
 
 /// <summary>How long the log of a deleted channel stays in the storage.</summary>
-/// <param name="Retention"><c>Wal:RetainDeletedMs</c>, default 7 days. Until then what it holds can be read with <c>baton wal
-/// dump</c>.</param>
+/// <param name="Retention"><c>Wal:RetainDeletedMs</c>. Until then <c>baton wal dump</c> can read the log.</param>
 internal sealed record DeletedLogOptions(TimeSpan Retention)
 {
-    /// <summary>Reads and checks the setting.</summary>
-    /// <exception cref="InvalidSettingException">It is unfit.</exception>
     public static DeletedLogOptions From(IConfiguration configuration) => new(TimeSpan.FromMilliseconds(
         configuration.Whole("Wal:RetainDeletedMs", DeletedTopicChannels.DefaultRetainMs, min: 0, max: 100L * 366 * 24 * 60 * 60 * 1_000)));
 }

@@ -1,28 +1,28 @@
+using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Detection;
 using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Topology;
 
-/// <summary>When a node counts as gone, and how long a failover may take for its hints.</summary>
+/// <summary>The settings of failure detection and failover.</summary>
 /// <param name="HeartbeatTimeout">
-/// Silence after which a node is reported: <c>Failover:HeartbeatTimeoutMs</c>, default 3000. Must be several heartbeat intervals of the
-/// nodes (a second by default), or healthy nodes are moved away from whenever a beat is late.
+/// The silence after which a node is reported. It must span several heartbeat intervals (a second by default), or one late heartbeat fails
+/// over a healthy node.
 /// </param>
 /// <param name="SuspicionCooldown">
-/// How long a node that was moved away from on a report comes last where leaders are chosen, and is not moved away from on another while
-/// its heartbeats keep coming, unless it leads in the place of a better one: <c>Failover:SuspicionCooldownMs</c>, default 30000. Holds for
-/// suspicions alone; reports of silence and orders of operators are never held back.
+/// How long a node ranks last as a leader after a suspicion failed it over. Further suspicions are ignored meanwhile if its heartbeats
+/// continue, unless it leads in place of a better node. Missed heartbeats and operators' commands are never held back.
 /// </param>
-/// <param name="OpenTimeout">The one deadline of all <c>open</c> hints of a failover together: <c>Failover:OpenTimeoutMs</c>, default 250.</param>
+/// <param name="OpenTimeout">The deadline that all <c>open</c> hints of a failover share.</param>
 internal sealed record FailoverOptions(TimeSpan HeartbeatTimeout, TimeSpan SuspicionCooldown, TimeSpan OpenTimeout)
 {
-    /// <summary>The defaults.</summary>
-    public static FailoverOptions Default { get; } = new(TimeSpan.FromMilliseconds(3_000), FailoverPlanner.DefaultSuspicionCooldown, TimeSpan.FromMilliseconds(250));
+    public static FailoverOptions Default { get; } =
+        new(TimeSpan.FromMilliseconds(3_000), FailoverPlanner.DefaultSuspicionCooldown, TimeSpan.FromMilliseconds(250));
 
     /// <summary>
-    /// The age from which on a report of silence is late. By then a node that lives has beaten again, some heartbeat intervals having
-    /// passed; a report that is handled when it comes is far younger. Both dates are the storage service's, as its answers tell it.
+    /// The age at which a report of missed heartbeats is stale: a live node has sent another heartbeat by then. A report that is handled on
+    /// arrival is far younger. Both times are by the storage service's clock.
     /// </summary>
     public TimeSpan LateReport => HeartbeatTimeout / 2;
 
@@ -32,8 +32,10 @@ internal sealed record FailoverOptions(TimeSpan HeartbeatTimeout, TimeSpan Suspi
     /// <summary>The suspicions that count at <paramref name="now"/>.</summary>
     public Suspicions SuspicionsAt(DateTimeOffset now) => new(SuspicionCooldown, now);
 
-    /// <summary>Reads and checks the settings.</summary>
-    /// <exception cref="InvalidSettingException">One is unfit.</exception>
+    /// <summary>The rules by which nodes monitor each other. They get them when they join.</summary>
+    public WatchRules ForNodes(long readyLag, LeaderPolicy policy) =>
+        new((int)HeartbeatTimeout.TotalMilliseconds, readyLag, policy) { PingTimeoutMs = (int)PingTimeout.TotalMilliseconds };
+
     public static FailoverOptions From(IConfiguration configuration)
     {
         const string Name = "Failover:PingTimeoutMs";
@@ -47,7 +49,9 @@ internal sealed record FailoverOptions(TimeSpan HeartbeatTimeout, TimeSpan Suspi
     }
 
     private static FailoverOptions WithoutPings(IConfiguration configuration) => new(
-        configuration.Milliseconds("Failover:HeartbeatTimeoutMs", byDefault: (int)Default.HeartbeatTimeout.TotalMilliseconds, min: 200, max: 600_000),
-        configuration.Milliseconds("Failover:SuspicionCooldownMs", byDefault: (int)Default.SuspicionCooldown.TotalMilliseconds, min: 0, max: 3_600_000),
+        configuration.Milliseconds(
+            "Failover:HeartbeatTimeoutMs", byDefault: (int)Default.HeartbeatTimeout.TotalMilliseconds, min: 200, max: 600_000),
+        configuration.Milliseconds(
+            "Failover:SuspicionCooldownMs", byDefault: (int)Default.SuspicionCooldown.TotalMilliseconds, min: 0, max: 3_600_000),
         configuration.Milliseconds("Failover:OpenTimeoutMs", byDefault: (int)Default.OpenTimeout.TotalMilliseconds, min: 10, max: 10_000));
 }

@@ -9,27 +9,22 @@ using Baton.Storage.Cluster;
 namespace Baton.Functions.Topology;
 
 /// <summary>
-/// Table <c>Nodes</c>: when each node was last heard of, by the storage service's date. One row a node, written without condition by the
-/// node itself, or here for one that beats over HTTP: only the newest beat matters.
+/// Table <c>Nodes</c>: each node's last heartbeat, timed by the storage service's clock. A node writes its own row, unless it sends
+/// heartbeats over HTTP. Writes are unconditional, since only the newest matters.
 /// </summary>
 internal sealed class HeartbeatStore(ControlPlaneTables tables, TimeProvider time)
 {
     private const string Partition = NodeRow.Partition;
-    private static readonly string[] AtAlone = ["PartitionKey", "RowKey", NodeRow.AtColumn];
+    private static readonly string[] TimeColumns = ["PartitionKey", "RowKey", NodeRow.AtColumn];
 
-    /// <summary>
-    /// Keeps a beat, by a single attempt: one that is carried out late would stand over a newer one, and while the storage is slow its node gives up and beats again.
-    /// </summary>
+    /// <summary>Stores a heartbeat without retries: a late retry could overwrite a newer one, and the node sends another anyway.</summary>
     public Task WriteAsync(string nodeId, IReadOnlyList<HeartbeatChannel> channels, CancellationToken cancellationToken) =>
         NodeRow.WriteAsync(tables.NodesOnce, nodeId, new(time.GetUtcNow(), channels), cancellationToken);
 
-    /// <summary>
-    /// Forgets a node that has not beaten since <paramref name="before"/>. One that beats just now stays, or nobody would know of it until
-    /// its next beat.
-    /// </summary>
+    /// <summary>Deletes a row older than <paramref name="before"/>. A concurrent heartbeat keeps it, so a live node stays known.</summary>
     public async Task ForgetAsync(string nodeId, DateTimeOffset before, CancellationToken cancellationToken)
     {
-        var row = await tables.Nodes.GetEntityIfExistsAsync<TableEntity>(Partition, nodeId, AtAlone, cancellationToken);
+        var row = await tables.Nodes.GetEntityIfExistsAsync<TableEntity>(Partition, nodeId, TimeColumns, cancellationToken);
         if (!row.HasValue || row.Value!.GetDateTimeOffset(NodeRow.AtColumn)!.Value >= before)
         {
             return;
@@ -41,42 +36,42 @@ internal sealed class HeartbeatStore(ControlPlaneTables tables, TimeProvider tim
         }
         catch (RequestFailedException e) when (ConditionalWrite.IsLostRace(e))
         {
-            // It has beaten since.
+            // A heartbeat arrived since the read.
         }
     }
 
-    /// <summary>The last beat of every node, by id.</summary>
+    /// <summary>The last heartbeat of every node, by id.</summary>
     public Task<IReadOnlyDictionary<string, NodeBeat>> ReadBeatsAsync(CancellationToken cancellationToken) =>
         NodeRow.ReadAllAsync(tables.Nodes, cancellationToken);
 
-    /// <summary>The last beat of one node; null where there is none.</summary>
+    /// <summary>The last heartbeat of one node, or null.</summary>
     public async Task<NodeBeat?> ReadBeatAsync(string nodeId, CancellationToken cancellationToken)
     {
         var row = await tables.Nodes.GetEntityIfExistsAsync<TableEntity>(Partition, nodeId, cancellationToken: cancellationToken);
         return row.HasValue ? NodeRow.BeatOf(row.Value!) : null;
     }
 
-    /// <summary>When one node was last heard of (UTC), by a single attempt; null where it never was.</summary>
+    /// <summary>The time of one node's last heartbeat, or null. No retries.</summary>
     public async Task<DateTimeOffset?> ReadOnceAsync(string nodeId, CancellationToken cancellationToken)
     {
-        var row = await tables.NodesOnce.GetEntityIfExistsAsync<TableEntity>(Partition, nodeId, AtAlone, cancellationToken);
+        var row = await tables.NodesOnce.GetEntityIfExistsAsync<TableEntity>(Partition, nodeId, TimeColumns, cancellationToken);
         return row.HasValue ? row.Value!.GetDateTimeOffset(NodeRow.AtColumn) : null;
     }
 
-    /// <summary>When every node was last heard of (UTC), by id.</summary>
+    /// <summary>The time of every node's last heartbeat, by id.</summary>
     public async Task<IReadOnlyDictionary<string, DateTimeOffset>> ReadAllAsync(CancellationToken cancellationToken)
     {
-        var beats = new Dictionary<string, DateTimeOffset>(StringComparer.Ordinal);
+        var times = new Dictionary<string, DateTimeOffset>(StringComparer.Ordinal);
         var filter = TableClient.CreateQueryFilter($"PartitionKey eq {Partition}");
-        await foreach (var row in tables.Nodes.QueryAsync<TableEntity>(filter, select: AtAlone, cancellationToken: cancellationToken))
+        await foreach (var row in tables.Nodes.QueryAsync<TableEntity>(filter, select: TimeColumns, cancellationToken: cancellationToken))
         {
-            beats[row.RowKey] = row.GetDateTimeOffset(NodeRow.AtColumn)!.Value;
+            times[row.RowKey] = row.GetDateTimeOffset(NodeRow.AtColumn)!.Value;
         }
 
-        return beats;
+        return times;
     }
 
-    /// <summary>What tells each node's last beat from its next, by a single attempt: for one who comes again soon.</summary>
+    /// <summary>For each node, a mark that changes with every heartbeat. No retries: the caller polls.</summary>
     public Task<IReadOnlyList<SeenBeat>> ReadMarksOnceAsync(CancellationToken cancellationToken) =>
         NodeRow.ReadMarksAsync(tables.NodesOnce, cancellationToken);
 }

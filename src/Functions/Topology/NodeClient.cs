@@ -14,45 +14,46 @@ using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Topology;
 
-/// <summary>Why a call to a node came to nothing.</summary>
+/// <summary>Why a call to a node failed.</summary>
 internal enum NodeCallFailure
 {
-    /// <summary>No connection: refused, reset, no such host, or no answer to the connection attempt. The node is probably gone.</summary>
+    /// <summary>The connection was refused, was reset or timed out, or the host is unknown. The node is probably down.</summary>
     Unreachable,
 
-    /// <summary>Connected, but no answer in time. Whether the call was carried out is unknown.</summary>
+    /// <summary>Connected, but no response in time. The outcome is unknown.</summary>
     TimedOut,
 
-    /// <summary>Answered with an error.</summary>
+    /// <summary>The response is an error.</summary>
     Refused,
 
     /// <summary>The TLS handshake was rejected, as for an untrusted certificate. Nothing was sent, and the node may be healthy.</summary>
     Tls,
 }
 
-/// <summary>A call to a node that came to nothing.</summary>
+/// <summary>A failed call to a node.</summary>
 internal sealed class NodeCallException(NodeCallFailure failure, string message, Problem? problem = null, Exception? innerException = null)
     : Exception(message, innerException)
 {
-    /// <summary>Why.</summary>
     public NodeCallFailure Failure { get; } = failure;
 
-    /// <summary>The node's answer, where it is one.</summary>
+    /// <summary>The node's error response, if it sent one.</summary>
     public Problem? Problem { get; } = problem;
 
     /// <summary>The HTTP status, where the request as a whole was refused.</summary>
     public int? Status { get; init; }
 
-    /// <summary>Whether the node answered with <paramref name="code"/>.</summary>
     public bool Is(ApiErrorCode code) => Problem?.Code == code.ToString();
 }
 
-/// <summary>Control calls to nodes. One attempt each: whether to try again is the caller's business, since only it knows what a repeat costs.</summary>
+/// <summary>
+/// Control calls to nodes. Each throws <see cref="NodeCallException"/> if it fails or its outcome is unknown. None is retried, since only
+/// the caller knows what a repeat costs.
+/// </summary>
 internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimeProvider time) : IDisposable
 {
     /// <summary>
-    /// Control messages under way in this process: hundreds of channels, and thousands of broadcasts, must not become as many connections. Who waits here is an activity, and the
-    /// host bounds those. Hints to open a channel and questions about one never wait: the fast path sends them.
+    /// Bounds the control messages in flight, so that thousands of broadcasts do not open as many connections. Only activities wait here,
+    /// and the host bounds those. Open hints and status requests never wait, because the fast path sends them.
     /// </summary>
     public const int MaxControlCalls = 64;
 
@@ -60,39 +61,30 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
 
     private readonly SemaphoreSlim _controlCalls = new(MaxControlCalls);
 
-    /// <summary>How long a connection may take. A node whose host swallows packets must not cost more than this to be recognised.</summary>
+    /// <summary>Bounds the time to recognise a host that drops packets.</summary>
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>The connections to nodes.</summary>
     public static readonly ConnectionOptions Connections =
         new() { ConnectTimeout = ConnectTimeout, TimesHandshake = false, Lifetime = TimeSpan.FromMinutes(2) };
 
-    /// <summary>How long a control message may take: the node flushes what it owes the control plane before it answers.</summary>
+    /// <summary>Long, because a node flushes its pending reports to the control plane before it responds.</summary>
     public static readonly TimeSpan ControlTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a question about a channel may take.</summary>
     public static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Tells a node to lead a channel at a term: a hint, the written state is what counts.</summary>
-    /// <exception cref="NodeCallException">It came to nothing.</exception>
+    /// <summary>Tells a node to lead a channel at a term. It is only a hint: the stored state decides.</summary>
     public Task OpenAsync(Uri endpoint, string channel, OpenChannelRequest body, TimeSpan timeout, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Post, endpoint, $"channels/{Uri.EscapeDataString(channel)}/open", body, timeout, cancellationToken);
 
-    /// <summary>Tells a node of everything that it leads now and may not know: a hint, however many channels. The node answers at once and opens behind the answer.</summary>
-    /// <exception cref="NodeCallException">It came to nothing.</exception>
+    /// <summary>One hint for any number of channels. The node responds at once and opens them afterwards.</summary>
     public Task OpenManyAsync(Uri endpoint, OpenChannelsRequest body, TimeSpan timeout, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Post, endpoint, "channels/open", body, timeout, cancellationToken);
 
-    /// <summary>Has a node answer nobody for some seconds, for a drill.</summary>
-    /// <exception cref="NodeCallException">It came to nothing.</exception>
+    /// <summary>Makes a node stop responding for some seconds, for a drill.</summary>
     public Task OutageAsync(Uri endpoint, OutageRequest body, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Post, endpoint, "outage", body, StatusTimeout, cancellationToken);
 
-    /// <summary>
-    /// Who answers at an address. The cheapest call that a node has: it touches no channel. It may be anybody, who gets no secret and is
-    /// not listened to for long.
-    /// </summary>
-    /// <exception cref="NodeCallException">Nobody does, or no node.</exception>
+    /// <summary>Identifies the process at an address. It may be anybody, so no secret is sent and the response is bounded.</summary>
     public async Task<ProcessIdentity> HealthAsync(Uri endpoint, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(endpoint, "health"));
@@ -100,13 +92,13 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
     }
 
     /// <summary>Appends one vchannel's copy of a broadcast. Idempotent by broadcast id and vchannel.</summary>
-    /// <exception cref="NodeCallException">It came to nothing, or whether it did is unknown.</exception>
     public async Task<ControlResponse> ControlAsync(Uri endpoint, string channel, ControlRequest body, CancellationToken cancellationToken)
     {
         await _controlCalls.WaitAsync(cancellationToken);
         try
         {
-            return Read<ControlResponse>(await SendAsync(HttpMethod.Post, endpoint, $"channels/{Uri.EscapeDataString(channel)}/control", body, ControlTimeout, cancellationToken));
+            var path = $"channels/{Uri.EscapeDataString(channel)}/control";
+            return Read<ControlResponse>(await SendAsync(HttpMethod.Post, endpoint, path, body, ControlTimeout, cancellationToken));
         }
         finally
         {
@@ -114,66 +106,51 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
         }
     }
 
-    /// <summary>How a channel stands on a node.</summary>
-    /// <exception cref="NodeCallException">It came to nothing.</exception>
     public async Task<ChannelStatus> StatusAsync(Uri endpoint, string channel, CancellationToken cancellationToken) =>
-        Read<ChannelStatus>(await SendAsync(HttpMethod.Get, endpoint, $"channels/{Uri.EscapeDataString(channel)}/status", null, StatusTimeout, cancellationToken));
+        Read<ChannelStatus>(await SendAsync(
+            HttpMethod.Get, endpoint, $"channels/{Uri.EscapeDataString(channel)}/status", null, StatusTimeout, cancellationToken));
 
     /// <summary>What a node knows that it cannot serve.</summary>
-    /// <exception cref="NodeCallException">The call failed.</exception>
     public async Task<ServiceProblem[]> ProblemsAsync(Uri endpoint, CancellationToken cancellationToken) =>
         Read<ServiceProblem[]>(await SendAsync(HttpMethod.Get, endpoint, "status/problems", null, StatusTimeout, cancellationToken));
 
     /// <summary>One of the metadata leader's reports below <c>/status</c>.</summary>
-    /// <exception cref="NodeCallException">The call failed.</exception>
     public async Task<T> ReportAsync<T>(Uri endpoint, string pathAndQuery, CancellationToken cancellationToken) =>
         Read<T>(await SendAsync(HttpMethod.Get, endpoint, $"status/{pathAndQuery}", null, ControlTimeout, cancellationToken));
 
     /// <summary>Reads one of a node's routes below <c>/mirror</c>.</summary>
-    /// <exception cref="NodeCallException">It came to nothing.</exception>
     public async Task<T> MirrorAsync<T>(Uri endpoint, string pathAndQuery, CancellationToken cancellationToken) =>
         Read<T>(await SendAsync(HttpMethod.Get, endpoint, $"mirror/{pathAndQuery}", null, ControlTimeout, cancellationToken));
 
     /// <summary>Has a node collect the history of its cluster, or of another.</summary>
-    /// <exception cref="NodeCallException">The call failed.</exception>
     public async Task<ClusterHistory> ClusterHistoryAsync(Uri endpoint, ClusterHistoryRequest body, CancellationToken cancellationToken) =>
         Read<ClusterHistory>(await SendAsync(HttpMethod.Post, endpoint, "mirror/cluster-history", body, ControlTimeout, cancellationToken));
 
     /// <summary>Has the metadata leader change which topics have RPO 0.</summary>
-    /// <exception cref="NodeCallException">The call failed.</exception>
     public async Task<SyncTopicsChanged> SyncTopicsAsync(Uri endpoint, SyncTopicsChange body, CancellationToken cancellationToken) =>
         Read<SyncTopicsChanged>(await SendAsync(HttpMethod.Post, endpoint, "mirror/sync-topics", body, ControlTimeout, cancellationToken));
 
     /// <summary>Tells a node that no secondary was promoted.</summary>
-    /// <exception cref="NodeCallException">The call failed.</exception>
     public async Task<MirrorRoleView> ConfirmPrimaryAsync(Uri endpoint, CancellationToken cancellationToken) =>
         Read<MirrorRoleView>(await SendAsync(HttpMethod.Post, endpoint, "mirror/confirm-primary", null, ControlTimeout, cancellationToken));
 
     /// <summary>Has a node run its part of the region drill.</summary>
-    /// <exception cref="NodeCallException">The call failed.</exception>
     public async Task<NodeProbeResult> ProbeAsync(Uri endpoint, NodeProbeRequest body, CancellationToken cancellationToken) =>
         Read<NodeProbeResult>(await SendAsync(HttpMethod.Post, endpoint, "mirror/probe", body, ControlTimeout, cancellationToken));
 
     /// <summary>Starts a step of the node's repair job, or asks how far it is.</summary>
-    /// <exception cref="NodeCallException">It failed, or its outcome is unknown.</exception>
     public async Task<RepairView> RepairAsync(Uri endpoint, RepairRequest body, CancellationToken cancellationToken) =>
         Read<RepairView>(await SendAsync(HttpMethod.Post, endpoint, "repair", body, ControlTimeout, cancellationToken));
 
     /// <summary>A step of a point-in-time restore.</summary>
-    /// <exception cref="NodeCallException">It failed, or its outcome is unknown.</exception>
     public async Task<T> RestoreAsync<T>(Uri endpoint, string step, object body, CancellationToken cancellationToken) =>
         Read<T>(await SendAsync(HttpMethod.Post, endpoint, $"restore/{step}", body, ControlTimeout, cancellationToken));
 
-    /// <summary>A step of a recovery session.</summary>
-    /// <param name="endpoint">The node.</param>
-    /// <param name="channel">The channel of which it has a replica.</param>
-    /// <param name="step"><c>connect</c>, <c>handshake</c> and so on.</param>
-    /// <param name="body">What the step takes.</param>
-    /// <param name="timeout">How long the answer may take.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="NodeCallException">It came to nothing, or whether it did is unknown.</exception>
-    public async Task<T> ReplicaAsync<T>(Uri endpoint, string channel, string step, object body, TimeSpan timeout, CancellationToken cancellationToken) =>
-        Read<T>(await SendAsync(HttpMethod.Post, endpoint, $"replicas/{Uri.EscapeDataString(channel)}/{step}", body, timeout, cancellationToken));
+    /// <summary>A step of a recovery session: <c>connect</c>, <c>handshake</c> and so on.</summary>
+    public async Task<T> ReplicaAsync<T>(
+        Uri endpoint, string channel, string step, object body, TimeSpan timeout, CancellationToken cancellationToken) =>
+        Read<T>(await SendAsync(
+            HttpMethod.Post, endpoint, $"replicas/{Uri.EscapeDataString(channel)}/{step}", body, timeout, cancellationToken));
 
     /// <summary>Steps of many recovery sessions. <paramref name="onResult"/> gets each result as soon as it arrives.</summary>
     /// <exception cref="NodeCallException">The outcome of the steps without a result is unknown.</exception>
@@ -181,13 +158,15 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
         Uri endpoint, ReplicaStepsRequest body, Action<ReplicaStepResult> onResult, TimeSpan timeout, CancellationToken ct) =>
         SendAsync(HttpMethod.Post, endpoint, "replicas/steps", body, timeout, ct, line => onResult(Read<ReplicaStepResult>(line)));
 
-    /// <summary>What of a channel's log its leader knows to be retained, and the record at <paramref name="lsn"/>.</summary>
-    /// <exception cref="NodeCallException">It came to nothing.</exception>
-    public async Task<ChannelHistoryResponse> HistoryAsync(Uri endpoint, string channel, long? lsn, bool verifySnapshot, CancellationToken cancellationToken) =>
+    /// <summary>The retained range of a channel's log, as its leader knows it, and the record at <paramref name="lsn"/>.</summary>
+    public async Task<ChannelHistoryResponse> HistoryAsync(
+        Uri endpoint, string channel, long? lsn, bool verifySnapshot, CancellationToken cancellationToken) =>
         Read<ChannelHistoryResponse>(await SendAsync(
             HttpMethod.Get,
             endpoint,
-            string.Create(CultureInfo.InvariantCulture, $"channels/{Uri.EscapeDataString(channel)}/history?lsn={lsn}&verifySnapshot={(verifySnapshot ? "true" : "false")}"),
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"channels/{Uri.EscapeDataString(channel)}/history?lsn={lsn}&verifySnapshot={(verifySnapshot ? "true" : "false")}"),
             null,
             ControlTimeout,
             cancellationToken));
@@ -208,7 +187,7 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", cluster.Secret);
         if (FailoverTrace.Current is { Id: { } span })
         {
-            // By itself the client names a span of its own, which nobody exports.
+            // HttpClient would otherwise send the id of its own span, which is not exported.
             request.Headers.Add(FailoverTrace.Header, span);
         }
 
@@ -221,7 +200,7 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
     }
 
     private async Task<byte[]> SendAsync(
-        HttpRequestMessage request, TimeSpan timeout, int maxAnswerBytes, CancellationToken cancellationToken,
+        HttpRequestMessage request, TimeSpan timeout, int maxResponseBytes, CancellationToken cancellationToken,
         Action<byte[]>? onLine = null)
     {
         using var over = new CancellationTokenSource(timeout, time);
@@ -240,14 +219,14 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
                 return [];
             }
 
-            await response.Content.LoadIntoBufferAsync(maxAnswerBytes, limit.Token);
+            await response.Content.LoadIntoBufferAsync(maxResponseBytes, limit.Token);
             var content = await response.Content.ReadAsByteArrayAsync(limit.Token);
             return response.IsSuccessStatusCode ? content : throw Refused(request, (int)response.StatusCode, content);
         }
         catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.ConfigurationLimitExceeded)
         {
             throw new NodeCallException(
-                NodeCallFailure.Refused, $"{request.RequestUri}: the response exceeds {maxAnswerBytes} bytes", innerException: e);
+                NodeCallFailure.Refused, $"{request.RequestUri}: the response exceeds {maxResponseBytes} bytes", innerException: e);
         }
         catch (HttpRequestException e)
         {
@@ -261,7 +240,9 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
             // The handler reports its connect timeout as a cancellation with a TimeoutException inside; ours has none.
-            var failure = !limit.IsCancellationRequested && e.InnerException is TimeoutException ? NodeCallFailure.Unreachable : NodeCallFailure.TimedOut;
+            var failure = !limit.IsCancellationRequested && e.InnerException is TimeoutException
+                ? NodeCallFailure.Unreachable
+                : NodeCallFailure.TimedOut;
             throw new NodeCallException(
                 failure, $"{request.RequestUri}: no response within {timeout.TotalMilliseconds:0} ms", innerException: e);
         }
@@ -276,7 +257,7 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
         }
         catch (JsonException)
         {
-            // Not a node's answer (a proxy's, perhaps): the status is all there is.
+            // Not a node's response, perhaps a proxy's: only the status is known.
         }
 
         return new NodeCallException(NodeCallFailure.Refused, $"{request.RequestUri}: {status} {problem?.Code}: {problem?.Detail}", problem)
@@ -286,7 +267,6 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
     }
 
     /// <summary>Parses a node's response.</summary>
-    /// <exception cref="NodeCallException">It is not a <typeparamref name="T"/>.</exception>
     public static T Read<T>(byte[] content)
     {
         try

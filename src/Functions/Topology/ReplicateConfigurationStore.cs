@@ -14,29 +14,27 @@ namespace Baton.Functions.Topology;
 /// <param name="ChangeId">The operation that wrote it: one that finds its own id has written already.</param>
 /// <param name="ArrivedFrom">Source cluster of the newest configuration that came by replication.</param>
 /// <param name="ArrivedBroadcastId">Its broadcast.</param>
-/// <param name="OwnBroadcastId">Broadcast of the newest change that this cluster itself made. Its ids ascend under the cluster lock, so one at or below it is a repeat, however late.</param>
+/// <param name="OwnBroadcastId">That of the newest local change. Ids ascend under the cluster lock, so any up to it is a repeat.</param>
 /// <param name="Standing">The role, which only <see cref="ReplicateConfigurationStore"/> changes.</param>
 /// <param name="ETag">The row's version.</param>
 internal sealed record StoredConfiguration(
     ReplicateConfigurationMeta Meta, string? ChangeId, string? ArrivedFrom, long? ArrivedBroadcastId, long? OwnBroadcastId,
     ReplicateStanding Standing, ETag ETag)
 {
-    /// <summary>See <see cref="ReplicateStanding.Role"/>.</summary>
     public PairRole? Role => Standing.Role;
 
-    /// <summary>See <see cref="ReplicateStanding.Superseded"/>.</summary>
     public Supersession? Superseded => Standing.Superseded;
 }
 
-/// <summary>Table <c>ReplicateConfig</c>: one row, one conditional write a change.</summary>
+/// <summary>Table <c>ReplicateConfig</c>: one row, changed by conditional writes.</summary>
 internal sealed class ReplicateConfigurationStore(ControlPlaneTables tables, HookOutbox hooks, ClusterOptions cluster)
 {
     private const string Partition = StandingRow.Partition;
 
-    /// <summary>What is in force.</summary>
     public async Task<StoredConfiguration> ReadAsync(CancellationToken cancellationToken)
     {
-        var row = await tables.ReplicateConfig.GetEntityIfExistsAsync<TableEntity>(Partition, cluster.Id, cancellationToken: cancellationToken);
+        var row = await tables.ReplicateConfig.GetEntityIfExistsAsync<TableEntity>(
+            Partition, cluster.Id, cancellationToken: cancellationToken);
         return row.HasValue
             ? new StoredConfiguration(
                 row.Value!.GetRequired<ReplicateConfigurationMeta>(),
@@ -49,7 +47,7 @@ internal sealed class ReplicateConfigurationStore(ControlPlaneTables tables, Hoo
             : new StoredConfiguration(ReplicateConfigurationMeta.Empty, null, null, null, null, new(0, Replicates: false), default);
     }
 
-    /// <summary>What nodes are told with every heartbeat: a few columns of the row, without the configuration or any token.</summary>
+    /// <summary>What heartbeat responses carry: a few columns of the row, without the configuration or any token.</summary>
     public async Task<ReplicateStanding> ReadStandingAsync(CancellationToken cancellationToken)
     {
         var standing = await StandingRow.ReadAsync(tables.ReplicateConfig, cluster.Id, cancellationToken);
@@ -91,9 +89,9 @@ internal sealed class ReplicateConfigurationStore(ControlPlaneTables tables, Hoo
         }
 
         row.SetValue(next.Meta);
-        var told = RoleChange.Between(cluster.Id, Known(read), Known(next), next.ChangeId)
+        var notification = RoleChange.Between(cluster.Id, Known(read), Known(next), next.ChangeId)
             ?? ProtectionChange.Between(cluster.Id, read.Role, next.Role, next.Meta.Version);
-        await hooks.WriteAsync(row, read.ETag, told, ct);
+        await hooks.WriteAsync(row, read.ETag, notification, ct);
         return next;
     }
 

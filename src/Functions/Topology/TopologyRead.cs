@@ -5,7 +5,7 @@ using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Topology;
 
-/// <summary><c>GET /api/topology?since=V&amp;waitMs=</c>: the whole cluster state, for operators. Waits for a version above <c>since</c>; 304 when none comes.</summary>
+/// <summary><c>GET /api/topology?since=V&amp;waitMs=</c>: the whole cluster state, or 304 if no version above V appears in time.</summary>
 internal sealed class TopologyRead(
     ClusterStateStore states,
     ClusterStateWatcher watcher,
@@ -14,21 +14,20 @@ internal sealed class TopologyRead(
     ClusterOptions cluster,
     TimeProvider time)
 {
-    /// <summary>Answers the state.</summary>
     [Function("TopologyRead")]
     [KnowsQuery("since", "waitMs")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "topology")] HttpRequest request,
         CancellationToken cancellationToken)
     {
-        if (await StateWait.ReadAsync(request, states, watcher, cancellationToken) is not { } state)
+        if (await StateLongPoll.ReadAsync(request, states, watcher, cancellationToken) is not { } state)
         {
             return Results.StatusCode(StatusCodes.Status304NotModified);
         }
 
-        var beats = heartbeats.ReadBeatsAsync(cancellationToken);
+        var lastHeartbeats = heartbeats.ReadBeatsAsync(cancellationToken);
         var stored = await configurations.ReadAsync(cancellationToken);
-        var view = Topologies.Of(state, ReplicateRoles.RoleOf(stored.Meta.Configuration, cluster.Id), await beats);
+        var view = Topologies.Of(state, ReplicateRoles.RoleOf(stored.Meta.Configuration, cluster.Id), await lastHeartbeats);
         return Results.Json(
             view with { Pause = PauseView.Of(state, time.GetUtcNow()), ProgramVersion = ProgramVersion.Number }, BatonJson.Options);
     }
@@ -37,21 +36,19 @@ internal sealed class TopologyRead(
 /// <summary><c>GET /api/route?since=V&amp;waitMs=</c>: who leads what, in the small form that gateways follow.</summary>
 internal sealed class RouteRead(ClusterStateStore states, ClusterStateWatcher watcher)
 {
-    /// <summary>Answers the route.</summary>
     [Function("RouteRead")]
     [KnowsQuery("since", "waitMs")]
     public Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "route")] HttpRequest request,
-        CancellationToken cancellationToken) => StateWait.RouteAsync(request, states, watcher, cancellationToken);
+        CancellationToken cancellationToken) => StateLongPoll.RouteAsync(request, states, watcher, cancellationToken);
 }
 
 /// <summary>
-/// <c>GET /api/replication/route?since=V&amp;waitMs=</c>: the same for the cluster that replicates to this one. It has no key of this function app, but this cluster's replication secret, which is its token in the replicate
-/// configuration.
+/// <c>GET /api/replication/route?since=V&amp;waitMs=</c>: the same for the cluster that replicates to this one. It has no function key, and
+/// authenticates with this cluster's replication secret: its token in the replicate configuration.
 /// </summary>
 internal sealed class ReplicationRouteRead(ClusterStateStore states, ClusterStateWatcher watcher, ClusterAccess access)
 {
-    /// <summary>Answers the route.</summary>
     [Function("ReplicationRouteRead")]
     [KnowsQuery("since", "waitMs")]
     public async Task<IResult> RunAsync(
@@ -59,14 +56,13 @@ internal sealed class ReplicationRouteRead(ClusterStateStore states, ClusterStat
         CancellationToken cancellationToken)
     {
         access.RequirePeer(request);
-        return await StateWait.RouteAsync(request, states, watcher, cancellationToken);
+        return await StateLongPoll.RouteAsync(request, states, watcher, cancellationToken);
     }
 }
 
 /// <summary><c>GET /api/gateway/route?since=V&amp;waitMs=</c>: the same for a gateway, which has the gateway secret and no key.</summary>
 internal sealed class GatewayRouteRead(ClusterStateStore states, ClusterStateWatcher watcher, ClusterAccess access)
 {
-    /// <summary>Returns the route.</summary>
     [Function("GatewayRouteRead")]
     [KnowsQuery("since", "waitMs")]
     public async Task<IResult> RunAsync(
@@ -74,12 +70,12 @@ internal sealed class GatewayRouteRead(ClusterStateStore states, ClusterStateWat
         CancellationToken cancellationToken)
     {
         access.RequireGateway(request);
-        return await StateWait.RouteAsync(request, states, watcher, cancellationToken);
+        return await StateLongPoll.RouteAsync(request, states, watcher, cancellationToken);
     }
 }
 
-/// <summary>The long poll that they share.</summary>
-internal static class StateWait
+/// <summary>The long poll that these routes share.</summary>
+internal static class StateLongPoll
 {
     /// <summary>The route of that state, or 304.</summary>
     public static async Task<IResult> RouteAsync(
@@ -89,7 +85,8 @@ internal static class StateWait
             : Results.StatusCode(StatusCodes.Status304NotModified);
 
     /// <summary>The state, or null when there is none newer than <c>since</c> within <c>waitMs</c>.</summary>
-    public static async Task<ClusterState?> ReadAsync(HttpRequest request, ClusterStateStore states, ClusterStateWatcher watcher, CancellationToken cancellationToken)
+    public static async Task<ClusterState?> ReadAsync(
+        HttpRequest request, ClusterStateStore states, ClusterStateWatcher watcher, CancellationToken cancellationToken)
     {
         var since = request.QueryInt64("since", byDefault: null, min: 0, max: long.MaxValue);
         var waitMs = request.QueryInt32("waitMs", byDefault: 0, min: 0, max: RequestValues.MaxWaitMs);

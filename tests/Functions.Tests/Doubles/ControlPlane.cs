@@ -171,7 +171,7 @@ internal sealed class ControlPlane : IAsyncDisposable
 
     /// <summary><c>PUT /api/nodes/{nodeId}</c>.</summary>
     public Task<Answer> ApplyAsync(string nodeId, Uri endpoint, string? instance = null) =>
-        CallAsync<Functions.Moves.NodeJoin>(
+        CallAsync<Functions.Topology.NodeJoin>(
             (f, r) => f.RunAsync(r, default),
             new JoinNodeRequest(endpoint, Instance: instance, KnowsJournal: true)
             {

@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Functions.Compat;
-using Baton.Functions.Moves;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Topology;
 

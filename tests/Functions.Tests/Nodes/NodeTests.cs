@@ -4,7 +4,6 @@ using Baton.Functions.Compat;
 using Baton.Functions.Failover;
 using Baton.Functions.Hosting;
 using Baton.Functions.Monitoring;
-using Baton.Functions.Moves;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Topics;

@@ -65,8 +65,8 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
 
     [Theory]
     [InlineData(nameof(PlanRebalance), true)]
-    [ExtraData(nameof(MoveCopies), false)]
-    [InlineData(nameof(MoveCopies), true)]
+    [ExtraData(MoveReplicas.Name, false)]
+    [InlineData(MoveReplicas.Name, true)]
     [InlineData(nameof(MoveLeaders), false)]
     [ExtraData(nameof(MoveLeaders), true)]
     [InlineData(nameof(OpenMoved), true)]
@@ -130,7 +130,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
 
         Assert.Equal(OperationStatus.Succeeded, (await RebalanceAsync(plane)).Status);
 
-        Assert.Equal(MoveCopies.AtOnce, most);
+        Assert.Equal(MoveReplicas.AtOnce, most);
         await AssertBalancedAsync(plane);
     }
 
@@ -142,7 +142,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         await using var plane = await StartAsync();
         plane.Engine.BeforeActivity = async name =>
         {
-            if (name == nameof(MoveCopies) && LeavingCopies.UnderWay(await plane.StateAsync()).Count > 0)
+            if (name == MoveReplicas.Name && LeavingCopies.UnderWay(await plane.StateAsync()).Count > 0)
             {
                 Assert.Equal(202, (await CancelAsync(plane)).Status);
                 if (arrived)
@@ -171,8 +171,8 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
     }
 
     [Theory]
-    [InlineData(nameof(MoveCopies), "n3")]
-    [InlineData(nameof(MoveCopies), "n1")]
+    [InlineData(MoveReplicas.Name, "n3")]
+    [InlineData(MoveReplicas.Name, "n1")]
     [InlineData(nameof(OpenMoved), "n3")]
     [InlineData(nameof(ConfirmMoved), "n3")]
     public async Task A_failover_in_the_middle_wins_and_the_rest_is_planned_anew(string before, string failing)
@@ -182,7 +182,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         plane.Engine.BeforeActivity = async name =>
         {
             await GoOnAsync(plane, name);
-            if (name == before && !failed && (name != nameof(MoveCopies) || LeavingCopies.UnderWay(await plane.StateAsync()).Count > 0))
+            if (name == before && !failed && (name != MoveReplicas.Name || LeavingCopies.UnderWay(await plane.StateAsync()).Count > 0))
             {
                 failed = true;
                 await plane.HandleAsync(UrgentQueue.Report(failing));
@@ -222,7 +222,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
     public async Task Given_up_it_leaves_no_marks_behind()
     {
         await using var plane = await StartAsync();
-        plane.Engine.LoseAt = new Loss(nameof(MoveCopies), After: true);
+        plane.Engine.LoseAt = new Loss(MoveReplicas.Name, After: true);
         await AskAsync(plane);
         await plane.Engine.EndOfAsync("rebalance-1");
         Assert.Equal(4, LeavingCopies.UnderWay(await plane.StateAsync()).Count);
@@ -357,7 +357,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
     private static async Task GoOnAsync(ControlPlane plane, string activity)
     {
         await plane.SendHeartbeatsAsync();
-        if (activity == nameof(MoveCopies) && LeavingCopies.UnderWay(await plane.StateAsync()).Count > 0)
+        if (activity == MoveReplicas.Name && LeavingCopies.UnderWay(await plane.StateAsync()).Count > 0)
         {
             await plane.ChangeChannelsAsync(InSync);
         }

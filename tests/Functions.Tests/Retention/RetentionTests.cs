@@ -173,7 +173,7 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
             AlterOperationId.For(Clusters.BToA, meta),
             Core.ForcedPromotion.PromotionOperationId.For(Clusters.BAlone, meta),
             BroadcastViews.OperationId(5),
-            SwitchoverOperationId.OfRemoval("n2"),
+            MoveOperationId.OfRemoval("n2"),
             "lock-owner",
         ];
         var outdated = AlterOperationId.For(Clusters.BToA, meta with { Version = meta.Version - 1 });

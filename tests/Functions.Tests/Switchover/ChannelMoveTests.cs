@@ -68,8 +68,8 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
     [InlineData(nameof(OpenMoved), false)]
     [InlineData(nameof(OpenMoved), true)]
     [InlineData(nameof(ConfirmMoved), true)]
-    [InlineData(nameof(ReportSwitchover), false)]
-    [InlineData(nameof(ReportSwitchover), true)]
+    [InlineData(ReportMove.Name, false)]
+    [InlineData(ReportMove.Name, true)]
     [InlineData("FinishOperation", false)]
     public async Task Lost_at_any_step_the_next_attempt_ends_the_same(string activity, bool after)
     {
@@ -221,7 +221,7 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
         await plane.SendHeartbeatsAsync();
         plane.Storage.Before = _ => TestMachine.AdvanceAsync(TimeSpan.FromSeconds(10));
 
-        Assert.Null(await plane.RunAsync<SwitchoverTarget, ApiError?>(target => target.CheckAsync("n2", default)));
+        Assert.Null(await plane.RunAsync<MoveTarget, ApiError?>(target => target.CheckAsync("n2", default)));
     }
 
     private async Task<ControlPlane> StartAsync()

@@ -92,7 +92,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
     [InlineData(nameof(AwaitReplicas), true)]
     [InlineData(nameof(RemoveMember), false)]
     [InlineData(nameof(RemoveMember), true)]
-    [InlineData(nameof(ReportSwitchover), true)]
+    [InlineData(ReportMove.Name, true)]
     [InlineData("FinishOperation", false)]
     public async Task Lost_at_any_step_the_next_attempt_ends_the_same(string activity, bool after)
     {

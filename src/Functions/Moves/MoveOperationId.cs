@@ -4,8 +4,8 @@ using Baton.Core.Api;
 
 namespace Baton.Functions.Moves;
 
-/// <summary>Ids of these operations: the same wish has the same id, so that a second request joins the first, and one that comes later runs again under it.</summary>
-internal static class SwitchoverOperationId
+/// <summary>Equal requests get the same operation id, so a repeat joins the running operation, or runs the finished one again.</summary>
+internal static class MoveOperationId
 {
     private const int ReadableLength = 24;
 
@@ -18,7 +18,10 @@ internal static class SwitchoverOperationId
     /// <summary><c>drain-node-{node}-{fingerprint}</c>.</summary>
     public static string OfDrain(string nodeId) => Create("drain-node", nodeId, nodeId);
 
-    // An id has 63 characters at most, as the names it is made of.
-    private static string Create(string kind, string name, string wish) =>
-        $"{kind}-{(name.Length <= ReadableLength ? name : name[..ReadableLength])}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(wish)))[..16]}";
+    // An id is limited to 63 characters, and the name alone may have as many.
+    private static string Create(string kind, string name, string request)
+    {
+        var fingerprint = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(request)))[..16];
+        return $"{kind}-{(name.Length <= ReadableLength ? name : name[..ReadableLength])}-{fingerprint}";
+    }
 }

@@ -2,14 +2,13 @@ using System.Net.Sockets;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Functions.Hosting;
-using Baton.Functions.Topology;
 
-namespace Baton.Functions.Moves;
+namespace Baton.Functions.Topology;
 
 /// <summary>
-/// Finds out what <see cref="Admission"/> judges by: calls a process that asks to be taken in at the address that it gives out, and, where
-/// another has joined under its id and was heard of just now, that one at its own. Both at once, by one attempt each, over the way that
-/// orders to nodes take: who can be reached answers in milliseconds, and nobody waits for an applicant who cannot. Changes nothing.
+/// Gathers the facts for <see cref="Admission"/>. It calls a joining process at its advertised address, and also any other process with a
+/// recent heartbeat under the same id. The calls run in parallel, as control calls without retries: a reachable node responds in
+/// milliseconds. It does not change the cluster state.
 /// </summary>
 internal sealed class NodeAdmission(
     NodeClient nodes,
@@ -23,16 +22,12 @@ internal sealed class NodeAdmission(
     /// <summary>The most that a join may be held up.</summary>
     public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Returns if the process can be taken in.</summary>
-    /// <param name="join">What it says of itself.</param>
-    /// <param name="nodeId">The node that it says it is.</param>
-    /// <param name="before">That node as the state has it.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="ApiException">Why it is not taken in now: see <see cref="Admission.Judge"/>.</exception>
+    /// <summary>Returns if the process may join. <paramref name="before"/> is the node's entry in the current state.</summary>
+    /// <exception cref="ApiException">The join is refused: see <see cref="Admission.Judge"/>.</exception>
     public async Task CheckAsync(JoinNodeRequest join, string nodeId, NodeState? before, CancellationToken cancellationToken)
     {
         var applicant = new Applicant(cluster.Id, nodeId, join.Endpoint, join.Instance);
-        var hasRival = Admission.HasRival(before, join.Instance) && await IsHeardOfAsync(nodeId, cancellationToken);
+        var hasRival = Admission.HasRival(before, join.Instance) && await HasRecentHeartbeatAsync(nodeId, cancellationToken);
         var own = CallAsync(join.Endpoint, cancellationToken);
         var rivals = !hasRival ? null
             : IsSameListener(before!.Endpoint, join.Endpoint) ? own : CallAsync(before.Endpoint, cancellationToken);
@@ -45,7 +40,7 @@ internal sealed class NodeAdmission(
         logger.LogWarning("Rejected the join of node {NodeId}: {Reason}", nodeId, refusal.Detail);
         if (refusal.HeldBy is not null)
         {
-            // Its process ends upon this: one row for each that was started.
+            // The refused process exits, so there is one entry for each start.
             var row = new TimelineEntry($"refused-{nodeId}-{join.Instance}", TimelineKinds.NodeRefused, time.GetUtcNow(), refusal.Detail);
             await timeline.AddAsync(row, cancellationToken);
         }
@@ -57,7 +52,7 @@ internal sealed class NodeAdmission(
     private static bool IsSameListener(Uri one, Uri other) =>
         one.IdnHost == other.IdnHost && one.Port == other.Port && one.PathAndQuery == other.PathAndQuery;
 
-    private async Task<bool> IsHeardOfAsync(string nodeId, CancellationToken cancellationToken) =>
+    private async Task<bool> HasRecentHeartbeatAsync(string nodeId, CancellationToken cancellationToken) =>
         await heartbeats.ReadOnceAsync(nodeId, cancellationToken) + options.HeartbeatTimeout > time.GetUtcNow();
 
     private async Task<AddressCall> CallAsync(Uri endpoint, CancellationToken cancellationToken)
@@ -66,21 +61,21 @@ internal sealed class NodeAdmission(
         {
             var who = await nodes.HealthAsync(endpoint, CallTimeout, cancellationToken);
 
-            // What a stranger says of itself goes into no text unless it has the form of an id.
+            // The response is untrusted: only well-formed ids may appear in a message.
             return Names.IsValidId(who.NodeId) && Names.IsValidId(who.ClusterId)
                 ? new AddressCall(who, $"node '{who.NodeId}' of cluster '{who.ClusterId}' responded")
                 : new AddressCall(null, "the response is not from a Baton node");
         }
         catch (NodeCallException e)
         {
-            return new AddressCall(null, Saw(e), NobodyListens(e));
+            return new AddressCall(null, Describe(e), IsConnectionRefused(e));
         }
     }
 
-    private static bool NobodyListens(NodeCallException failure) =>
+    private static bool IsConnectionRefused(NodeCallException failure) =>
         failure.InnerException?.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
 
-    private static string Saw(NodeCallException failure) => failure switch
+    private static string Describe(NodeCallException failure) => failure switch
     {
         { Failure: NodeCallFailure.Refused } => "the response is not from a Baton node",
         { InnerException: HttpRequestException e } => e.Message,

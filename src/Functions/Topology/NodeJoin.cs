@@ -5,16 +5,13 @@ using Baton.Core.Cluster;
 using Baton.Edge.Connections;
 using Baton.Edge.Queues;
 using Baton.Functions.Hosting;
-using Baton.Functions.Recovery;
-using Baton.Functions.Topology;
 
-namespace Baton.Functions.Moves;
+namespace Baton.Functions.Topology;
 
 /// <summary>
-/// <c>PUT /api/nodes/{nodeId}</c>: a node joins, or joins again. It gets a new incarnation and never an old term: what it led before, it leads
-/// at the next term or not at all. The first to join a cluster brings the channel of the metadata with it, in the same write. A node that
-/// an operator has removed is refused with 409 for as long as it is the same process; who is taken in besides: <see cref="Admission"/>.
-/// Until the state is written, a crash leaves nothing but a heartbeat.
+/// <c>PUT /api/nodes/{nodeId}</c>: a node joins or rejoins with a new incarnation. It leads its former channels at the next term or not at
+/// all. The first join of a cluster creates the metadata channel in the same write. A removed node gets 409 until its process restarts;
+/// <see cref="Admission"/> has the other rules. A crash before the state is written leaves only a heartbeat.
 /// </summary>
 internal sealed class NodeJoin(
     ClusterAccess access,
@@ -24,7 +21,7 @@ internal sealed class NodeJoin(
     ReplicateConfigurationStore configurations,
     PlacementOptions placement,
     FailoverOptions failover,
-    RecoveryOptions recovery,
+    WatchRules watch,
     DeletedLogOptions deletedLogs,
     ReplicationOptions replication,
     IMessageQueues queues,
@@ -34,7 +31,6 @@ internal sealed class NodeJoin(
     private const int MaxBodyBytes = 16 * 1024;
     private const int MaxCapacity = 1_000;
 
-    /// <summary>Takes the node in.</summary>
     [Function("NodeJoin")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "put", Route = "nodes/{nodeId}")] HttpRequest request,
@@ -45,8 +41,8 @@ internal sealed class NodeJoin(
         var join = await RequestBody.ReadAsync<JoinNodeRequest>(request, MaxBodyBytes, cancellationToken);
         Check(join);
 
-        // Before anything is written: a join that cannot be answered must not use up an incarnation and the terms of the node's channels each time.
-        var standing = await configurations.ReadStandingAsync(cancellationToken);
+        // Read before any write, so that a failing join does not use up an incarnation and its channels' terms on each retry.
+        var replicationStatus = await configurations.ReadStandingAsync(cancellationToken);
 
         var known = (await states.ReadAsync(cancellationToken)).State;
         if (ClusterMembership.RefusalOfRemoved(known, nodeId, join.Instance) is { } removed)
@@ -57,12 +53,12 @@ internal sealed class NodeJoin(
         var before = known.Nodes.GetValueOrDefault(nodeId);
         await admission.CheckAsync(join, nodeId, before, cancellationToken);
 
-        var beating = (await heartbeats.ReadAllAsync(cancellationToken))
+        var live = (await heartbeats.ReadAllAsync(cancellationToken))
             .Where(h => time.GetUtcNow() - h.Value < failover.HeartbeatTimeout)
             .Select(h => h.Key)
             .ToHashSet(StringComparer.Ordinal);
 
-        // The beat comes first: whoever watches must not meet, between the two writes, the new incarnation with the old silence.
+        // The heartbeat comes first, so that no monitor sees the new incarnation with a stale heartbeat.
         await heartbeats.WriteAsync(nodeId, [], cancellationToken);
         var state = await states.UpdateAsync(
             s =>
@@ -87,7 +83,7 @@ internal sealed class NodeJoin(
                     join.Level);
                 var joined = result.Error is { } error
                     ? throw error.ToException()
-                    : ClusterRestart.Apply(s, result.State, nodeId, beating, time.GetUtcNow(), placement.LeaderPolicy);
+                    : ClusterRestart.Apply(s, result.State, nodeId, live, time.GetUtcNow(), placement.LeaderPolicy);
                 return PartitionInitializer.InitializeMetadata(joined, placement.LeaderPolicy).State with { Version = s.Version + 1 };
             },
             cancellationToken);
@@ -95,7 +91,7 @@ internal sealed class NodeJoin(
 
         await AskForReconciliationAsync(nodeId, incarnation, cancellationToken);
         var assignments = Assignments.For(state, nodeId);
-        var answer = new JoinNodeResponse(nodeId, incarnation, assignments, standing)
+        var response = new JoinNodeResponse(nodeId, incarnation, assignments, replicationStatus)
         {
             Metadata = MetadataChannel.LeaderIn(state),
             UsesJournal = state.UsesJournal,
@@ -104,16 +100,13 @@ internal sealed class NodeJoin(
             TopicNames = state.TopicNames,
             WaitsForPeer = replication.RefuseWritesWhenSuperseded,
             RetainDeletedMs = (long)deletedLogs.Retention.TotalMilliseconds,
-            Watch = new WatchRules((int)failover.HeartbeatTimeout.TotalMilliseconds, recovery.ReadyLag, placement.LeaderPolicy)
-            {
-                PingTimeoutMs = (int)failover.PingTimeout.TotalMilliseconds,
-            },
+            Watch = watch,
         };
-        return Results.Json(answer, BatonJson.Options);
+        return Results.Json(response, BatonJson.Options);
     }
 
-    // With one more live node, channels can have more copies. They can wait; the node, which may lead some, cannot: refused now, it would
-    // use up an incarnation and the terms of its channels with each try.
+    // A new live node allows more replicas. They can wait, but the node may lead channels, so a failed send must not fail the join: each
+    // retry would use up an incarnation and its channels' terms.
     private async Task AskForReconciliationAsync(string nodeId, long incarnation, CancellationToken cancellationToken)
     {
         var routine = new RoutineReconcileMessage(
@@ -149,12 +142,15 @@ internal sealed class NodeJoin(
 
         if (join.Zone is not null && !Names.IsValidId(join.Zone))
         {
-            throw new ApiException(ApiErrorCode.InvalidArgument, "'zone' must be 1 to 63 of a-z, 0-9, '.', '_' and '-', beginning with a letter or digit.");
+            throw new ApiException(
+                ApiErrorCode.InvalidArgument, "'zone' must be 1 to 63 of a-z, 0-9, '.', '_' and '-', beginning with a letter or digit.");
         }
 
         if (join.Instance is not null && !Names.IsValidId(join.Instance))
         {
-            throw new ApiException(ApiErrorCode.InvalidArgument, "'instance' must be 1 to 63 of a-z, 0-9, '.', '_' and '-', beginning with a letter or digit.");
+            throw new ApiException(
+                ApiErrorCode.InvalidArgument,
+                "'instance' must be 1 to 63 of a-z, 0-9, '.', '_' and '-', beginning with a letter or digit.");
         }
 
         if (join.Capacity is < 1 or > MaxCapacity)
