@@ -19,9 +19,9 @@ public sealed class SettingProblems
     /// <summary>A number has to be from <paramref name="least"/> to <paramref name="most"/>.</summary>
     public void CheckRange(string setting, long value, long least, long most)
     {
-        if (value < least || value > most)
+        if (SettingRange.ProblemOf(setting, value, least, most) is { } problem)
         {
-            Add($"{setting} is {value}: give a number from {least} to {most}.");
+            Add(problem);
         }
     }
 

@@ -1,3 +1,5 @@
+using Baton.Edge.Settings;
+
 namespace Baton.Node.Log.Feed;
 
 /// <summary>Section <c>Follow</c>: how leaders push and replicas follow.</summary>
@@ -43,14 +45,14 @@ internal sealed class FollowSettings
     /// <exception cref="InvalidOperationException">One does not; the message names it.</exception>
     public void Validate()
     {
-        Check(nameof(FeedQueueBytes), FeedQueueBytes, 1024, 1024 * 1024 * 1024);
-        Check(nameof(FeedIdleMs), FeedIdleMs, 10, 60_000);
-        Check(nameof(SilenceMs), SilenceMs, 20, 600_000);
-        Check(nameof(HeldBytes), HeldBytes, 1024, 1024 * 1024 * 1024);
-        Check(nameof(RetryDelayMs), RetryDelayMs, 1, 60_000);
-        Check(nameof(RetryMaxDelayMs), RetryMaxDelayMs, 1, 600_000);
-        Check(nameof(ProgressIntervalMs), ProgressIntervalMs, 1, 60_000);
-        Check(nameof(SessionIdleMs), SessionIdleMs, 100, 3_600_000);
+        SettingRange.Check(Section, nameof(FeedQueueBytes), FeedQueueBytes, 1024, 1024 * 1024 * 1024);
+        SettingRange.Check(Section, nameof(FeedIdleMs), FeedIdleMs, 10, 60_000);
+        SettingRange.Check(Section, nameof(SilenceMs), SilenceMs, 20, 600_000);
+        SettingRange.Check(Section, nameof(HeldBytes), HeldBytes, 1024, 1024 * 1024 * 1024);
+        SettingRange.Check(Section, nameof(RetryDelayMs), RetryDelayMs, 1, 60_000);
+        SettingRange.Check(Section, nameof(RetryMaxDelayMs), RetryMaxDelayMs, 1, 600_000);
+        SettingRange.Check(Section, nameof(ProgressIntervalMs), ProgressIntervalMs, 1, 60_000);
+        SettingRange.Check(Section, nameof(SessionIdleMs), SessionIdleMs, 100, 3_600_000);
         if (SilenceMs < 2L * FeedIdleMs)
         {
             throw new InvalidOperationException(
@@ -61,14 +63,6 @@ internal sealed class FollowSettings
         if (RetryMaxDelayMs < RetryDelayMs)
         {
             throw new InvalidOperationException($"{Section}:{nameof(RetryMaxDelayMs)} is {RetryMaxDelayMs}: give at least {Section}:{nameof(RetryDelayMs)}, which is {RetryDelayMs}.");
-        }
-    }
-
-    private static void Check(string setting, int value, int least, int most)
-    {
-        if (value < least || value > most)
-        {
-            throw new InvalidOperationException($"{Section}:{setting} is {value}: give a number from {least} to {most}.");
         }
     }
 }

@@ -1,4 +1,5 @@
 using Baton.Core.Cdc;
+using Baton.Edge.Settings;
 
 namespace Baton.Node.PChannels.Cdc;
 
@@ -33,23 +34,15 @@ internal sealed class CdcSettings
     /// <exception cref="InvalidOperationException">One does not; the message names it.</exception>
     public void Validate()
     {
-        Check(nameof(MaxRecords), MaxRecords, 1, 1_000);
-        Check(nameof(MaxBodyBytes), MaxBodyBytes, 1_024, 6 * 1024 * 1024);
-        Check(nameof(KeptBytes), KeptBytes, 0, 1024 * 1024 * 1024);
-        Check(nameof(RequestTimeoutMs), RequestTimeoutMs, 100, 600_000);
-        Check(nameof(RetryDelayMs), RetryDelayMs, 1, 60_000);
-        Check(nameof(RetryMaxDelayMs), RetryMaxDelayMs, 1, 600_000);
+        SettingRange.Check(Section, nameof(MaxRecords), MaxRecords, 1, 1_000);
+        SettingRange.Check(Section, nameof(MaxBodyBytes), MaxBodyBytes, 1_024, 6 * 1024 * 1024);
+        SettingRange.Check(Section, nameof(KeptBytes), KeptBytes, 0, 1024 * 1024 * 1024);
+        SettingRange.Check(Section, nameof(RequestTimeoutMs), RequestTimeoutMs, 100, 600_000);
+        SettingRange.Check(Section, nameof(RetryDelayMs), RetryDelayMs, 1, 60_000);
+        SettingRange.Check(Section, nameof(RetryMaxDelayMs), RetryMaxDelayMs, 1, 600_000);
         if (RetryMaxDelayMs < RetryDelayMs)
         {
             throw new InvalidOperationException($"{Section}:{nameof(RetryMaxDelayMs)} is {RetryMaxDelayMs}: give at least {Section}:{nameof(RetryDelayMs)}, which is {RetryDelayMs}.");
-        }
-    }
-
-    private static void Check(string setting, int value, int least, int most)
-    {
-        if (value < least || value > most)
-        {
-            throw new InvalidOperationException($"{Section}:{setting} is {value}: give a number from {least} to {most}.");
         }
     }
 }

@@ -1,5 +1,6 @@
 using Baton.Core.Metadata;
 using Baton.Core.Topics;
+using Baton.Edge.Settings;
 
 namespace Baton.Node.Runtime.Settings;
 
@@ -130,36 +131,30 @@ internal sealed class MetadataSettings
     /// <exception cref="InvalidOperationException">One does not; the message names it.</exception>
     public void Validate()
     {
-        Check(nameof(QuorumTimeoutMs), QuorumTimeoutMs, 10, 60_000);
-        Check(nameof(ForwardTimeoutMs), ForwardTimeoutMs, 10, 60_000);
-        Check(nameof(ReadWaitMs), ReadWaitMs, 0, 60_000);
-        Check(nameof(DefaultPartitions), DefaultPartitions, 1, 1_000);
-        Check(nameof(DefaultReplicationFactor), DefaultReplicationFactor, 1, MetadataLimits.MaxReplicationFactor);
-        Check(nameof(AntiEntropySeconds), AntiEntropySeconds, 1, 86_400);
-        Check(nameof(HighWatermarkIntervalMs), HighWatermarkIntervalMs, 100, 3_600_000);
-        Check(nameof(GroupDelayMs), GroupDelayMs, 0, 60_000);
-        Check(nameof(GroupMaxSize), GroupMaxSize, 1, Core.Groups.GroupCaps.MaxMembers);
-        Check(nameof(ConsumerSessionTimeoutMs), ConsumerSessionTimeoutMs, 1_000, 1_800_000);
-        Check(nameof(ConsumerHeartbeatIntervalMs), ConsumerHeartbeatIntervalMs, 100, ConsumerSessionTimeoutMs - 1);
-        Check(nameof(ConsumerMinSessionTimeoutMs), ConsumerMinSessionTimeoutMs, 1_000, 1_800_000);
-        Check(nameof(ConsumerMaxSessionTimeoutMs), ConsumerMaxSessionTimeoutMs, ConsumerMinSessionTimeoutMs, 1_800_000);
-        Check(nameof(ConsumerMinHeartbeatIntervalMs), ConsumerMinHeartbeatIntervalMs, 100, 1_800_000);
-        Check(nameof(ConsumerMaxHeartbeatIntervalMs), ConsumerMaxHeartbeatIntervalMs, ConsumerMinHeartbeatIntervalMs, 1_800_000);
-        Check(nameof(OffsetsRetentionMinutes), OffsetsRetentionMinutes, 1, int.MaxValue);
-        Check(nameof(TransactionalIdExpirationMs), TransactionalIdExpirationMs, 1_000, int.MaxValue);
-        Check(nameof(MaxTransactionTimeoutMs), MaxTransactionTimeoutMs, 1_000, 86_400_000);
-        Check(nameof(TransactionWarningMs), TransactionWarningMs, 1_000, 86_400_000);
+        SettingRange.Check(Section, nameof(QuorumTimeoutMs), QuorumTimeoutMs, 10, 60_000);
+        SettingRange.Check(Section, nameof(ForwardTimeoutMs), ForwardTimeoutMs, 10, 60_000);
+        SettingRange.Check(Section, nameof(ReadWaitMs), ReadWaitMs, 0, 60_000);
+        SettingRange.Check(Section, nameof(DefaultPartitions), DefaultPartitions, 1, 1_000);
+        SettingRange.Check(Section, nameof(DefaultReplicationFactor), DefaultReplicationFactor, 1, MetadataLimits.MaxReplicationFactor);
+        SettingRange.Check(Section, nameof(AntiEntropySeconds), AntiEntropySeconds, 1, 86_400);
+        SettingRange.Check(Section, nameof(HighWatermarkIntervalMs), HighWatermarkIntervalMs, 100, 3_600_000);
+        SettingRange.Check(Section, nameof(GroupDelayMs), GroupDelayMs, 0, 60_000);
+        SettingRange.Check(Section, nameof(GroupMaxSize), GroupMaxSize, 1, Core.Groups.GroupCaps.MaxMembers);
+        SettingRange.Check(Section, nameof(ConsumerSessionTimeoutMs), ConsumerSessionTimeoutMs, 1_000, 1_800_000);
+        SettingRange.Check(Section, nameof(ConsumerHeartbeatIntervalMs), ConsumerHeartbeatIntervalMs, 100, ConsumerSessionTimeoutMs - 1);
+        SettingRange.Check(Section, nameof(ConsumerMinSessionTimeoutMs), ConsumerMinSessionTimeoutMs, 1_000, 1_800_000);
+        SettingRange.Check(
+            Section, nameof(ConsumerMaxSessionTimeoutMs), ConsumerMaxSessionTimeoutMs, ConsumerMinSessionTimeoutMs, 1_800_000);
+        SettingRange.Check(Section, nameof(ConsumerMinHeartbeatIntervalMs), ConsumerMinHeartbeatIntervalMs, 100, 1_800_000);
+        SettingRange.Check(
+            Section, nameof(ConsumerMaxHeartbeatIntervalMs), ConsumerMaxHeartbeatIntervalMs, ConsumerMinHeartbeatIntervalMs, 1_800_000);
+        SettingRange.Check(Section, nameof(OffsetsRetentionMinutes), OffsetsRetentionMinutes, 1, int.MaxValue);
+        SettingRange.Check(Section, nameof(TransactionalIdExpirationMs), TransactionalIdExpirationMs, 1_000, int.MaxValue);
+        SettingRange.Check(Section, nameof(MaxTransactionTimeoutMs), MaxTransactionTimeoutMs, 1_000, 86_400_000);
+        SettingRange.Check(Section, nameof(TransactionWarningMs), TransactionWarningMs, 1_000, 86_400_000);
         if (DefaultConfigs.Problem(DefaultTopicConfigs) is { } problem)
         {
             throw new InvalidOperationException($"{Section}:{nameof(DefaultTopicConfigs)} is '{DefaultTopicConfigs}': {problem}");
-        }
-    }
-
-    private static void Check(string setting, int value, int least, int most)
-    {
-        if (value < least || value > most)
-        {
-            throw new InvalidOperationException($"{Section}:{setting} is {value}: give a number from {least} to {most}.");
         }
     }
 }

@@ -1,3 +1,5 @@
+using Baton.Edge.Settings;
+
 namespace Baton.Node.Runtime.Settings;
 
 /// <summary>Section <c>Mirror</c>: how topics are mirrored to secondaries.</summary>
@@ -19,15 +21,7 @@ internal sealed class MirrorSettings
     /// <exception cref="InvalidOperationException">One does not; the message names it.</exception>
     public void Validate()
     {
-        Check(nameof(FetchBytes), FetchBytes, 1_024, 64 * 1024 * 1024);
-        Check(nameof(RetainRetiredMs), RetainRetiredMs, 0, 366L * 24 * 60 * 60 * 1_000);
-    }
-
-    private static void Check(string setting, long value, long least, long most)
-    {
-        if (value < least || value > most)
-        {
-            throw new InvalidOperationException($"{Section}:{setting} is {value}: give a number from {least} to {most}.");
-        }
+        SettingRange.Check(Section, nameof(FetchBytes), FetchBytes, 1_024, 64 * 1024 * 1024);
+        SettingRange.Check(Section, nameof(RetainRetiredMs), RetainRetiredMs, 0, 366L * 24 * 60 * 60 * 1_000);
     }
 }
