@@ -99,7 +99,12 @@ internal static class ChannelMoveOrchestration
 /// moves the channel again.
 /// </summary>
 internal sealed class PlanMove(
-    OperationStore operations, ClusterStateStore states, MoveTarget target, TimeProvider time, ILogger<PlanMove> logger)
+    OperationStore operations,
+    ClusterStateStore states,
+    MoveTarget target,
+    TimelineStore timeline,
+    TimeProvider time,
+    ILogger<PlanMove> logger)
 {
     [Function(nameof(PlanMove))]
     public async Task<Planned> RunAsync([ActivityTrigger] MoveInput move, CancellationToken cancellationToken)
@@ -114,13 +119,13 @@ internal sealed class PlanMove(
         if ((await states.ReadAsync(cancellationToken)).State.Channels.GetValueOrDefault(move.Channel)?.Leader != move.To
             && await target.CheckAsync(move.To, cancellationToken) is { } silent)
         {
-            return new Planned(silent);
+            return await RefuseAsync(move, silent, cancellationToken);
         }
 
         var result = await states.ApplyAsync(s => Rules.Move(s, move.Channel, move.To), cancellationToken);
         if (result.Error is { } refused)
         {
-            return new Planned(refused);
+            return await RefuseAsync(move, refused, cancellationToken);
         }
 
         IReadOnlyList<LeaderMove> moves = result.Changed
@@ -134,6 +139,16 @@ internal sealed class PlanMove(
             moves[0].Term,
             move.OperationId);
         return new Planned();
+    }
+
+    private async Task<Planned> RefuseAsync(MoveInput move, ApiError error, CancellationToken cancellationToken)
+    {
+        var head = await operations.RequireHeadAsync(move.OperationId, cancellationToken);
+        var summary = $"Channel {move.Channel} was not moved to node {move.To}. {error.Detail}";
+        var entry = new TimelineEntry(
+            $"{head.Id}-{head.FirstAttempt}-refused", TimelineKinds.OperationFailed, head.StartedAt, summary, head.Id);
+        await timeline.AddAsync(entry.OrderedBy(head.Order), cancellationToken);
+        return new Planned(error);
     }
 }
 

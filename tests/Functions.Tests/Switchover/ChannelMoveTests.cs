@@ -212,6 +212,8 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
 
         Assert.Equal((OperationStatus.Failed, "Conflict"), (operation.Status, operation.Error!.Code));
         Assert.Equal(before.Version, (await plane.StateAsync()).Version);
+        var entry = Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.OperationFailed);
+        Assert.StartsWith("Channel ch1 was not moved to node n2. Node 'n2' has sent no heartbeat", entry.Summary, StringComparison.Ordinal);
     }
 
     [Fact]
