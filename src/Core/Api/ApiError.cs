@@ -95,6 +95,9 @@ public static class ApiErrorCodeExtensions
 /// <param name="Detail">What is wrong and what to do about it, for the caller to read. Holds no secret and no storage detail.</param>
 public sealed record ApiError(ApiErrorCode Code, string Detail)
 {
+    /// <summary>The detail of a node's 503 for work that outlasts its request. The control plane recognises it by this text.</summary>
+    public const string StillWorking = "The node is still working on it.";
+
     /// <summary>
     /// The longest detail, in characters. A detail may name what the caller sent, which may be megabytes: of a longer one the middle is
     /// left out, since what is wrong stands at its beginning and what to do at its end.

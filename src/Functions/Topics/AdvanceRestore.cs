@@ -84,7 +84,7 @@ internal sealed class AdvanceRestore(
         return new(IsOver: true, Error: progress.Error);
 
         Task ShowAsync(string? problem) =>
-            operations.RecordStepAsync(id, (int)progress.Step, $"{progress.Step}", $"{progress.Describe(run)} {problem}".TrimEnd(), ct);
+            operations.RecordStepAsync(id, (int)progress.Step, $"{progress.Step}", progress.Describe(run, problem), ct);
     }
 
     /// <inheritdoc/>

@@ -32,8 +32,11 @@ internal sealed record RestoreProgress(RestoreStep Step, DateTimeOffset Advanced
     /// <summary>See <see cref="RestoreEnd"/>.</summary>
     public string? Warning { get; init; }
 
-    /// <summary>What the step does, for the operator.</summary>
-    public string Describe(RestoreRun run) => Step switch
+    /// <summary>What the step does, and what it waits for. A node that is still working on the step is no problem.</summary>
+    public string Describe(RestoreRun run, string? problem) =>
+        problem is null || problem.EndsWith(ApiError.StillWorking, StringComparison.Ordinal) ? Describe(run) : $"{Describe(run)} {problem}";
+
+    private string Describe(RestoreRun run) => Step switch
     {
         RestoreStep.Create => "Restoring the configs and group offsets.",
         RestoreStep.Plan => $"Finding the offsets of that time. `baton topics delete {Copy!.Name}` cancels the restore.",

@@ -26,7 +26,7 @@ internal sealed class LongCalls(IHostApplicationLifetime lifetime, TimeProvider 
         await ((Task)work).WaitAsync(Wait, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!work.IsCompleted)
         {
-            throw new ApiException(ApiErrorCode.Unavailable, "The node is still working on it.") { RetryAfterSeconds = 1 };
+            throw new ApiException(ApiErrorCode.Unavailable, ApiError.StillWorking) { RetryAfterSeconds = 1 };
         }
 
         lock (_gate)
