@@ -1,6 +1,5 @@
 using Baton.Functions.Broadcasts;
 using Baton.Functions.ForcedPromotion;
-using Baton.Functions.Messaging;
 using Baton.Functions.Monitoring;
 using Baton.Functions.Operations;
 using Baton.Functions.Replication;

@@ -51,7 +51,11 @@ internal static class Composition
         services.AddSingleton(RetentionOptions.From(configuration));
 
         services.AddMetricsExport(configuration);
-        services.AddHooks(configuration);
+        services.AddSingleton(HookOptions.From(configuration));
+        services.AddSingleton<HookClient>();
+        services.AddSingleton<HookOutbox>();
+        services.AddSingleton<HookDelivery>();
+        services.AddSingleton<PromotionVeto>();
         var storage = configuration.ReadSettings<StorageOptions>(StorageOptions.Section);
         services.AddSingleton(s => BatonStorage.Open(
             storage,
@@ -66,6 +70,7 @@ internal static class Composition
         services.AddSingleton(_ => MessageQueues.Connect(configuration));
         services.AddSingleton<IMessageQueues>(s => s.GetRequiredService<MessageQueues>());
         services.AddJobs<MessageQueues>();
+        services.AddSingleton<DeadLetters>();
         services.AddSingleton<QueueInspector>();
         services.AddSingleton<ProbeStore>();
 
@@ -133,6 +138,7 @@ internal static class Composition
         services.AddSingleton<CommandLog>();
         services.AddSingleton<HeldReports>();
         services.AddSingleton<PauseEnd>();
+        services.AddSingleton<CopyPauseToWitness>(s => s.GetRequiredService<WitnessGuard>().CopyPauseAsync);
         services.AddSingleton(s => new StatusReader(
             s.GetRequiredService<BatonStorage>(), s.GetRequiredService<ClusterOptions>().Id, s.GetRequiredService<TimeProvider>()));
         services.AddSingleton<NodeFailover>();

@@ -1,5 +1,6 @@
 using Baton.Functions.Broadcasts;
 using Baton.Functions.Failover;
+using Baton.Functions.Messaging;
 using Baton.Functions.Moves;
 using Baton.Functions.Operations;
 using Baton.Functions.Recovery;

@@ -6,7 +6,6 @@ using Baton.Core.Cluster;
 using Baton.Edge.Queues;
 using Baton.Functions.Hosting;
 using Baton.Functions.Messaging;
-using Baton.Functions.Monitoring;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.Failover;
@@ -28,16 +27,16 @@ internal sealed class FailoverWarmUp(
     private const string NoNode = "(warm-up)";
 
     // A probe that was never started. Control planes since 0.4.0 complete it without a write.
-    private static readonly ProbeMessage NoProbe = new(long.MaxValue);
+    private const long NoProbe = long.MaxValue;
 
     /// <summary>Runs it once.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        var report = QueueBody.Read<UrgentFailoverMessage>(Encoding.UTF8.GetBytes(FailureMessages.Example())).Value!;
+        var report = ((UrgentMessage.Failure)UrgentMessage.Parse(Encoding.UTF8.GetBytes(FailureMessages.Example()))).Report;
         var evidence = new FailureEvidence(NoNode, FailureEvidenceKind.HeartbeatLost);
         PlanInMemory(evidence);
         var read = await fastPath.RunAsync(evidence, report.EventId, report.Reason, observedAt: null, cancellationToken);
-        await queues.SendAsync(QueueNames.Urgent, JsonSerializer.Serialize(NoProbe, BatonJson.Options), cancellationToken);
+        await queues.SendProbeAsync(QueueNames.Urgent, NoProbe, cancellationToken);
         if (read.State.Nodes.Values.FirstOrDefault(n => n.IsLive) is { } node)
         {
             await nodes.HealthAsync(node.Endpoint, NodeClient.StatusTimeout, cancellationToken);

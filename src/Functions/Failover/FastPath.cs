@@ -1,9 +1,9 @@
-using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Edge.Queues;
 using Baton.Edge.Telemetry;
 using Baton.Functions.Hosting;
+using Baton.Functions.Messaging;
 
 namespace Baton.Functions.Failover;
 
@@ -48,7 +48,7 @@ internal sealed class FastPath(
         string eventId,
         string reason,
         DateTimeOffset? observedAt,
-        Func<ReconcileRequest, CancellationToken, Task> sendAsync,
+        Func<RoutineMessage.Reconcile, CancellationToken, Task> sendAsync,
         CancellationToken cancellationToken)
     {
         evidence = evidence with { Reason = reason };
@@ -69,7 +69,7 @@ internal sealed class FastPath(
 
         // Step 5: one routine message. A repeat sends it again: the first may have died before it got this far.
         Report(evidence, eventId, reason, done, hintMs);
-        var routine = new ReconcileRequest(
+        var routine = new RoutineMessage.Reconcile(
             eventId,
             $"failover of node {evidence.NodeId}",
             time.GetUtcNow(),
@@ -82,14 +82,11 @@ internal sealed class FastPath(
         return done.Plan;
     }
 
-    private Task SendAsync(ReconcileRequest routine, CancellationToken cancellationToken) =>
-        queues.SendAsync(QueueNames.Routine, JsonSerializer.Serialize(routine, BatonJson.Options), RoutineDelay, cancellationToken);
-
-    private async Task SendOrThrowAsync(ReconcileRequest routine, CancellationToken cancellationToken)
+    private async Task SendOrThrowAsync(RoutineMessage.Reconcile routine, CancellationToken cancellationToken)
     {
         try
         {
-            await SendAsync(routine, cancellationToken);
+            await queues.SendAsync(routine, RoutineDelay, cancellationToken);
         }
         catch (ApiException) when (routine.Failover is { } report)
         {
@@ -100,9 +97,9 @@ internal sealed class FastPath(
     }
 
     // The message writes the same entry again. Without it, the metadata leader or the timer requests the reconciliation later.
-    private async Task RecordAndTrySendAsync(ReconcileRequest routine, CancellationToken cancellationToken)
+    private async Task RecordAndTrySendAsync(RoutineMessage.Reconcile routine, CancellationToken cancellationToken)
     {
-        var sending = SendAsync(routine, CancellationToken.None).WaitAsync(RoutineWait, time, cancellationToken);
+        var sending = queues.SendAsync(routine, RoutineDelay, CancellationToken.None).WaitAsync(RoutineWait, time, cancellationToken);
         var recording = routine.Failover is { } report ? timeline.AddAsync(report.ToEntry(routine), cancellationToken) : Task.CompletedTask;
         try
         {

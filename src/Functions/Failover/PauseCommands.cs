@@ -4,17 +4,20 @@ using Baton.Core.Cluster;
 using Baton.Core.Operations;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
-using Baton.Functions.Replication;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.Failover;
+
+/// <summary>Writes the cluster's pause to the pair's witness, where the secondary reads it. Returns the error if that fails.</summary>
+internal delegate Task<ApiError?> CopyPauseToWitness(CancellationToken cancellationToken);
 
 /// <summary>
 /// <c>PUT /api/pause</c>: from now on nobody is replaced on the word of others, for as long as the order says. Another one takes the place
 /// of the first, whose beginning and held failovers it keeps. The look that takes up what was held back is asked for first; where that is
 /// lost, the timer does it.
 /// </summary>
-internal sealed class PauseStart(ClusterStateStore states, TimelineStore timeline, SweepSchedule sweeps, WitnessGuard witness, TimeProvider time)
+internal sealed class PauseStart(
+    ClusterStateStore states, TimelineStore timeline, SweepSchedule sweeps, CopyPauseToWitness copyPause, TimeProvider time)
 {
     private const int MaxBodyBytes = 16 * 1024;
 
@@ -46,7 +49,7 @@ internal sealed class PauseStart(ClusterStateStore states, TimelineStore timelin
                 $"Automatic failover is paused until {InWords.Time(pause.Until)}. `baton resume` lifts the pause.")
                 .OrderedBy(order),
             CancellationToken.None);
-        return await witness.CopyPauseAsync(CancellationToken.None) is { } failure
+        return await copyPause(CancellationToken.None) is { } failure
             ? throw new ApiException(
                 ApiErrorCode.Unavailable,
                 $"Node failovers are paused, but the secondary may still promote itself: pause that cluster too. {failure.Detail}")
@@ -69,7 +72,12 @@ internal sealed class PauseStart(ClusterStateStore states, TimelineStore timelin
 /// to the same order again.
 /// </summary>
 internal sealed class PauseLift(
-    ClusterStateStore states, PauseEnd end, SweepSchedule sweeps, WitnessGuard witness, TimeProvider time, ILogger<PauseLift> logger)
+    ClusterStateStore states,
+    PauseEnd end,
+    SweepSchedule sweeps,
+    CopyPauseToWitness copyPause,
+    TimeProvider time,
+    ILogger<PauseLift> logger)
 {
     /// <summary>Lifts it.</summary>
     [Function("PauseLift")]
@@ -98,7 +106,7 @@ internal sealed class PauseLift(
             logger.LogWarning("The pause is lifted, but deferred failovers wait for the nodes' next reports: {Reason}", e.Message);
         }
 
-        if (await witness.CopyPauseAsync(CancellationToken.None) is { } failure)
+        if (await copyPause(CancellationToken.None) is { } failure)
         {
             logger.LogWarning("Failed to lift the pause in the witness; the timer retries within 5 minutes: {Reason}", failure.Detail);
         }

@@ -66,9 +66,7 @@ internal sealed class HookOutbox(
 
         try
         {
-            var message = new ReconcileRequest("hooks", "webhooks are due", time.GetUtcNow(), Hooks: true);
-            var text = JsonSerializer.Serialize(message, BatonJson.Options);
-            await queues.SendAsync(QueueNames.Routine, text, delay, CancellationToken.None);
+            await queues.SendAsync(new RoutineMessage.Hooks(time.GetUtcNow()), delay, CancellationToken.None);
         }
         catch (Exception e)
         {

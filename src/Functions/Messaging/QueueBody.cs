@@ -1,39 +1,37 @@
-using System.Security.Cryptography;
+using System.Globalization;
 using System.Text.Json;
 using Baton.Core.Api;
-using Baton.Functions.Hosting;
+using Baton.Edge.Queues;
 
 namespace Baton.Functions.Messaging;
 
-/// <summary>Bodies of queue messages: anybody may have written them.</summary>
+/// <summary>Sends and reads queue bodies. <see cref="FailureMessages"/> sends the reports that nodes and gateways also send.</summary>
 internal static class QueueBody
 {
-    /// <summary>The body as <typeparamref name="T"/>, or why it is none.</summary>
-    public static (T? Value, string? Unreadable) Read<T>(ReadOnlyMemory<byte> body)
-        where T : class
+    public static Task SendAsync(this IMessageQueues queues, RoutineMessage message, TimeSpan delay, CancellationToken cancellationToken) =>
+        queues.SendAsync(QueueNames.Routine, message.ToJson(), delay, cancellationToken);
+
+    /// <summary>A probe has the same body on both queues.</summary>
+    public static Task SendProbeAsync(this IMessageQueues queues, string queue, long number, CancellationToken cancellationToken) =>
+        queues.SendAsync(queue, string.Create(CultureInfo.InvariantCulture, $"{{\"probe\":{number}}}"), cancellationToken);
+
+    public static bool IsProbe(JsonElement? field, out long number)
+    {
+        number = 0;
+        return field is { ValueKind: JsonValueKind.Number } value && value.TryGetInt64(out number) && number > 0;
+    }
+
+    /// <summary>Anyone may have written the body, so bad JSON is a result and not an exception.</summary>
+    public static TResult Parse<TBody, TResult>(ReadOnlySpan<byte> body, Func<TBody, TResult> read, Func<string, TResult> unreadable)
+        where TBody : class
     {
         try
         {
-            return JsonSerializer.Deserialize<T>(body.Span, BatonJson.Options) is { } value ? (value, null) : (null, "the body is null");
+            return JsonSerializer.Deserialize<TBody>(body, BatonJson.Options) is { } value ? read(value) : unreadable("the body is null");
         }
         catch (JsonException e)
         {
-            return (null, $"invalid or unexpected JSON at {e.Path ?? "$"}");
+            return unreadable($"invalid or unexpected JSON at {e.Path ?? "$"}");
         }
-    }
-}
-
-/// <summary>A message that nobody can act on, as it goes to the dead-letter queue.</summary>
-/// <param name="Queue">Where it came from.</param>
-/// <param name="Reason">Why nobody can.</param>
-/// <param name="At">When that was found (UTC).</param>
-/// <param name="BodyBase64">The message.</param>
-internal sealed record DeadLetter(string Queue, string Reason, DateTimeOffset At, string BodyBase64)
-{
-    /// <summary>Its timeline row. A message without an event id is known by its content.</summary>
-    public TimelineEntry ToEntry(string? eventId)
-    {
-        var id = eventId is not null && Names.IsValidId(eventId) ? eventId : Convert.ToHexStringLower(SHA256.HashData(Convert.FromBase64String(BodyBase64)))[..16];
-        return new TimelineEntry($"deadletter-{id}", TimelineKinds.DeadLetter, At, $"A message on {Queue} was dead-lettered: {Reason}.");
     }
 }

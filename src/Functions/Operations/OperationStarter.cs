@@ -1,5 +1,5 @@
+using System.Text.Json;
 using Baton.Core.Operations;
-using Baton.Functions.Replication;
 using DurableTask.Core.Exceptions;
 
 namespace Baton.Functions.Operations;
@@ -56,7 +56,20 @@ internal sealed class OperationStarter(OperationStore operations, SweepSchedule 
     public async Task StartAgainAsync(DurableTaskClient client, OperationHead head, CancellationToken cancellationToken)
     {
         var input = await operations.ReadInputAsync(head.Id, cancellationToken);
-        await StartAsync(client, head, WantedConfiguration.TakenOutOf(input), cancellationToken);
+        await StartAsync(client, head, WithoutConfiguration(input), cancellationToken);
+    }
+
+    // 0.1.0 stored a configuration, with other clusters' tokens, in the input. Durable's management API would show them.
+    private static JsonElement WithoutConfiguration(JsonElement input)
+    {
+        const string Property = "configuration";
+        if (input.ValueKind != JsonValueKind.Object || !input.TryGetProperty(Property, out _))
+        {
+            return input;
+        }
+
+        var others = input.EnumerateObject().Where(p => p.Name != Property);
+        return JsonSerializer.SerializeToElement(others.ToDictionary(p => p.Name, p => p.Value, StringComparer.Ordinal));
     }
 
     private async Task StartAsync(DurableTaskClient client, OperationHead head, object? input, CancellationToken cancellationToken)

@@ -1,17 +1,11 @@
-using System.Text.Json;
 using Azure;
 using Azure.Data.Tables;
-using Baton.Core.Api;
 using Baton.Core.Ids;
 using Baton.Edge.Queues;
 using Baton.Functions.Hosting;
+using Baton.Functions.Messaging;
 
 namespace Baton.Functions.Operations;
-
-/// <summary>What a message on <c>routine-reconcile</c> carries that asks for a look.</summary>
-/// <param name="Id">The look's own id.</param>
-/// <param name="After">The look that sent it; null where that was somebody who begins work.</param>
-internal sealed record SweepTicket(string Id, string? After = null);
 
 /// <summary>
 /// Sees to it that somebody looks after work that is under way (<see cref="Sweep"/>), while nothing runs where there is none. Looks are
@@ -173,12 +167,8 @@ internal sealed class SweepSchedule(
 
     private string NewId() => ids.NewGuid().ToString("N");
 
-    // Read by a version that knows no looks it asks for a reconciliation, which does no harm.
-    private Task SendAsync(SweepTicket look, TimeSpan delay, CancellationToken cancellationToken)
-    {
-        var message = new ReconcileRequest($"look-{look.Id}", "operation sweep", time.GetUtcNow(), Look: look);
-        return queues.SendAsync(QueueNames.Routine, JsonSerializer.Serialize(message, BatonJson.Options), delay, cancellationToken);
-    }
+    private Task SendAsync(SweepTicket ticket, TimeSpan delay, CancellationToken cancellationToken) =>
+        queues.SendAsync(new RoutineMessage.Sweep(ticket, time.GetUtcNow()), delay, cancellationToken);
 
     private async Task<SweepRow> ReadAsync(CancellationToken cancellationToken)
     {

@@ -26,7 +26,7 @@ public sealed class CannotLeadTests(ModelAccounts storage) : IClassFixture<Model
         Assert.Equal(("n1", 1L), (after.Channels[MetadataChannel.Name].Leader, after.Channels[MetadataChannel.Name].Term));
         Assert.False(after.Nodes["n1"].Failed);
         Assert.Equal([new ChannelAtTerm("ch1", 2)], plane.Network.SingleOpenHintTo("n2"));
-        Assert.Contains("cannot lead channel ch1", UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover!.Summary, StringComparison.Ordinal);
+        Assert.Contains("cannot lead channel ch1", outputs.Request().Failover!.Summary, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class CannotLeadTests(ModelAccounts storage) : IClassFixture<Model
         Assert.InRange(Encoding.UTF8.GetByteCount(outputs.Reconcile!), 1, 2_000);
         Assert.Matches(
             "n1 cannot lead .*channel-00000 and 199 .*the storage refuses.* 200 channels .*new leaders",
-            UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover!.Summary);
+            outputs.Request().Failover!.Summary);
     }
 
     [Fact]

@@ -33,7 +33,7 @@ public sealed class StorageAwayTests(ModelAccounts storage) : IClassFixture<Mode
 
         Assert.Equal("n2", (await plane.StateAsync()).Channels["ch1"].Leader);
         Assert.Single(plane.Network.RequestsTo("n2"));
-        var steps = UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover!.Steps;
+        var steps = outputs.Request().Failover!.Steps;
         Assert.Equal(["Queue", "Wait", "Read", "Plan", "Write", "Open"], steps.Select(s => s.Name), StringComparer.Ordinal);
 
         // In pauses that stay short, one delivery outlasts seconds of it.
@@ -65,7 +65,7 @@ public sealed class StorageAwayTests(ModelAccounts storage) : IClassFixture<Mode
         var after = await plane.StateAsync();
         Assert.Equal(before.Version + 1, after.Version);
         Assert.Equal([new(MetadataChannel.Name, 2), new("ch1", after.Channels["ch1"].Term)], plane.Network.SingleOpenHintTo("n2"));
-        Assert.NotNull(UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover);
+        Assert.NotNull(outputs.Request().Failover);
     }
 
     [Fact]

@@ -28,7 +28,7 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
         Assert.All(moved, c => Assert.Equal(("n2", before.Channels[c].Term + 1), (after.Channels[c].Leader, after.Channels[c].Term)));
         Assert.Equal(moved.Select(c => new ChannelAtTerm(c, after.Channels[c].Term)), plane.Network.SingleOpenHintTo("n2"));
         Assert.Null(outputs.DeadLetter);
-        Assert.Equal("n1", UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Scope!.NodeId);
+        Assert.Equal("n1", outputs.Request().Scope!.NodeId);
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
         var outputs = await plane.HandleAsync(Encoding.UTF8.GetBytes(report));
 
         Assert.True((await plane.StateAsync()).Nodes["n1"].Failed);
-        Assert.Equal(new TimelineStep("Queue", queuedMs), UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover!.Steps[0]);
+        Assert.Equal(new TimelineStep("Queue", queuedMs), outputs.Request().Failover!.Steps[0]);
     }
 
     [Fact]
@@ -104,8 +104,8 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
         Assert.Equal((before.Version + 1, before.Channels["ch1"].Term + 1), (after.Version, after.Channels["ch1"].Term));
         Assert.Empty(first.Network.Requests);
         Assert.Single(second.Network.RequestsTo("n2"));
-        Assert.NotNull(second.Sent.LastIn<ReconcileRequest>(QueueNames.Routine)!.Failover);
-        Assert.Null(UrgentQueue.Json<ReconcileRequest>(loser.Reconcile!).Failover);
+        Assert.NotNull(second.Sent.LastIn<RoutineMessage.Reconcile>(QueueNames.Routine)!.Failover);
+        Assert.Null(loser.Request().Failover);
     }
 
     [Fact]
@@ -146,7 +146,7 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
         var outputs = await plane.HandleAsync(UrgentQueue.Report("n1")).WaitAsync(TimeSpan.FromMilliseconds(51), plane.Time);
 
         Assert.Equal("n2", (await plane.StateAsync()).Channels["ch1"].Leader);
-        var open = UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover!.Steps.Single(s => s.Name == "Open");
+        var open = outputs.Request().Failover!.Steps.Single(s => s.Name == "Open");
         Assert.Contains("failed to notify", open.Detail, StringComparison.Ordinal);
         Assert.Single(plane.Network.OpenHintsTo("n2"));
     }

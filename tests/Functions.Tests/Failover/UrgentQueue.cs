@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Functions.Messaging;
@@ -31,6 +32,8 @@ internal static class UrgentQueue
     /// <summary>The text of a message.</summary>
     public static T Json<T>(string text) => JsonSerializer.Deserialize<T>(text, BatonJson.Options)!;
 
+    public static RoutineMessage Routine(string text) => RoutineMessage.Parse(Encoding.UTF8.GetBytes(text));
+
     /// <summary>Forgets the calls so far.</summary>
     public static void ClearCalls(this ControlPlane plane)
     {
@@ -42,4 +45,7 @@ internal static class UrgentQueue
 /// <summary>What a delivery has sent on.</summary>
 /// <param name="Reconcile">The message for the routine queue.</param>
 /// <param name="DeadLetter">The message itself, set aside.</param>
-internal sealed record Handled(string? Reconcile, string? DeadLetter);
+internal sealed record Handled(string? Reconcile, string? DeadLetter)
+{
+    public RoutineMessage.Reconcile Request() => Assert.IsType<RoutineMessage.Reconcile>(UrgentQueue.Routine(Reconcile!));
+}

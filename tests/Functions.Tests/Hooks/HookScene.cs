@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Hooks;
+using Baton.Functions.Messaging;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.Looks;
@@ -18,7 +19,7 @@ internal static class HookScene
 
     /// <summary>The messages that ask for webhooks to be delivered.</summary>
     public static IReadOnlyList<(string Text, TimeSpan Delay)> Wakes(this ControlPlane plane) =>
-        [.. plane.Sent.ScheduledIn(QueueNames.Routine).Where(m => UrgentQueue.Json<ReconcileRequest>(m.Text).Hooks)];
+        [.. plane.Sent.ScheduledIn(QueueNames.Routine).Where(m => UrgentQueue.Routine(m.Text) is RoutineMessage.Hooks)];
 
     /// <summary>The last of these comes when it is due.</summary>
     public static async Task TurnAsync(this ControlPlane plane)

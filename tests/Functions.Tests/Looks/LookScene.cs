@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Functions.Messaging;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.Reconcile;
@@ -11,7 +12,7 @@ internal static class LookScene
 {
     /// <summary>The messages that ask for one, with the time until each is due.</summary>
     public static List<(string Text, TimeSpan Delay)> Looks(this ControlPlane plane) =>
-        [.. plane.Sent.ScheduledIn(QueueNames.Routine).Where(m => UrgentQueue.Json<ReconcileRequest>(m.Text).Look is not null)];
+        [.. plane.Sent.ScheduledIn(QueueNames.Routine).Where(m => UrgentQueue.Routine(m.Text) is RoutineMessage.Sweep)];
 
     /// <summary>The last message that was sent comes when it is due.</summary>
     public static async Task NextLookAsync(this ControlPlane plane)

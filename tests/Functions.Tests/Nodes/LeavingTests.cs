@@ -3,6 +3,7 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Functions.Compat;
 using Baton.Functions.Hosting;
+using Baton.Functions.Messaging;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 
@@ -143,13 +144,14 @@ public sealed class LeavingTests(ModelAccounts storage) : IClassFixture<ModelAcc
         return plane;
     }
 
-    private static async Task<(HeartbeatResponse Answer, ReconcileRequest? Reconcile)> LeaveAsync(ControlPlane plane, long incarnation, IReadOnlyList<HeartbeatChannel> held)
+    private static async Task<(HeartbeatResponse Answer, RoutineMessage.Reconcile? Reconcile)> LeaveAsync(
+        ControlPlane plane, long incarnation, IReadOnlyList<HeartbeatChannel> held)
     {
         var sent = plane.Sent.In(QueueNames.Routine).Count;
         var answer = await plane.CallAsync<NodeHeartbeat>(
             (f, r) => f.RunAsync(r, default), new HeartbeatRequest(incarnation, held, Leaving: true), ("nodeId", "n1"));
         var reconcile = plane.Sent.In(QueueNames.Routine).Count > sent
-            ? plane.Sent.LastIn<ReconcileRequest>(QueueNames.Routine)
+            ? plane.Sent.LastIn<RoutineMessage.Reconcile>(QueueNames.Routine)
             : null;
         return (answer.Read<HeartbeatResponse>(), reconcile);
     }

@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Operations;
 using Baton.Functions.Hosting;
+using Baton.Functions.Messaging;
 using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
@@ -68,7 +69,7 @@ public sealed class ReconcileTests(ModelAccounts storage) : IClassFixture<ModelA
 
         await plane.JoinNodesAsync("n1");
 
-        Assert.Equal("n1", plane.Sent.LastIn<ReconcileRequest>(QueueNames.Routine)!.Scope!.NodeId);
+        Assert.Equal("n1", plane.Sent.LastIn<RoutineMessage.Reconcile>(QueueNames.Routine)!.Scope!.NodeId);
         Assert.Null((await plane.AskAsync(plane.Sent.In(QueueNames.Routine)[^1])).DeadLetter);
         await plane.PassIsOverAsync();
     }

@@ -9,7 +9,7 @@ using Baton.Edge.Telemetry;
 using Baton.Functions.Failover;
 using Baton.Functions.ForcedPromotion;
 using Baton.Functions.Hosting;
-using Baton.Functions.Messaging;
+using Baton.Functions.Monitoring;
 using Baton.Functions.Recovery;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

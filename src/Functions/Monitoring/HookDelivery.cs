@@ -1,9 +1,10 @@
 using System.Text;
 using Baton.Core.Hooks;
 using Baton.Functions.Hosting;
+using Baton.Functions.Messaging;
 using Baton.Functions.Topology;
 
-namespace Baton.Functions.Messaging;
+namespace Baton.Functions.Monitoring;
 
 /// <summary>
 /// Delivers events, each at least once and under one id, the oldest first. One that is not taken is tried again by itself, so that it

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 
-namespace Baton.Functions.Messaging;
+namespace Baton.Functions.Monitoring;
 
 /// <summary>Metrics of webhooks.</summary>
 internal static class HookMetrics
