@@ -1,7 +1,7 @@
-using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Queues;
 using Baton.Edge.Queues;
+using Baton.Functions.Messaging;
 
 namespace Baton.Functions.Monitoring;
 
@@ -56,7 +56,7 @@ internal sealed class ProbeStart(ProbeStore probes, IMessageQueues queues, TimeP
         {
             await (part == ProbePart.Durable
                 ? OrchestrateAsync(message, client, limit.Token)
-                : queues.SendAsync(part.Name, JsonSerializer.Serialize(message, BatonJson.Options), limit.Token));
+                : queues.SendProbeAsync(part.Name, message.Probe, limit.Token));
             return null;
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)

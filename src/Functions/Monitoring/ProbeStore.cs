@@ -1,11 +1,10 @@
 using Azure.Data.Tables;
 using Baton.Core.Queues;
 using Baton.Functions.Hosting;
-using Baton.Functions.Messaging;
 
 namespace Baton.Functions.Monitoring;
 
-/// <summary>The body of a probe on either queue, and the input of its orchestration.</summary>
+/// <summary>The input of a probe's orchestration.</summary>
 internal sealed record ProbeMessage(long Probe);
 
 /// <summary>
@@ -30,18 +29,6 @@ internal sealed class ProbeStore(ControlPlaneTables tables, ConditionalWrite con
     /// <summary>Records that a part has handled a probe.</summary>
     public Task RecordAsync(ProbePart part, long id, CancellationToken cancellationToken) =>
         RaiseAsync(part.Column, started => id <= started ? id : 0, cancellationToken);
-
-    /// <summary>Records a queue message if it is a probe, and returns whether it is.</summary>
-    public async Task<bool> TryRecordAsync(ProbePart part, ReadOnlyMemory<byte> body, CancellationToken cancellationToken)
-    {
-        if (QueueBody.Read<ProbeMessage>(body).Value is not { Probe: > 0 } message)
-        {
-            return false;
-        }
-
-        await RecordAsync(part, message.Probe, cancellationToken);
-        return true;
-    }
 
     /// <summary>The state of a probe, or null if it was never started.</summary>
     public async Task<TriggerProbeView?> ReadAsync(long id, CancellationToken cancellationToken)

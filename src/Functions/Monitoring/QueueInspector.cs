@@ -73,11 +73,8 @@ internal sealed class QueueInspector(ServiceBusClient client, TimeProvider time)
             [.. letters.OrderByDescending(l => l.At).Take(QueueView.MostCounted)]).Advised(time.GetUtcNow());
     }
 
-    private static DeadLetterView Refused(ServiceBusReceivedMessage message)
-    {
-        var (letter, unreadable) = QueueBody.Read<DeadLetter>(message.Body.ToMemory());
-        return new DeadLetterView(message.EnqueuedTime, letter?.Reason ?? unreadable ?? "no reason given");
-    }
+    private static DeadLetterView Refused(ServiceBusReceivedMessage message) =>
+        new(message.EnqueuedTime, DeadLetter.ReasonOf(message.Body));
 
     private async Task<IReadOnlyList<ServiceBusReceivedMessage>> PeekAsync(
         string queue, SubQueue part, CancellationToken cancellationToken)

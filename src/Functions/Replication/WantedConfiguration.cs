@@ -30,16 +30,4 @@ internal static class WantedConfiguration
         return (input.TryGetProperty(InputProperty, out var given) ? given.Deserialize<Configuration>(BatonJson.Options) : null)
             ?? throw new InvalidOperationException($"Operation {operationId} has no configuration to apply.");
     }
-
-    /// <summary>The stored input of an operation as an orchestration may have it.</summary>
-    public static JsonElement TakenOutOf(JsonElement input)
-    {
-        if (input.ValueKind != JsonValueKind.Object || !input.TryGetProperty(InputProperty, out _))
-        {
-            return input;
-        }
-
-        var others = input.EnumerateObject().Where(p => p.Name != InputProperty);
-        return JsonSerializer.SerializeToElement(others.ToDictionary(p => p.Name, p => p.Value, StringComparer.Ordinal));
-    }
 }

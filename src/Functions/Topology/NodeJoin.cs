@@ -1,10 +1,10 @@
 using System.Globalization;
-using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Edge.Connections;
 using Baton.Edge.Queues;
 using Baton.Functions.Hosting;
+using Baton.Functions.Messaging;
 
 namespace Baton.Functions.Topology;
 
@@ -109,14 +109,14 @@ internal sealed class NodeJoin(
     // retry would use up an incarnation and its channels' terms.
     private async Task AskForReconciliationAsync(string nodeId, long incarnation, CancellationToken cancellationToken)
     {
-        var routine = new RoutineReconcileMessage(
+        var routine = new RoutineMessage.Reconcile(
             string.Create(CultureInfo.InvariantCulture, $"join-{incarnation}-{nodeId}"),
             $"node {nodeId} has joined",
             time.GetUtcNow(),
             new ReconcileScope(NodeId: nodeId));
         try
         {
-            await queues.SendAsync(QueueNames.Routine, JsonSerializer.Serialize(routine, BatonJson.Options), cancellationToken);
+            await queues.SendAsync(routine, TimeSpan.Zero, cancellationToken);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
