@@ -8,12 +8,11 @@ using Baton.Functions.Topics;
 namespace Baton.Functions;
 
 /// <summary>
-/// The one timer: finds work that nobody looks after because a message was lost, and collects what nobody needs any more. A run that is
-/// lost, and two at once, leave what the next run goes on with.
+/// The only timer. It resumes work whose queue message was lost, and deletes expired data. A missed or concurrent run is harmless.
 /// </summary>
 internal sealed class Backstop(
     OlderOperations operations,
-    Sweep look,
+    Sweep sweep,
     TopicHandover handover,
     WitnessReconciler witness,
     TombstoneSweep tombstones,
@@ -22,17 +21,16 @@ internal sealed class Backstop(
     RetentionSweep retention,
     TimeProvider time)
 {
-    /// <summary>One run.</summary>
     [Function("Backstop")]
     public async Task RunAsync(
         [TimerTrigger("0 */5 * * * *")] TimerInfo timer, [DurableClient] DurableTaskClient client, CancellationToken cancellationToken)
     {
-        // Once an hour: that is how exact the retention of logs is. A timer may go off a moment early.
+        // Deleted logs are collected hourly. The timer may fire slightly early.
         var isFullHour = time.GetUtcNow().AddMinutes(1).Minute < 5;
         Func<Task>[] parts =
         [
             () => operations.PlaceRunningAsync(cancellationToken),
-            () => look.RunAsync(client, cancellationToken),
+            () => sweep.RunAsync(client, cancellationToken),
             () => handover.ResumeIfAbandonedAsync(cancellationToken),
             () => witness.RunAsync(client, reportedBy: null, cancellationToken),
             () => tombstones.RunAsync(cancellationToken),

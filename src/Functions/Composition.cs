@@ -24,16 +24,16 @@ using Baton.Storage.Wal.Store;
 
 namespace Baton.Functions;
 
-/// <summary>What the functions are made of.</summary>
+/// <summary>The control plane's dependency injection.</summary>
 internal static class Composition
 {
-    /// <summary>Registers the capabilities of the control plane with their settings.</summary>
-    /// <exception cref="InvalidSettingException">A setting is missing or unfit.</exception>
+    /// <summary>Registers all services and their settings.</summary>
+    /// <exception cref="InvalidSettingException">A setting is missing or invalid.</exception>
     public static IServiceCollection AddCapabilities(this IServiceCollection services, IConfiguration configuration)
     {
         OneLineLogs.Add(services);
 
-        // What one instance writes down another compares with, and nodes do both: one clock for all, whatever this machine's shows.
+        // Instances and nodes compare each other's timestamps, so all use the storage service's clock.
         services.AddSingleton(s => new StorageTime(s.GetMachineTime()));
         services.AddSingleton<TimeProvider>(s => s.GetRequiredService<StorageTime>());
         services.AddMachine();
@@ -74,7 +74,7 @@ internal static class Composition
         services.AddSingleton<QueueInspector>();
         services.AddSingleton<ProbeStore>();
 
-        // One client for all nodes and the whole life of the process. Every call has a limit of its own.
+        // One client serves all nodes for the life of the process. Each call has its own timeout.
         services.AddTlsTrust(configuration);
         services.AddSingleton(s => s.GetRequiredService<Connector>().CreateClient(NodeClient.Connections));
         services.AddSingleton<NodeClient>();

@@ -19,7 +19,7 @@ try
 }
 catch (OperationCanceledException)
 {
-    // Asked to stop while it was still starting.
+    // Stopped during startup.
     return 0;
 }
 catch (Exception e)
@@ -35,14 +35,14 @@ IHost Build()
     var builder = FunctionsApplication.CreateBuilder(args);
     builder.ConfigureFunctionsWebApplication();
 
-    // Behind that, which adds the environment once more.
+    // These must follow the call above, which adds the environment variables again.
     builder.Configuration.TrimValues();
     builder.Configuration.RejectKeyVaultReferences();
     builder.AddWorker();
     builder.Services.AddCapabilities(builder.Configuration);
     var app = builder.Build();
 
-    // Made now, so that an invalid connection is reported like every other setting.
+    // Resolved now, so that an invalid connection is reported like any other setting.
     app.Services.GetRequiredService<BatonStorage>();
     app.Services.GetRequiredService<ServiceBusClient>();
     return app;

@@ -9,12 +9,11 @@ using Baton.Functions.Replication;
 namespace Baton.Functions;
 
 /// <summary>
-/// Goes through what is under way, and helps on what has lost its worker: operations, broadcasts, recoveries, and a rebalance or a
-/// switchover that is to begin; and takes up what a pause has held back. When that is: <see cref="SweepSchedule"/>. Done twice, or twice at
-/// once, it does no harm.
+/// Resumes work that has lost its worker, and starts work that is due. <see cref="SweepSchedule"/> decides when. Repeated and concurrent
+/// sweeps are harmless.
 /// </summary>
 internal sealed class Sweep(
-    SweepSchedule chain,
+    SweepSchedule schedule,
     OperationSweep operations,
     OrphanSweep orphans,
     RecoverySweep recoveries,
@@ -23,34 +22,34 @@ internal sealed class Sweep(
     SwitchoverSchedule switchovers,
     ILogger<Sweep> logger)
 {
-    /// <summary>Carries out the look that a message asks for, and sends the next one while there is anything to look after.</summary>
-    public async Task RunAsync(DurableTaskClient client, SweepTicket look, CancellationToken cancellationToken)
+    /// <summary>Runs a scheduled sweep, and schedules the next one while there is work.</summary>
+    public async Task RunAsync(DurableTaskClient client, SweepTicket ticket, CancellationToken cancellationToken)
     {
         try
         {
-            if (await chain.IsNextAsync(look, cancellationToken))
+            if (await schedule.IsNextAsync(ticket, cancellationToken))
             {
-                await chain.GoOnAsync(look, await GoThroughAsync(client, cancellationToken), cancellationToken);
+                await schedule.ScheduleNextAsync(ticket, await RunPartsAsync(client, cancellationToken), cancellationToken);
             }
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
             logger.LogWarning("The operation sweep failed and will be rescheduled: {Reason}", e.Message);
-            await chain.PutOffAsync(look, cancellationToken);
+            await schedule.PostponeAsync(ticket, cancellationToken);
         }
     }
 
-    /// <summary>Carries out a look that no message has asked for.</summary>
+    /// <summary>Runs a sweep for the timer.</summary>
     public async Task RunAsync(DurableTaskClient client, CancellationToken cancellationToken)
     {
-        if (await GoThroughAsync(client, cancellationToken) is { } wait)
+        if (await RunPartsAsync(client, cancellationToken) is { } wait)
         {
-            await chain.RequestAsync(wait, cancellationToken);
+            await schedule.RequestAsync(wait, cancellationToken);
         }
     }
 
-    // Operations first: what one of them changes is written before it ends, and is seen by those who look afterwards.
-    private async Task<TimeSpan?> GoThroughAsync(DurableTaskClient client, CancellationToken cancellationToken)
+    // Operations come first. An operation writes its changes before it ends, so the later parts see those of one that has ended.
+    private async Task<TimeSpan?> RunPartsAsync(DurableTaskClient client, CancellationToken cancellationToken)
     {
         TimeSpan?[] waits =
         [
@@ -63,12 +62,12 @@ internal sealed class Sweep(
         ];
         return waits.Min();
 
-        // What cannot be looked at must not keep the others from being looked after.
-        async Task<TimeSpan?> TryAsync(string what, Func<Task<TimeSpan?>> look)
+        // A part that fails must not block the others.
+        async Task<TimeSpan?> TryAsync(string what, Func<Task<TimeSpan?>> part)
         {
             try
             {
-                return await look();
+                return await part();
             }
             catch (Exception e) when (!cancellationToken.IsCancellationRequested)
             {

@@ -7,15 +7,11 @@ using Baton.Functions.Topology;
 
 namespace Baton.Functions.Failover;
 
-/// <summary>
-/// The cluster's state for those who append much at once: read once for all, and again by whoever meets a leader that does not
-/// lead.
-/// </summary>
+/// <summary>The cluster state that concurrent appends share. An append that meets a stale leader refreshes it.</summary>
 internal sealed class KnownState(ClusterState state)
 {
     private volatile ClusterState _state = state;
 
-    /// <summary>The newest that was read.</summary>
     public ClusterState State
     {
         get => _state;
@@ -24,9 +20,9 @@ internal sealed class KnownState(ClusterState state)
 }
 
 /// <summary>
-/// Appends one vchannel's copy of a broadcast on whoever leads its channel. A leader that cannot be reached is failed over first; one that
-/// does not know yet that it leads is told. One round: what is still wrong then is thrown, and the orchestration comes back later.
-/// Idempotent by broadcast id and vchannel, whoever leads: the answer of a repeat comes from the log.
+/// Appends a broadcast's record for one vchannel at its channel's leader. It fails over an unreachable leader, and notifies one that has
+/// not opened the channel. It retries once; further retries are the orchestration's. The append is idempotent by broadcast id and vchannel,
+/// also across leaders, because the response to a repeat comes from the log.
 /// </summary>
 internal sealed class ChannelControl(
     ClusterStateStore states,
@@ -38,12 +34,7 @@ internal sealed class ChannelControl(
     TimeProvider time,
     ILogger<ChannelControl> logger)
 {
-    /// <summary>Appends, and answers where the record stands.</summary>
-    /// <param name="broadcastId">The broadcast.</param>
-    /// <param name="vchannel">Where its copy goes.</param>
-    /// <param name="message">The message.</param>
-    /// <param name="known">The state as the caller has read it.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>Returns the record's position.</summary>
     /// <exception cref="NodeCallException">The leader could not be reached, or refused.</exception>
     /// <exception cref="ApiException"><see cref="ApiErrorCode.Unavailable"/>: the channel has no leader.</exception>
     public async Task<ControlResponse> AppendAsync(
@@ -59,15 +50,15 @@ internal sealed class ChannelControl(
         catch (NodeCallException e) when (e.Failure == NodeCallFailure.Unreachable || e.Is(ApiErrorCode.NotLeader))
         {
             known.State = (await states.ReadAsync(cancellationToken)).State;
-            if (LeaderOf(known.State, channel) is var present && present != leader)
+            if (LeaderOf(known.State, channel) is var current && current != leader)
             {
-                leader = present;
+                leader = current;
             }
             else if (e.Failure == NodeCallFailure.Unreachable)
             {
                 logger.LogWarning(
                     "Leader {NodeId} of channel {Channel} cannot be reached ({Reason}): failing over", leader.NodeId, channel, e.Message);
-                known.State = await MoveAwayAsync(leader, e.Message, BroadcastRules.IsConfigChange(message), cancellationToken);
+                known.State = await FailOverAsync(leader, e.Message, BroadcastRules.IsConfigChange(message), cancellationToken);
                 leader = LeaderOf(known.State, channel);
             }
             else
@@ -82,10 +73,10 @@ internal sealed class ChannelControl(
         return await nodes.ControlAsync(leader.Endpoint, channel, request, cancellationToken);
     }
 
-    private async Task<ClusterState> MoveAwayAsync(
-        ChannelLeader leader, string reason, bool isForOrder, CancellationToken cancellationToken)
+    private async Task<ClusterState> FailOverAsync(
+        ChannelLeader leader, string reason, bool isForCommand, CancellationToken cancellationToken)
     {
-        var evidence = new FailureEvidence(leader.NodeId, FailureEvidenceKind.Suspicion, leader.Incarnation) { IsForOrder = isForOrder };
+        var evidence = new FailureEvidence(leader.NodeId, FailureEvidenceKind.Suspicion, leader.Incarnation) { IsForOrder = isForCommand };
         var done = await failover.RunAsync(evidence, cancellationToken);
         if (done.Plan.Outcome == FailoverOutcome.Planned)
         {
@@ -110,11 +101,11 @@ internal sealed class ChannelControl(
         }
         catch (NodeCallException e) when (e.Is(ApiErrorCode.Conflict))
         {
-            // It is open at this term already, or at a later one: then it says so again to the append, or knows the leader.
+            // The channel is already open at this term or a later one. The append's response tells which.
         }
     }
 
-    // Unlike a failover's hint, this call is waited for: the append cannot go on before the channel is open.
+    // Longer than for a failover's hint, because the append needs the channel open.
     private TimeSpan OpenTimeout => options.OpenTimeout > NodeClient.StatusTimeout ? options.OpenTimeout : NodeClient.StatusTimeout;
 
     private static ChannelLeader LeaderOf(ClusterState state, string channel)

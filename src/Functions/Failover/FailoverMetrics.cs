@@ -6,20 +6,18 @@ namespace Baton.Functions.Failover;
 internal static class FailoverMetrics
 {
     private static readonly Meter Meter = new("Baton.Failover");
-    private static readonly Histogram<double> Duration = Meter.CreateHistogram<double>("baton_failover_duration_seconds", "s", "Steps of a failover.");
+    private static readonly Histogram<double> Duration =
+        Meter.CreateHistogram<double>("baton_failover_duration_seconds", "s", "Steps of a failover.");
 
-    /// <summary>From the observation of a failure to its handler.</summary>
     public static Histogram<double> QueueWait { get; } = Meter.CreateHistogram<double>(
         "baton_urgent_queue_wait_seconds", "s", "Time from the observation of a failure to its handler.");
 
-    /// <summary>Attempts of a failover that the storage did not answer, and that began anew.</summary>
     public static Counter<long> StorageRetries { get; } = Meter.CreateCounter<long>(
         "baton_failover_storage_retries_total", description: "Failover attempts that failed with a transient storage error.");
 
-    /// <summary>Failovers that a pause holds back.</summary>
     public static Counter<long> HeldBack { get; } =
         Meter.CreateCounter<long>("baton_failovers_held_back_total", description: "Failovers deferred by a pause.");
 
-    /// <summary>Records how long a step took.</summary>
-    public static void Record(string step, double milliseconds) => Duration.Record(milliseconds / 1_000, new KeyValuePair<string, object?>("step", step));
+    public static void Record(string step, double milliseconds) =>
+        Duration.Record(milliseconds / 1_000, new KeyValuePair<string, object?>("step", step));
 }

@@ -29,7 +29,6 @@ internal sealed class FailoverWarmUp(
     // A probe that was never started. Control planes since 0.4.0 complete it without a write.
     private const long NoProbe = long.MaxValue;
 
-    /// <summary>Runs it once.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var report = ((UrgentMessage.Failure)UrgentMessage.Parse(Encoding.UTF8.GetBytes(FailureMessages.Example()))).Report;

@@ -10,8 +10,7 @@ namespace Baton.Functions.Failover;
 internal sealed class FailureReportHandler(
     FastPath fastPath, LateReports lateReports, HeldReports heldReports, ILogger<FailureReportHandler> logger)
 {
-    // Only who watches the rows knows that heartbeats have stopped, and only operators are to be obeyed; every other observer merely
-    // suspects.
+    // Only the heartbeat monitor knows that heartbeats have stopped, and only an operator commands. Any other report is a suspicion.
     public static FailureEvidenceKind KindOf(string? observedBy, bool hasLeaderships) => observedBy switch
     {
         _ when hasLeaderships => FailureEvidenceKind.CannotLead,
@@ -33,7 +32,7 @@ internal sealed class FailureReportHandler(
         var evidence = new FailureEvidence(message.NodeId, kind, message.Incarnation, message.Leaderships, heardSince);
         CommandAuthor.Continue(message.Order);
 
-        // Again where a pause ends between the plan and its keeping.
+        // Repeats if the pause ends before the deferred failover is stored.
         FailoverPlan plan;
         do
         {
@@ -41,7 +40,8 @@ internal sealed class FailureReportHandler(
                 ? await fastPath.RunDirectAsync(evidence, message.EventId, message.Reason, cancellationToken)
                 : await fastPath.RunAsync(evidence, message.EventId, message.Reason, message.ObservedAt, cancellationToken);
         }
-        while (plan.Outcome == FailoverOutcome.HeldBack && !await heldReports.KeepAsync(plan.State, message, isSilence, cancellationToken));
+        while (plan.Outcome == FailoverOutcome.HeldBack
+            && !await heldReports.TryDeferAsync(plan.State, message, isSilence, cancellationToken));
 
         if (plan.Outcome is FailoverOutcome.StaleEvidence or FailoverOutcome.InCooldown)
         {

@@ -8,32 +8,26 @@ using Baton.Functions.Messaging;
 namespace Baton.Functions.Failover;
 
 /// <summary>
-/// The fast path's five steps, for a node that was reported and for one that leaves by itself: read the state, plan, write it on condition, tell the new leaders once,
-/// and the message that hands the rest to the routine queue. It never waits for the node that goes, and never retries another.
+/// The five steps of a failover, for a failed or leaving node: read the state, plan, write conditionally, notify the new leaders, and hand
+/// the rest to the routine queue. It never waits for the failed node, and never retries a call to another.
 /// </summary>
 internal sealed class FastPath(
     NodeFailover failover, OpenHints hints, IMessageQueues queues, TimelineStore timeline, TimeProvider time, ILogger<FastPath> logger)
 {
-    /// <summary>What runs it has a span of this name around it, of which its steps are parts.</summary>
+    /// <summary>The name of the span that callers open around the steps.</summary>
     public const string Span = "Failover";
 
-    /// <summary>
-    /// How long the rest of the work is held back. The new leaders open their logs meanwhile, by the same storage, and clients wait for
-    /// that.
-    /// </summary>
+    /// <summary>Leaves the storage account to the new leaders while they open their logs, because clients wait for that.</summary>
     public static readonly TimeSpan RoutineDelay = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long the sender of a direct report waits for the routine queue.</summary>
     private static readonly TimeSpan RoutineWait = TimeSpan.FromSeconds(1);
 
-    /// <summary>Moves the channels that <paramref name="evidence"/> is about away from its node, if the evidence stands.</summary>
-    /// <param name="evidence">The report.</param>
-    /// <param name="eventId">Its id: the same again is the same happening on the timeline.</param>
-    /// <param name="reason">What was observed, for operators.</param>
-    /// <param name="observedAt">When it was reported (UTC), where the report came by the queue: the time until now is the first that the timeline shows.</param>
-    /// <param name="cancellationToken">Gives up; what is written by then stands.</param>
-    /// <returns>The plan that is in force now.</returns>
-    /// <exception cref="ApiException">The routine queue takes nothing. The same report again sends the message.</exception>
+    /// <summary>
+    /// Moves the reported channels off their node if the evidence holds, and returns the plan in force. For a queued report,
+    /// <paramref name="observedAt"/> gives the timeline its queue time. Cancellation does not undo the write.
+    /// </summary>
+    /// <exception cref="ApiException">The send to the routine queue failed. Repeating the report sends the message.</exception>
     public Task<FailoverPlan> RunAsync(
         FailureEvidence evidence, string eventId, string reason, DateTimeOffset? observedAt, CancellationToken cancellationToken) =>
         RunAsync(evidence, eventId, reason, observedAt, SendOrThrowAsync, cancellationToken);
@@ -67,7 +61,7 @@ internal sealed class FastPath(
         var missed = await hints.SendAsync(done.Plan.State, done.Plan.Moves, cancellationToken);
         var hintMs = time.GetElapsedTime(hinting).TotalMilliseconds;
 
-        // Step 5: one routine message. A repeat sends it again: the first may have died before it got this far.
+        // Step 5: one routine message. A repeated report sends it again, because the first handler may have crashed before this.
         Report(evidence, eventId, reason, done, hintMs);
         var routine = new RoutineMessage.Reconcile(
             eventId,
@@ -120,7 +114,8 @@ internal sealed class FastPath(
         {
             FailureEvidenceKind.Leaving => "is leaving",
             FailureEvidenceKind.Operator => "was failed over",
-            FailureEvidenceKind.CannotLead when plan.Moves.Count > 1 => $"cannot lead channel {plan.Moves[0].Channel} and {plan.Moves.Count - 1} others",
+            FailureEvidenceKind.CannotLead when plan.Moves.Count > 1 =>
+                $"cannot lead channel {plan.Moves[0].Channel} and {plan.Moves.Count - 1} others",
             FailureEvidenceKind.CannotLead => $"cannot lead channel {plan.Moves[0].Channel}",
             _ => "is gone",
         };
@@ -160,7 +155,7 @@ internal sealed class FastPath(
             missed == 0 ? null : $"failed to notify {missed} new leaders; they get the assignment with their next heartbeat"),
     ];
 
-    // The steps that are over, under the names that the timeline has: the last has just ended, and each began when the one before ended.
+    // Adds spans for the completed steps, backwards from now, under the timeline's names.
     private static void Trace(TimeSpan? queued, FailoverDone done)
     {
         if (FailoverTrace.Current?.SetTag("baton.outcome", done.Plan.Outcome.ToString()).Id is not { } span)

@@ -6,18 +6,14 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Failover;
 
 /// <summary>
-/// Keeps a failover that is held back: as a mark on its node, which says what to do when the pause is over, and on the timeline, with the
-/// command that lifts the pause. Reports come every second; of one failure only the first writes anything.
+/// Records a failover that a pause defers: as a mark on its node for <see cref="PauseEnd"/>, and on the timeline. Reports arrive every
+/// second, and only the first of a failure writes.
 /// </summary>
 internal sealed class HeldReports(ClusterStateStore states, TimelineStore timeline, TimeProvider time, ILogger<HeldReports> logger)
 {
-    /// <summary>Keeps it.</summary>
-    /// <param name="known">The state by which it is held back.</param>
-    /// <param name="report">The report.</param>
-    /// <param name="isSilent">Whether the node's heartbeats have stopped.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>False: the pause has just ended, and the report is to be acted upon.</returns>
-    public async Task<bool> KeepAsync(ClusterState known, UrgentFailoverMessage report, bool isSilent, CancellationToken cancellationToken)
+    /// <summary>Returns false if the pause has just ended, so that the caller must act on the report.</summary>
+    public async Task<bool> TryDeferAsync(
+        ClusterState known, UrgentFailoverMessage report, bool isSilent, CancellationToken cancellationToken)
     {
         var held = new HeldFailover(report.ObservedAt, report.Reason, isSilent);
         var incarnation = known.Nodes[report.NodeId].Incarnation;
@@ -31,16 +27,16 @@ internal sealed class HeldReports(ClusterStateStore states, TimelineStore timeli
             return false;
         }
 
-        // Whoever wrote the mark may have died before the timeline, and the same report comes again: it is known by its date.
+        // The mark's writer may have crashed before the timeline entry. Its redelivered report has the same timestamp.
         if (state.Nodes.GetValueOrDefault(report.NodeId)?.HeldBack?.At == report.ObservedAt)
         {
-            await TellAsync(state, report, cancellationToken);
+            await RecordAsync(state, report, cancellationToken);
         }
 
         return true;
     }
 
-    private async Task TellAsync(ClusterState state, UrgentFailoverMessage report, CancellationToken cancellationToken)
+    private async Task RecordAsync(ClusterState state, UrgentFailoverMessage report, CancellationToken cancellationToken)
     {
         var led = state.Channels.Count(c => c.Value.Leader == report.NodeId);
         var summary =

@@ -5,13 +5,12 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Failover;
 
 /// <summary>
-/// Looks again where the word of the nodes that watch is old. Between a report and its handler may lie an outage and deliveries that
-/// failed; a node that was silent then may have gone on beating since, and moving its channels would be a failover that nobody needs. A
-/// fresh report is never looked at: the fast path costs it one read and one write.
+/// Rechecks an old report of missed heartbeats. An outage may have delayed it, and a node that has recovered needs no failover. A fresh
+/// report from the queue is not rechecked, so it costs one read and one write.
 /// </summary>
 internal sealed class LateReports(HeartbeatStore heartbeats, FailoverOptions options, TimeProvider time, ILogger<LateReports> logger)
 {
-    /// <summary>Whether the node that was reported as silent has been heard of since, and is not silent now.</summary>
+    /// <summary>Whether the report is late, and the node has resumed its heartbeats since.</summary>
     public async Task<bool> HeardSinceAsync(UrgentFailoverMessage report, CancellationToken cancellationToken) =>
         time.GetUtcNow() - report.ObservedAt >= options.LateReport
         && await RecentHeartbeatAsync(report, cancellationToken) > report.ObservedAt;
@@ -19,16 +18,16 @@ internal sealed class LateReports(HeartbeatStore heartbeats, FailoverOptions opt
     /// <summary>The time of the reported node's last heartbeat; null if the node is silent now.</summary>
     public async Task<DateTimeOffset?> RecentHeartbeatAsync(UrgentFailoverMessage report, CancellationToken cancellationToken)
     {
-        DateTimeOffset? kept;
+        DateTimeOffset? last;
         try
         {
-            kept = await heartbeats.ReadOnceAsync(report.NodeId, cancellationToken);
+            last = await heartbeats.ReadOnceAsync(report.NodeId, cancellationToken);
         }
         catch (Exception e) when (StorageFault.IsTransient(e))
         {
             cancellationToken.ThrowIfCancellationRequested();
 
-            // A false alarm costs a change of leader, one that is not acted upon the node's channels.
+            // A false alarm costs only a leader change. Ignoring a true one leaves the node's channels offline.
             logger.LogWarning(
                 "Accepting late failure report {EventId} for node {NodeId} unchecked: failed to read the node's heartbeat: {Reason}",
                 report.EventId,
@@ -37,6 +36,6 @@ internal sealed class LateReports(HeartbeatStore heartbeats, FailoverOptions opt
             return null;
         }
 
-        return kept + options.HeartbeatTimeout > time.GetUtcNow() ? kept : null;
+        return last + options.HeartbeatTimeout > time.GetUtcNow() ? last : null;
     }
 }

@@ -66,6 +66,4 @@ internal sealed class NodeFailed(
     }
 }
 
-/// <summary>202 of a report.</summary>
-/// <param name="EventId">The event it became: the same id again changes nothing.</param>
 internal sealed record NodeFailedAccepted(string EventId);

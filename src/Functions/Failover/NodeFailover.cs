@@ -10,21 +10,18 @@ using Baton.Storage.Retries;
 
 namespace Baton.Functions.Failover;
 
-/// <summary>What became of a report against a node.</summary>
-/// <param name="Plan">The plan that is in force now; its moves are this report's own work.</param>
-/// <param name="ReadMs">How long the reading took.</param>
-/// <param name="PlanMs">How long the planning took.</param>
-/// <param name="WriteMs">How long the write took; 0 when there was nothing to write.</param>
-/// <param name="WaitedMs">How long the storage did not answer before that, or let others come first; 0 as a rule.</param>
+/// <summary>
+/// The plan in force, with the moves that this report caused, and the duration of each step. <paramref name="WaitedMs"/> is the time lost
+/// to storage errors and write conflicts.
+/// </summary>
 internal sealed record FailoverDone(FailoverPlan Plan, double ReadMs, double PlanMs, double WriteMs, double WaitedMs = 0);
 
 /// <summary>
-/// Steps 1 to 3 of a failover: read the state, plan, write the plan on condition. The write is the failover.
+/// Steps 1 to 3 of a failover: read the state, plan, and write conditionally. The write is the failover.
 /// <para>
-/// A storage service that throttles or restarts is part of the very day on which nodes fail. So each call is a single short attempt, and a
-/// fault of the storage begins the three steps anew after a <see cref="Backoff"/> that stays short: the failover comes
-/// that soon after the storage is back. After <see cref="StorageRetryTime"/> the report fails, and the queue delivers it again: ten times
-/// that is what an outage may last before the message is set aside, and until then whoever watches has sent others.
+/// Storage often throttles or restarts just when nodes fail. So each call is one short attempt, and a storage error restarts the three
+/// steps after a short <see cref="Backoff"/>. After <see cref="StorageRetryTime"/> the queue redelivers the report. It dead-letters the
+/// report after ten deliveries, and observers have sent new ones by then.
 /// </para>
 /// </summary>
 internal sealed class NodeFailover(
@@ -36,7 +33,7 @@ internal sealed class NodeFailover(
     Random random,
     ILogger<NodeFailover> logger)
 {
-    /// <summary>How long one delivery of a report outlasts faults of the storage.</summary>
+    /// <summary>How long one delivery of a report retries storage errors.</summary>
     public static readonly TimeSpan StorageRetryTime = TimeSpan.FromSeconds(10);
 
     // Retry-After is ignored on purpose: channels take no writes until the state is written, and these few calls add little load.
@@ -46,10 +43,8 @@ internal sealed class NodeFailover(
 
     private readonly ConcurrentDictionary<string, Task> _inFlight = new(StringComparer.Ordinal);
 
-    /// <summary>Moves the channels that <paramref name="evidence"/> is about away from its node, if the evidence stands.</summary>
-    /// <exception cref="RequestFailedException">
-    /// The state cannot be read or written, for <see cref="StorageRetryTime"/>; or two other writers came first, one after the other (412).
-    /// </exception>
+    /// <summary>Moves the reported channels off their node if the evidence holds.</summary>
+    /// <exception cref="RequestFailedException">Storage failed for <see cref="StorageRetryTime"/>, or two writes conflicted.</exception>
     public async Task<FailoverDone> RunAsync(FailureEvidence evidence, CancellationToken cancellationToken)
     {
         // Every gateway and node reports a dead leader in the same moment. Side by side, all would encode the state and all but one would
@@ -75,7 +70,7 @@ internal sealed class NodeFailover(
     {
         var began = time.GetTimestamp();
         Round? round = null;
-        FailoverPlan? unsure = null;
+        FailoverPlan? inDoubt = null;
         var pipeline = RetryPipeline.Create(
             Backoff,
             time,
@@ -91,7 +86,7 @@ internal sealed class NodeFailover(
                 }
 
                 FailoverMetrics.StorageRetries.Add(1);
-                unsure = round?.Written ?? unsure;
+                inDoubt = round?.Written ?? inDoubt;
             });
         try
         {
@@ -99,19 +94,19 @@ internal sealed class NodeFailover(
         }
         catch (RequestFailedException e) when (ConditionalWrite.IsLostRace(e))
         {
-            // Another handler decided something: what is left of this report, if anything, is planned on top of that. Once; after that the
-            // queue delivers the message again, which costs less than a loop that nobody sees.
+            // Another writer came first, so plan again on its state. After a second conflict the queue redelivers the report.
             return await pipeline.ExecuteAsync(AttemptAsync, cancellationToken);
         }
 
         async ValueTask<FailoverDone> AttemptAsync(CancellationToken token)
         {
             round = new Round(time.GetElapsedTime(began).TotalMilliseconds);
-            return await OnceAsync(evidence, round, unsure, token);
+            return await OnceAsync(evidence, round, inDoubt, token);
         }
     }
 
-    private async Task<FailoverDone> OnceAsync(FailureEvidence evidence, Round round, FailoverPlan? unsure, CancellationToken cancellationToken)
+    private async Task<FailoverDone> OnceAsync(
+        FailureEvidence evidence, Round round, FailoverPlan? inDoubt, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
         var read = await states.ReadOnceAsync(cancellationToken);
@@ -120,24 +115,26 @@ internal sealed class NodeFailover(
         var writing = time.GetTimestamp();
         if (plan.Outcome == FailoverOutcome.Planned)
         {
-            plan = hooks.TellsFailovers ? plan with { State = FailoverNote.AddTo(plan, evidence, time.GetUtcNow()) } : plan;
+            plan = hooks.SendsFailovers ? plan with { State = FailoverNote.AddTo(plan, evidence, time.GetUtcNow()) } : plan;
             round.Written = plan;
             await states.WriteOnceAsync(read, plan.State, cancellationToken);
         }
 
         var done = time.GetTimestamp();
         return new FailoverDone(
-            plan.Outcome == FailoverOutcome.Planned || unsure is null ? plan : InForce(plan, unsure),
+            plan.Outcome == FailoverOutcome.Planned || inDoubt is null ? plan : InForce(plan, inDoubt),
             time.GetElapsedTime(began, planning).TotalMilliseconds,
             time.GetElapsedTime(planning, writing).TotalMilliseconds,
             plan.Outcome == FailoverOutcome.Planned ? time.GetElapsedTime(writing, done).TotalMilliseconds : 0,
             round.BeganMs);
     }
 
-    // A write whose answer was lost may have been carried out. Its moves that the state shows were, and their leaders are still to be told.
-    private static FailoverPlan InForce(FailoverPlan plan, FailoverPlan unsure)
+    // A write whose response was lost may have been applied. If the state shows its moves, their leaders must still be notified.
+    private static FailoverPlan InForce(FailoverPlan plan, FailoverPlan inDoubt)
     {
-        var moves = unsure.Moves.Where(m => plan.State.Channels.TryGetValue(m.Channel, out var c) && c.Leader == m.To && c.Term == m.Term).ToList();
+        var moves = inDoubt.Moves
+            .Where(m => plan.State.Channels.TryGetValue(m.Channel, out var c) && c.Leader == m.To && c.Term == m.Term)
+            .ToList();
         return moves.Count == 0 ? plan : new FailoverPlan(FailoverOutcome.Planned, plan.State, moves);
     }
 

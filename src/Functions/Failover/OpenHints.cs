@@ -6,13 +6,12 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Failover;
 
 /// <summary>
-/// Tells new leaders that they lead. A hint only: a leader that misses it learns the same from its next heartbeat. So a new leader gets one call, with all its channels, in one attempt;
-/// all calls go out at once under one deadline, and a failure is a warning.
+/// Notifies new leaders. This is only a hint, because a leader also gets its assignment with its next heartbeat. So each leader gets one
+/// attempt for all its channels, the calls run in parallel under one timeout, and a failure is only logged.
 /// </summary>
 internal sealed class OpenHints(NodeClient nodes, FailoverOptions options, ILogger<OpenHints> logger)
 {
-    /// <summary>Sends one hint to every new leader.</summary>
-    /// <returns>How many of them could not be told.</returns>
+    /// <summary>Returns how many leaders could not be notified.</summary>
     public async Task<int> SendAsync(ClusterState state, IEnumerable<LeaderMove> moves, CancellationToken cancellationToken)
     {
         using var span = FailoverTrace.Step("Open");
@@ -20,10 +19,12 @@ internal sealed class OpenHints(NodeClient nodes, FailoverOptions options, ILogg
             .Where(m => m.To is not null)
             .GroupBy(m => m.To!, m => new ChannelAtTerm(m.Channel, m.Term), StringComparer.Ordinal)
             .Select(g => TryAsync(g.Key, state.Nodes[g.Key].Endpoint, [.. g], cancellationToken)));
-        return results.Count(told => !told);
+        return results.Count(notified => !notified);
     }
 
-    /// <summary>Tells the leader of one channel, and waits until it serves, or for the deadline: for one who is about to write there. That it came to nothing is a warning here, too.</summary>
+    /// <summary>
+    /// Notifies one channel's leader and waits until it serves or the call times out, for a caller that is about to write.
+    /// </summary>
     public async Task SendAndWaitAsync(ClusterState state, string channel, CancellationToken cancellationToken)
     {
         var led = state.Channels[channel];
@@ -34,7 +35,8 @@ internal sealed class OpenHints(NodeClient nodes, FailoverOptions options, ILogg
 
         try
         {
-            await nodes.OpenAsync(state.Nodes[leader].Endpoint, channel, new OpenChannelRequest(led.Term, [.. led.Replicas.Select(r => r.NodeId)]), options.OpenTimeout, cancellationToken);
+            var request = new OpenChannelRequest(led.Term, [.. led.Replicas.Select(r => r.NodeId)]);
+            await nodes.OpenAsync(state.Nodes[leader].Endpoint, channel, request, options.OpenTimeout, cancellationToken);
         }
         catch (NodeCallException e)
         {
@@ -48,7 +50,8 @@ internal sealed class OpenHints(NodeClient nodes, FailoverOptions options, ILogg
         }
     }
 
-    private async Task<bool> TryAsync(string nodeId, Uri endpoint, IReadOnlyList<ChannelAtTerm> channels, CancellationToken cancellationToken)
+    private async Task<bool> TryAsync(
+        string nodeId, Uri endpoint, IReadOnlyList<ChannelAtTerm> channels, CancellationToken cancellationToken)
     {
         try
         {

@@ -12,23 +12,21 @@ namespace Baton.Functions.Failover;
 internal delegate Task<ApiError?> CopyPauseToWitness(CancellationToken cancellationToken);
 
 /// <summary>
-/// <c>PUT /api/pause</c>: from now on nobody is replaced on the word of others, for as long as the order says. Another one takes the place
-/// of the first, whose beginning and held failovers it keeps. The look that takes up what was held back is asked for first; where that is
-/// lost, the timer does it.
+/// <c>PUT /api/pause</c>: pauses automatic failover. A second pause replaces the first, and keeps its start and deferred failovers. The
+/// sweep that ends the pause is requested first. If its message is lost, the timer ends it.
 /// </summary>
 internal sealed class PauseStart(
     ClusterStateStore states, TimelineStore timeline, SweepSchedule sweeps, CopyPauseToWitness copyPause, TimeProvider time)
 {
     private const int MaxBodyBytes = 16 * 1024;
 
-    /// <summary>Begins it.</summary>
     [Function("PauseStart")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Admin, "put", Route = "pause")] HttpRequest request, CancellationToken cancellationToken)
     {
         var body = await RequestBody.ReadAsync<PauseRequest>(request, MaxBodyBytes, cancellationToken);
         var length = TimeSpan.FromMilliseconds(Checked(body.ForMs));
-        var order = CommandAuthor.Present;
+        var author = CommandAuthor.Present;
 
         // From here on the caller's disconnect changes nothing.
         await sweeps.RequestAsync(length, CancellationToken.None);
@@ -37,7 +35,7 @@ internal sealed class PauseStart(
             {
                 var now = time.GetUtcNow();
                 var since = s.IsPausedAt(now) ? s.Pause!.Since : now;
-                return s with { Version = s.Version + 1, Pause = new FailoverPause(since, now + length, order?.By, order?.Reason) };
+                return s with { Version = s.Version + 1, Pause = new FailoverPause(since, now + length, author?.By, author?.Reason) };
             },
             CancellationToken.None);
         var pause = state.Pause!;
@@ -47,7 +45,7 @@ internal sealed class PauseStart(
                 TimelineKinds.Paused,
                 pause.Until - length,
                 $"Automatic failover is paused until {InWords.Time(pause.Until)}. `baton resume` lifts the pause.")
-                .OrderedBy(order),
+                .OrderedBy(author),
             CancellationToken.None);
         return await copyPause(CancellationToken.None) is { } failure
             ? throw new ApiException(
@@ -68,8 +66,8 @@ internal sealed class PauseStart(
 }
 
 /// <summary>
-/// <c>DELETE /api/pause</c>: lifts the pause, and takes up what it has held back. Whoever dies in between leaves the rest to the look, or
-/// to the same order again.
+/// <c>DELETE /api/pause</c>: lifts the pause, then resumes the deferred failovers. After a crash in between, the sweep or a repeated
+/// request resumes them.
 /// </summary>
 internal sealed class PauseLift(
     ClusterStateStore states,
@@ -79,20 +77,19 @@ internal sealed class PauseLift(
     TimeProvider time,
     ILogger<PauseLift> logger)
 {
-    /// <summary>Lifts it.</summary>
     [Function("PauseLift")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Admin, "delete", Route = "pause")] HttpRequest request, CancellationToken cancellationToken)
     {
-        var order = CommandAuthor.Present ?? new OrderNote();
+        var author = CommandAuthor.Present ?? new OrderNote();
 
-        // Sees to a rebalance, too, that has waited for it.
+        // The sweep also starts a rebalance that the pause has deferred.
         await sweeps.RequestAsync(TimeSpan.Zero, CancellationToken.None);
         var state = await states.UpdateAsync(
             s =>
             {
                 var now = time.GetUtcNow();
-                return s.IsPausedAt(now) ? s with { Version = s.Version + 1, Pause = s.Pause! with { Until = now, Lifted = order } }
+                return s.IsPausedAt(now) ? s with { Version = s.Version + 1, Pause = s.Pause! with { Until = now, Lifted = author } }
                     : s.Pause is not null ? s
                     : throw new ApiException(ApiErrorCode.NotFound, "Automatic failover is not paused.");
             },

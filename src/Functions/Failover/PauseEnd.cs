@@ -10,12 +10,12 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Failover;
 
 /// <summary>
-/// Takes up what a pause has held back, once it is over. It ends by itself: from then on every new report counts, whoever comes here.
+/// Resumes deferred failovers after a pause. The pause expires by its timestamp, so new reports count even before this runs.
 /// <code>
-/// who changes what, in this order                                a crash leaves
-/// urgent messages: the held nodes that are still silent          the state: the next who comes sends them again, with the same ids
-/// timeline row                                                   the same
-/// state row: no pause and no marks, if nobody has written since  the same; whoever wrote may have held back one more
+/// step                                                      a crash leaves
+/// 1 report the deferred nodes that are still silent         the state unchanged: the next run reports them again, with the same ids
+/// 2 add the timeline entry                                  the same
+/// 3 clear the pause and marks, if the state is unchanged    the same, as does a conflict: that writer may have deferred another
 /// </code>
 /// </summary>
 internal sealed class PauseEnd(
@@ -28,8 +28,7 @@ internal sealed class PauseEnd(
     ConditionalWrite conditional,
     IdSource ids)
 {
-    /// <summary>Looks whether a pause is over.</summary>
-    /// <returns>How long the present one lasts; null where there is none any more.</returns>
+    /// <summary>Returns the time left in the pause, or null if there is none now.</summary>
     public Task<TimeSpan?> RunAsync(CancellationToken cancellationToken) => conditional.RunAsync<TimeSpan?>(
         "the cluster state",
         async ct =>
@@ -52,7 +51,7 @@ internal sealed class PauseEnd(
         },
         cancellationToken);
 
-    // A node that beats again needs no failover. Who could not reach one that beats, and still cannot, says so again.
+    // A node that sends heartbeats again needs no failover. An observer that still cannot reach it reports it again.
     private async Task<IReadOnlyList<string>> SendAsync(ClusterState state, CancellationToken cancellationToken)
     {
         var held = HeldFailovers.In(state).ToList();
@@ -61,12 +60,12 @@ internal sealed class PauseEnd(
             return [];
         }
 
-        var heard = await heartbeats.ReadAllAsync(cancellationToken);
+        var lastHeartbeats = await heartbeats.ReadAllAsync(cancellationToken);
         var now = time.GetUtcNow();
-        var silent = held.Where(n => now - heard.GetValueOrDefault(n.Key) >= options.HeartbeatTimeout).ToList();
+        var silent = held.Where(n => now - lastHeartbeats.GetValueOrDefault(n.Key) >= options.HeartbeatTimeout).ToList();
         foreach (var (nodeId, node) in silent)
         {
-            var silence = now - heard.GetValueOrDefault(nodeId, node.HeldBack!.At);
+            var silence = now - lastHeartbeats.GetValueOrDefault(nodeId, node.HeldBack!.At);
             var report = FailureDetector.HeartbeatsMissed(nodeId, node.Incarnation, silence);
             var message = FailureMessages.MessageOf(nodeId, report.Request, now, ids);
             await FailureMessages.EnqueueAsync(queues, message, cancellationToken);

@@ -2,29 +2,25 @@ using Baton.Core.Ids;
 
 namespace Baton.Functions.Hosting;
 
-/// <summary>Puts orders on the timeline that leave nothing else there.</summary>
+/// <summary>Adds a timeline entry for commands that have none of their own.</summary>
 internal sealed class CommandLog(TimelineStore timeline, TimeProvider time, IdSource ids, ILogger<CommandLog> logger)
 {
-    /// <summary>
-    /// Notes the present order where somebody said who gave it, or why. It has been carried out, and stands without its note.
-    /// </summary>
-    /// <param name="done">What it did, as a sentence.</param>
-    /// <param name="operationId">The operation that goes on with it, if one does.</param>
-    public async Task NoteAsync(string done, string? operationId = null)
+    /// <summary>Records a completed command if it has an author or a reason. A transient storage error does not fail the command.</summary>
+    public async Task NoteAsync(string summary, string? operationId = null)
     {
-        if (CommandAuthor.Present is not { } order)
+        if (CommandAuthor.Present is not { } author)
         {
             return;
         }
 
-        var entry = new TimelineEntry($"order-{ids.NewGuid():N}", TimelineKinds.Ordered, time.GetUtcNow(), done, operationId);
+        var entry = new TimelineEntry($"order-{ids.NewGuid():N}", TimelineKinds.Ordered, time.GetUtcNow(), summary, operationId);
         try
         {
-            await timeline.AddAsync(entry.OrderedBy(order), CancellationToken.None);
+            await timeline.AddAsync(entry.OrderedBy(author), CancellationToken.None);
         }
         catch (Exception e) when (StorageFault.IsTransient(e))
         {
-            logger.LogWarning("{Done} Failed to record on the timeline that {By} requested it: {Reason}", done, order.By, e.Message);
+            logger.LogWarning("{Done} Failed to record on the timeline that {By} requested it: {Reason}", summary, author.By, e.Message);
         }
     }
 }

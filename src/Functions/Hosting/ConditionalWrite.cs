@@ -7,16 +7,13 @@ using Polly;
 
 namespace Baton.Functions.Hosting;
 
-/// <summary>Read, decide, write under a condition; again when somebody else wrote in between.</summary>
+/// <summary>Optimistic concurrency: repeats a read and its conditional write after a conflict.</summary>
 internal sealed class ConditionalWrite(TimeProvider time, Random random)
 {
-    /// <summary>
-    /// Rounds before a writer gives up. Each lost round means that somebody else's write won, so this many in a row mean a storm of
-    /// writers, and the caller is told to come back later.
-    /// </summary>
+    /// <summary>Each conflict means that another write won. After this many in a row, the caller is told to retry later.</summary>
     private const int MaxRounds = 32;
 
-    // Full jitter spreads writers that lost to each other, so that they do not meet again at once.
+    // Full jitter keeps conflicting writers from colliding again.
     private readonly ResiliencePipeline _pipeline = RetryPipeline.Create(
         new ExponentialBackoff(FirstMs: 5, MaxMs: 100, Jitter: 1),
         time,
@@ -24,11 +21,8 @@ internal sealed class ConditionalWrite(TimeProvider time, Random random)
         attempt => attempt.Outcome.Exception is RequestFailedException e && IsLostRace(e),
         maxAttempts: MaxRounds);
 
-    /// <summary>Runs <paramref name="round"/> until it does not lose to another writer.</summary>
-    /// <param name="what">What is written, for the error's text.</param>
-    /// <param name="round">Reads, decides and writes once.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="ApiException"><see cref="ApiErrorCode.Unavailable"/> after too many lost rounds.</exception>
+    /// <summary>Runs <paramref name="round"/> until it meets no conflict. <paramref name="what"/> names the row in the error.</summary>
+    /// <exception cref="ApiException"><see cref="ApiErrorCode.Unavailable"/> after too many conflicts.</exception>
     public async Task<T> RunAsync<T>(string what, Func<CancellationToken, Task<T>> round, CancellationToken cancellationToken)
     {
         try
@@ -44,13 +38,11 @@ internal sealed class ConditionalWrite(TimeProvider time, Random random)
         }
     }
 
-    /// <summary>
-    /// A step of a transaction: adds <paramref name="row"/> where <paramref name="etag"/> is none, else replaces the row that has it.
-    /// </summary>
+    /// <summary>A transaction action that replaces the row with this ETag, or inserts it if the ETag is the default.</summary>
     public static TableTransactionAction Write(TableEntity row, ETag etag) => etag == default
         ? new TableTransactionAction(TableTransactionActionType.Add, row)
         : new TableTransactionAction(TableTransactionActionType.UpdateReplace, row, etag);
 
-    /// <summary>Somebody else's write came first: the row was there already, is gone, or has another ETag.</summary>
+    /// <summary>Whether another write came first: the row already exists, is gone, or has another ETag.</summary>
     public static bool IsLostRace(RequestFailedException failure) => failure.Status is 404 or 409 or 412;
 }

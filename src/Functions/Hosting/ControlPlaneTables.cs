@@ -9,56 +9,47 @@ using Baton.Storage.Status;
 namespace Baton.Functions.Hosting;
 
 /// <summary>
-/// The tables of the control plane. Creates them when the app starts, so that no later call has to ask whether one is there. A storage service that is away just then
-/// must not end the app (the host gives up after three such ends): the start waits a moment for it and goes on trying beside the first calls.
+/// The control plane's tables, which it creates at startup. A storage outage must not end the app, because the host gives up after three
+/// exits. So startup waits briefly, and the retries continue in the background.
 /// </summary>
 internal sealed class ControlPlaneTables(
     BatonStorage storage, TimeProvider time, Random random, ILogger<ControlPlaneTables> logger) : BackgroundService
 {
-    /// <summary>The most actions that the service takes in one transaction.</summary>
+    /// <summary>The Table service's limit.</summary>
     public const int MaxTransactionActions = 100;
 
-    private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(5);
     private static readonly ExponentialBackoff Backoff = new(FirstMs: 200, MaxMs: 10_000);
 
-    /// <summary>The replicate configuration: one row.</summary>
     public TableClient ReplicateConfig { get; } = storage.Tables.GetTableClient(TableNames.ReplicateConfig);
 
-    /// <summary>Nodes, channels, leaders and terms: one row.</summary>
     public TableClient ClusterState { get; } = storage.Tables.GetTableClient(TableNames.ClusterState);
 
-    /// <summary>The same, every call sent once: for the fast path, which tries again at its own pace and must know what each attempt may have done.</summary>
+    /// <summary>Without the SDK's retries: the fast path has its own, and must know what each attempt may have written.</summary>
     public TableClient ClusterStateOnce { get; } = storage.SingleAttemptTables.GetTableClient(TableNames.ClusterState);
 
-    /// <summary>Heartbeats: one row a node.</summary>
     public TableClient Nodes { get; } = storage.Tables.GetTableClient(TableNames.Nodes);
 
     /// <summary>
-    /// The same, every call sent once: a beat or a look that failed is followed by the next within a second, which is sooner than a
-    /// client's own retry, and newer.
+    /// Without the SDK's retries: the next heartbeat or poll follows within a second, which is sooner and has newer data.
     /// </summary>
     public TableClient NodesOnce { get; } = storage.SingleAttemptTables.GetTableClient(TableNames.Nodes);
 
-    /// <summary>Operations: a head row each, and rows of its own partition for input, steps, notes and result.</summary>
     public TableClient Operations { get; } = storage.Tables.GetTableClient(OperationRow.Table);
 
-    /// <summary>Broadcast tasks, the id counter and the lock table.</summary>
     public TableClient BroadcastTasks { get; } = storage.Tables.GetTableClient("BroadcastTasks");
 
-    /// <summary>CDC tasks: one row a channel and target cluster.</summary>
     public TableClient CdcTasks { get; } = storage.Tables.GetTableClient("CdcTasks");
 
-    /// <summary>How the recovery of replicas stands: one row a channel.</summary>
     public TableClient Recovery { get; } = storage.Tables.GetTableClient("Recovery");
 
-    /// <summary>What happened, newest first.</summary>
     public TableClient Timeline { get; } = storage.Tables.GetTableClient(TimelineRow.Table);
 
     /// <inheritdoc/>
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
         await base.StartAsync(cancellationToken);
-        await Task.WhenAny(ExecuteTask!, Task.Delay(StartPatience, time, cancellationToken));
+        await Task.WhenAny(ExecuteTask!, Task.Delay(StartTimeout, time, cancellationToken));
     }
 
     /// <inheritdoc/>

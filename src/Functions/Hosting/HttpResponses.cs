@@ -5,7 +5,7 @@ using Microsoft.Azure.Functions.Worker.Middleware;
 
 namespace Baton.Functions.Hosting;
 
-/// <summary>Answers HTTP callers with what their function returned, or with the problem that it ended in.</summary>
+/// <summary>Writes an HTTP function's result, or its exception as a problem response.</summary>
 internal sealed class HttpResponses(IHostApplicationLifetime lifetime, ILogger<HttpResponses> logger) : IFunctionsWorkerMiddleware
 {
     /// <inheritdoc/>
@@ -19,7 +19,7 @@ internal sealed class HttpResponses(IHostApplicationLifetime lifetime, ILogger<H
 
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(
             context.CancellationToken, http.RequestAborted, lifetime.ApplicationStopping);
-        HttpCallEnd.Set(context, ended.Token);
+        HttpCancellation.Set(context, ended.Token);
         try
         {
             KnownQuery.Check(http, context.FunctionDefinition.Name);
@@ -62,7 +62,7 @@ internal sealed class HttpResponses(IHostApplicationLifetime lifetime, ILogger<H
         await problem.ExecuteAsync(http);
     }
 
-    // The worker would send a result that it finds there to the host too, as JSON.
+    // Clears the result, because the worker would also send it to the host as JSON.
     private static IResult TakeResult(FunctionContext context)
     {
         var returned = context.GetInvocationResult();

@@ -3,15 +3,12 @@ using Baton.Edge.Naming;
 
 namespace Baton.Functions.Hosting;
 
-/// <summary>Answers an error of the API as <c>application/problem+json</c>.</summary>
-/// <param name="error">The error.</param>
-/// <param name="retryAfterSeconds">For the Retry-After header; errors that say "later" have one in any case.</param>
-/// <param name="leader">With <see cref="ApiErrorCode.NotLeader"/>: where to go.</param>
+/// <summary>An API error as <c>application/problem+json</c>. Overloaded and Unavailable always get a Retry-After header.</summary>
 internal sealed class ProblemResult(ApiError error, int? retryAfterSeconds = null, LeaderHint? leader = null) : IResult
 {
     private const int DefaultRetryAfterSeconds = 1;
 
-    /// <summary>The answer to a caller whose request ended in <paramref name="exception"/>. Says nothing of the inside.</summary>
+    /// <summary>The response for an exception. It reveals no internals.</summary>
     public static ProblemResult From(Exception exception) => exception switch
     {
         ApiException api => new ProblemResult(api.Error, api.RetryAfterSeconds, api.Leader),
@@ -24,8 +21,9 @@ internal sealed class ProblemResult(ApiError error, int? retryAfterSeconds = nul
         _ => new ProblemResult(new ApiError(ApiErrorCode.Internal, "Internal error. See the control plane's log for the cause.")),
     };
 
-    /// <summary>Whether <paramref name="exception"/> is an answer to the caller's doing, and no fault of Baton's own.</summary>
-    public static bool IsCallers(Exception exception) => exception is ApiException { Error.Code: not ApiErrorCode.Internal } or BadHttpRequestException;
+    /// <summary>Whether the exception is a regular error response, and no bug in Baton.</summary>
+    public static bool IsCallers(Exception exception) =>
+        exception is ApiException { Error.Code: not ApiErrorCode.Internal } or BadHttpRequestException;
 
     /// <inheritdoc/>
     public Task ExecuteAsync(HttpContext httpContext)

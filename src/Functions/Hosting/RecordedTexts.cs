@@ -3,10 +3,10 @@ using Baton.Storage.Cluster;
 
 namespace Baton.Functions.Hosting;
 
-/// <summary>Gives the sentences that are stored for operators Kafka's names and offsets.</summary>
+/// <summary>Rewrites the texts that are stored for operators to use Kafka's names and offsets.</summary>
 internal sealed class RecordedTexts(KnownNames names, ControlPlaneTables tables, ClusterOptions cluster)
 {
-    /// <summary>The sentence as it is to be stored. It reads the cluster state only for a name that this instance has not seen.</summary>
+    /// <summary>Reads the cluster state only for a name that this instance has not seen.</summary>
     public async ValueTask<string> RewriteAsync(string text, CancellationToken cancellationToken)
     {
         if (names.Text.HasUnknownName(text))

@@ -7,18 +7,15 @@ namespace Baton.Functions.Hosting;
 /// <summary>Reads a request's JSON body within a limit.</summary>
 public static class RequestBody
 {
-    /// <summary>The body as <typeparamref name="T"/>.</summary>
-    /// <param name="request">The request.</param>
-    /// <param name="maxBytes">The most bytes it may have, packed or not; nothing beyond them is read.</param>
-    /// <param name="cancellationToken">Ends the reading.</param>
+    /// <summary>Parses the body. <paramref name="maxBytes"/> applies both before and after decompression.</summary>
     /// <exception cref="ApiException">
-    /// <see cref="ApiErrorCode.PayloadTooLarge"/> above the limit; <see cref="ApiErrorCode.InvalidArgument"/>, in words, where it is not
-    /// the JSON that is asked for (<see cref="RequestJson"/>), or comes in a form that is not known (<see cref="JsonText"/>).
+    /// <see cref="ApiErrorCode.PayloadTooLarge"/> above the limit; <see cref="ApiErrorCode.InvalidArgument"/> for unexpected JSON
+    /// (<see cref="RequestJson"/>) or an unknown encoding (<see cref="JsonText"/>).
     /// </exception>
     public static async Task<T> ReadAsync<T>(HttpRequest request, int maxBytes, CancellationToken cancellationToken = default)
         where T : IRequestBody => Parse<T>(request, await ReadBytesAsync(request, maxBytes, cancellationToken));
 
-    /// <summary>The same, of an order that needs no body: <paramref name="whenEmpty"/> where there is none.</summary>
+    /// <summary>Parses an optional body.</summary>
     public static async Task<T> ReadAsync<T>(HttpRequest request, T whenEmpty, int maxBytes, CancellationToken cancellationToken)
         where T : IRequestBody =>
         await ReadBytesAsync(request, maxBytes, cancellationToken) is { IsEmpty: false } body ? Parse<T>(request, body) : whenEmpty;
@@ -31,7 +28,6 @@ public static class RequestBody
         ArgumentNullException.ThrowIfNull(request);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxBytes);
 
-        // What is announced as too long is refused before it is read.
         if (request.ContentLength > maxBytes)
         {
             throw TooLarge(maxBytes);

@@ -4,7 +4,7 @@ using Baton.Core.Cluster;
 
 namespace Baton.Functions.Hosting;
 
-/// <summary>Values of a request's path and query, checked.</summary>
+/// <summary>Reads path and query parameters. An invalid one throws <see cref="ApiErrorCode.InvalidArgument"/>.</summary>
 internal static class RequestValues
 {
     /// <summary>The longest any long poll or update waits.</summary>
@@ -12,8 +12,6 @@ internal static class RequestValues
 
     private const string IdForm = "1 to 63 of a-z, 0-9, '.', '_' and '-', beginning with a letter or digit.";
 
-    /// <summary>The id in the path at <paramref name="name"/>.</summary>
-    /// <exception cref="ApiException"><see cref="ApiErrorCode.InvalidArgument"/>.</exception>
     public static string RouteId(this HttpRequest request, string name)
     {
         var value = request.RouteValues[name]?.ToString();
@@ -22,13 +20,10 @@ internal static class RequestValues
             : throw new ApiException(ApiErrorCode.InvalidArgument, $"'{name}' in the path must be {IdForm}");
     }
 
-    /// <summary>The channel in the path at <paramref name="name"/>: a client's, or that of the metadata, whose name is no id.</summary>
-    /// <exception cref="ApiException"><see cref="ApiErrorCode.InvalidArgument"/>.</exception>
+    /// <summary>A channel's name: an id, or the metadata channel's name, which is not a valid id.</summary>
     public static string RouteChannel(this HttpRequest request, string name) =>
         request.RouteValues[name]?.ToString() is { } value && MetadataChannel.Is(value) ? value : request.RouteId(name);
 
-    /// <summary>The id of the query at <paramref name="name"/>; null where there is none.</summary>
-    /// <exception cref="ApiException"><see cref="ApiErrorCode.InvalidArgument"/>.</exception>
     public static string? QueryId(this HttpRequest request, string name) => request.Query[name].ToString() switch
     {
         "" => null,
@@ -36,20 +31,14 @@ internal static class RequestValues
         _ => throw new ApiException(ApiErrorCode.InvalidArgument, $"'{name}' must be an id: {IdForm}"),
     };
 
-    /// <summary>A whole number in the path.</summary>
-    /// <exception cref="ApiException"><see cref="ApiErrorCode.InvalidArgument"/>.</exception>
     public static long RouteInt64(this HttpRequest request, string name) =>
         long.TryParse(request.RouteValues[name]?.ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var value)
             ? value
             : throw new ApiException(ApiErrorCode.InvalidArgument, $"'{name}' in the path must be a whole number.");
 
-    /// <summary>A whole number of the query between the bounds.</summary>
-    /// <exception cref="ApiException"><see cref="ApiErrorCode.InvalidArgument"/>.</exception>
     public static int QueryInt32(this HttpRequest request, string name, int byDefault, int min, int max) =>
         (int)request.QueryInt64(name, byDefault, min, max).GetValueOrDefault();
 
-    /// <summary>A whole number of the query between the bounds.</summary>
-    /// <exception cref="ApiException"><see cref="ApiErrorCode.InvalidArgument"/>.</exception>
     public static long? QueryInt64(this HttpRequest request, string name, long? byDefault, long min, long max)
     {
         var text = request.Query[name].ToString();
@@ -63,19 +52,12 @@ internal static class RequestValues
             : throw new ApiException(ApiErrorCode.InvalidArgument, $"'{name}' must be a whole number from {min} to {max}.");
     }
 
-    /// <summary>What the query says at <paramref name="name"/>; null where it says nothing.</summary>
-    /// <exception cref="ApiException"><see cref="ApiErrorCode.InvalidArgument"/>: neither true nor false.</exception>
     public static bool? QueryBoolean(this HttpRequest request, string name) =>
         !request.Query.TryGetValue(name, out var text) ? null
         : bool.TryParse(text, out var value) ? value
         : throw new ApiException(ApiErrorCode.InvalidArgument, $"'{name}' in the query must be true or false.");
 
-    /// <summary>Whether an order only says what it would do: its body or <c>dryRun</c> in its query says so.</summary>
-    /// <param name="request">The request.</param>
-    /// <param name="inBody">What the body says; null where it says nothing.</param>
-    /// <exception cref="ApiException">
-    /// <see cref="ApiErrorCode.InvalidArgument"/>: the query says neither true nor false, or something else than the body.
-    /// </exception>
+    /// <summary>Whether the body or the query sets <c>dryRun</c>. If both have it, they must agree.</summary>
     public static bool IsDryRun(this HttpRequest request, bool? inBody)
     {
         if (request.QueryBoolean("dryRun") is not { } inQuery)

@@ -5,12 +5,11 @@ using Baton.Storage.Tables;
 
 namespace Baton.Functions.Hosting;
 
-/// <summary>The one value of a row.</summary>
+/// <summary>Stores one compressed value in a table row.</summary>
 internal static class RowValue
 {
     private static readonly Limit RowBytes = new("table_row_bytes", LargeValue.MaxStoredBytes, "Name fewer channels, or send less data.");
 
-    /// <summary>Puts the value into the row.</summary>
     /// <exception cref="ApiException"><see cref="ApiErrorCode.PayloadTooLarge"/>: it does not fit a row, even compressed.</exception>
     public static void SetValue<T>(this TableEntity row, T value)
     {
@@ -24,13 +23,11 @@ internal static class RowValue
         }
     }
 
-    /// <summary>413, with the limit.</summary>
     public static ApiException ToApiException(this LargeValueTooLongException e) => RowBytes.Exceeded(
         ApiErrorCode.PayloadTooLarge,
         $"The value takes {e.StoredBytes} bytes after compression; the limit is {LargeValue.MaxStoredBytes}.").ToException();
 
-    /// <summary>The value of the row.</summary>
-    /// <exception cref="InvalidDataException">It has none, or a damaged one.</exception>
+    /// <exception cref="InvalidDataException">The value is missing or corrupt.</exception>
     public static T GetRequired<T>(this TableEntity row) =>
         LargeValue.Read<T>(row) ?? throw new InvalidDataException($"Row {row.PartitionKey}/{row.RowKey} holds no value.");
 }

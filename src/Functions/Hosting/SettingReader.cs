@@ -4,25 +4,24 @@ using Baton.Core.Api;
 
 namespace Baton.Functions.Hosting;
 
-/// <summary>Reads single settings, strictly: a value that does not fit stops the start instead of becoming a default.</summary>
+/// <summary>Reads single settings. An invalid value stops the start, and never becomes the default.</summary>
 internal static class SettingReader
 {
-    /// <summary>An id of http-api.md's form that must be there.</summary>
     public static string RequiredId(this IConfiguration configuration, string name)
     {
         var value = configuration[name];
         return value is not null && Names.IsValidId(value)
             ? value
-            : throw new InvalidSettingException(name, value, "use 1 to 63 of a-z, 0-9, '.', '_' and '-', beginning with a letter or digit.");
+            : throw new InvalidSettingException(
+                name, value, "use 1 to 63 of a-z, 0-9, '.', '_' and '-', beginning with a letter or digit.");
     }
 
-    /// <summary>A secret that must be there and must not be guessable by its length. Its value appears in no message.</summary>
     public static string RequiredSecret(this IConfiguration configuration, string name) =>
         configuration.OptionalSecret(name)
         ?? throw new InvalidSettingException(
             name, null, $"set a random string of {SecretForm.MinLength} characters or more, the same on every node.");
 
-    /// <summary>A secret that may be absent (null), but must not be guessable by its length.</summary>
+    /// <summary>Null if absent. No error message shows the value.</summary>
     public static string? OptionalSecret(this IConfiguration configuration, string name) => configuration[name] switch
     {
         null or "" => null,

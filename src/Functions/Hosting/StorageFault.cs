@@ -2,12 +2,11 @@ using Azure;
 
 namespace Baton.Functions.Hosting;
 
-/// <summary>Tells a storage service that is away for a while from one that has refused.</summary>
 internal static class StorageFault
 {
     /// <summary>
-    /// The same call may succeed in a moment: the service is throttling, restarting, or cannot be reached. Whether a write that ended so was carried out is unknown.
-    /// A call that its own caller cancelled ends so, too: ask the token first.
+    /// Whether a retry may succeed: the service is throttling, restarting or unreachable. A write that failed this way may have been
+    /// applied. Cancellation also counts, so check the token first.
     /// </summary>
     public static bool IsTransient(Exception fault) => fault switch
     {

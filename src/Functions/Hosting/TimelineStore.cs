@@ -6,13 +6,7 @@ using Baton.Storage.Status;
 
 namespace Baton.Functions.Hosting;
 
-/// <summary>Something that happened to the cluster: <c>GET /api/timeline</c>.</summary>
-/// <param name="Id">Unique for one happening: writing it twice keeps one row.</param>
-/// <param name="Kind">What it is: see <see cref="TimelineKinds"/>.</param>
-/// <param name="At">When (UTC).</param>
-/// <param name="Summary">One sentence for an operator.</param>
-/// <param name="OperationId">The operation it belongs to, if any.</param>
-/// <param name="Steps">Timings, where there are steps.</param>
+/// <summary>An event in <c>GET /api/timeline</c>. Writing the same id and time twice leaves one row.</summary>
 internal sealed record TimelineEntry(
     string Id,
     string Kind,
@@ -21,10 +15,10 @@ internal sealed record TimelineEntry(
     string? OperationId = null,
     IReadOnlyList<TimelineStep>? Steps = null)
 {
-    /// <summary>Who ordered it, if they said so.</summary>
+    /// <summary>The command's author, if given.</summary>
     public string? By { get; init; }
 
-    /// <summary>Why, if they said so.</summary>
+    /// <summary>The command's reason, if given.</summary>
     public string? Reason { get; init; }
 
     /// <inheritdoc cref="Core.Audit.ChangeEntry.Was"/>
@@ -36,102 +30,71 @@ internal sealed record TimelineEntry(
     /// <inheritdoc cref="Core.Audit.ChangeEntry.Omitted"/>
     public long? Omitted { get; init; }
 
-    /// <summary>The same with who ordered it, and why.</summary>
-    public TimelineEntry OrderedBy(OrderNote? order) => this with { By = order?.By, Reason = order?.Reason };
+    public TimelineEntry OrderedBy(OrderNote? author) => this with { By = author?.By, Reason = author?.Reason };
 }
 
-/// <summary>A step of a happening and how long it took.</summary>
 internal sealed record TimelineStep(string Name, long ElapsedMs, string? Detail = null);
 
-/// <summary>Kinds of <see cref="TimelineEntry"/>.</summary>
+/// <summary>The values of <see cref="TimelineEntry.Kind"/>.</summary>
 internal static class TimelineKinds
 {
-    /// <summary>A forced promotion has fenced in.</summary>
     public const string PromotionStarted = "promotionStarted";
-
-    /// <summary>A forced promotion is done.</summary>
     public const string PromotionFinished = "promotionFinished";
-
-    /// <summary>Channels got new leaders.</summary>
     public const string Failover = "failover";
-
-    /// <summary>A channel was moved because an operator wanted it to.</summary>
     public const string Moved = "moved";
-
-    /// <summary>An operator removed a node.</summary>
     public const string NodeRemoved = "nodeRemoved";
+    public const string Drill = "drill";
+    public const string Rebalanced = "rebalanced";
+    public const string TopicRestored = "topicRestored";
+    public const string Reconciled = "reconciled";
+    public const string ConfigurationApplied = "configurationApplied";
+    public const string HookFailed = "hookFailed";
+    public const string DeadLetter = "deadLetter";
+    public const string Paused = "paused";
+    public const string Resumed = "resumed";
+    public const string OperationFailed = "operationFailed";
 
-    /// <summary>An operator has moved everything off a node that stays, or lets it lead again.</summary>
+    /// <summary>A node was drained or undrained.</summary>
     public const string NodeDrained = "nodeDrained";
 
-    /// <summary>What became of a switchover between clusters that an operator scheduled.</summary>
+    /// <summary>The outcome of a scheduled switchover between clusters.</summary>
     public const string Switchover = "switchover";
 
-    /// <summary>A leader failed on purpose; and what clients saw of it.</summary>
-    public const string Drill = "drill";
-
-    /// <summary>A damaged log is rewritten, or that has failed.</summary>
+    /// <summary>A damaged log was rewritten, or the rewrite failed.</summary>
     public const string Repair = "repair";
 
-    /// <summary>A process was not taken in as a node, because another has its id.</summary>
+    /// <summary>A join was rejected, because another process has the node's id.</summary>
     public const string NodeRefused = "nodeRefused";
 
-    /// <summary>Copies and leaderships were evened out over the nodes.</summary>
-    public const string Rebalanced = "rebalanced";
-
-    /// <summary>A topic was restored to a point in time.</summary>
-    public const string TopicRestored = "topicRestored";
-
-    /// <summary>A pass of reconciliation.</summary>
-    public const string Reconciled = "reconciled";
-
-    /// <summary>A configuration is in force.</summary>
-    public const string ConfigurationApplied = "configurationApplied";
-
-    /// <summary>A configuration that came by replication was refused.</summary>
+    /// <summary>A configuration that arrived by replication was rejected.</summary>
     public const string ConfigurationRefused = "configurationRefused";
 
     /// <summary>Another cluster was promoted in this one's place.</summary>
     public const string Superseded = "superseded";
 
-    /// <summary>The witness has listed or removed the secondary, or a promotion by it did or did not happen.</summary>
+    /// <summary>The witness listed or removed the secondary, or decided on a promotion.</summary>
     public const string Witness = "witness";
 
-    /// <summary>A webhook is not taken, or was given up.</summary>
-    public const string HookFailed = "hookFailed";
-
-    /// <summary>A webhook of which the timeline had said that it is not taken was taken.</summary>
+    /// <summary>A webhook was delivered after a <see cref="HookFailed"/> entry.</summary>
     public const string HookDelivered = "hookDelivered";
 
-    /// <summary>A planned promotion was refused by the hook that may do so, or ordered without asking it.</summary>
+    /// <summary>The veto hook rejected a planned promotion, or was skipped.</summary>
     public const string PromotionVeto = "promotionVeto";
 
-    /// <summary>A queue message that nobody can act on.</summary>
-    public const string DeadLetter = "deadLetter";
-
-    /// <summary>Automatic failover was paused.</summary>
-    public const string Paused = "paused";
-
-    /// <summary>A pause is over.</summary>
-    public const string Resumed = "resumed";
-
-    /// <summary>A node seems to be gone, and a pause keeps others from taking over.</summary>
+    /// <summary>A pause deferred a failover.</summary>
     public const string HeldBack = "heldBack";
 
-    /// <summary>An order that is none of the above was carried out.</summary>
+    /// <summary>A command that has no kind of its own.</summary>
     public const string Ordered = "ordered";
-
-    /// <summary>An operation was given up.</summary>
-    public const string OperationFailed = "operationFailed";
 }
 
 /// <summary>Table <c>Timeline</c>: append-only; row keys run backwards in time, so that the newest come first.</summary>
 internal sealed class TimelineStore(ControlPlaneTables tables, RecordedTexts texts)
 {
-    /// <summary>The most entries an answer holds.</summary>
+    /// <summary>The most entries in a response.</summary>
     public const int MaxEntries = 1000;
 
-    /// <summary>Adds an entry, its words on one line and with Kafka's names; the same again changes nothing.</summary>
+    /// <summary>Adds an entry, with its text on one line and in Kafka's names. It is idempotent.</summary>
     public async Task AddAsync(TimelineEntry entry, CancellationToken cancellationToken)
     {
         var summary = await texts.RewriteAsync(entry.Summary, cancellationToken);
@@ -146,12 +109,12 @@ internal sealed class TimelineStore(ControlPlaneTables tables, RecordedTexts tex
     }
 
     /// <summary>The newest entries.</summary>
-    /// <param name="last">How many at most.</param>
-    /// <param name="cancellationToken">Gives up.</param>
     public Task<IReadOnlyList<TimelineEntry>> ReadAsync(int last, CancellationToken cancellationToken) =>
         TimelineRow.ReadAsync<TimelineEntry>(tables.Timeline, last, cancellationToken);
 
-    // Ids may hold what an outside monitor called its event; a row key takes only some characters.
+    // An id may come from an external monitor, and a row key allows only some characters.
     private static string KeyOf(string id) =>
-        id.Length <= 200 && id.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-') ? id : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)));
+        id.Length <= 200 && id.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-')
+            ? id
+            : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)));
 }

@@ -14,7 +14,7 @@ internal sealed class UnwrappedExceptions(IFunctionExecutor inner) : IFunctionEx
     {
         try
         {
-            // Nothing is awaited before: an orchestrator must run on the thread that called it.
+            // Await nothing before this: an orchestrator must run on the calling thread.
             await inner.ExecuteAsync(context);
         }
         catch (AggregateException e) when (e.InnerExceptions is [var thrown])

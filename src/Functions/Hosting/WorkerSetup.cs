@@ -8,31 +8,26 @@ using Microsoft.Extensions.Options;
 
 namespace Baton.Functions.Hosting;
 
-/// <summary>The worker without its capabilities.</summary>
+/// <summary>Configures the Functions worker.</summary>
 internal static class WorkerSetup
 {
-    /// <summary>
-    /// The most bytes a request may have: as many as the Functions host takes itself. What a function reads of them is its own affair
-    /// (<see cref="RequestBody"/>).
-    /// </summary>
+    /// <summary>The Functions host's own limit. Each function sets a lower one with <see cref="RequestBody"/>.</summary>
     public const long MaxBodyBytes = 104_857_600;
 
-    // The host has ended its calls by then; a call that does not notice must not keep an orphan alive.
+    // The host has cancelled its calls by then. A call that ignores this must not keep an orphaned worker alive.
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The functions of this app.</summary>
     public static IEnumerable<MethodInfo> Functions => typeof(WorkerSetup).Assembly.GetTypes()
         .SelectMany(type => type.GetMethods())
         .Where(method => method.IsDefined(typeof(FunctionAttribute)));
 
-    /// <summary>The classes that have them.</summary>
     public static IEnumerable<Type> FunctionClasses => Functions.Select(function => function.ReflectedType!).Distinct();
 
-    /// <summary>Adds what all functions share: how they are made and called, their JSON, and their answers to HTTP callers.</summary>
+    /// <summary>Adds what all functions share: activation, JSON options and HTTP responses.</summary>
     public static void AddWorker(this FunctionsApplicationBuilder builder)
     {
-        // What an emergency needs is found missing at the start, not in the emergency. The worker makes function classes by itself; they
-        // are registered for this check alone.
+        // A missing dependency must fail at startup, not during a failover. The worker activates function classes itself, so they are
+        // registered only for this check.
         builder.ConfigureContainer(
             new DefaultServiceProviderFactory(new ServiceProviderOptions { ValidateOnBuild = true, ValidateScopes = true }));
         foreach (var type in FunctionClasses.Where(type => !type.IsAbstract))
@@ -41,7 +36,7 @@ internal static class WorkerSetup
         }
 
         builder.UseMiddleware<HttpResponses>();
-        builder.Services.Configure<WorkerOptions>(worker => worker.InputConverters.RegisterAt<HttpCallEnd>(0));
+        builder.Services.Configure<WorkerOptions>(worker => worker.InputConverters.RegisterAt<HttpCancellation>(0));
         UnwrapExceptions(builder.Services);
 
         // Also for inputs and results of orchestrations and activities.

@@ -4,19 +4,17 @@ using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Messaging;
 
-/// <summary>Who is told what happens to the cluster, and who is asked.</summary>
-/// <param name="Url">Where events go: <c>Hooks:Url</c>; null: nowhere.</param>
-/// <param name="VetoUrl">Who may refuse a planned promotion: <c>Hooks:VetoUrl</c>; null: nobody.</param>
-/// <param name="Keys">What both are signed with: <c>Hooks:Secret</c>; null only where there is no address.</param>
-/// <param name="Timeout">How long an answer may take: <c>Hooks:TimeoutMs</c>.</param>
-/// <param name="Failovers">Whether failovers of nodes are told, too: <c>Hooks:Failovers</c>.</param>
+/// <summary>The <c>Hooks</c> settings.</summary>
+/// <param name="Url">The receiver of events, if any.</param>
+/// <param name="VetoUrl">The receiver that may veto a planned promotion, if any.</param>
+/// <param name="Keys">The signing keys; null only if there is no URL.</param>
+/// <param name="Timeout">The timeout of a call.</param>
+/// <param name="Failovers">Whether node failovers are events too.</param>
 internal sealed record HookOptions(Uri? Url, Uri? VetoUrl, HookKeys? Keys, TimeSpan Timeout, bool Failovers)
 {
-    /// <summary>Whether a failover has to leave a note of itself.</summary>
-    public bool TellsFailovers => Failovers && Url is not null;
+    /// <summary>Whether a failover must leave a note in the cluster state.</summary>
+    public bool SendsFailovers => Failovers && Url is not null;
 
-    /// <summary>Reads and checks the settings.</summary>
-    /// <exception cref="InvalidSettingException">One is missing or unfit.</exception>
     public static HookOptions From(IConfiguration configuration)
     {
         var options = new HookOptions(
@@ -30,7 +28,7 @@ internal sealed record HookOptions(Uri? Url, Uri? VetoUrl, HookKeys? Keys, TimeS
             : throw new InvalidSettingException("Hooks:Secret", null, SecretFix);
     }
 
-    /// <summary>Without addresses and secrets: options get logged, and an address may have a key in it.</summary>
+    /// <summary>Omits secrets and paths, because options are logged and a URL may contain a key.</summary>
     public override string ToString() => $"events to {Url?.Authority ?? "(none)"}, veto requests to {VetoUrl?.Authority ?? "(none)"}";
 
     private const string SecretFix =

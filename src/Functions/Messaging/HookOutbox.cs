@@ -15,34 +15,28 @@ using Baton.Storage.Status;
 namespace Baton.Functions.Messaging;
 
 /// <summary>
-/// Events that are to be told: rows beside the replicate configuration, in its partition, so that one transaction writes the change and
-/// what tells of it. Failovers leave notes in the cluster's state, which are taken over from there.
+/// Undelivered webhook events. They share the replicate configuration's partition, so that one transaction writes a change and its event. A
+/// failover instead leaves a note in the cluster state, which becomes an event later.
 /// </summary>
 internal sealed class HookOutbox(
     HookOptions options, ControlPlaneTables tables, IMessageQueues queues, TimeProvider time, IdSource ids, ILogger<HookOutbox> logger)
 {
     private const string Partition = StandingRow.Partition;
 
-    // No cluster's id begins like this. The mark sorts behind all events.
+    // No cluster id starts with '_'. The watermark sorts after all events.
     private const string FirstKey = "_hook-";
     private const string MarkKey = "_hooks";
     private const string VersionColumn = "Version";
 
-    /// <summary>Held back for as long as new leaders open their logs: nothing is to be in their way.</summary>
+    /// <summary>Leaves the storage account to new leaders while they open their logs.</summary>
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>
-    /// Writes the configuration's row if it is what it was, and with it, in one transaction, the event that tells of the change.
-    /// </summary>
-    /// <param name="row">The row.</param>
-    /// <param name="etag">What it was; default where there was none.</param>
-    /// <param name="told">The event; null where there is nothing to tell.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="RequestFailedException">Somebody else wrote in between: <see cref="ConditionalWrite.IsLostRace"/>.</exception>
-    public async Task WriteAsync(TableEntity row, ETag etag, HookEvent? told, CancellationToken cancellationToken)
+    /// <summary>Conditionally writes the configuration's row and its event, if any, in one transaction. A default ETag inserts.</summary>
+    /// <exception cref="RequestFailedException">A write conflict: <see cref="ConditionalWrite.IsLostRace"/>.</exception>
+    public async Task WriteAsync(TableEntity row, ETag etag, HookEvent? hookEvent, CancellationToken cancellationToken)
     {
         var table = tables.ReplicateConfig;
-        if (told is null || options.Url is null)
+        if (hookEvent is null || options.Url is null)
         {
             await (etag == default
                 ? table.AddEntityAsync(row, cancellationToken)
@@ -50,13 +44,13 @@ internal sealed class HookOutbox(
             return;
         }
 
-        await table.SubmitTransactionAsync([ConditionalWrite.Write(row, etag), Added(told, time.GetUtcNow())], cancellationToken);
+        await table.SubmitTransactionAsync([ConditionalWrite.Write(row, etag), Insert(hookEvent, time.GetUtcNow())], cancellationToken);
 
-        // Nobody waits for it. Where it does not come about, the timer finds the event.
+        // Not awaited. If the send fails, the timer finds the event.
         _ = WakeAsync(FirstDelay);
     }
 
-    /// <summary>Has somebody deliver what is due after <paramref name="delay"/>. Does not fail: the timer looks, too.</summary>
+    /// <summary>Schedules a delivery. It never throws, because the timer delivers too.</summary>
     public async Task WakeAsync(TimeSpan delay)
     {
         if (options.Url is null)
@@ -76,11 +70,11 @@ internal sealed class HookOutbox(
         }
     }
 
-    /// <summary>Makes events of the notes that failovers have left, and lists what is due, the oldest first.</summary>
+    /// <summary>Converts new failover notes to events, and lists the events that are due, oldest first.</summary>
     public async Task<IReadOnlyList<StoredHook>> ListDueAsync(ClusterState state, CancellationToken cancellationToken)
     {
         var (events, mark) = await ReadAsync(cancellationToken);
-        if (await TakeOverAsync(state, mark, cancellationToken))
+        if (await ConvertNotesAsync(state, mark, cancellationToken))
         {
             (events, _) = await ReadAsync(cancellationToken);
         }
@@ -89,12 +83,12 @@ internal sealed class HookOutbox(
         return [.. events.Where(e => e.DueAt <= now)];
     }
 
-    /// <summary>Counts a try before it is made. Null where somebody else is making it.</summary>
+    /// <summary>Counts an attempt before it is made. Returns null if another instance has claimed it.</summary>
     public async Task<StoredHook?> ClaimAsync(StoredHook hook, CancellationToken cancellationToken)
     {
         try
         {
-            var body = hook.Tries == 0 ? await WithOrderAsync(hook.Body, cancellationToken) : hook.Body;
+            var body = hook.Tries == 0 ? await WithAuthorAsync(hook.Body, cancellationToken) : hook.Body;
             var claimed = hook with { Body = body, Tries = hook.Tries + 1, TriedAt = time.GetUtcNow() };
             await tables.ReplicateConfig.UpdateEntityAsync(
                 claimed.ToRow(Partition), hook.ETag, TableUpdateMode.Replace, cancellationToken);
@@ -106,39 +100,38 @@ internal sealed class HookOutbox(
         }
     }
 
-    /// <summary>It is told, or given up.</summary>
     public Task RemoveAsync(StoredHook hook, CancellationToken cancellationToken) =>
         tables.ReplicateConfig.DeleteEntityAsync(Partition, hook.RowKey, ETag.All, cancellationToken);
 
-    // Who ordered the operation, and why, stands with the operation, and is not read where the change is written. The first try adds it,
-    // and keeps what it sends.
-    private async Task<string> WithOrderAsync(string body, CancellationToken cancellationToken)
+    // The author and reason are stored with the operation, which the writer of the change does not read. The first attempt adds them, and
+    // stores the body that it sends.
+    private async Task<string> WithAuthorAsync(string body, CancellationToken cancellationToken)
     {
-        var told = JsonNode.Parse(body)!;
-        if (told["data"]?["operationId"]?.GetValue<string>() is not { } operationId)
+        var hookEvent = JsonNode.Parse(body)!;
+        if (hookEvent["data"]?["operationId"]?.GetValue<string>() is not { } operationId)
         {
             return body;
         }
 
         var head = await tables.Operations.GetEntityIfExistsAsync<TableEntity>(
             OperationRow.Heads, operationId, cancellationToken: cancellationToken);
-        var order = head is { HasValue: true, Value: { } row } ? OperationRow.OrderOf(row) : null;
-        foreach (var (name, said) in new[] { ("by", order?.By), ("reason", order?.Reason) })
+        var author = head is { HasValue: true, Value: { } row } ? OperationRow.OrderOf(row) : null;
+        foreach (var (name, value) in new[] { ("by", author?.By), ("reason", author?.Reason) })
         {
-            if (said is not null)
+            if (value is not null)
             {
-                told["data"]![name] = said;
+                hookEvent["data"]![name] = value;
             }
         }
 
-        return told.ToJsonString(BatonJson.Options);
+        return hookEvent.ToJsonString(BatonJson.Options);
     }
 
-    // The mark says up to which state notes were taken over; it rises in the transaction that adds their events, so each becomes one.
-    private async Task<bool> TakeOverAsync(ClusterState state, TableEntity? mark, CancellationToken cancellationToken)
+    // The watermark is the state version of the last converted note. It rises in the same transaction, so each note yields one event.
+    private async Task<bool> ConvertNotesAsync(ClusterState state, TableEntity? mark, CancellationToken cancellationToken)
     {
-        var taken = mark?.GetInt64(VersionColumn) ?? 0;
-        var notes = (state.Failovers ?? []).Where(n => n.Version > taken).Take(ControlPlaneTables.MaxTransactionActions - 1).ToList();
+        var converted = mark?.GetInt64(VersionColumn) ?? 0;
+        var notes = (state.Failovers ?? []).Where(n => n.Version > converted).Take(ControlPlaneTables.MaxTransactionActions - 1).ToList();
         if (notes.Count == 0)
         {
             return false;
@@ -148,12 +141,12 @@ internal sealed class HookOutbox(
         {
             var next = new TableEntity(Partition, MarkKey) { [VersionColumn] = notes[^1].Version };
             await tables.ReplicateConfig.SubmitTransactionAsync(
-                [ConditionalWrite.Write(next, mark?.ETag ?? default), .. notes.Select(n => Added(n.ToEvent(state), n.At))],
+                [ConditionalWrite.Write(next, mark?.ETag ?? default), .. notes.Select(n => Insert(n.ToEvent(state), n.At))],
                 cancellationToken);
         }
         catch (RequestFailedException e) when (ConditionalWrite.IsLostRace(e))
         {
-            // Somebody else has taken them over.
+            // Another instance has converted them.
         }
 
         return true;
@@ -178,12 +171,12 @@ internal sealed class HookOutbox(
         return (events, mark);
     }
 
-    private TableTransactionAction Added(HookEvent told, DateTimeOffset at)
+    private TableTransactionAction Insert(HookEvent hookEvent, DateTimeOffset at)
     {
         var id = $"msg_{ids.NewGuid():N}";
         var rowKey = string.Create(CultureInfo.InvariantCulture, $"{FirstKey}{at.UtcTicks:D19}-{id}");
-        var body = JsonSerializer.Serialize(told.ToBody(id, at), BatonJson.Options);
+        var body = JsonSerializer.Serialize(hookEvent.ToBody(id, at), BatonJson.Options);
         return new TableTransactionAction(
-            TableTransactionActionType.Add, new StoredHook(rowKey, id, told.Type, body, 0, null, default).ToRow(Partition));
+            TableTransactionActionType.Add, new StoredHook(rowKey, id, hookEvent.Type, body, 0, null, default).ToRow(Partition));
     }
 }

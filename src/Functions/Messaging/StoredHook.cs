@@ -4,20 +4,12 @@ using Baton.Core.Hooks;
 
 namespace Baton.Functions.Messaging;
 
-/// <summary>An event on its way, as its row says.</summary>
-/// <param name="RowKey">The row: the oldest event comes first.</param>
-/// <param name="Id">The webhook's id.</param>
-/// <param name="Type">The event's type.</param>
-/// <param name="Body">The body: every try sends the same.</param>
-/// <param name="Tries">How often it was tried.</param>
-/// <param name="TriedAt">When it was last (UTC).</param>
-/// <param name="ETag">The row's version.</param>
+/// <summary>The row of an undelivered event. Row keys sort by age, and the properties' names are the columns.</summary>
 internal sealed record StoredHook(string RowKey, string Id, string Type, string Body, int Tries, DateTimeOffset? TriedAt, ETag ETag)
 {
-    /// <summary>When the next try is due (UTC).</summary>
+    /// <summary>When the next attempt is due.</summary>
     public DateTimeOffset DueAt => TriedAt is { } at ? at + HookTries.PauseAfter(Tries) : DateTimeOffset.MinValue;
 
-    /// <summary>What <paramref name="row"/> says.</summary>
     public static StoredHook Of(TableEntity row) => new(
         row.RowKey,
         row.GetString(nameof(Id))!,
@@ -27,7 +19,6 @@ internal sealed record StoredHook(string RowKey, string Id, string Type, string 
         row.GetDateTimeOffset(nameof(TriedAt)),
         row.ETag);
 
-    /// <summary>The row that says it.</summary>
     public TableEntity ToRow(string partition)
     {
         var row = new TableEntity(partition, RowKey)

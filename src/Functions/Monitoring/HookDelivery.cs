@@ -7,21 +7,20 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Monitoring;
 
 /// <summary>
-/// Delivers events, each at least once and under one id, the oldest first. One that is not taken is tried again by itself, so that it
-/// holds up no other.
+/// Delivers webhook events at least once, oldest first, each under a stable id. A failed event is retried alone, and blocks no other.
 /// <code>
-/// step        who writes what                                     a crash leaves
-/// Change      the configuration's row and the event's row, in     both or neither
-///             one transaction; a failover: the state, with a note
-/// Wake        a message on routine-reconcile, not waited for;     an event without a message: <see cref="Backstop"/> finds it
-///             a failover: the one that every failover sends       within five minutes
-/// (failover)  the events of new notes and a mark up to which      notes or events, each once
-///             they were taken over, in one transaction
-/// Claim       the event's row: one try more, and when             a try that may not have been made: the next is due after its pause
-/// Post        the receiver                                        the same
-/// Taken       the row goes                                        an event that comes once more, under the same id
-/// Not taken   a message for the next try                          an event without a message
-/// Given up    the timeline's row, then the event's goes           the same row of the timeline, written again
+/// step        writes                                            a crash leaves
+/// Change      the configuration and the event, in one           both or neither
+///             transaction; a failover: the state, with a note
+/// Wake        a routine message, not awaited; a failover: its   an event without a message, which the timer finds
+///             usual message                                     within five minutes
+/// (failover)  the events of new notes and the watermark, in     notes or events, each once
+///             one transaction
+/// Claim       the count and time of the attempt                 an attempt that may not have been made; the next follows its backoff
+/// Post        to the receiver                                   the same
+/// Delivered   deletes the event                                 an event that is delivered again, under the same id
+/// Failed      a message for the next attempt                    an event without a message
+/// Dropped     a timeline entry, then deletes the event          the same entry, written again
 /// </code>
 /// </summary>
 internal sealed class HookDelivery(
@@ -33,18 +32,18 @@ internal sealed class HookDelivery(
     TimeProvider time,
     ILogger<HookDelivery> logger)
 {
-    /// <summary>A turn begins nothing more after this: a receiver that hangs must not hold a queue's message for long.</summary>
-    private static readonly TimeSpan MaxTurn = TimeSpan.FromMinutes(1);
+    /// <summary>A batch starts no delivery after this time, so a receiver that hangs cannot hold a queue message for long.</summary>
+    private static readonly TimeSpan MaxBatchTime = TimeSpan.FromMinutes(1);
 
-    private int _asked;
+    private int _requests;
 
     /// <summary>
-    /// Delivers what is due. There is one turn at a time in a process, which goes on for those who come meanwhile: of the messages that
-    /// are handled at once, webhooks take one.
+    /// Delivers the events that are due. A process runs one batch at a time, and repeats it for calls that arrive meanwhile. Webhooks
+    /// therefore occupy at most one of the queue's concurrent calls.
     /// </summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        if (options.Url is not { } url || Interlocked.Increment(ref _asked) > 1)
+        if (options.Url is not { } url || Interlocked.Increment(ref _requests) > 1)
         {
             return;
         }
@@ -54,25 +53,25 @@ internal sealed class HookDelivery(
             int seen;
             do
             {
-                seen = Volatile.Read(ref _asked);
-                await TurnAsync(url, cancellationToken);
+                seen = Volatile.Read(ref _requests);
+                await DeliverBatchAsync(url, cancellationToken);
             }
-            while (Interlocked.CompareExchange(ref _asked, 0, seen) != seen);
+            while (Interlocked.CompareExchange(ref _requests, 0, seen) != seen);
         }
         catch
         {
-            Interlocked.Exchange(ref _asked, 0);
+            Interlocked.Exchange(ref _requests, 0);
             throw;
         }
     }
 
-    private async Task TurnAsync(Uri url, CancellationToken cancellationToken)
+    private async Task DeliverBatchAsync(Uri url, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
         var state = (await states.ReadAsync(cancellationToken)).State;
         foreach (var hook in await outbox.ListDueAsync(state, cancellationToken))
         {
-            if (time.GetElapsedTime(began) > MaxTurn)
+            if (time.GetElapsedTime(began) > MaxBatchTime)
             {
                 await outbox.WakeAsync(TimeSpan.Zero);
                 return;
@@ -86,7 +85,7 @@ internal sealed class HookDelivery(
     {
         if (hook.Tries == HookTries.Most)
         {
-            await GiveUpAsync(hook, "the last attempt was interrupted", cancellationToken);
+            await DropAsync(hook, "the last attempt was interrupted", cancellationToken);
             return;
         }
 
@@ -100,7 +99,7 @@ internal sealed class HookDelivery(
         {
             if (claimed.Tries > HookTries.BeforeWarning)
             {
-                await TellAsync(claimed, TimelineKinds.HookDelivered, $"was delivered on attempt {claimed.Tries}.", cancellationToken);
+                await RecordAsync(claimed, TimelineKinds.HookDelivered, $"was delivered on attempt {claimed.Tries}.", cancellationToken);
             }
 
             await outbox.RemoveAsync(hook, cancellationToken);
@@ -113,28 +112,28 @@ internal sealed class HookDelivery(
         logger.LogWarning("Webhook {Id} ({Type}) failed on attempt {Try}: {Problem}", hook.Id, hook.Type, claimed.Tries, problem);
         if (claimed.Tries == HookTries.Most)
         {
-            await GiveUpAsync(claimed, problem, cancellationToken);
+            await DropAsync(claimed, problem, cancellationToken);
             return;
         }
 
         if (claimed.Tries == HookTries.BeforeWarning)
         {
             var more = $"It will be retried up to {HookTries.Most - claimed.Tries} more times within a day.";
-            await TellAsync(claimed, TimelineKinds.HookFailed, $"could not be delivered: {problem}. {more}", cancellationToken);
+            await RecordAsync(claimed, TimelineKinds.HookFailed, $"could not be delivered: {problem}. {more}", cancellationToken);
         }
 
-        // A second later than it is due: a message that comes too early finds nothing to do.
+        // One second extra, because a message that arrives early finds nothing due.
         await outbox.WakeAsync(claimed.DueAt - time.GetUtcNow() + TimeSpan.FromSeconds(1));
     }
 
-    private async Task GiveUpAsync(StoredHook hook, string problem, CancellationToken cancellationToken)
+    private async Task DropAsync(StoredHook hook, string problem, CancellationToken cancellationToken)
     {
-        await TellAsync(hook, TimelineKinds.HookFailed, $"was dropped after {hook.Tries} attempts: {problem}.", cancellationToken);
+        await RecordAsync(hook, TimelineKinds.HookFailed, $"was dropped after {hook.Tries} attempts: {problem}.", cancellationToken);
         await outbox.RemoveAsync(hook, cancellationToken);
         HookMetrics.Count("givenUp");
     }
 
-    private Task TellAsync(StoredHook hook, string kind, string how, CancellationToken cancellationToken) => timeline.AddAsync(
+    private Task RecordAsync(StoredHook hook, string kind, string how, CancellationToken cancellationToken) => timeline.AddAsync(
         new TimelineEntry($"{hook.Id}-{hook.Tries}", kind, hook.TriedAt!.Value, $"Webhook {hook.Type} ({hook.Id}) {how}"),
         cancellationToken);
 }

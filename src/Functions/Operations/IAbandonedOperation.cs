@@ -1,15 +1,13 @@
 namespace Baton.Functions.Operations;
 
 /// <summary>
-/// Takes back what operations of one kind leave half done where they are given up (<see cref="OperationSweep"/>). It comes before the operation's end: one that cannot be carried out is tried
-/// again at the next sweep, and until then the operation runs.
+/// Undoes the partial work of one kind of operation when <see cref="OperationSweep"/> abandons it. If that fails, the operation keeps
+/// running, and the next sweep retries.
 /// </summary>
 internal interface IAbandonedOperation
 {
-    /// <summary>The kind of operation.</summary>
     public string Kind { get; }
 
-    /// <summary>Takes it back; done again, it changes nothing.</summary>
-    /// <returns>How things stand now, as a sentence for operators; null where there is nothing to say.</returns>
+    /// <summary>Must be idempotent. Returns a sentence for operators about the resulting state, or null.</summary>
     public Task<string?> TakeBackAsync(string operationId, CancellationToken cancellationToken);
 }

@@ -6,21 +6,18 @@ using Baton.Functions.Hosting;
 namespace Baton.Functions.Operations;
 
 /// <summary>
-/// The table of locks, one row: all of an owner's locks are taken by one conditional write or none. An owner is an operation, so a next
-/// attempt of it enters again; and a lock outlives every process. Who is blocked waits in the row from its first attempt on, which is written once; its place goes with its operation.
+/// All locks, in one row, so that one conditional write takes all of an owner's locks or none. The owner is an operation: its locks outlive
+/// any process, and its next attempt re-enters them. A blocked owner is queued in the row once, until its operation ends.
 /// </summary>
 internal sealed class LockStore(ControlPlaneTables tables, ConditionalWrite conditional)
 {
     private const string Partition = "locks";
     private const string Row = "table";
 
-    /// <summary>Takes every key for <paramref name="owner"/>, or none.</summary>
-    /// <param name="owner">The operation.</param>
-    /// <param name="keys">What it asks for.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <param name="first">It goes before all that wait.</param>
-    /// <returns>Null when they are held now, else the owners in the way.</returns>
-    public Task<IReadOnlyList<string>?> TryAcquireAsync(string owner, IReadOnlyList<ResourceKey> keys, CancellationToken cancellationToken, bool first = false) =>
+    /// <summary>Takes all keys or none. With <paramref name="first"/>, the owner goes ahead of all waiters.</summary>
+    /// <returns>Null on success, otherwise the blocking owners.</returns>
+    public Task<IReadOnlyList<string>?> TryAcquireAsync(
+        string owner, IReadOnlyList<ResourceKey> keys, CancellationToken cancellationToken, bool first = false) =>
         conditional.RunAsync<IReadOnlyList<string>?>(
             "the locks",
             async ct =>
@@ -37,27 +34,25 @@ internal sealed class LockStore(ControlPlaneTables tables, ConditionalWrite cond
                     return attempt.Blockers;
                 }
 
-                // Written even when nothing changes (an owner that enters again): the new ETag defeats a release that was decided before.
+                // Written even on re-entry, when nothing changes: the new ETag defeats a release that was decided earlier.
                 await WriteAsync(attempt.Locks, etag, ct);
                 return null;
             },
             cancellationToken);
 
-    /// <summary>Lets go of everything of <paramref name="owner"/>; of nothing, when it holds nothing.</summary>
-    public Task ReleaseAsync(string owner, CancellationToken cancellationToken) => ReleaseAsync(owner, static _ => Task.FromResult(true), cancellationToken);
+    /// <summary>Releases all of the owner's locks, if it has any.</summary>
+    public Task ReleaseAsync(string owner, CancellationToken cancellationToken) =>
+        ReleaseAsync(owner, static _ => Task.FromResult(true), cancellationToken);
 
-    /// <summary>The same for a caller that may come too late.</summary>
-    /// <param name="owner">The operation.</param>
-    /// <param name="isPresent">Whether the caller still speaks for the owner.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    public Task ReleaseAsync(string owner, Func<CancellationToken, Task<bool>> isPresent, CancellationToken cancellationToken) =>
+    /// <summary>Releases them only if the caller still belongs to the owner's current run.</summary>
+    public Task ReleaseAsync(string owner, Func<CancellationToken, Task<bool>> isCurrent, CancellationToken cancellationToken) =>
         conditional.RunAsync(
             "the locks",
             async ct =>
             {
-                // The row is read before the question is asked: an owner that begins anew in between enters again, and this write loses.
+                // Read before the check: an owner that is reopened in between re-enters its locks, and this write then conflicts.
                 var (locks, etag) = await ReadAsync(ct);
-                if (locks.IsOf(owner) && await isPresent(ct))
+                if (locks.IsOf(owner) && await isCurrent(ct))
                 {
                     await WriteAsync(locks.Release(owner), etag, ct);
                 }
@@ -66,15 +61,13 @@ internal sealed class LockStore(ControlPlaneTables tables, ConditionalWrite cond
             },
             cancellationToken);
 
-    /// <summary>Lets go of what finished operations still hold: those that were given up could not do it themselves.</summary>
-    /// <param name="isFinished">Whether the operation with this id is finished.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>Releases the locks of finished operations. An abandoned operation cannot do that itself.</summary>
     public Task ReleaseFinishedAsync(Func<string, CancellationToken, Task<bool>> isFinished, CancellationToken cancellationToken) =>
         conditional.RunAsync(
             "the locks",
             async ct =>
             {
-                // In this order for the same reason.
+                // Read before the check, as in ReleaseAsync.
                 var (locks, etag) = await ReadAsync(ct);
                 var next = locks;
                 foreach (var owner in locks.Owners)
@@ -91,8 +84,8 @@ internal sealed class LockStore(ControlPlaneTables tables, ConditionalWrite cond
             },
             cancellationToken);
 
-    /// <summary>The locks held now.</summary>
-    public async Task<IReadOnlyList<HeldLock>> ListAsync(CancellationToken cancellationToken) => (await ReadAsync(cancellationToken)).Locks.Held;
+    public async Task<IReadOnlyList<HeldLock>> ListAsync(CancellationToken cancellationToken) =>
+        (await ReadAsync(cancellationToken)).Locks.Held;
 
     private async Task<(ResourceLocks Locks, ETag ETag)> ReadAsync(CancellationToken cancellationToken)
     {

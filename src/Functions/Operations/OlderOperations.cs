@@ -6,16 +6,16 @@ using Baton.Storage.Status;
 namespace Baton.Functions.Operations;
 
 /// <summary>
-/// Gives operations that an earlier version has written their <see cref="OperationPlaces"/>: all of them once, and afterwards those that
-/// run, which such a version may begin while it is being replaced. What is interrupted, the next one goes on with.
+/// Adds the operations of earlier versions to the index (<see cref="OperationPlaces"/>). It indexes all of them once, and later the running
+/// ones, which an earlier version may start during an upgrade. The next call completes an interrupted one.
 /// </summary>
 internal sealed class OlderOperations(ControlPlaneTables tables, ConditionalWrite conditional)
 {
-    private const int AtOnce = 16;
+    private const int Parallelism = 16;
 
     private volatile bool _complete;
 
-    /// <summary>Sees to it that every operation can be found by its time.</summary>
+    /// <summary>Ensures that every operation is in the index by time.</summary>
     public async Task PlaceAllAsync(CancellationToken cancellationToken)
     {
         if (_complete)
@@ -28,35 +28,35 @@ internal sealed class OlderOperations(ControlPlaneTables tables, ConditionalWrit
             complete.PartitionKey, complete.RowKey, cancellationToken: cancellationToken);
         if (!found.HasValue)
         {
-            await PlaceAsync(TableClient.CreateQueryFilter($"RowKey lt {complete.RowKey}"), cancellationToken);
+            await IndexAsync(TableClient.CreateQueryFilter($"RowKey lt {complete.RowKey}"), cancellationToken);
             await tables.Operations.UpsertEntityAsync(complete, TableUpdateMode.Replace, cancellationToken);
         }
 
         _complete = true;
     }
 
-    /// <summary>The same, and looks at every head for one that runs and has no place.</summary>
+    /// <summary>Also scans all heads for running operations that are not indexed.</summary>
     public async Task PlaceRunningAsync(CancellationToken cancellationToken)
     {
         await PlaceAllAsync(cancellationToken);
-        await PlaceAsync(TableClient.CreateQueryFilter($"Status eq {nameof(OperationStatus.Running)}"), cancellationToken);
+        await IndexAsync(TableClient.CreateQueryFilter($"Status eq {nameof(OperationStatus.Running)}"), cancellationToken);
     }
 
-    private async Task PlaceAsync(string which, CancellationToken cancellationToken)
+    private async Task IndexAsync(string condition, CancellationToken cancellationToken)
     {
-        var filter = $"{TableClient.CreateQueryFilter($"PartitionKey eq {OperationRow.Heads}")} and {which}";
+        var filter = $"{TableClient.CreateQueryFilter($"PartitionKey eq {OperationRow.Heads}")} and {condition}";
         var heads = tables.Operations.QueryAsync<TableEntity>(filter, select: ["RowKey", "Place"], cancellationToken: cancellationToken);
-        var lacking = await heads
+        var unindexed = await heads
             .Where(row => row.GetString("Place") is null)
             .Select(row => row.RowKey)
             .ToListAsync(cancellationToken);
         await Parallel.ForEachAsync(
-            lacking,
-            new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken },
-            async (id, ct) => await conditional.RunAsync($"operation {id}", c => PlaceOneAsync(id, c), ct));
+            unindexed,
+            new ParallelOptions { MaxDegreeOfParallelism = Parallelism, CancellationToken = cancellationToken },
+            async (id, ct) => await conditional.RunAsync($"operation {id}", c => IndexOneAsync(id, c), ct));
     }
 
-    private async Task<bool> PlaceOneAsync(string id, CancellationToken cancellationToken)
+    private async Task<bool> IndexOneAsync(string id, CancellationToken cancellationToken)
     {
         var row = await tables.Operations.GetEntityIfExistsAsync<TableEntity>(OperationRow.Heads, id, cancellationToken: cancellationToken);
         if (!row.HasValue || OperationRows.ToHead(row.Value!) is not { Place: null } head)

@@ -6,20 +6,17 @@ using Baton.Core.Operations;
 namespace Baton.Functions.Operations;
 
 /// <summary>The head row of an operation.</summary>
-/// <param name="Id">Its id.</param>
-/// <param name="Kind">Name of its orchestration.</param>
-/// <param name="Status">How it stands.</param>
-/// <param name="Attempt">The attempt at work: its instance is <see cref="InstanceId"/>.</param>
-/// <param name="FirstAttempt">The attempt that this run of the operation began with; above 1 after it was reopened.</param>
-/// <param name="Requests">How often it was asked for in this run; a reconciliation that was asked for again makes another pass.</param>
-/// <param name="StartedAt">When this run was asked for (UTC).</param>
-/// <param name="AttemptAt">When the present attempt was decided (UTC).</param>
-/// <param name="FinishedAt">When it ended (UTC).</param>
+/// <param name="Id">The same work always has the same id.</param>
+/// <param name="Kind">The name of its orchestration.</param>
+/// <param name="Status">The status of the current run.</param>
+/// <param name="Attempt">The current attempt.</param>
+/// <param name="FirstAttempt">The first attempt of this run; above 1 after the operation was reopened.</param>
+/// <param name="Requests">How often it was requested in this run.</param>
+/// <param name="StartedAt">When this run was requested.</param>
+/// <param name="AttemptAt">When the current attempt was decided.</param>
+/// <param name="FinishedAt">When it ended.</param>
 /// <param name="Error">Why it failed.</param>
-/// <param name="Place">
-/// The key of the row that leads to it by its time (<see cref="Storage.Status.OperationPlaces"/>); null for one that an earlier version
-/// has written last.
-/// </param>
+/// <param name="Place">Its row key in the index by time; null if a version without the index wrote it last.</param>
 /// <param name="ETag">The row's version.</param>
 internal sealed record OperationHead(
     string Id,
@@ -35,20 +32,20 @@ internal sealed record OperationHead(
     string? Place,
     ETag ETag)
 {
-    /// <summary>Who asked for this run, and why, if somebody said so.</summary>
+    /// <summary>Who requested this run and why, if given.</summary>
     public OrderNote? Order { get; init; }
 
     /// <summary>Its deletion has begun, and its other rows may be gone: <see cref="OperationDeletion"/>.</summary>
     public bool Expired { get; init; }
 
-    /// <summary>The orchestration instance of the present attempt.</summary>
+    /// <summary>The orchestration instance of the current attempt.</summary>
     public string InstanceId => $"{Id}-{Attempt}";
 
-    /// <summary>Whether an instance is an attempt of the present run, and not one from before the operation was reopened.</summary>
+    /// <summary>False for an instance from before the operation was reopened.</summary>
     public bool IsAttemptOfThisRun(string instanceId) => instanceId.StartsWith($"{Id}-", StringComparison.Ordinal)
         && int.TryParse(instanceId.AsSpan(Id.Length + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var attempt)
         && attempt >= FirstAttempt;
 
-    /// <summary>It is at work, or waits for its next attempt.</summary>
+    /// <summary>Also true between attempts.</summary>
     public bool Running => Status == OperationStatus.Running;
 }

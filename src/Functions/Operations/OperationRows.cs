@@ -6,10 +6,9 @@ using Baton.Storage.Status;
 
 namespace Baton.Functions.Operations;
 
-/// <summary>Head rows and their table form.</summary>
+/// <summary>Converts between <see cref="OperationHead"/> and its table row.</summary>
 internal static class OperationRows
 {
-    /// <summary>The row that says <paramref name="head"/>.</summary>
     public static TableEntity ToRow(string partition, OperationHead head)
     {
         var row = new TableEntity(partition, head.Id)
@@ -50,7 +49,6 @@ internal static class OperationRows
         return row;
     }
 
-    /// <summary>What <paramref name="row"/> says.</summary>
     public static OperationHead ToHead(TableEntity row) => new(
         row.RowKey,
         row.GetString("Kind")!,

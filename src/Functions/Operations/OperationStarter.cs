@@ -5,26 +5,22 @@ using DurableTask.Core.Exceptions;
 namespace Baton.Functions.Operations;
 
 /// <summary>
-/// Starts workflows. The operation row comes first and is what counts; the orchestration instance of its present attempt comes second. A
-/// crash between the two leaves an operation without an instance: the next request for the same work starts it, and so does
-/// <see cref="OperationSweep"/>, which is asked for before both. The instance id alone could not guard the start, since the engine
-/// replaces a finished instance silently.
+/// Starts operations: it requests a sweep, writes the head row, then starts the orchestration. A crash before the last step leaves an
+/// operation without an instance, which the next request or <see cref="OperationSweep"/> starts. The row is authoritative. An instance id
+/// alone cannot prevent a second start, because Durable silently replaces a finished instance.
 /// </summary>
 internal sealed class OperationStarter(OperationStore operations, SweepSchedule sweeps, ILogger<OperationStarter> logger)
 {
-    /// <summary>Work that failed or was terminated runs again when it is asked for again; work that succeeded does not.</summary>
+    /// <summary>Reopens an operation that failed or was terminated.</summary>
     public static bool UnlessSucceeded(OperationStatus status) => status != OperationStatus.Succeeded;
 
-    /// <summary>Work that runs again whenever it is asked for.</summary>
+    /// <summary>Reopens any finished operation.</summary>
     public static bool Always(OperationStatus status) => true;
 
-    /// <summary>Asks for an operation and sees to it that its present attempt is at work.</summary>
-    /// <param name="client">The engine.</param>
-    /// <param name="id">Its id; the same work must get the same id, so that a second request joins the first.</param>
-    /// <param name="kind">Name of its orchestration.</param>
-    /// <param name="input">Input of its orchestration.</param>
-    /// <param name="reopen">Which finished operations run again.</param>
-    /// <param name="cancellationToken">Gives up. A caller whose disconnect must not matter passes none.</param>
+    /// <summary>
+    /// Requests an operation (<see cref="OperationStore.RequestAsync"/>) and ensures that its current attempt has started. Pass no
+    /// cancellation token if the caller's disconnect must not interrupt this.
+    /// </summary>
     public async Task<OperationHead> RequestAsync<T>(
         DurableTaskClient client,
         string id,
@@ -52,7 +48,7 @@ internal sealed class OperationStarter(OperationStore operations, SweepSchedule 
         return head;
     }
 
-    /// <summary>Starts the present attempt of an operation from its stored input.</summary>
+    /// <summary>Starts the current attempt from the stored input.</summary>
     public async Task StartAgainAsync(DurableTaskClient client, OperationHead head, CancellationToken cancellationToken)
     {
         var input = await operations.ReadInputAsync(head.Id, cancellationToken);
@@ -76,7 +72,8 @@ internal sealed class OperationStarter(OperationStore operations, SweepSchedule 
     {
         try
         {
-            await client.ScheduleNewOrchestrationInstanceAsync(new TaskName(head.Kind), input, new StartOrchestrationOptions(head.InstanceId), cancellationToken);
+            await client.ScheduleNewOrchestrationInstanceAsync(
+                new TaskName(head.Kind), input, new StartOrchestrationOptions(head.InstanceId), cancellationToken);
             logger.LogInformation("Operation {OperationId}: attempt {Attempt} of {Kind} started", head.Id, head.Attempt, head.Kind);
         }
         catch (OrchestrationAlreadyExistsException)

@@ -12,37 +12,35 @@ using Operation = Baton.Core.Operations.Operation;
 namespace Baton.Functions.Operations;
 
 /// <summary>
-/// Table <c>Operations</c>: the record of every workflow that outlives any orchestration instance. Heads are in one partition, with
-/// <see cref="OperationPlaces"/> that lead to them; everything else of an operation is in a partition of its own:
-/// <c>input</c> (what the next attempt starts with), <c>step-NN-name</c>, <c>note-name</c> (what one attempt decided and every later one
-/// must keep to), <c>result</c>.
+/// Table <c>Operations</c>, whose records outlive orchestration instances. One partition holds all heads and their index
+/// (<see cref="OperationPlaces"/>). Each operation has its own partition for <c>input</c>, <c>step-NN-name</c>, <c>result</c> and
+/// <c>note-name</c>. A note is a decision of one attempt that binds all later ones.
 /// </summary>
 internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider time, ConditionalWrite conditional, RecordedTexts texts)
 {
     private const string Heads = OperationRow.Heads;
     private const string InputRow = "input";
     private const string ResultRow = "result";
-    private const int ReadsAtOnce = 32;
+    private const int ParallelReads = 32;
 
     /// <summary>The operation with its steps, or null.</summary>
     public Task<Operation?> ReadAsync(string id, CancellationToken cancellationToken) =>
         OperationRow.ReadAsync(tables.Operations, id, cancellationToken);
 
-    /// <summary>The head row, or null.</summary>
     public async Task<OperationHead?> ReadHeadAsync(string id, CancellationToken cancellationToken)
     {
         var row = await tables.Operations.GetEntityIfExistsAsync<TableEntity>(Heads, id, cancellationToken: cancellationToken);
         return row.HasValue ? OperationRows.ToHead(row.Value!) : null;
     }
 
-    /// <summary>Every operation that is not finished. The places of those that have ended go with it.</summary>
+    /// <summary>Lists the running operations, and deletes the index rows of runs that have ended.</summary>
     public async Task<IReadOnlyList<OperationHead>> ListRunningAsync(CancellationToken cancellationToken)
     {
         var running = new List<OperationHead>();
-        foreach (var some in (await OperationPlaces.ListRunningAsync(tables.Operations, cancellationToken)).Chunk(ReadsAtOnce))
+        foreach (var batch in (await OperationPlaces.ListRunningAsync(tables.Operations, cancellationToken)).Chunk(ParallelReads))
         {
-            var heads = await Task.WhenAll(some.Select(run => ReadHeadAsync(run.Id, cancellationToken)));
-            foreach (var (run, head) in some.Zip(heads))
+            var heads = await Task.WhenAll(batch.Select(run => ReadHeadAsync(run.Id, cancellationToken)));
+            foreach (var (run, head) in batch.Zip(heads))
             {
                 if (head is { Running: true } && head.FirstAttempt == run.FirstAttempt)
                 {
@@ -50,7 +48,7 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
                 }
                 else
                 {
-                    // Its run is over for good: one that is asked for again has a place of its own.
+                    // This cannot hide a reopened operation, because each run has its own index row.
                     await tables.Operations.DeleteEntityAsync(OperationPlaces.Of(run), ETag.All, cancellationToken);
                 }
             }
@@ -60,15 +58,11 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
     }
 
     /// <summary>
-    /// Asks for an operation: inserts it, or counts the request on one that runs, or reopens one that is finished where
-    /// <paramref name="reopen"/> says so. The input row comes before the head: a head is never without what its next attempt needs.
+    /// Inserts an operation, counts the request if it is running, or reopens it if <paramref name="reopen"/> accepts its status. The same
+    /// work must have the same id. The first input is kept. It is written before the head, so that every attempt finds it.
     /// </summary>
-    /// <param name="id">Its id; the same work must get the same id.</param>
-    /// <param name="kind">Name of its orchestration.</param>
-    /// <param name="input">Input of its orchestration; the first one stays.</param>
-    /// <param name="reopen">Which finished operations run again when asked for.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    public Task<OperationHead> RequestAsync<T>(string id, string kind, T input, Func<OperationStatus, bool> reopen, CancellationToken cancellationToken) =>
+    public Task<OperationHead> RequestAsync<T>(
+        string id, string kind, T input, Func<OperationStatus, bool> reopen, CancellationToken cancellationToken) =>
         conditional.RunAsync(
             $"operation {id}",
             async ct =>
@@ -90,14 +84,17 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
 
                 if (head.Running)
                 {
-                    return await ReplaceHeadAsync(head with { Requests = head.Requests + 1, Order = head.Order ?? CommandAuthor.Present }, ct);
+                    var counted = head with { Requests = head.Requests + 1, Order = head.Order ?? CommandAuthor.Present };
+                    return await ReplaceHeadAsync(counted, ct);
                 }
 
                 return reopen(head.Status) ? await ReopenAsync(head, ct) : head;
             },
             cancellationToken);
 
-    /// <summary>Decides that the next attempt may start, and shows why the last one was lost. Null when somebody else decided first, or the operation is finished.</summary>
+    /// <summary>
+    /// Claims the next attempt, and records why the last was lost. Returns null if the head has changed since it was read.
+    /// </summary>
     public async Task<OperationHead?> NextAttemptAsync(OperationHead head, string lost, CancellationToken cancellationToken)
     {
         try
@@ -117,17 +114,17 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
         }
     }
 
-    /// <summary>The input of its orchestration, as the JSON it was stored as.</summary>
     public async Task<JsonElement> ReadInputAsync(string id, CancellationToken cancellationToken)
     {
         var row = await tables.Operations.GetEntityAsync<TableEntity>(id, InputRow, cancellationToken: cancellationToken);
         return row.Value.GetRequired<JsonElement>();
     }
 
-    /// <summary>Records a step before it starts. A repeat keeps the first time and takes over a new detail.</summary>
+    /// <summary>Records a step before it starts. A repeat keeps the first time and updates the detail.</summary>
     public async Task RecordStepAsync(string id, int number, string name, string? detail, CancellationToken cancellationToken)
     {
-        var row = new TableEntity(id, string.Create(CultureInfo.InvariantCulture, $"step-{number:D2}-{name}")) { ["Name"] = name, ["At"] = time.GetUtcNow() };
+        var rowKey = string.Create(CultureInfo.InvariantCulture, $"step-{number:D2}-{name}");
+        var row = new TableEntity(id, rowKey) { ["Name"] = name, ["At"] = time.GetUtcNow() };
         detail = detail is null ? null : await texts.RewriteAsync(detail, cancellationToken);
         SetDetail(row, detail);
         try
@@ -145,15 +142,13 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
         }
     }
 
-    /// <summary>Its steps so far, in order.</summary>
     public Task<IReadOnlyList<OperationStep>> ReadStepsAsync(string id, CancellationToken cancellationToken) =>
         OperationRow.ReadStepsAsync(tables.Operations, id, cancellationToken);
 
-    /// <summary>What an attempt decided, or nothing yet.</summary>
     public Task<T?> ReadNoteAsync<T>(string id, string name, CancellationToken cancellationToken)
         where T : class => ReadRowAsync<T>(id, $"note-{name}", cancellationToken);
 
-    /// <summary>Keeps what this attempt decided, and answers what counts: the first note of that name.</summary>
+    /// <summary>Stores a note unless one of that name exists, and returns the stored one.</summary>
     public async Task<T> KeepNoteAsync<T>(string id, string name, T note, CancellationToken cancellationToken)
         where T : class
     {
@@ -161,10 +156,7 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
         return isFirst ? note : (await ReadNoteAsync<T>(id, name, cancellationToken))!;
     }
 
-    /// <summary>
-    /// Changes a note that says how far the work is, by a pure rule, until the write wins. A rule that answers the same note writes
-    /// nothing.
-    /// </summary>
+    /// <summary>Updates a progress note by a pure rule, retrying on conflicts. If the rule returns its input, nothing is written.</summary>
     public Task<T> ChangeNoteAsync<T>(string id, string name, Func<T?, T> rule, CancellationToken cancellationToken)
         where T : class =>
         conditional.RunAsync(
@@ -187,31 +179,32 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
             },
             cancellationToken);
 
-    /// <summary>Its result, or nothing yet.</summary>
     public Task<T?> ReadResultAsync<T>(string id, CancellationToken cancellationToken)
         where T : class => ReadRowAsync<T>(id, ResultRow, cancellationToken);
 
-    /// <summary>Keeps the result; the first one stays, and the answer says whether it is this.</summary>
-    public Task<bool> KeepResultAsync<T>(string id, T result, CancellationToken cancellationToken) => AddRowAsync(id, ResultRow, result, cancellationToken);
+    /// <summary>Stores the result unless there is one. Returns whether this call stored it.</summary>
+    public Task<bool> KeepResultAsync<T>(string id, T result, CancellationToken cancellationToken) =>
+        AddRowAsync(id, ResultRow, result, cancellationToken);
 
-    /// <summary>Whether an instance is an attempt of the operation's present run: its locks are then the operation's.</summary>
+    /// <summary>Whether the instance belongs to the operation's current run, and so owns its locks.</summary>
     public async Task<bool> IsPresentRunAsync(string id, string instanceId, CancellationToken cancellationToken) =>
         await ReadHeadAsync(id, cancellationToken) is { } head && head.IsAttemptOfThisRun(instanceId);
 
-    /// <summary>Whether an instance works for an operation that runs; else what it does comes too late.</summary>
+    /// <summary>Whether the instance belongs to the current run, and that run has not finished.</summary>
     public async Task<bool> IsAtWorkAsync(string id, string instanceId, CancellationToken cancellationToken) =>
         await ReadHeadAsync(id, cancellationToken) is { Running: true } head && head.IsAttemptOfThisRun(instanceId);
 
     /// <summary>
-    /// Ends an operation that runs. Answers false, and leaves it running, when it was asked for more often than the end says that it
-    /// served. A finished one stays as it is, and so does one that was reopened since.
+    /// Finishes a running operation. Returns false, and leaves it running, if it has requests that were not served. An operation that is
+    /// finished, or was reopened since, stays unchanged.
     /// </summary>
     public Task<bool> FinishAsync(OperationEnd end, CancellationToken cancellationToken) =>
         conditional.RunAsync(
             $"operation {end.OperationId}",
             async ct =>
             {
-                var head = await ReadHeadAsync(end.OperationId, ct) ?? throw new InvalidOperationException($"There is no operation {end.OperationId} to finish.");
+                var head = await ReadHeadAsync(end.OperationId, ct)
+                    ?? throw new InvalidOperationException($"There is no operation {end.OperationId} to finish.");
                 if (!head.Running || !head.IsAttemptOfThisRun(end.InstanceId))
                 {
                     return true;
@@ -228,8 +221,8 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
             },
             cancellationToken);
 
-    // Steps and result of the earlier run go first: a crash in between leaves a finished operation without them, and the next request goes on.
-    // Notes stay: what an earlier run decided and began is what the next one completes.
+    // The old steps and result are deleted first. A crash then leaves a finished operation without them, which the next request reopens.
+    // Notes stay, because the new run completes what the old one decided.
     private async Task<OperationHead> ReopenAsync(OperationHead head, CancellationToken cancellationToken)
     {
         var steps = tables.Operations.QueryAsync<TableEntity>(
@@ -259,7 +252,7 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
             cancellationToken);
     }
 
-    // The head and its places are there together, or not at all.
+    // One transaction writes the head and its index rows.
     private async Task<OperationHead> BeginAsync(OperationHead? before, OperationHead head, CancellationToken cancellationToken)
     {
         var place = OperationPlaces.Of(head.Id, head.StartedAt);
@@ -282,7 +275,8 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
 
     private async Task<OperationHead> ReplaceHeadAsync(OperationHead head, CancellationToken cancellationToken)
     {
-        var response = await tables.Operations.UpdateEntityAsync(OperationRows.ToRow(Heads, head), head.ETag, TableUpdateMode.Replace, cancellationToken);
+        var response = await tables.Operations.UpdateEntityAsync(
+            OperationRows.ToRow(Heads, head), head.ETag, TableUpdateMode.Replace, cancellationToken);
         return head with { ETag = response.Headers.ETag ?? default };
     }
 
@@ -310,7 +304,7 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
 
     private static void SetDetail(TableEntity row, string? detail)
     {
-        // A property may hold 32 Ki characters; a detail that long helps nobody.
+        // Well below a property's limit of 32 Ki characters.
         const int MaxDetail = 4_000;
         if (detail is not null)
         {

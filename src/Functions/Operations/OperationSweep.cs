@@ -5,53 +5,42 @@ using Baton.Functions.Hosting;
 namespace Baton.Functions.Operations;
 
 /// <summary>
-/// Finds operations whose present attempt is lost and starts the next one. Attempts pick up where the last stopped, because every activity
-/// is idempotent.
+/// Starts the next attempt of each operation whose current one is lost. Activities are idempotent, so it resumes where the last stopped.
 /// <code>
-/// the attempt's instance           what left it so                                       the sweep
-/// none                             a crash between the head row and the start            starts the next attempt, after a grace
-/// has had a turn lately            nothing: it is at work                                leaves it alone
-/// runs, but had no turn for long   a host that died with its next message, which stays   ends it: it would go on beside the next
-///                                  hidden for a minute; or an activity that takes long   attempt when its message is back; then as below
-/// failed, terminated, or over      a fault that no retry got over, an operator, this     starts the next attempt
-/// without ending the operation     sweep
+/// the attempt's instance        cause                                         the sweep
+/// is missing                    a crash between the head row and the start    starts the next attempt after a grace period
+/// has run recently              it is working                                 does nothing
+/// has stalled                   a slow activity; or a host died with its      terminates it, since it would resume beside the next
+///                               message, which stays invisible for a minute   attempt; then as below
+/// ended, but not the operation  exhausted retries, an operator, this sweep    starts the next attempt
 /// </code>
-/// A crash after an instance was ended leaves a terminated one, a crash after the next attempt was decided a missing one: the next sweep
-/// finds either. Two sweeps at once: the conditional write of the attempt lets one of them start it.
+/// A crash leaves a terminated instance or, once the next attempt is claimed, a missing one. The next sweep finds either. Of two concurrent
+/// sweeps, the conditional write lets one start the attempt.
 /// </summary>
 internal sealed class OperationSweep(
     OperationStore operations,
     OperationStarter starter,
     LockStore locks,
     TimelineStore timeline,
-    IEnumerable<IAbandonedOperation> givenUp,
+    IEnumerable<IAbandonedOperation> cleanups,
     TimeProvider time,
     ILogger<OperationSweep> logger)
 {
-    /// <summary>
-    /// After so many attempts an operation is given up with its reason, and what it left half done is taken back (<see cref="IAbandonedOperation"/>);
-    /// asking for it again reopens it.
-    /// </summary>
+    /// <summary>After this many attempts the operation fails (<see cref="IAbandonedOperation"/>). A new request reopens it.</summary>
     public const int MaxAttempts = 20;
 
-    /// <summary>
-    /// How long an attempt may be without an instance before it counts as lost: whoever decided it is about to start it. One that is
-    /// started twice does no harm, so this need not be generous.
-    /// </summary>
+    /// <summary>How long an attempt may lack its instance, which is about to be started. It is short: a second start is harmless.</summary>
     public static readonly TimeSpan StartGrace = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// How long the first attempt may be without a turn. No orchestration waits that long for anything but an activity, and activities
-    /// have shorter limits. Each further attempt has twice the time of the one before, up to <see cref="LongestSilence"/>: where work is
-    /// slow and not lost, new attempts must not make it slower.
+    /// How long the first attempt's orchestrator may go without running. Durable timers and activities' timeouts are shorter. It doubles
+    /// with each attempt, so that new attempts do not further delay work that is only slow.
     /// </summary>
     public static readonly TimeSpan FirstSilence = TimeSpan.FromSeconds(15);
 
-    /// <summary>No attempt is waited for longer.</summary>
     public static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(4);
 
-    /// <summary>One sweep.</summary>
-    /// <returns>Whether any operation was running.</returns>
+    /// <summary>Returns whether any operation was running.</summary>
     public async Task<bool> RunAsync(DurableTaskClient client, CancellationToken cancellationToken)
     {
         var failures = new List<Exception>();
@@ -64,7 +53,7 @@ internal sealed class OperationSweep(
             }
             catch (Exception e) when (!cancellationToken.IsCancellationRequested)
             {
-                // One operation that cannot be looked at must not keep the others from their next attempt.
+                // One failure must not block the other operations.
                 failures.Add(new InvalidOperationException($"Operation {head.Id} could not be swept: {e.Message}", e));
             }
         }
@@ -92,7 +81,7 @@ internal sealed class OperationSweep(
                 OrchestrationRuntimeStatus.Terminated => "its orchestration was terminated",
                 OrchestrationRuntimeStatus.Completed => "its orchestration completed without finishing the operation",
                 OrchestrationRuntimeStatus.Running or OrchestrationRuntimeStatus.Pending
-                    when time.GetUtcNow() - instance.LastUpdatedAt >= SilenceOf(head) => "its orchestration stalled",
+                    when time.GetUtcNow() - instance.LastUpdatedAt >= StallTimeoutOf(head) => "its orchestration stalled",
                 _ => null,
             };
         if (lost is null)
@@ -100,7 +89,7 @@ internal sealed class OperationSweep(
             return;
         }
 
-        // An instance that ended just now may have ended its operation just before: the list is older than that.
+        // The list is older than the instance's status, so the instance may have finished its operation since.
         if (await operations.ReadHeadAsync(head.Id, cancellationToken) is not { Running: true } current || current.Attempt != head.Attempt)
         {
             return;
@@ -113,7 +102,7 @@ internal sealed class OperationSweep(
 
         if (current.Attempt - current.FirstAttempt + 1 >= MaxAttempts)
         {
-            await GiveUpAsync(current, lost, cancellationToken);
+            await AbandonAsync(current, lost, cancellationToken);
             return;
         }
 
@@ -129,21 +118,23 @@ internal sealed class OperationSweep(
         }
     }
 
-    private static TimeSpan SilenceOf(OperationHead head) =>
+    private static TimeSpan StallTimeoutOf(OperationHead head) =>
         new ExponentialBackoff(FirstSilence.TotalMilliseconds, LongestSilence.TotalMilliseconds).Step(head.Attempt - head.FirstAttempt);
 
-    private async Task GiveUpAsync(OperationHead head, string lost, CancellationToken cancellationToken)
+    private async Task AbandonAsync(OperationHead head, string lost, CancellationToken cancellationToken)
     {
-        var standing = givenUp.FirstOrDefault(g => g.Kind == head.Kind) is { } work ? await work.TakeBackAsync(head.Id, cancellationToken) : null;
+        var cleanup = cleanups.FirstOrDefault(c => c.Kind == head.Kind);
+        var outcome = cleanup is null ? null : await cleanup.TakeBackAsync(head.Id, cancellationToken);
         var reason =
             $"Failed after {MaxAttempts} attempts; the last one failed because {lost}. "
-            + $"{(standing is null ? string.Empty : $"{standing} ")}Repeat the request to continue.";
+            + $"{(outcome is null ? string.Empty : $"{outcome} ")}Repeat the request to continue.";
         logger.LogError("Operation {OperationId}: {Reason}", head.Id, reason);
         await timeline.AddAsync(
             new TimelineEntry(
                 $"{head.InstanceId}-failed", TimelineKinds.OperationFailed, head.AttemptAt, $"{head.Kind} {head.Id}: {reason}", head.Id)
                 .OrderedBy(head.Order),
             cancellationToken);
-        await operations.FinishAsync(new OperationEnd(head.Id, head.InstanceId, new ApiError(ApiErrorCode.Unavailable, reason)), cancellationToken);
+        await operations.FinishAsync(
+            new OperationEnd(head.Id, head.InstanceId, new ApiError(ApiErrorCode.Unavailable, reason)), cancellationToken);
     }
 }

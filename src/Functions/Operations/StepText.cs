@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Baton.Functions.Operations;
 
-/// <summary>Texts of steps: short, however much there is to say.</summary>
+/// <summary>Bounds the length of a step's detail.</summary>
 internal static class StepText
 {
     private const int MaxItems = 8;

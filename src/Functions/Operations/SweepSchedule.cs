@@ -8,28 +8,23 @@ using Baton.Functions.Messaging;
 namespace Baton.Functions.Operations;
 
 /// <summary>
-/// Sees to it that somebody looks after work that is under way (<see cref="Sweep"/>), while nothing runs where there is none. Looks are
-/// scheduled messages, each of which sends the next. However many ask, there is one chain: a row in table <c>Operations</c> says which
-/// look comes next, when it is due, and until when the chain goes on though there is nothing to do.
+/// Schedules sweeps while there is work, and none otherwise. A sweep is a scheduled message that sends its successor. All requests share
+/// one chain: a row in table <c>Operations</c> names the next sweep.
 /// <code>
-/// the row says                      who begins work                        the look that a message asks for
-/// no look is to come                writes one, then sends it              is carried out
-/// one is due soon, or was due less  sends nothing; has the chain go on     is carried out if it is that one, or was sent by
-/// than <see cref="Grace"/> ago                   for long enough                        that one; any other ends there
-/// one is due much later than        puts an earlier one in its place,      the later one ends when it comes
-/// needed                            then sends that
-/// one was due longer ago            takes its message for lost: as if      is carried out
-///                                   none were to come
+/// the row's sweep is              a request                              an arriving message
+/// none                            writes the row, then sends a message   runs
+/// due soon, or late within Grace  sends nothing, and extends the chain   runs if it is that sweep or its successor
+/// due much later than needed      replaces it with an earlier one        is dropped if it is the replaced one
+/// late by more than Grace         treats it as none                      runs
 ///
-/// a crash                           leaves
-/// of who begins work, between row   nothing of his: he begins after both. Until the row's look counts as lost, others rely on it: what
-/// and message                       they begin has no look before somebody asks after that, or <see cref="Backstop"/> comes
-/// in a look                         its message, which comes again and finds itself in the row
-/// of a look, between the next       the next message, and its own once more. Either may be carried out; the row takes one of their
-/// message and the row               successors, and the other ends when it comes
+/// a crash                              leaves
+/// in a request, between row and send   no work of the caller, which starts after both. Others rely on the row until it is overdue, so
+///                                      their work waits for a later request or the timer
+/// in a sweep                           its message, which is redelivered and still matches the row
+/// after a sweep, between send and row  its message and the successor. Either may run; the row accepts one of their successors
 /// </code>
-/// A message that comes twice is the same as the last line. While the storage is away the message comes again every ten seconds, and while
-/// the queue is away work begins without looks.
+/// A duplicate message is like the last case. While storage is down, the message is resent every ten seconds. While the queue is down,
+/// work starts without sweeps.
 /// </summary>
 internal sealed class SweepSchedule(
     ControlPlaneTables tables,
@@ -39,53 +34,47 @@ internal sealed class SweepSchedule(
     IdSource ids,
     ILogger<SweepSchedule> logger)
 {
-    /// <summary>The pace while nothing is urgent; also how long after asking work may take to be written.</summary>
+    /// <summary>The usual interval. A caller also has this long after its request to write its work.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
-    /// <summary>The pace while replicas are to be recovered.</summary>
+    /// <summary>The interval while replicas need recovery.</summary>
     public static readonly TimeSpan Soon = TimeSpan.FromSeconds(1);
 
-    /// <summary>How late a message may be before it counts as lost. One that comes later still does no harm.</summary>
+    /// <summary>How late a message may be before it counts as lost. It is harmless if it still arrives.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(15);
 
     private const string Partition = "look";
     private const string RowKey = "next";
 
-    // Who begins work waits no longer. A connection that has to be made first takes longer, and gets its message all the same.
-    private static readonly TimeSpan SendPatience = TimeSpan.FromMilliseconds(250);
+    // A request waits no longer. A send that must connect first continues in the background.
+    private static readonly TimeSpan SendWait = TimeSpan.FromMilliseconds(250);
 
-    private long _isCertainUntil;
+    private long _coveredUntil;
 
-    /// <summary>Has somebody look after what the caller is about to begin, or has just seen.</summary>
-    /// <param name="within">How soon a look is needed: <see cref="Interval"/>, or at once.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>Requests a sweep within the given time, for work that the caller is about to start or has just found.</summary>
     public async Task RequestAsync(TimeSpan within, CancellationToken cancellationToken)
     {
-        // What this process has read saves it from reading again, and is as good: a chain goes on for as long as its row once said, unless
-        // its message is lost.
-        if (within >= Interval && time.GetUtcNow().UtcTicks <= Interlocked.Read(ref _isCertainUntil))
+        // No read is needed: unless its message is lost, the chain lasts at least as long as the row last said.
+        if (within >= Interval && time.GetUtcNow().UtcTicks <= Interlocked.Read(ref _coveredUntil))
         {
             return;
         }
 
-        var (row, isNew) = await conditional.RunAsync("the sweep schedule", ct => AskOnceAsync(within, ct), cancellationToken);
-        Interlocked.Exchange(ref _isCertainUntil, row.IsCertainUntil.UtcTicks);
+        var (row, isNew) = await conditional.RunAsync("the sweep schedule", ct => RequestOnceAsync(within, ct), cancellationToken);
+        Interlocked.Exchange(ref _coveredUntil, row.CoveredUntil.UtcTicks);
         if (isNew)
         {
             var sending = SendFirstAsync(row, within);
-            await sending.WaitAsync(SendPatience, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await sending.WaitAsync(SendWait, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    /// <summary>Whether a message's look is to be carried out: not where another chain lives.</summary>
-    public async Task<bool> IsNextAsync(SweepTicket look, CancellationToken cancellationToken) =>
-        (await ReadAsync(cancellationToken)).HasRoomFor(look, time.GetUtcNow());
+    /// <summary>Whether this sweep may run. It may not while another chain is alive.</summary>
+    public async Task<bool> IsNextAsync(SweepTicket ticket, CancellationToken cancellationToken) =>
+        (await ReadAsync(cancellationToken)).Admits(ticket, time.GetUtcNow());
 
-    /// <summary>Sends the look after <paramref name="look"/>, or ends the chain.</summary>
-    /// <param name="look">The one that was carried out.</param>
-    /// <param name="wait">How long the next may wait; null where it has found nothing to do.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    public async Task GoOnAsync(SweepTicket look, TimeSpan? wait, CancellationToken cancellationToken)
+    /// <summary>Schedules a completed sweep's successor, or ends the chain. <paramref name="wait"/> is null if it found no work.</summary>
+    public async Task ScheduleNextAsync(SweepTicket ticket, TimeSpan? wait, CancellationToken cancellationToken)
     {
         string? sent = null;
         try
@@ -95,7 +84,7 @@ internal sealed class SweepSchedule(
                 async ct =>
                 {
                     var (row, now) = (await ReadAsync(ct), time.GetUtcNow());
-                    if (!row.HasRoomFor(look, now))
+                    if (!row.Admits(ticket, now))
                     {
                         return row;
                     }
@@ -108,7 +97,7 @@ internal sealed class SweepSchedule(
                     if (sent is null)
                     {
                         var id = NewId();
-                        await SendAsync(new SweepTicket(id, look.Id), next, ct);
+                        await SendAsync(new SweepTicket(id, ticket.Id), next, ct);
                         sent = id;
                     }
 
@@ -122,10 +111,10 @@ internal sealed class SweepSchedule(
         }
     }
 
-    /// <summary>Puts off a look that cannot be carried out now. The queue keeps the chain meanwhile.</summary>
-    public Task PutOffAsync(SweepTicket look, CancellationToken cancellationToken) => SendAsync(look, Interval, cancellationToken);
+    /// <summary>Resends a sweep that failed, so that the queue keeps the chain alive.</summary>
+    public Task PostponeAsync(SweepTicket ticket, CancellationToken cancellationToken) => SendAsync(ticket, Interval, cancellationToken);
 
-    private async Task<(SweepRow Row, bool IsNew)> AskOnceAsync(TimeSpan within, CancellationToken cancellationToken)
+    private async Task<(SweepRow Row, bool IsNew)> RequestOnceAsync(TimeSpan within, CancellationToken cancellationToken)
     {
         var (row, now) = (await ReadAsync(cancellationToken), time.GetUtcNow());
         if (!row.IsAlive(now) || row.DueAt > now + within + Soon)
@@ -134,18 +123,18 @@ internal sealed class SweepSchedule(
             return (await WriteAsync(new SweepRow(NewId(), now + within, until, IsUrgent: false, row.ETag), cancellationToken), true);
         }
 
-        // A look that is under way may have read already what it is to see.
+        // A running sweep may already have read past the caller's work.
         var isUrgent = row.IsUrgent || (within < Interval && row.DueAt <= now);
         if (isUrgent == row.IsUrgent && row.GoesOnUntil >= now + Interval)
         {
             return (row, false);
         }
 
-        // Further than is needed, so that of many who ask few write.
+        // Extends further than needed, so that few of many requests write.
         return (await WriteAsync(row with { GoesOnUntil = now + (1.5 * Interval), IsUrgent = isUrgent }, cancellationToken), false);
     }
 
-    // Others rely on the row by now: whatever becomes of the caller, the message is sent, or the row taken back.
+    // Others already rely on the row. So the message is sent or the row is reverted, even if the caller is cancelled.
     private async Task SendFirstAsync(SweepRow row, TimeSpan delay)
     {
         try
@@ -157,11 +146,11 @@ internal sealed class SweepSchedule(
             logger.LogWarning(
                 "Could not schedule the operation sweep: the Service Bus send failed: {Reason}. The timer retries within 5 minutes",
                 e.Message);
-            Interlocked.Exchange(ref _isCertainUntil, 0);
+            Interlocked.Exchange(ref _coveredUntil, 0);
 
-            // Where somebody has written to it since, it counts as lost soon.
-            Task back = WriteAsync(row with { Next = null }, CancellationToken.None);
-            await back.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // If this write conflicts, the row's sweep soon counts as lost.
+            Task revert = WriteAsync(row with { Next = null }, CancellationToken.None);
+            await revert.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -202,19 +191,19 @@ internal sealed class SweepSchedule(
         return next with { ETag = written.Headers.ETag ?? default };
     }
 
-    /// <summary>The row.</summary>
-    /// <param name="Next">The look that is to come, or under way; null where none is.</param>
-    /// <param name="DueAt">When it is due (UTC).</param>
-    /// <param name="GoesOnUntil">Until when (UTC) looks go on though there is nothing to do: somebody is about to begin something.</param>
-    /// <param name="IsUrgent">Somebody needs one more, right after the one that is under way.</param>
+    /// <summary>The schedule's row. The properties' names are its columns.</summary>
+    /// <param name="Next">The scheduled or running sweep, if any.</param>
+    /// <param name="DueAt">When it is due.</param>
+    /// <param name="GoesOnUntil">Until then sweeps continue without work, because a caller is about to start some.</param>
+    /// <param name="IsUrgent">Another sweep is needed right after the running one.</param>
     /// <param name="ETag">The row's version.</param>
     private sealed record SweepRow(string? Next, DateTimeOffset DueAt, DateTimeOffset GoesOnUntil, bool IsUrgent, ETag ETag)
     {
-        public DateTimeOffset IsCertainUntil => GoesOnUntil - Interval < DueAt + Grace ? GoesOnUntil - Interval : DueAt + Grace;
+        public DateTimeOffset CoveredUntil => GoesOnUntil - Interval < DueAt + Grace ? GoesOnUntil - Interval : DueAt + Grace;
 
         public bool IsAlive(DateTimeOffset now) => Next is not null && now < DueAt + Grace;
 
-        public bool HasRoomFor(SweepTicket look, DateTimeOffset now) => !IsAlive(now) || Next == look.Id || Next == look.After;
+        public bool Admits(SweepTicket ticket, DateTimeOffset now) => !IsAlive(now) || Next == ticket.Id || Next == ticket.After;
 
         public TimeSpan? WaitAfter(TimeSpan? wait, DateTimeOffset now)
         {
@@ -224,9 +213,9 @@ internal sealed class SweepSchedule(
             }
 
             var left = GoesOnUntil - now;
-            return left <= TimeSpan.Zero ? wait : Least(wait ?? Interval, Least(Interval, left > Soon ? left : Soon));
+            return left <= TimeSpan.Zero ? wait : Min(wait ?? Interval, Min(Interval, left > Soon ? left : Soon));
         }
 
-        private static TimeSpan Least(TimeSpan one, TimeSpan other) => one < other ? one : other;
+        private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
     }
 }

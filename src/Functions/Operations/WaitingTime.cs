@@ -1,26 +1,25 @@
 namespace Baton.Functions.Operations;
 
 /// <summary>
-/// How long an orchestration has waited for others, told at each of its looks. What lies between two looks counts for
-/// <see cref="LongestPause"/> at most: a control plane that was away, for the length of an upgrade or of a night, finds nodes that could
-/// tell nobody how far they are, and must not give them up for that.
+/// How long an orchestration has waited for nodes. A gap between two polls counts for at most <see cref="MaxGap"/>: nodes cannot report
+/// progress while the control plane is down, and must not time out for that.
 /// </summary>
 internal sealed class WaitingTime(TaskOrchestrationContext context)
 {
-    /// <summary>More than the longest wait between two looks and what a look takes.</summary>
-    public static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
+    // More than the longest backoff plus one poll.
+    private static readonly TimeSpan MaxGap = TimeSpan.FromSeconds(10);
 
-    private DateTime _lastLook = context.CurrentUtcDateTime;
+    private DateTime _lastPoll = context.CurrentUtcDateTime;
     private TimeSpan _waited;
 
-    /// <summary>Looks at the clock.</summary>
+    /// <summary>Call it at each poll. Returns the total so far.</summary>
     public TimeSpan Look()
     {
-        var pause = context.CurrentUtcDateTime - _lastLook;
-        _lastLook += pause;
-        return _waited += pause < LongestPause ? pause : LongestPause;
+        var gap = context.CurrentUtcDateTime - _lastPoll;
+        _lastPoll += gap;
+        return _waited += gap < MaxGap ? gap : MaxGap;
     }
 
-    /// <summary>Something has come: the waiting begins anew.</summary>
+    /// <summary>Call it after progress.</summary>
     public void Restart() => _waited = TimeSpan.Zero;
 }

@@ -3,8 +3,8 @@ using Baton.Core.Hooks;
 using Baton.Functions.Messaging;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
-using Baton.Functions.Tests.Looks;
 using Baton.Functions.Tests.Reconcile;
+using Baton.Functions.Tests.Sweeps;
 
 namespace Baton.Functions.Tests.Hooks;
 

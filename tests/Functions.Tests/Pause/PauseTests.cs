@@ -3,8 +3,8 @@ using Baton.Core.Detection;
 using Baton.Functions.Hosting;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
-using Baton.Functions.Tests.Looks;
 using Baton.Functions.Tests.Reconcile;
+using Baton.Functions.Tests.Sweeps;
 
 namespace Baton.Functions.Tests.Pause;
 
@@ -63,14 +63,14 @@ public sealed class PauseTests(ModelAccounts storage) : IClassFixture<ModelAccou
     }
 
     [Fact]
-    public async Task It_runs_out_without_anybody_and_a_look_at_its_end_takes_up_what_it_held_back()
+    public async Task A_pause_expires_by_itself_and_a_sweep_resumes_the_deferred_failovers()
     {
         await using var plane = await StartAsync();
         await plane.HandleAsync(Silent(plane));
         var until = (await TopologyAsync(plane)).Pause!.Until;
         for (var looks = 0; looks < 5 && plane.Reported().Count == 0; looks++)
         {
-            await plane.NextLookAsync();
+            await plane.NextSweepAsync();
         }
 
         await plane.HandleAsync(Assert.Single(plane.Reported()));

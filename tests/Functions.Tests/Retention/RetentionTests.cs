@@ -14,7 +14,7 @@ using Baton.Functions.Operations;
 using Baton.Functions.Recovery;
 using Baton.Functions.Replication;
 using Baton.Functions.Tests.Doubles;
-using Baton.Functions.Tests.Looks;
+using Baton.Functions.Tests.Sweeps;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Functions.Tests.Retention;

@@ -15,13 +15,13 @@ public sealed class ScheduledSwitchoverTests(ModelAccounts storage) : IClassFixt
         await using var plane = await StartAsync();
         await ScheduleAsync(plane, TimeSpan.FromHours(1));
 
-        Assert.Null(await LookAsync(plane));
+        Assert.Null(await SweepAsync(plane));
         await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(55));
-        Assert.InRange((await LookAsync(plane))!.Value.TotalSeconds, 1, 300);
+        Assert.InRange((await SweepAsync(plane))!.Value.TotalSeconds, 1, 300);
         Assert.Empty(plane.Engine.InstanceIds);
         await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(5));
         await BeatAsync(plane, CdcPhase.Shipping);
-        Assert.Null(await LookAsync(plane));
+        Assert.Null(await SweepAsync(plane));
 
         var begun = Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Switchover && e.OperationId is not null);
         Assert.Equal([$"{begun.OperationId}-1"], plane.Engine.InstanceIds);
@@ -39,7 +39,7 @@ public sealed class ScheduledSwitchoverTests(ModelAccounts storage) : IClassFixt
         await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(60 + minutesLate));
         await BeatAsync(plane, phase);
 
-        await LookAsync(plane);
+        await SweepAsync(plane);
 
         Assert.Empty(plane.Engine.InstanceIds);
         Assert.Contains(
@@ -84,7 +84,7 @@ public sealed class ScheduledSwitchoverTests(ModelAccounts storage) : IClassFixt
     private static Task<Answer> PutAsync(ControlPlane plane, string to, DateTimeOffset at) => plane.CallAsync<SwitchoverOrder>(
         (f, r) => f.RunAsync(r, default), new ScheduleSwitchoverRequest(to, at));
 
-    private static Task<TimeSpan?> LookAsync(ControlPlane plane) => plane.Get<SwitchoverSchedule>().RunAsync(plane.Engine, default);
+    private static Task<TimeSpan?> SweepAsync(ControlPlane plane) => plane.Get<SwitchoverSchedule>().RunAsync(plane.Engine, default);
 
     // Both leaders say how their tasks stand.
     private static async Task BeatAsync(ControlPlane plane, CdcPhase phase)

@@ -5,19 +5,19 @@ using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.Reconcile;
 using Microsoft.Azure.Functions.Worker;
 
-namespace Baton.Functions.Tests.Looks;
+namespace Baton.Functions.Tests.Sweeps;
 
-/// <summary>The looks that the control plane asks itself for, and the timer behind them.</summary>
-internal static class LookScene
+/// <summary>The sweeps that the control plane asks itself for, and the timer behind them.</summary>
+internal static class SweepScene
 {
     /// <summary>The messages that ask for one, with the time until each is due.</summary>
-    public static List<(string Text, TimeSpan Delay)> Looks(this ControlPlane plane) =>
+    public static List<(string Text, TimeSpan Delay)> Sweeps(this ControlPlane plane) =>
         [.. plane.Sent.ScheduledIn(QueueNames.Routine).Where(m => UrgentQueue.Routine(m.Text) is RoutineMessage.Sweep)];
 
     /// <summary>The last message that was sent comes when it is due.</summary>
-    public static async Task NextLookAsync(this ControlPlane plane)
+    public static async Task NextSweepAsync(this ControlPlane plane)
     {
-        var (text, delay) = plane.Looks()[^1];
+        var (text, delay) = plane.Sweeps()[^1];
         await TestMachine.AdvanceAsync(delay);
         await plane.AskAsync(text);
     }

@@ -1,8 +1,8 @@
 using Baton.Functions.Tests.Doubles;
 
-namespace Baton.Functions.Tests.Looks;
+namespace Baton.Functions.Tests.Sweeps;
 
-/// <summary>What the one timer does besides its look.</summary>
+/// <summary>What the one timer does besides its sweep.</summary>
 public sealed class BackstopTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private const string Logs = "GET WalManifests";
@@ -12,17 +12,17 @@ public sealed class BackstopTests(ModelAccounts storage) : IClassFixture<ModelAc
     [InlineData(1, true)]
     [InlineData(299, false)]
     [InlineData(3_299, false)]
-    public async Task Logs_of_deleted_channels_are_looked_at_by_the_run_of_the_full_hour(int secondsAfter, bool looks)
+    public async Task Logs_of_deleted_channels_are_swept_by_the_run_of_the_full_hour(int secondsAfter, bool sweeps)
     {
         await using var plane = await StartAsync(secondsAfter);
 
         await plane.BackstopAsync();
 
-        Assert.Equal(looks, plane.Storage.Calls.Contains(Logs));
+        Assert.Equal(sweeps, plane.Storage.Calls.Contains(Logs));
     }
 
     [Fact]
-    public async Task A_look_that_fails_keeps_nothing_from_being_collected_and_is_told_to_the_host()
+    public async Task A_sweep_that_fails_keeps_nothing_from_being_collected_and_is_told_to_the_host()
     {
         await using var plane = await StartAsync(1);
         plane.Storage.Refuse = call => call.EndsWith(" Operations", StringComparison.Ordinal) ? 403 : null;
