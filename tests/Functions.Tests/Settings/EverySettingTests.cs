@@ -46,6 +46,20 @@ public sealed class EverySettingTests
         Assert.DoesNotContain("c2VjcmV0", line, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_template_of_the_local_settings_has_all_that_the_app_needs_and_nothing_that_it_ignores()
+    {
+        var path = Path.Combine(DocsPage.Root, "src", "Functions", "local.settings.template.json");
+        var values = new ConfigurationBuilder().AddJsonFile(path).Build().GetSection("Values").GetChildren()
+            .ToDictionary(s => s.Key.Replace("__", ":", StringComparison.Ordinal), s => s.Value, StringComparer.Ordinal);
+        var settings = new RecordedSettings(values);
+
+        await ComposeAsync(new ConfigurationBuilder().Add(settings).Build());
+
+        var forTheHost = values.Keys.Except(settings.Names, StringComparer.Ordinal);
+        Assert.Equal(["AzureWebJobsStorage", "FUNCTIONS_WORKER_RUNTIME"], forTheHost, StringComparer.Ordinal);
+    }
+
     private static async Task<string> RefusalAsync(string name, string value)
     {
         var settings = new ConfigurationBuilder().AddInMemoryCollection(Good).AddInMemoryCollection([new(name, value)]).Build();

@@ -35,16 +35,10 @@ public sealed class GatewayLayerTests
     private static SourceProject Gateway => SourceProject.Named("Gateway");
 
     [Fact]
-    public void The_folders_are_the_layers() =>
-        Assert.Equal(Layers.Order(StringComparer.Ordinal), Gateway.Folders.Order(StringComparer.Ordinal));
+    public void The_folders_are_the_layers() => Gateway.AssertFoldersAre(Layers);
 
     [Fact]
-    public void No_type_references_a_higher_layer()
-    {
-        var upward = Gateway.Graph.Edges.Where(edge => Array.IndexOf(Layers, edge.To) > Array.IndexOf(Layers, edge.From)).ToArray();
-
-        Assert.True(upward.Length == 0, $"These references point to a higher layer:\n{Gateway.Graph.Describe(upward)}");
-    }
+    public void No_type_references_a_higher_layer() => Gateway.AssertNoUpwardReference(Layers);
 
     [Theory]
     [InlineData("get_Name")]

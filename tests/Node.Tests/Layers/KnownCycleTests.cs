@@ -1,11 +1,10 @@
 namespace Baton.Node.Tests.Layers;
 
-/// <summary>The folders of Core and Functions have cycles, which KnownCycles lists. Those lists may only shrink.</summary>
+/// <summary>The folders of Core have cycles, which KnownCycles lists. That list may only shrink.</summary>
 public sealed class KnownCycleTests
 {
     [Theory]
     [InlineData("Core")]
-    [InlineData("Functions")]
     public void No_new_dependency_between_folders_lies_on_a_cycle(string project)
     {
         var graph = SourceProject.Named(project).Graph;
@@ -17,7 +16,6 @@ public sealed class KnownCycleTests
 
     [Theory]
     [InlineData("Core")]
-    [InlineData("Functions")]
     public void Every_listed_dependency_still_lies_on_a_cycle(string project)
     {
         var gone = KnownEdges(project).Except(SourceProject.Named(project).Graph.EdgesOnCycles()).ToArray();

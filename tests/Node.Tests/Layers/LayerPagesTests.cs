@@ -36,6 +36,16 @@ public sealed partial class LayerPagesTests
     }
 
     [Fact]
+    public void The_picture_of_the_control_planes_layers_has_the_order_that_is_enforced()
+    {
+        var picture = Read("../../src/Functions/README.md").Split("## Layers")[1].Split("```")[1];
+
+        var drawn = Layer().Matches(picture).Select(m => m.Groups["name"].Value).Reverse();
+
+        Assert.Equal(FunctionsLayerTests.Layers.Except([Symbol.Root]), drawn);
+    }
+
+    [Fact]
     public void The_data_path_names_only_files_that_exist()
     {
         var files = SourceFile().Matches(Read("data-path.md")).Select(m => m.Groups["path"].Value).ToList();

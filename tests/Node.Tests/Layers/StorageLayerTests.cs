@@ -37,16 +37,10 @@ public sealed class StorageLayerTests
     private static SourceProject Storage => SourceProject.Named("Storage");
 
     [Fact]
-    public void The_folders_are_the_layers() =>
-        Assert.Equal(Layers.Order(StringComparer.Ordinal), Storage.Folders.Order(StringComparer.Ordinal));
+    public void The_folders_are_the_layers() => Storage.AssertFoldersAre(Layers);
 
     [Fact]
-    public void No_type_references_a_higher_layer()
-    {
-        var upward = Storage.Graph.Edges.Where(edge => Array.IndexOf(Layers, edge.To) > Array.IndexOf(Layers, edge.From)).ToArray();
-
-        Assert.True(upward.Length == 0, $"These references point to a higher layer:\n{Storage.Graph.Describe(upward)}");
-    }
+    public void No_type_references_a_higher_layer() => Storage.AssertNoUpwardReference(Layers);
 
     [Fact]
     public void The_node_names_neither_kind_of_writer() => Assert.All(
