@@ -167,7 +167,7 @@ internal static class Composition
         services.AddSingleton<RecoveryLogStore>();
         services.AddSingleton<RecoveryStore>();
         services.AddSingleton<RecoveryAssignments>();
-        services.AddSingleton<ReplicaActions>();
+        services.AddSingleton<SessionSteps>();
         services.AddSingleton<RecoverySlots>();
         return services;
     }

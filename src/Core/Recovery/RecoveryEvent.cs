@@ -118,6 +118,9 @@ public static class RecoveryEvents
     /// <summary>Reason: somebody stopped the session.</summary>
     public const string Cancelled = "cancelled";
 
+    /// <summary>Reason: the attempt that ran the session was lost.</summary>
+    public const string RunLost = "run_lost";
+
     /// <summary>Reason: the channel got a higher epoch by an assignment.</summary>
     public static string EpochAdvancedTo(long epoch) => $"epoch_advanced_to_{epoch}";
 

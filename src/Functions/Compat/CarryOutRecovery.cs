@@ -4,26 +4,21 @@ using Baton.Functions.Topology;
 
 namespace Baton.Functions.Compat;
 
-/// <summary>A step of a run.</summary>
-/// <param name="Run">The run, after the answer to its last action.</param>
-/// <param name="Entries">What that answer gave to write down.</param>
-/// <param name="RenewPin">It is time to say again that the log is to be kept.</param>
-/// <param name="LookOnly">Only look whether the session still stands.</param>
+/// <summary>A run, and its last step's events. <paramref name="LookOnly"/> only checks whether the session is still active.</summary>
 internal sealed record RecoveryStep(RecoveryRun Run, IReadOnlyList<RecoveryEntry> Entries, bool RenewPin = false, bool LookOnly = false);
 
 /// <summary>
-/// Activity: keeps what a run has come to, writes its events down, and does its next action. It may run twice, and late: a session that is not the replica's any more is found ended, and nothing is
-/// done for it but to let go of what it held.
+/// Activity: stores a run, logs its events and runs its next step. It may run twice or late: for a session that has ended it only releases
+/// the pin and the replica.
 /// </summary>
 internal sealed class CarryOutRecovery(
-    RecoveryStore recoveries, ReplicaActions actions, ClusterStateStore states, NodeClient nodes, TimeProvider time)
+    RecoveryStore recoveries, RecoveryLogStore log, SessionSteps steps, ClusterStateStore states, NodeClient nodes, TimeProvider time)
 {
-    /// <summary>Does it.</summary>
     [Function(nameof(CarryOutRecovery))]
     public async Task<StepOutcome> RunAsync([ActivityTrigger] RecoveryStep step, CancellationToken cancellationToken)
     {
         var run = step.Run;
-        var settled = await recoveries.SettleAsync(run, step.Entries, cancellationToken);
+        var settled = await SettleAsync(step, cancellationToken);
         if (settled is { Refused: null } && !run.Sender.HasActiveSession)
         {
             RecoveryMetrics.RecordRun(time.GetUtcNow().ToUnixTimeMilliseconds() - run.StartedTick);
@@ -33,18 +28,38 @@ internal sealed class CarryOutRecovery(
         switch (run.Next.Kind)
         {
             case RecoveryActionKind.None:
-                await actions.ReleaseAsync(run, calls, cancellationToken);
+                await steps.ReleaseAsync(run, calls, cancellationToken);
                 return StepOutcome.Done;
             case RecoveryActionKind.Unpin:
                 return await DoAsync(renewPin: false);
             default:
-                // Refused: another has ended the session since the run was told of anything.
+                // Refused: the session was ended from outside since the last step.
                 return settled is not { Refused: null } ? new StepOutcome(RecoveryResult.Ended, Outside: settled?.Sender)
                     : step.LookOnly ? StepOutcome.Done
                     : await DoAsync(step.RenewPin);
         }
 
-        async Task<StepOutcome> DoAsync(bool renewPin) => await actions.DoAsync(
+        async Task<StepOutcome> DoAsync(bool renewPin) => await steps.RunAsync(
             run, renewPin, new StepContext(calls, (await states.ReadAsync(cancellationToken)).State), cancellationToken);
+    }
+
+    // A session that has already ended stores nothing more, and logs only the release of its pin.
+    private async Task<SenderStep?> SettleAsync(RecoveryStep step, CancellationToken ct)
+    {
+        SenderStep? settled = null;
+        await recoveries.ChangeAsync([new RowChange(step.Run.Sender.Replica.Channel, Settle)], ct);
+        if (settled is not { Refused: null })
+        {
+            await log.WriteAsync([.. step.Entries.Where(e => e.Event == RecoveryEvents.PinsReleased)], ct);
+        }
+
+        return settled;
+
+        void Settle(RecoveryEdit edit)
+        {
+            settled = edit.Registry.Settle(step.Run);
+            edit.Entries.AddRange(settled is { Refused: null } ? step.Entries : []);
+            edit.RepeatsLog = true;
+        }
     }
 }

@@ -4,31 +4,30 @@ using Baton.Functions.Recovery;
 
 namespace Baton.Functions.Compat;
 
+/// <summary>The recovery of one replica. <paramref name="Taken"/> is the progress of this instance's previous execution.</summary>
+internal sealed record RecoverySessionInput(string OperationId, ReplicaKey Replica, RecoveryProgress? Taken = null)
+{
+    public static string IdOf(ReplicaKey replica) => RecoveryPair.LegacyOperationId(replica);
+}
+
 /// <summary>
-/// Nothing requests this any more (<see cref="RecoveryPairOrchestration"/>). It stays, with its two activities, so that the operations of
-/// earlier versions replay and finish.
-/// Runs one recovery session of one replica. What is done, and in which order, <see cref="RecoveryRun"/> says; here is only how: an action is an activity, an answer that does not come is waited for
-/// by a durable timer, and so is the end of the budget, beside whatever is under way.
+/// Runs one session, with an activity per step and durable timers for backoff and budget. <see cref="RecoveryPairOrchestration"/> has
+/// replaced it. It stays so that the operations of earlier versions replay and finish.
 /// <code>
-/// step       who changes what, in this order                       a crash leaves
-/// Take       TakeRecovery: a lost session's pin, its end           nothing that the next attempt does not find
-/// (action)   CarryOutRecovery: the channel's row, its events,      the row says how far the session is; the action was done or not, and is done again: a replica finds done
-///            then the replica, or the log's manifest               what is done, a pin replaces itself
-/// (end)      CarryOutRecovery: row, events, replica let go;        a session that is over, a replica that is let go of by its own clock
-///            FinishOperation: head row
+/// step     who changes what, in this order                            a crash leaves
+/// Take     TakeRecovery: unpins and ends a lost session               the rest to the next attempt
+/// (step)   CarryOutRecovery: row, events, then replica or manifest    the progress in the row; the step is repeated
+/// (end)    CarryOutRecovery: row, events, release; FinishOperation    an ended session; the replica resumes after its idle timeout
 /// </code>
-/// An instance that is lost leaves an active session: the operation's next attempt ends it (<see cref="TakeRecovery"/>). Whoever ends a session from outside raises <see cref="Changed"/>; an event that is
-/// lost delays the end until the action under way has been answered.
+/// Without a <see cref="Changed"/> event, it notices that its session was ended only after the step in flight.
 /// </summary>
 internal static class RecoverySessionOrchestration
 {
-    /// <summary>The orchestration's name, and its operations' kind.</summary>
     public const string Name = "RecoverySession";
 
-    /// <summary>The event that says that the session may have ended.</summary>
+    /// <summary>The external event that says that the session may have ended.</summary>
     public const string Changed = "changed";
 
-    /// <summary>The orchestrator.</summary>
     [Function(Name)]
     public static async Task RunAsync([OrchestrationTrigger] TaskOrchestrationContext context)
     {
@@ -43,10 +42,11 @@ internal static class RecoverySessionOrchestration
                 return;
             }
 
-            await context.CallActivityAsync<StepOutcome>(nameof(CarryOutRecovery), new RecoveryStep(progress.Run, progress.Unwritten ?? []), Backoff.Storage);
+            await CarryOutAsync(context, progress, renews: false);
         }
 
-        if (!await context.CallActivityAsync<bool>(nameof(FinishOperation), new OperationEnd(input.OperationId, context.InstanceId, RequestsServed: progress.Requests), Backoff.Storage))
+        var end = new OperationEnd(input.OperationId, context.InstanceId, RequestsServed: progress.Requests);
+        if (!await context.CallActivityAsync<bool>(nameof(FinishOperation), end, Backoff.Storage))
         {
             context.ContinueAsNew(input with { Taken = null });
         }
@@ -61,10 +61,12 @@ internal static class RecoverySessionOrchestration
             var action = CarryOutAsync(context, progress, renews);
             progress = progress with { Unwritten = null };
             using var answered = new CancellationTokenSource();
-            var deadline = run.Deadline is { } tick ? context.CreateTimer(DateTimeOffset.FromUnixTimeMilliseconds(tick).UtcDateTime, answered.Token) : null;
+            var deadline = run.Deadline is { } tick
+                ? context.CreateTimer(DateTimeOffset.FromUnixTimeMilliseconds(tick).UtcDateTime, answered.Token)
+                : null;
             while (progress.Run == run)
             {
-                // An action that is under way when its session ends is left to itself: its answer is nobody's any more.
+                // If the session ends, the outcome of the step in flight is ignored.
                 var first = await Task.WhenAny(deadline is null ? [action, changed] : [action, changed, deadline]);
                 if (first == action)
                 {
@@ -88,7 +90,7 @@ internal static class RecoverySessionOrchestration
             End(answered);
             if (progress.Run!.Next.Kind == run.Next.Kind && !progress.Run.IsOver)
             {
-                // No answer, or a transfer that goes on.
+                // No response, or a transfer that is still running.
                 await (progress.Silences > 0 ? Backoff.Replica : Backoff.Transfer).WaitAsync(context, progress.Silences);
             }
         }
@@ -96,11 +98,11 @@ internal static class RecoverySessionOrchestration
         return progress;
     }
 
-    // At once, and on this turn: what a cancellation sets going must be done before the turn is over.
+    // Synchronous, because the cancellation's callbacks must run on the orchestrator's thread.
     private static void End(CancellationTokenSource wait) => wait.Cancel();
 
-    private static Task<StepOutcome> CarryOutAsync(TaskOrchestrationContext context, RecoveryProgress progress, bool renews, bool lookOnly = false) => context.CallActivityAsync<StepOutcome>(
-        nameof(CarryOutRecovery),
-        new RecoveryStep(progress.Run!, progress.Unwritten ?? [], renews, lookOnly),
-        Backoff.Storage);
+    private static Task<StepOutcome> CarryOutAsync(
+        TaskOrchestrationContext context, RecoveryProgress progress, bool renews, bool lookOnly = false) =>
+        context.CallActivityAsync<StepOutcome>(
+            nameof(CarryOutRecovery), new RecoveryStep(progress.Run!, progress.Unwritten ?? [], renews, lookOnly), Backoff.Storage);
 }

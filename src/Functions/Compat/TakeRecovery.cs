@@ -5,26 +5,29 @@ using Baton.Functions.Recovery;
 namespace Baton.Functions.Compat;
 
 /// <summary>
-/// Activity: looks up the session that is to be run. One that had begun was run by an instance that is lost: nobody knows how far it got, so it ends, its hold on the log with it, and a later
-/// sweep makes another.
+/// Activity: reads the session to run. One that has already begun belonged to a lost instance, so its progress is unknown. It is ended, and
+/// a later sweep creates another.
 /// </summary>
-internal sealed class TakeRecovery(OperationStore operations, RecoveryStore recoveries, ReplicaActions actions, RecoveryOptions options, TimeProvider time)
+internal sealed class TakeRecovery(
+    OperationStore operations,
+    RecoveryStore recoveries,
+    RecoveryLogStore log,
+    SessionSteps steps,
+    RecoveryOptions options,
+    TimeProvider time)
 {
-    /// <summary>Why such a session ends.</summary>
-    internal const string RunLost = "run_lost";
-
-    /// <summary>Looks it up.</summary>
     [Function(nameof(TakeRecovery))]
     public async Task<RecoveryProgress> RunAsync([ActivityTrigger] RecoverySessionInput input, CancellationToken cancellationToken)
     {
-        // Requests first: what is asked for after this line is not served by this run.
-        var head = await operations.ReadHeadAsync(input.OperationId, cancellationToken) ?? throw new InvalidOperationException($"There is no operation {input.OperationId}.");
+        // Before the session: this run does not serve a later request.
+        var head = await operations.ReadHeadAsync(input.OperationId, cancellationToken)
+            ?? throw new InvalidOperationException($"There is no operation {input.OperationId}.");
 
-        // A lost run leaves its hold on the log also where its session was ended from outside: whoever begins lets go of it, since a session that has nothing to fetch would not.
-        await actions.UnpinAsync(input.Replica, cancellationToken);
+        // A lost run may have left its pin, and a session with nothing to fetch would never release it.
+        await steps.UnpinAsync(input.Replica, cancellationToken);
         if (head.Attempt > head.FirstAttempt)
         {
-            await recoveries.ReleaseAsync(input.Replica, cancellationToken);
+            await LogUnpinAsync(input.Replica, cancellationToken);
         }
 
         var sender = (await recoveries.ReadAsync(input.Replica.Channel, cancellationToken)).Find(input.Replica.ReplicaId);
@@ -38,7 +41,20 @@ internal sealed class TakeRecovery(OperationStore operations, RecoveryStore reco
             return new RecoveryProgress(head.Requests, options.Pin, RecoveryRun.Start(sender, time.GetUtcNow().ToUnixTimeMilliseconds()));
         }
 
-        await recoveries.ChangeAsync(input.Replica.Channel, 0, r => r.Invalidate(input.Replica, session.Id, RunLost), cancellationToken);
+        await recoveries.ChangeAsync(
+            input.Replica.Channel, 0, r => r.Invalidate(input.Replica, session.Id, RecoveryEvents.RunLost), cancellationToken);
         return new RecoveryProgress(head.Requests, options.Pin, null);
+    }
+
+    // Logs the release of the replica's last pin, unless the log has it.
+    private async Task LogUnpinAsync(ReplicaKey replica, CancellationToken ct)
+    {
+        await recoveries.ChangeAsync([new RowChange(replica.Channel, edit => edit.RepeatsLog = true)], ct);
+        var last = (await log.ReadAsync(replica.Channel, replica.ReplicaId, RecoveryLogStore.MaxEntries, ct))
+            .FirstOrDefault(e => e.Event is RecoveryEvents.HistoryPinned or RecoveryEvents.PinsReleased);
+        if (last is { Event: RecoveryEvents.HistoryPinned })
+        {
+            await recoveries.ChangeAsync([new RowChange(replica.Channel, edit => edit.Registry.Release(replica, last.SessionId))], ct);
+        }
     }
 }

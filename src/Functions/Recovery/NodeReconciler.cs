@@ -6,44 +6,42 @@ using Baton.Functions.Topology;
 
 namespace Baton.Functions.Recovery;
 
-/// <summary>What came of a node in a pass.</summary>
 internal enum NodeOutcome
 {
-    /// <summary>It answered, and was told what it lacked.</summary>
+    /// <summary>It responded, and was sent the assignments that it lacked.</summary>
     Answered,
 
-    /// <summary>No connection, or no answer in time.</summary>
+    /// <summary>No connection, or a timeout.</summary>
     Unreachable,
 
-    /// <summary>It answered with an error, or is another node than was asked for.</summary>
+    /// <summary>It returned an error, or another node is at its address.</summary>
     Refused,
 
-    /// <summary>Somebody else tried it at the same time.</summary>
+    /// <summary>Another caller was probing it.</summary>
     Skipped,
 }
 
-/// <summary>What a pass did on one node.</summary>
-/// <param name="NodeId">The node.</param>
-/// <param name="Outcome">What came of it.</param>
-/// <param name="Told">How many channels it was told to lead.</param>
-/// <param name="Calls">How many calls it got.</param>
-/// <param name="DoneAt">When the pass was done with it (UTC).</param>
-/// <param name="Problem">Why it does not follow the state, where it does not.</param>
-internal sealed record NodeReconciled(string NodeId, NodeOutcome Outcome, int Told, int Calls, DateTimeOffset DoneAt, string? Problem = null);
+/// <summary>What a pass did on one node. <paramref name="Told"/> counts the channels that it was asked to open.</summary>
+internal sealed record NodeReconciled(
+    string NodeId, NodeOutcome Outcome, int Told, int Calls, DateTimeOffset DoneAt, string? Problem = null);
 
 /// <summary>
-/// A pass on one node: a probe, a look at what it has said of itself, and at most one order with all that it lacks. Every call has a limit, and so have all together. A node that does not answer its probe is probed until its
-/// circuit opens, so that the next passes need not try: one lost packet is not enough for that, and a dead node is paid for once.
+/// Probes one node, reads its heartbeat, and sends the assignments that it lacks in one request. An unresponsive node is probed until its
+/// circuit breaker opens: one lost packet does not open it, and a dead node delays only one pass.
 /// </summary>
-internal sealed class NodeReconciler(NodeClient nodes, HeartbeatStore heartbeats, CircuitStore circuits, ClusterOptions cluster, ReconcileOptions options, TimeProvider time, ILogger<NodeReconciler> logger)
+internal sealed class NodeReconciler(
+    NodeClient nodes,
+    HeartbeatStore heartbeats,
+    CircuitStore circuits,
+    ClusterOptions cluster,
+    ReconcileOptions options,
+    TimeProvider time,
+    ILogger<NodeReconciler> logger)
 {
-    /// <summary>Probes that are refused at once are this far apart, or three of them would be one observation.</summary>
-    private static readonly TimeSpan BetweenProbes = TimeSpan.FromMilliseconds(100);
+    /// <summary>Without it, three refused connections would be one observation.</summary>
+    private static readonly TimeSpan ProbeBackoff = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Goes through one node.</summary>
-    /// <param name="state">The state by which the node is told. It may be old by the time of the call: the node then knows a higher term, or its log does.</param>
-    /// <param name="nodeId">The node.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>A stale <paramref name="state"/> is harmless: the node or its log then knows a higher term.</summary>
     public async Task<NodeReconciled> RunAsync(ClusterState state, string nodeId, CancellationToken cancellationToken)
     {
         if (await circuits.TryBeginAsync(nodeId, time.GetUtcNow(), cancellationToken) is not { } circuit)
@@ -52,8 +50,8 @@ internal sealed class NodeReconciler(NodeClient nodes, HeartbeatStore heartbeats
         }
 
         var visit = new Visit(circuit);
-        using var over = new CancellationTokenSource(options.NodeTimeout, time);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, over.Token);
+        using var timeout = new CancellationTokenSource(options.NodeTimeout, time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         var (outcome, told, problem) = (NodeOutcome.Answered, 0, default(string));
         try
         {
@@ -77,7 +75,7 @@ internal sealed class NodeReconciler(NodeClient nodes, HeartbeatStore heartbeats
             logger.LogWarning("Failed to reconcile node {NodeId}: {Problem}", nodeId, problem);
         }
 
-        // Whoever answered has closed its circuit; failures count one by one, in the order in which they were seen.
+        // A response closes the circuit breaker. Failures count one by one, in order.
         await circuits.UpdateAsync(
             nodeId,
             c => visit.FailedAt.Count == 0 ? c.Succeeded() : visit.FailedAt.Aggregate(c, (next, at) => next.Failed(at)),
@@ -85,17 +83,18 @@ internal sealed class NodeReconciler(NodeClient nodes, HeartbeatStore heartbeats
         return new NodeReconciled(nodeId, outcome, told, visit.Calls, time.GetUtcNow(), problem);
     }
 
-    private async Task<(int Told, string? Problem)> VisitAsync(ClusterState state, string nodeId, Visit visit, CancellationToken cancellationToken)
+    private async Task<(int Told, string? Problem)> VisitAsync(
+        ClusterState state, string nodeId, Visit visit, CancellationToken cancellationToken)
     {
         var endpoint = state.Nodes[nodeId].Endpoint;
         var identity = await ProbeAsync(endpoint, visit, cancellationToken);
-        if (!string.Equals(identity.NodeId, nodeId, StringComparison.Ordinal) || !string.Equals(identity.ClusterId, cluster.Id, StringComparison.Ordinal))
+        if (identity.NodeId != nodeId || identity.ClusterId != cluster.Id)
         {
-            // Told to open, a stranger would fence the leader that the state names.
+            // If another node opened the channels, it would fence their leader.
             return (0, $"{endpoint} is node '{identity.NodeId}' of cluster '{identity.ClusterId}'");
         }
 
-        // Of a node whose beat does not say what it holds it is taken that it holds nothing: to be told again of what it leads changes nothing.
+        // Without a heartbeat that lists channels, all are sent: opening is idempotent.
         var held = await heartbeats.ReadBeatAsync(nodeId, cancellationToken);
         var lacking = Assignments.Lacking(state, nodeId, held?.Channels ?? []);
         if (lacking.Count > 0)
@@ -104,7 +103,8 @@ internal sealed class NodeReconciler(NodeClient nodes, HeartbeatStore heartbeats
                 visit,
                 async () =>
                 {
-                    await nodes.OpenManyAsync(endpoint, new OpenChannelsRequest([.. lacking.Select(a => new ChannelAtTerm(a.Channel, a.Term))]), options.CallTimeout, cancellationToken);
+                    var request = new OpenChannelsRequest([.. lacking.Select(a => new ChannelAtTerm(a.Channel, a.Term))]);
+                    await nodes.OpenManyAsync(endpoint, request, options.CallTimeout, cancellationToken);
                     return true;
                 });
         }
@@ -122,7 +122,7 @@ internal sealed class NodeReconciler(NodeClient nodes, HeartbeatStore heartbeats
             }
             catch (NodeCallException e) when (e.Failure != NodeCallFailure.Refused && visit.MayTryAgain)
             {
-                await Task.Delay(BetweenProbes, time, cancellationToken);
+                await Task.Delay(ProbeBackoff, time, cancellationToken);
             }
         }
     }
@@ -136,7 +136,7 @@ internal sealed class NodeReconciler(NodeClient nodes, HeartbeatStore heartbeats
         }
         catch (NodeCallException e)
         {
-            // An answer that says no is an answer, unless it is no node's.
+            // An error response shows that the node is alive, unless something else sent it.
             if (e.Failure != NodeCallFailure.Refused || e.Problem is null)
             {
                 visit.Fail(time.GetUtcNow());
@@ -146,7 +146,7 @@ internal sealed class NodeReconciler(NodeClient nodes, HeartbeatStore heartbeats
         }
     }
 
-    /// <summary>The calls of one visit, and the circuit as they make it.</summary>
+    /// <summary>The calls to one node, and its circuit breaker after them.</summary>
     private sealed class Visit(NodeCircuit circuit)
     {
         private NodeCircuit _circuit = circuit;

@@ -3,7 +3,6 @@ using System.Text.Json;
 
 namespace Baton.Functions.Recovery;
 
-/// <summary>Metrics of reconciliation.</summary>
 internal static class ReconcileMetrics
 {
     private static readonly Meter Meter = new("Baton.Reconcile");
@@ -13,9 +12,9 @@ internal static class ReconcileMetrics
         Meter.CreateCounter<long>("baton_reconcile_nodes_total", description: "Nodes in reconciliation passes, by outcome.");
     private static readonly Counter<long> Channels =
         Meter.CreateCounter<long>("baton_reconcile_channels_total", description: "Channels that reconciliation passes fixed.");
-    private static readonly Gauge<int> Circuits = Meter.CreateGauge<int>("baton_reconcile_open_circuits", description: "Nodes that the last pass did not call because calls to them had failed.");
+    private static readonly Gauge<int> Circuits = Meter.CreateGauge<int>(
+        "baton_reconcile_open_circuits", description: "Nodes that the last pass did not call because calls to them had failed.");
 
-    /// <summary>Records a pass.</summary>
     public static void Record(ReconcileToReport pass, double elapsedMs)
     {
         Pass.Record(elapsedMs / 1_000);

@@ -2,34 +2,29 @@ using Baton.Functions.Topology;
 
 namespace Baton.Functions.Recovery;
 
-/// <summary>Nodes of a pass, to be gone through at once.</summary>
 internal sealed record NodesToReconcile(IReadOnlyList<string> NodeIds)
 {
-    /// <summary>
-    /// How many activities a pass is dealt out to at most. One activity waits for all of its nodes without using a thread; an activity for each node would fill the host's runners (16 of them) with
-    /// dead nodes, and a promotion's activities would stand behind them.
-    /// </summary>
+    /// <summary>An activity for each node would fill the host's 16 activity slots with dead nodes, and delay a promotion.</summary>
     public const int MaxActivities = 4;
 
-    /// <summary>So many nodes are left to one activity.</summary>
-    private const int FewNodes = 16;
+    private const int NodesPerActivity = 16;
 
-    /// <summary>Deals nodes out, as evenly as possible.</summary>
-    public static IReadOnlyList<NodesToReconcile> Deal(IReadOnlyList<string> nodeIds)
+    /// <summary>Splits nodes evenly among activities.</summary>
+    public static IReadOnlyList<NodesToReconcile> Split(IReadOnlyList<string> nodeIds)
     {
-        var hands = Math.Clamp((nodeIds.Count + FewNodes - 1) / FewNodes, 0, MaxActivities);
-        return [.. Enumerable.Range(0, hands).Select(hand => new NodesToReconcile([.. nodeIds.Where((_, i) => i % hands == hand)]))];
+        var groups = Math.Clamp((nodeIds.Count + NodesPerActivity - 1) / NodesPerActivity, 0, MaxActivities);
+        return [.. Enumerable.Range(0, groups).Select(group => new NodesToReconcile([.. nodeIds.Where((_, i) => i % groups == group)]))];
     }
 }
 
-/// <summary>Activity: goes through nodes, all at once, so that any number of dead ones costs as much as one, and no other waits for them.</summary>
+/// <summary>Activity: reconciles nodes concurrently, so that many dead nodes cost no more time than one.</summary>
 internal sealed class ReconcileNodes(ClusterStateStore states, NodeReconciler reconciler)
 {
-    /// <summary>Goes through them.</summary>
     [Function(nameof(ReconcileNodes))]
     public async Task<IReadOnlyList<NodeReconciled>> RunAsync([ActivityTrigger] NodesToReconcile nodes, CancellationToken cancellationToken)
     {
         var state = (await states.ReadAsync(cancellationToken)).State;
-        return await Task.WhenAll(nodes.NodeIds.Where(state.Nodes.ContainsKey).Select(n => reconciler.RunAsync(state, n, cancellationToken)));
+        return await Task.WhenAll(
+            nodes.NodeIds.Where(state.Nodes.ContainsKey).Select(n => reconciler.RunAsync(state, n, cancellationToken)));
     }
 }

@@ -4,13 +4,12 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Recovery;
 
 /// <summary>
-/// Asks for reconciliation on behalf of everybody in this process who wants it now. One request is under way at a time, and all who come meanwhile share the next one: a request that has been begun
-/// before somebody came may be served by a pass that did not see what he wants seen. So thousands of messages are few writes of the one row that they would all fight for.
+/// Coalesces this process's requests for reconciliation, so that thousands of messages cause few writes of one row. Callers share the next
+/// request, never the one in flight: its pass may have read the state before their change.
 /// </summary>
 internal sealed class ReconcileRequests(
     OperationStarter starter, SweepSchedule sweeps, ClusterStateStore states, ReplicaRepair repair, TimeProvider time)
 {
-    /// <summary>The one operation.</summary>
     public const string OperationId = "reconcile";
 
     /// <summary>A leader that takes longer needs the reconciliation. With the last wait, this is below a message's lock.</summary>
@@ -18,17 +17,15 @@ internal sealed class ReconcileRequests(
 
     private readonly Lock _lock = new();
     private HashSet<string> _knownNodes = new(StringComparer.Ordinal);
-    private Task _underWay = Task.CompletedTask;
+    private Task _inFlight = Task.CompletedTask;
     private Task? _next;
 
-    /// <summary>Completes when a request that was begun after this call is written, and its pass begun.</summary>
-    /// <param name="client">The engine.</param>
-    /// <param name="cancellationToken">Stops waiting; others may wait for the same request, so it goes on.</param>
+    /// <summary>Completes when a request that began after this call is stored and started. Cancelling ends only the wait.</summary>
     public Task RequestAsync(DurableTaskClient client, CancellationToken cancellationToken)
     {
         lock (_lock)
         {
-            _next ??= AfterAsync(_underWay, client);
+            _next ??= AfterAsync(_inFlight, client);
             return _next.WaitAsync(cancellationToken);
         }
     }
@@ -48,7 +45,7 @@ internal sealed class ReconcileRequests(
         }
     }
 
-    /// <summary>Whether the cluster has, or lately had, a node. The state of a large cluster is a large row: it is read for names that are new here only.</summary>
+    /// <summary>Whether the cluster has, or recently had, a node. The state may be large, so it is read only for unknown ids.</summary>
     public async Task<bool> HasNodeAsync(string nodeId, CancellationToken cancellationToken)
     {
         if (!_knownNodes.Contains(nodeId))
@@ -61,16 +58,18 @@ internal sealed class ReconcileRequests(
 
     private async Task AfterAsync(Task before, DurableTaskClient client)
     {
-        // Leaves the caller's lock before anything else, and does not care how the one before ended: its own callers know.
+        // Yields to leave the caller's lock. A failure of the previous request goes to its own callers.
         await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         lock (_lock)
         {
-            _underWay = _next!;
+            _inFlight = _next!;
             _next = null;
         }
 
-        // Whoever wants a pass has seen something change: a node came or went, or a replica fell behind.
+        // A node has joined or left, or a replica has fallen behind.
         await sweeps.RequestAsync(TimeSpan.Zero, CancellationToken.None);
-        await starter.RequestAsync(client, OperationId, ReconcileOrchestration.Name, new ReconcileInput(OperationId), OperationStarter.Always, CancellationToken.None);
+        var input = new ReconcileInput(OperationId);
+        await starter.RequestAsync(
+            client, OperationId, ReconcileOrchestration.Name, input, OperationStarter.Always, CancellationToken.None);
     }
 }

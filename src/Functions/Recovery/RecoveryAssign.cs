@@ -10,31 +10,26 @@ namespace Baton.Functions.Recovery;
 
 /// <summary>Body of <c>POST /api/recovery/assignments</c>.</summary>
 /// <param name="Channel">The channel.</param>
-/// <param name="Epoch">Its term. A lower one than is known has no effect at all.</param>
-/// <param name="Replicas">All its replicas; the recoveries of others are given up.</param>
-/// <param name="RecoveryTargets">Node ids, and what for: those that are to have a session.</param>
+/// <param name="Epoch">Its term. A request with a stale term has no effect.</param>
+/// <param name="Replicas">All its replicas. The sessions of any others end.</param>
+/// <param name="RecoveryTargets">The sessions to create, by node id.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record AssignmentsRequest(string? Channel, long Epoch, IReadOnlyList<AssignedReplicaRequest?>? Replicas,
     IReadOnlyDictionary<string, SessionKind>? RecoveryTargets) : IRequestBody;
 
-/// <summary>A replica of an intent.</summary>
-/// <param name="ReplicaId">The id of its node.</param>
-/// <param name="Endpoint">Where it is; left out, where its node has joined. No other address is taken, since the cluster's secret would be sent there.</param>
+/// <summary>An endpoint, if given, must be the one that the node joined with: the cluster's secret is sent there.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record AssignedReplicaRequest(string? ReplicaId, ReplicaEndpoint? Endpoint = null);
 
-/// <summary>
-/// <c>POST /api/recovery/assignments</c>: says which replicas of a channel are to be recovered, and what for. The same body again changes nothing. What it asks for beyond the cluster's state lasts until the next
-/// <see cref="RecoverySweep"/> that finds something to be done.
-/// </summary>
-internal sealed class RecoveryAssign(RecoveryAssignments assignments, ClusterStateStore states, CommandLog orders, RecoveryOptions options)
+/// <summary><c>POST /api/recovery/assignments</c>: requests sessions for replicas of a channel. It is idempotent.</summary>
+internal sealed class RecoveryAssign(
+    RecoveryAssignments assignments, ClusterStateStore states, CommandLog commands, RecoveryOptions options)
 {
     private const int MaxBodyBytes = 64 * 1024;
 
     // More than a channel has, those on failed nodes included.
     private const int MaxTargets = 16;
 
-    /// <summary>Puts an intent into force.</summary>
     [Function("RecoveryAssign")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "recovery/assignments")] HttpRequest request,
@@ -48,7 +43,7 @@ internal sealed class RecoveryAssign(RecoveryAssignments assignments, ClusterSta
         // From here on the caller's disconnect changes nothing.
         var result = (await assignments.ApplyAsync(client, state, [intent with { Budget = options.Budget }], CancellationToken.None))[0];
         var targets = StepText.List([.. intent.RecoveryTargets.Keys]);
-        await orders.NoteAsync($"Recovery of channel {intent.Channel} was requested for: {(targets.Length > 0 ? targets : "no node")}.");
+        await commands.NoteAsync($"Recovery of channel {intent.Channel} was requested for: {(targets.Length > 0 ? targets : "no node")}.");
         return Results.Json(result, BatonJson.Options);
     }
 
@@ -69,10 +64,10 @@ internal sealed class RecoveryAssign(RecoveryAssignments assignments, ClusterSta
                 + "A future epoch would cause requests with earlier epochs to be rejected.");
         }
 
-        // Left out is not the same as none: that would give all of them up.
+        // An empty list ends all sessions, so a missing one must not count as empty.
         Require(body.Replicas is not null, "'replicas' is missing: list all of the channel's replicas.");
         var replicas = body.Replicas!.Select(r => Checked(r, body.Channel!, channel, state)).ToList();
-        Require(replicas.Select(r => r.ReplicaId).Distinct(StringComparer.Ordinal).Count() == replicas.Count, "'replicas' names a node twice.");
+        Require(replicas.DistinctBy(r => r.ReplicaId, StringComparer.Ordinal).Count() == replicas.Count, "'replicas' names a node twice.");
         var targets = body.RecoveryTargets ?? new Dictionary<string, SessionKind>(StringComparer.Ordinal);
         Require(targets.Count <= MaxTargets, $"'recoveryTargets' has {targets.Count} entries; the maximum is {MaxTargets}.");
         Require(targets.Keys.All(Names.IsValidId), "'recoveryTargets' must be keyed by node id.");

@@ -5,13 +5,12 @@ using Baton.Functions.Operations;
 namespace Baton.Functions.Recovery;
 
 /// <summary>
-/// Puts intents into force: the channels' rows first, then the operations that run the new sessions. A crash in between leaves sessions
-/// that nobody runs, for the next sweep to find. A running session finds in its row that it has been ended.
+/// Applies intents: writes the channels' rows, then starts the operations that run the new sessions. After a crash in between, the next
+/// sweep starts them. A running session learns from its row that it has been ended.
 /// </summary>
 internal sealed class RecoveryAssignments(RecoveryStore recoveries, OperationStarter starter, OperationStore operations)
 {
-    /// <summary>Applies intents, each for another channel, and has their new sessions run.</summary>
-    /// <returns>What each intent has changed, in their order.</returns>
+    /// <summary>Applies at most one intent per channel. Returns their results in the same order.</summary>
     public async Task<IReadOnlyList<AssignmentResult>> ApplyAsync(
         DurableTaskClient client, ClusterState state, IReadOnlyList<AssignmentIntent> intents, CancellationToken cancellationToken)
     {
@@ -38,8 +37,7 @@ internal sealed class RecoveryAssignments(RecoveryStore recoveries, OperationSta
             },
             cancellationToken);
 
-    /// <summary>Ends a replica's session, if it has one.</summary>
-    /// <returns>Null where no such replica is known; else whether there was one.</returns>
+    /// <summary>Ends a replica's session. Returns whether it had one; null if nothing is stored for the replica.</summary>
     public Task<bool?> CancelAsync(ReplicaKey replica, CancellationToken cancellationToken) => recoveries.ChangeAsync(
         replica.Channel,
         0,

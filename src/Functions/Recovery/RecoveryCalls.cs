@@ -11,11 +11,8 @@ internal sealed record RecoveryCall(string Channel, string Step, object Body, Ti
 /// <summary>
 /// Sends the steps of concurrent sessions to each node in one request. The node streams each result when it has it, so a slow step delays
 /// no other. A lone step takes its own route, and so does every step for a node of a version without the bulk route.
+/// Cancelling <paramref name="lifetime"/> aborts the requests in flight, whose steps then count as timed out.
 /// </summary>
-/// <param name="nodes">The HTTP client.</param>
-/// <param name="linger">How long a step waits for others.</param>
-/// <param name="time">The clock.</param>
-/// <param name="lifetime">Aborts the requests in flight. Their steps count as timed out.</param>
 internal sealed class RecoveryCalls(NodeClient nodes, Func<TimeSpan> linger, TimeProvider time, CancellationToken lifetime)
 {
     private const int SingleCallsAtOnce = 64;

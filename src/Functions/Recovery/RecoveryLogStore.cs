@@ -9,17 +9,11 @@ using Baton.Storage.Tables;
 
 namespace Baton.Functions.Recovery;
 
-/// <summary>An event of the log: <c>GET /api/recovery/log</c>.</summary>
-/// <param name="At">When (UTC).</param>
-/// <param name="Number">With the session, what makes it one of its kind: writing it twice keeps one row.</param>
-/// <param name="Channel">The channel.</param>
-/// <param name="Replica">The replica's id.</param>
-/// <param name="SessionId">The session that it is about; 0 where it is about none.</param>
-/// <param name="Event">What happened: a name of <see cref="RecoveryEvents"/>.</param>
-/// <param name="Detail">Why, or with which numbers; may be empty.</param>
-internal sealed record RecoveryEntry(DateTimeOffset At, long Number, string Channel, string Replica, long SessionId, string Event, string Detail)
+/// <summary>A logged <see cref="RecoveryEvent"/>, as <c>GET /api/recovery/log</c> shows it. Its number is part of its key.</summary>
+internal sealed record RecoveryEntry(
+    DateTimeOffset At, long Number, string Channel, string Replica, long SessionId, string Event, string Detail)
 {
-    /// <summary>Events that happened one after the other.</summary>
+    /// <summary>Numbers consecutive events.</summary>
     public static IReadOnlyList<RecoveryEntry> Of(IEnumerable<RecoveryEvent> events, DateTimeOffset at, long afterNumber) =>
         [.. events.Select((e, i) => new RecoveryEntry(at, afterNumber + 1 + i, e.Channel, e.Replica, e.SessionId, e.Event, e.Detail))];
 }
@@ -31,16 +25,15 @@ internal sealed record RecoveryEntry(DateTimeOffset At, long Number, string Chan
 /// </summary>
 internal sealed class RecoveryLogStore(ControlPlaneTables tables)
 {
-    /// <summary>The most entries an answer holds.</summary>
+    /// <summary>The most entries in a response.</summary>
     public const int MaxEntries = 1_000;
 
-    /// <summary>The partition.</summary>
     public const string Partition = "recovery";
 
     private const int EntriesPerRow = 2_000;
     private const int RowsPerPage = 100;
 
-    /// <summary>Writes entries; the same again changes nothing.</summary>
+    /// <summary>Idempotent.</summary>
     public async Task WriteAsync(IReadOnlyList<RecoveryEntry> entries, CancellationToken cancellationToken)
     {
         foreach (var some in entries.OrderBy(e => e.Channel, StringComparer.Ordinal).Chunk(EntriesPerRow))
@@ -49,12 +42,9 @@ internal sealed class RecoveryLogStore(ControlPlaneTables tables)
         }
     }
 
-    /// <summary>The newest entries, newest first.</summary>
-    /// <param name="channel">Only this channel's; null for all.</param>
-    /// <param name="replica">Only this replica's; null for all.</param>
-    /// <param name="last">How many at most.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    public async Task<IReadOnlyList<RecoveryEntry>> ReadAsync(string? channel, string? replica, int last, CancellationToken cancellationToken)
+    /// <summary>The newest entries, newest first. A null channel or replica matches all.</summary>
+    public async Task<IReadOnlyList<RecoveryEntry>> ReadAsync(
+        string? channel, string? replica, int last, CancellationToken cancellationToken)
     {
         var filter = TableClient.CreateQueryFilter($"PartitionKey eq {Partition}")
             + (channel is null ? string.Empty : TableClient.CreateQueryFilter(
@@ -81,7 +71,7 @@ internal sealed class RecoveryLogStore(ControlPlaneTables tables)
         return [.. found.Values.Take(last)];
     }
 
-    // Of entries of one moment the later number comes first, as the later moment does.
+    // Newest first: by time, then by number.
     private static string KeyOf(RecoveryEntry e) => string.Create(
         CultureInfo.InvariantCulture,
         $"{DateTime.MaxValue.Ticks - e.At.UtcTicks:D19}-{long.MaxValue - e.Number:D19}-{e.SessionId}-{e.Channel}-{e.Replica}");

@@ -1,10 +1,9 @@
 using System.Diagnostics.Metrics;
 using Baton.Core.Recovery;
-using Baton.Functions.Compat;
 
 namespace Baton.Functions.Recovery;
 
-/// <summary>Metrics of recovery sessions. Counted is what was written to a channel's row: a change that lost, or that comes again, counts for nothing.</summary>
+/// <summary>Counts only what was written to a channel's row, so conflicts and retries add nothing.</summary>
 internal static class RecoveryMetrics
 {
     private static readonly Meter Meter = new("Baton.Recovery");
@@ -14,10 +13,10 @@ internal static class RecoveryMetrics
         Meter.CreateCounter<long>("baton_recovery_sessions_ended_total", description: "Recovery sessions ended, by outcome.");
     private static readonly Histogram<double> Duration = Meter.CreateHistogram<double>(
         "baton_recovery_session_seconds", "s", "Duration of a recovery session, from its first step until it ends by itself.");
-    private static readonly Gauge<int> UnderWay =
+    private static readonly Gauge<int> Running =
         Meter.CreateGauge<int>("baton_recovery_sessions_under_way", description: "Running recovery sessions that the last sweep found.");
 
-    /// <summary>Counts the sessions that a change of a channel's row has made and ended.</summary>
+    /// <summary>Counts the sessions that a row's change has created and ended.</summary>
     public static void Count(IEnumerable<ChannelReplicas> before, IEnumerable<ChannelReplicas> after)
     {
         var was = before.SelectMany(c => c.Senders).ToDictionary(s => s.Replica);
@@ -37,18 +36,17 @@ internal static class RecoveryMetrics
         }
     }
 
-    /// <summary>Records how long a session was run that has come to its own end.</summary>
+    /// <summary>Records the duration of a session that ended by itself.</summary>
     public static void RecordRun(double milliseconds) => Duration.Record(milliseconds / 1_000);
 
-    /// <summary>Records how many sessions there are.</summary>
-    public static void RecordUnderWay(int sessions) => UnderWay.Record(sessions);
+    public static void RecordUnderWay(int sessions) => Running.Record(sessions);
 
     private static string Outcome(RecoverySession session, ReplicaSender? then) =>
         then is { Session: null, IsInSync: true } ? "completed"
-        : then?.Session is not { EndedBecause: { } reason } ended || ended.Id != session.Id ? "withdrawn" // another took its place, or the replica was given up
+        : then?.Session is not { EndedBecause: { } reason } ended || ended.Id != session.Id ? "withdrawn" // superseded or removed
         : reason switch
         {
-            TakeRecovery.RunLost => "lost",
+            RecoveryEvents.RunLost => "lost",
             RecoveryEvents.Cancelled or RecoveryEvents.EndpointChanged or RecoveryEvents.SenderStopped => "withdrawn",
             RecoveryEvents.GapExceedsRetention or RecoveryEvents.RetentionReleased => "escalated",
             _ when reason.StartsWith("budget_", StringComparison.Ordinal) => "escalated",

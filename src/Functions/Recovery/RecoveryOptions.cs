@@ -3,19 +3,16 @@ using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Recovery;
 
-/// <summary>What recovery sessions may take.</summary>
-/// <param name="Budget">
-/// Of one session, in milliseconds, records and bytes: <c>Recovery:MaxDurationMs</c> (600000), <c>Recovery:MaxEntries</c> (0: no bound), <c>Recovery:MaxBytes</c> (0: no bound), <c>Recovery:MaxStallMs</c> (30000).
-/// </param>
-/// <param name="SessionsAtOnce">Concurrent sessions in the whole cluster: <c>Recovery:SessionsAtOnce</c>, default 100.</param>
-/// <param name="StepWait">How long a node may wait before it tells how far a transfer is: <c>Recovery:StepWaitMs</c>, default 200.</param>
-/// <param name="Pin">How long the log is kept for a session that is not heard of any more: <c>Recovery:PinMs</c>, default 120000.</param>
-/// <param name="MaxRetainedBytes">How much of a log is kept for one replica at most; what lacks more needs a rebuild: <c>Recovery:MaxRetainedBytes</c>, default 0, no bound.</param>
-/// <param name="ReadyLag">How many records behind its leader's log a replica may be and still count as in sync: <c>Recovery:ReadyLag</c>, default 10000.</param>
-internal sealed record RecoveryOptions(RecoveryBudget Budget, int SessionsAtOnce, TimeSpan StepWait, TimeSpan Pin, long MaxRetainedBytes, long ReadyLag)
+/// <summary>The limits of recovery sessions.</summary>
+/// <param name="Budget">For one session, in milliseconds, records and bytes. 0 means no limit.</param>
+/// <param name="SessionsAtOnce">Concurrent sessions in the whole cluster.</param>
+/// <param name="StepWait">How long a node may wait before it reports a transfer's progress.</param>
+/// <param name="Pin">How long a pin lasts without renewal.</param>
+/// <param name="MaxRetainedBytes">The most log that a catch-up may pin; beyond it the replica is rebuilt. 0 means no limit.</param>
+/// <param name="ReadyLag">How many records an in-sync replica may lag.</param>
+internal sealed record RecoveryOptions(
+    RecoveryBudget Budget, int SessionsAtOnce, TimeSpan StepWait, TimeSpan Pin, long MaxRetainedBytes, long ReadyLag)
 {
-    /// <summary>Reads and checks the settings.</summary>
-    /// <exception cref="InvalidSettingException">One is unfit.</exception>
     public static RecoveryOptions From(IConfiguration configuration) => new(
         new RecoveryBudget(
             (long)configuration.Milliseconds("Recovery:MaxDurationMs", byDefault: 600_000, min: 1_000, max: 86_400_000).TotalMilliseconds,

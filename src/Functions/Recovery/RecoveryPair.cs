@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Serialization;
 using Baton.Core.Cluster;
+using Baton.Core.Recovery;
 
 namespace Baton.Functions.Recovery;
 
@@ -10,9 +11,13 @@ namespace Baton.Functions.Recovery;
 /// <param name="ReplicaId">The node with the replicas.</param>
 internal sealed record RecoveryPair(string Leader, string ReplicaId)
 {
-    /// <summary><c>recovery-pair-{leader}-{replica}-{fingerprint}</c>, within the 63 characters of an id.</summary>
+    /// <summary>Within the 63 characters of an id.</summary>
     [JsonIgnore]
-    public string OperationId => $"recovery-pair-{Begin(Leader)}-{Begin(ReplicaId)}-{Fingerprint($"pair\n{Leader}\n{ReplicaId}")}";
+    public string OperationId => $"recovery-pair-{Prefix(Leader, 16)}-{Prefix(ReplicaId, 16)}-{Hash($"pair\n{Leader}\n{ReplicaId}")}";
+
+    /// <summary>Earlier versions ran one operation per replica. A pair leaves the replica alone while that one is running.</summary>
+    public static string LegacyOperationId(ReplicaKey replica) =>
+        $"recovery-{Prefix(replica.Channel, 18)}-{Prefix(replica.ReplicaId, 18)}-{Hash($"{replica.Channel}\n{replica.ReplicaId}")}";
 
     /// <summary>The pair that starts a new session of a replica.</summary>
     public static RecoveryPair Of(ClusterState state, string channel, string replicaId) =>
@@ -27,7 +32,7 @@ internal sealed record RecoveryPair(string Leader, string ReplicaId)
             .Concat(row.Senders().Where(s => s.HasActiveSession).Select(s => Of(state, channel, s.Replica.ReplicaId)))
             .DistinctBy(p => p.ReplicaId, StringComparer.Ordinal);
 
-    private static string Begin(string name) => name[..Math.Min(name.Length, 16)];
+    private static string Prefix(string name, int length) => name[..Math.Min(name.Length, length)];
 
-    private static string Fingerprint(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..12];
+    private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..12];
 }

@@ -7,9 +7,7 @@ namespace Baton.Functions.Recovery;
 /// <param name="LoggedUntil">When the previous slice ended (UTC): all its events are in the log. Null in an attempt's first slice.</param>
 internal sealed record RecoveryPairInput(RecoveryPair Pair, DateTimeOffset? LoggedUntil = null);
 
-/// <summary>Some seconds of work on the sessions of a pair.</summary>
-/// <param name="Input">The orchestration's input.</param>
-/// <param name="InstanceId">The attempt that does the work.</param>
+/// <summary>Some seconds of work on the sessions of a pair, by one attempt.</summary>
 internal sealed record RecoverySlice(RecoveryPairInput Input, string InstanceId);
 
 /// <summary>How a slice ended.</summary>
@@ -24,10 +22,9 @@ internal sealed record RecoverySliceEnd(long? Requests, TimeSpan? Wait = null, D
 /// </summary>
 internal static class RecoveryPairOrchestration
 {
-    /// <summary>The orchestration's name, and its operations' kind.</summary>
     public const string Name = "RecoveryPair";
 
-    /// <summary>The orchestrator: one slice an execution.</summary>
+    /// <summary>One slice per execution.</summary>
     [Function(Name)]
     public static async Task RunAsync([OrchestrationTrigger] TaskOrchestrationContext context)
     {
@@ -62,7 +59,6 @@ internal sealed class RecoverySlots
 
     private int _taken;
 
-    /// <summary>Takes a slot, if one is free.</summary>
     public bool TryTake()
     {
         if (Interlocked.Increment(ref _taken) <= Count)
@@ -74,6 +70,5 @@ internal sealed class RecoverySlots
         return false;
     }
 
-    /// <summary>Frees a slot.</summary>
     public void Release() => Interlocked.Decrement(ref _taken);
 }

@@ -2,69 +2,73 @@ using Baton.Core.Recovery;
 
 namespace Baton.Functions.Recovery;
 
-/// <summary>A session's run between two steps, with what its orchestration must know besides.</summary>
-/// <param name="Requests">How often the operation had been asked for when the session was looked up: what is asked for later is not served by it.</param>
-/// <param name="Pin">For how long the log is kept without another word.</param>
-/// <param name="Run">The run; null where the replica has no session that is yet to begin.</param>
-/// <param name="Written">How many events of it there have been.</param>
-/// <param name="Unwritten">Those that are still to be written down.</param>
-/// <param name="Bytes">What the replica has said last of the bytes that it has fetched.</param>
-/// <param name="PinnedAt">When the log was last asked to be kept (UTC).</param>
-/// <param name="Silences">How many actions in a row nobody has answered.</param>
+/// <summary>A session's run between two steps. It is stored as JSON.</summary>
+/// <param name="Requests">The operation's request count when the session was read; only for earlier versions' orchestrations.</param>
+/// <param name="Pin">How long the pin lasts without renewal.</param>
+/// <param name="Run">Null if the replica has no session to start.</param>
+/// <param name="Written">How many events it has had.</param>
+/// <param name="Unwritten">The events that are not logged yet.</param>
+/// <param name="Bytes">The fetched bytes that the replica last reported.</param>
+/// <param name="PinnedAt">When the pin was last set or renewed (UTC).</param>
+/// <param name="Silences">Consecutive steps without a response.</param>
 internal sealed record RecoveryProgress(
-    long Requests, TimeSpan Pin, RecoveryRun? Run, long Written = 0, IReadOnlyList<RecoveryEntry>? Unwritten = null, long Bytes = 0, DateTime PinnedAt = default, int Silences = 0)
+    long Requests,
+    TimeSpan Pin,
+    RecoveryRun? Run,
+    long Written = 0,
+    IReadOnlyList<RecoveryEntry>? Unwritten = null,
+    long Bytes = 0,
+    DateTime PinnedAt = default,
+    int Silences = 0)
 {
     // Two renewals may fail.
     private const int RenewalsPerPin = 3;
 
-    /// <summary>Then the session ends, also where its budget does not say so. The copy is what it was.</summary>
+    /// <summary>Ends the session even within its budget. The replica stays as it is.</summary>
     public const int MaxSilences = 60;
 
-    /// <summary>It is time to say again that the log is to be kept: from the first record on that is still to be fetched.</summary>
     public bool MustRenewPin(DateTime now) => Run is { Pin: PinState.Held, Next.FromLsn: > 0 } && now - PinnedAt > Pin / RenewalsPerPin;
 
-    /// <summary>After an answer to its next action.</summary>
-    /// <param name="answer">The answer.</param>
-    /// <param name="now">When it came (UTC).</param>
-    /// <param name="renewed">The action was to keep the log anew as well.</param>
-    public RecoveryProgress After(StepOutcome answer, DateTime now, bool renewed = false)
+    /// <summary>Applies the next step's outcome. <paramref name="renewed"/> says that the step also renewed the pin.</summary>
+    public RecoveryProgress After(StepOutcome outcome, DateTime now, bool renewed = false)
     {
         renewed |= Run!.Next.Kind == RecoveryActionKind.Pin;
-        var after = answer.Result == RecoveryResult.Ended
-            ? this with { Run = EndedBy(Run, answer.Outside) } // whoever ended it has written that down
-            : With(Told(Run, answer, answer.Bytes - (answer.Bytes < Bytes ? 0 : Bytes), Tick(now)), now);
-        after = after with { Silences = answer.Result == RecoveryResult.NoAnswer ? Silences + 1 : 0 };
+        var after = outcome.Result == RecoveryResult.Ended
+            ? this with { Run = EndedBy(Run, outcome.Outside) } // whoever ended it has logged that
+            : With(Apply(Run, outcome, outcome.Bytes - (outcome.Bytes < Bytes ? 0 : Bytes), Tick(now)), now);
+        after = after with { Silences = outcome.Result == RecoveryResult.NoAnswer ? Silences + 1 : 0 };
         return after.Silences == MaxSilences ? after.With(after.Run!.Refused("no response", Tick(now)), now)
-            : answer.Result != RecoveryResult.Done ? after
-            : after with { Bytes = answer.Bytes, PinnedAt = renewed ? now : PinnedAt };
+            : outcome.Result != RecoveryResult.Done ? after
+            : after with { Bytes = outcome.Bytes, PinnedAt = renewed ? now : PinnedAt };
     }
 
-    /// <summary>After a while in which nothing was heard.</summary>
+    /// <summary>Checks the budget while a response is outstanding.</summary>
     public RecoveryProgress Waited(DateTime now) => With(Run!.Waited(Tick(now)), now);
 
-    private static RunStep Told(RecoveryRun run, StepOutcome answer, long bytes, long tick) => answer.Result switch
+    private static RunStep Apply(RecoveryRun run, StepOutcome outcome, long bytes, long tick) => outcome.Result switch
     {
         RecoveryResult.NoAnswer => run.Waited(tick),
-        RecoveryResult.Refused => run.Refused(answer.Reason, tick),
-        RecoveryResult.HoldsTooMuch => Escalated(run.ReleaseRetention(), run, answer.Reason),
+        RecoveryResult.Refused => run.Refused(outcome.Reason, tick),
+        RecoveryResult.HoldsTooMuch => Escalated(run.ReleaseRetention(), run, outcome.Reason),
         _ => run.Next.Kind switch
         {
             RecoveryActionKind.Connect => run.Connected(tick),
-            RecoveryActionKind.Handshake => run.Handshaken(answer.Replica!, answer.History, answer.InLog, tick),
-            RecoveryActionKind.FindCommon => run.CommonFound(answer.Lsn, tick),
+            RecoveryActionKind.Handshake => run.Handshaken(outcome.Replica!, outcome.History, outcome.InLog, tick),
+            RecoveryActionKind.FindCommon => run.CommonFound(outcome.Lsn, tick),
             RecoveryActionKind.Pin => run.Pinned(tick),
-            RecoveryActionKind.Truncate => run.Truncated(answer.Lsn, tick),
-            RecoveryActionKind.CatchUp or RecoveryActionKind.Rebuild => run.Progressed(answer.Lsn, bytes, tick),
-            RecoveryActionKind.Verify => run.Verified(answer.OfReplica, answer.InLog, tick, answer.Lsn),
+            RecoveryActionKind.Truncate => run.Truncated(outcome.Lsn, tick),
+            RecoveryActionKind.CatchUp or RecoveryActionKind.Rebuild => run.Progressed(outcome.Lsn, bytes, tick),
+            RecoveryActionKind.Verify => run.Verified(outcome.OfReplica, outcome.InLog, tick, outcome.Lsn),
             _ => run.Unpinned(),
         },
     };
 
-    // One end, one event: that it was escalated says that it ended.
-    private static RunStep Escalated(RunStep released, RecoveryRun run, string detail) => released with
+    // A session's end has one event: escalated replaces session_invalidated.
+    private static RunStep Escalated(RunStep released, RecoveryRun run, string detail)
     {
-        Events = [new RecoveryEvent(run.Sender.Replica.Channel, run.Sender.Replica.ReplicaId, run.SessionId, RecoveryEvents.Escalated, detail)],
-    };
+        var (channel, replicaId) = run.Sender.Replica;
+        return released with { Events = [new RecoveryEvent(channel, replicaId, run.SessionId, RecoveryEvents.Escalated, detail)] };
+    }
 
     private static RecoveryRun EndedBy(RecoveryRun run, ReplicaSender? now) => (now switch
     {

@@ -7,9 +7,7 @@ namespace Baton.Functions.Recovery;
 /// <summary>What is stored of one channel's recoveries.</summary>
 /// <param name="State">Its replicas and their sessions.</param>
 /// <param name="Written">How many events there have been.</param>
-/// <param name="Unwritten">
-/// The events of the last change: in the log already, unless its writer died just then. The next change writes them again.
-/// </param>
+/// <param name="Unwritten">The last change's events. The next change logs them again, in case their writer crashed.</param>
 /// <param name="Runs">By replica id, the runs that are not over.</param>
 /// <param name="EndedAt">By replica id, when its last session ended without completing (UTC).</param>
 internal sealed record RecoveryRow(
@@ -19,10 +17,9 @@ internal sealed record RecoveryRow(
     IReadOnlyDictionary<string, StoredRun>? Runs = null,
     IReadOnlyDictionary<string, DateTimeOffset>? EndedAt = null)
 {
-    /// <summary>A channel of which nothing is known.</summary>
+    /// <summary>For a channel without a row.</summary>
     public static RecoveryRow Unknown { get; } = new(new RegistryState(0, []), 0, []);
 
-    /// <summary>The channel's replicas.</summary>
     public IEnumerable<ReplicaSender> Senders() => State.Channels.SelectMany(c => c.Senders);
 }
 
@@ -58,7 +55,6 @@ internal sealed class RecoveryEdit
     /// <summary>The row as it was read.</summary>
     public RecoveryRow Before { get; }
 
-    /// <summary>The channel's replicas and sessions.</summary>
     public ReplicaRegistry Registry { get; }
 
     /// <summary>The stored runs, by replica id.</summary>
@@ -90,7 +86,7 @@ internal sealed class RecoveryEdit
         return next with { EndedAt = endedAt.Count > 0 ? endedAt : null };
     }
 
-    // Values with lists in them: their stored form says whether they are the same.
+    // Records compare lists by reference, so their JSON is compared.
     private static byte[] Content(RecoveryRow row) =>
         JsonSerializer.SerializeToUtf8Bytes(new { row.State.Channels, row.Runs }, BatonJson.Options);
 }

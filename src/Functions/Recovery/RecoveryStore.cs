@@ -7,12 +7,12 @@ using Baton.Functions.Hosting;
 namespace Baton.Functions.Recovery;
 
 /// <summary>
-/// Table <c>Recovery</c>: a row for each channel that has had a session at its term, written on condition, a hundred to a transaction; and one row for the last session id that was
-/// given out, so that ids rise over all channels.
+/// Table <c>Recovery</c>: a row for each channel that has had a session at its term, written conditionally, 100 per transaction. One
+/// more row has the last session id, so that ids increase across channels.
 /// <code>
 /// who                  changes
-/// RecoveryAssignments  replicas, epochs and endpoints; makes sessions, ends them
-/// SessionRunner        how far a session is, and what came of it; ends a session whose run was lost
+/// RecoveryAssignments  replicas, epochs and endpoints; creates and ends sessions
+/// SessionRunner        a session's progress and outcome; ends a session whose run was lost
 /// </code>
 /// </summary>
 internal sealed class RecoveryStore(
@@ -28,15 +28,13 @@ internal sealed class RecoveryStore(
     // The replicas of a channel share its row, so concurrent bulk changes would mostly fail each other's transactions.
     private readonly SemaphoreSlim _bulkChange = new(1);
 
-    /// <summary>A channel's replicas.</summary>
     public async Task<ChannelReplicas> ReadAsync(string channel, CancellationToken cancellationToken) =>
         (await ReadRowAsync(channel, cancellationToken)).Row.State.Channels is [var only] ? only : ChannelReplicas.Unknown(channel);
 
-    /// <summary>The replicas of all channels of which anything is known, by channel.</summary>
+    /// <summary>The stored replicas, by channel.</summary>
     public async Task<IReadOnlyDictionary<string, ChannelReplicas>> ListAsync(CancellationToken cancellationToken) =>
         ReplicasOf(await ListRowsAsync(cancellationToken));
 
-    /// <summary>The replicas in <paramref name="rows"/>, by channel.</summary>
     public static IReadOnlyDictionary<string, ChannelReplicas> ReplicasOf(IReadOnlyDictionary<string, RecoveryRow> rows) =>
         rows.Values.SelectMany(r => r.State.Channels).ToDictionary(c => c.Channel, StringComparer.Ordinal);
 
@@ -45,60 +43,16 @@ internal sealed class RecoveryStore(
         .QueryAsync<TableEntity>(TableClient.CreateQueryFilter($"PartitionKey eq {Channels}"), cancellationToken: cancellationToken)
         .ToDictionaryAsync(row => row.RowKey, row => row.GetRequired<RecoveryRow>(), StringComparer.Ordinal, cancellationToken);
 
-    /// <summary>
-    /// Keeps how far a run is, with what it has to write down. A session that has ended from outside, or was kept as ended before, takes nothing: after its end only that the log is free may be written
-    /// down, and what was kept with the end the next change writes again.
-    /// </summary>
-    /// <returns>The replica's sender as it is kept now, and why the run was not; null where no such replica is known any more.</returns>
-    public async Task<SenderStep?> SettleAsync(RecoveryRun run, IReadOnlyList<RecoveryEntry> entries, CancellationToken cancellationToken)
+    /// <summary>Changes one channel's registry, as a <see cref="RowChange"/> does. Returns the result of the change's last run.</summary>
+    public async Task<T> ChangeAsync<T>(string channel, int sessions, Func<ReplicaRegistry, T> change, CancellationToken cancellationToken)
     {
-        var settled = await ChangeAsync(run.Sender.Replica.Channel, 0, r => r.Settle(run), cancellationToken, s => s is { Refused: null } ? entries : []);
-        if (settled is not { Refused: null })
-        {
-            await log.WriteAsync([.. entries.Where(e => e.Event == RecoveryEvents.PinsReleased)], cancellationToken);
-        }
-
-        return settled;
-    }
-
-    /// <summary>Writes down that the log is free of the session that was the last to hold it for a replica, unless that was written down.</summary>
-    public async Task ReleaseAsync(ReplicaKey replica, CancellationToken cancellationToken)
-    {
-        await log.WriteAsync((await ReadRowAsync(replica.Channel, cancellationToken)).Row.Unwritten, cancellationToken);
-        var last = (await log.ReadAsync(replica.Channel, replica.ReplicaId, RecoveryLogStore.MaxEntries, cancellationToken))
-            .FirstOrDefault(e => e.Event is RecoveryEvents.HistoryPinned or RecoveryEvents.PinsReleased);
-        if (last is { Event: RecoveryEvents.HistoryPinned })
-        {
-            await ChangeAsync(
-                replica.Channel,
-                0,
-                r =>
-                {
-                    r.Release(replica, last.SessionId);
-                    return true;
-                },
-                cancellationToken);
-        }
-    }
-
-    /// <summary>Makes a change until its write wins, and writes its events down. A change that changes nothing writes nothing.</summary>
-    /// <param name="channel">The channel.</param>
-    /// <param name="sessions">How many sessions the change may make.</param>
-    /// <param name="change">The change: of a registry that knows this channel alone. May be made several times.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <param name="with">By the answer, what is to be written down besides the registry's own events.</param>
-    /// <returns>What the change that won has answered.</returns>
-    public async Task<T> ChangeAsync<T>(
-        string channel, int sessions, Func<ReplicaRegistry, T> change, CancellationToken cancellationToken, Func<T, IReadOnlyList<RecoveryEntry>>? with = null)
-    {
-        T answer = default!;
+        T result = default!;
         await ChangeAsync([new RowChange(channel, Apply, sessions)], cancellationToken);
-        return answer;
+        return result;
 
         void Apply(RecoveryEdit edit)
         {
-            answer = change(edit.Registry);
-            edit.Entries.AddRange(with?.Invoke(answer) ?? []);
+            result = change(edit.Registry);
             edit.RepeatsLog = true;
         }
     }
@@ -139,7 +93,6 @@ internal sealed class RecoveryStore(
             edit.Deletes = edit.Runs.Count == 0 && edit.Before.State.Channels.All(stored => ReplicaPlanner.IsObsolete(state, stored));
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _bulkChange.Dispose();
 
     // Removes from open what it has written, so that the round after a conflict repeats only the rest.
@@ -184,7 +137,7 @@ internal sealed class RecoveryStore(
         return true;
     }
 
-    // The last id before the ones that were taken. Ids that a lost change took are gone: they rise, they need not be dense.
+    // Returns the id before the reserved ones. A failed change leaves a gap, which is harmless.
     private Task<long> TakeIdsAsync(int count, CancellationToken cancellationToken) => conditional.RunAsync(
         "the last session id",
         async ct =>
@@ -192,7 +145,7 @@ internal sealed class RecoveryStore(
             var row = await tables.Recovery.GetEntityIfExistsAsync<TableEntity>(Counter, LastSessionId, cancellationToken: ct);
             var last = row.HasValue ? row.Value!.GetInt64(LastSessionId) ?? 0 : 0;
             var next = new TableEntity(Counter, LastSessionId) { [LastSessionId] = last + count };
-            await (row.HasValue ? tables.Recovery.UpdateEntityAsync(next, row.Value!.ETag, TableUpdateMode.Replace, ct) : tables.Recovery.AddEntityAsync(next, ct));
+            await WriteAsync([ConditionalWrite.Write(next, row.HasValue ? row.Value!.ETag : default)], ct);
             return last;
         },
         cancellationToken);

@@ -4,16 +4,15 @@ using Baton.Functions.Operations;
 
 namespace Baton.Functions.Recovery;
 
-/// <summary>A pass that is done but for its report.</summary>
-internal sealed record ReconcileToReport(string OperationId, Guid PassId, ReconcilePlan Plan, IReadOnlyList<NodeReconciled> Nodes, ReplicasRepaired Repaired);
+internal sealed record ReconcileToReport(
+    string OperationId, Guid PassId, ReconcilePlan Plan, IReadOnlyList<NodeReconciled> Nodes, ReplicasRepaired Repaired);
 
 /// <summary>Activity: puts a pass on the timeline, with its times.</summary>
 internal sealed class ReportReconcile(OperationStore operations, TimelineStore timeline, TimeProvider time)
 {
     // An entry is one property of a row, and a cluster may have many nodes.
-    private const int MostNamed = 50;
+    private const int MaxNames = 50;
 
-    /// <summary>Reports it.</summary>
     [Function(nameof(ReportReconcile))]
     public async Task RunAsync([ActivityTrigger] ReconcileToReport pass, CancellationToken cancellationToken)
     {
@@ -38,7 +37,7 @@ internal sealed class ReportReconcile(OperationStore operations, TimelineStore t
         ReconcileMetrics.Record(pass, (now - pass.Plan.StartedAt).TotalMilliseconds);
     }
 
-    // All from the pass's beginning: when the last node that answered was done, when the last one that did not was given up, and the end.
+    // All times count from the start of the pass.
     private static List<TimelineStep> Times(ReconcileToReport pass, DateTimeOffset now)
     {
         var nodes = pass.Nodes.ToLookup(n => n.Outcome == NodeOutcome.Answered);
@@ -66,7 +65,7 @@ internal sealed class ReportReconcile(OperationStore operations, TimelineStore t
     private static string? Names(string what, List<string> names) => names.Count switch
     {
         0 => null,
-        <= MostNamed => $"{what}: {string.Join("; ", names)}",
-        _ => $"{what}: {string.Join("; ", names.Take(MostNamed))}; and {names.Count - MostNamed} more",
+        <= MaxNames => $"{what}: {string.Join("; ", names)}",
+        _ => $"{what}: {string.Join("; ", names.Take(MaxNames))}; and {names.Count - MaxNames} more",
     };
 }

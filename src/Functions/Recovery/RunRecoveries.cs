@@ -1,7 +1,6 @@
 using Baton.Core.Ids;
 using Baton.Core.Recovery;
 using Baton.Core.Time;
-using Baton.Functions.Compat;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
 using Baton.Functions.Topology;
@@ -20,7 +19,7 @@ internal sealed class RunRecoveries(
     RecoveryStore recoveries,
     RecoveryLogStore log,
     ClusterStateStore states,
-    ReplicaActions actions,
+    SessionSteps steps,
     NodeClient nodes,
     RecoveryOptions options,
     TimeProvider time,
@@ -34,7 +33,6 @@ internal sealed class RunRecoveries(
     // A new session waits no longer for the backoff of the others.
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
 
-    /// <summary>Runs the slice.</summary>
     [Function(nameof(RunRecoveries))]
     public async Task<RecoverySliceEnd> RunAsync([ActivityTrigger] RecoverySlice slice, CancellationToken cancellationToken)
     {
@@ -48,10 +46,10 @@ internal sealed class RunRecoveries(
         var sessions = new Sessions();
         try
         {
-            var calls = new RecoveryCalls(nodes, () => sessions.Linger(mostMs: 100), time, abort.Token);
+            var calls = new RecoveryCalls(nodes, () => sessions.Linger(maxMs: 100), time, abort.Token);
             var rows = new Batcher<RowChange, bool>(
-                () => sessions.Linger(mostMs: 250), batch => ChangeAsync(batch, cancellationToken), oneAtATime: true, time);
-            var shared = new SliceContext(slice, actions, calls, rows, time, ids, logger, stop.Token);
+                () => sessions.Linger(maxMs: 250), batch => ChangeAsync(batch, cancellationToken), oneAtATime: true, time);
+            var shared = new SliceContext(slice, steps, calls, rows, time, ids, logger, stop.Token);
             return await RunSessionsAsync(shared, sessions, cancellationToken);
         }
         finally
@@ -133,7 +131,7 @@ internal sealed class RunRecoveries(
             }
 
             // The session of an orchestration that an earlier version has started is left to it.
-            else if (!runningOperations.Contains(RecoverySessionInput.IdOf(new ReplicaKey(channel, pair.ReplicaId))))
+            else if (!runningOperations.Contains(RecoveryPair.LegacyOperationId(new ReplicaKey(channel, pair.ReplicaId))))
             {
                 var sender = row.Senders().Single(s => s.Replica.ReplicaId == pair.ReplicaId);
                 due.Add((channel, SessionRunner.Start(shared, state, sender, options.Pin)));
@@ -168,7 +166,7 @@ internal sealed class RunRecoveries(
             _tasks.Values.Where(t => t.IsCompletedSuccessfully).Select(t => t.Result).Append(_wakeAt).Min();
 
         /// <summary>A millisecond for each other session, so that a lone session waits for nothing.</summary>
-        public TimeSpan Linger(int mostMs) => TimeSpan.FromMilliseconds(Math.Clamp(Running - 1, 0, mostMs));
+        public TimeSpan Linger(int maxMs) => TimeSpan.FromMilliseconds(Math.Clamp(Running - 1, 0, maxMs));
 
         public async Task AllAsync() => await Task.WhenAll(_tasks.Values);
 

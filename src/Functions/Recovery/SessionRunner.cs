@@ -2,22 +2,13 @@ using Baton.Core.Cluster;
 using Baton.Core.Ids;
 using Baton.Core.Recovery;
 using Baton.Core.Retries;
-using Baton.Functions.Compat;
 
 namespace Baton.Functions.Recovery;
 
-/// <summary>What the sessions of one slice share.</summary>
-/// <param name="Slice">The pair and the attempt.</param>
-/// <param name="Actions">Runs a step.</param>
-/// <param name="Calls">Batches the calls to nodes.</param>
-/// <param name="Rows">Batches the changes of table <c>Recovery</c>.</param>
-/// <param name="Time">The clock.</param>
-/// <param name="Ids">Makes the revisions of stored runs.</param>
-/// <param name="Logger">The activity's logger.</param>
-/// <param name="Stop">The slice is over: sessions abandon their steps and store their progress.</param>
+/// <summary>What the sessions of one slice share. On <paramref name="Stop"/> they abandon their steps and store their progress.</summary>
 internal sealed record SliceContext(
     RecoverySlice Slice,
-    ReplicaActions Actions,
+    SessionSteps Steps,
     RecoveryCalls Calls,
     Batcher<RowChange, bool> Rows,
     TimeProvider Time,
@@ -25,7 +16,7 @@ internal sealed record SliceContext(
     ILogger Logger,
     CancellationToken Stop);
 
-/// <summary>Runs one session for the length of a slice. <see cref="RecoveryRun"/> decides what is done.</summary>
+/// <summary>Runs the <see cref="SessionSteps"/> of one session for the length of a slice, and stores its progress.</summary>
 /// <remarks>
 /// Connecting and comparing change no data, so a replica that lacks nothing costs one row write, at its end. Before any other step the run
 /// is stored in its channel's row (<see cref="StoredRun"/>). That write succeeds only if the row has the revision that this runner knows.
@@ -134,7 +125,7 @@ internal sealed class SessionRunner
     // long after the slice.
     private async Task ReleaseAsync(CancellationToken ct)
     {
-        var release = _shared.Actions.ReleaseAsync(Run, _shared.Calls, ct);
+        var release = _shared.Steps.ReleaseAsync(Run, _shared.Calls, ct);
         await release.WaitAsync(_shared.Stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await (release.IsCompleted ? release : await Task.WhenAny(release, Task.Delay(ReleaseGrace, _shared.Time, ct)));
     }
@@ -143,7 +134,7 @@ internal sealed class SessionRunner
     {
         var (run, renews) = (Run, _progress.MustRenewPin(Now.UtcDateTime));
         using var abandon = CancellationTokenSource.CreateLinkedTokenSource(_shared.Stop);
-        var action = ActAsync(run, renews, abandon.Token);
+        var action = TryStepAsync(run, renews, abandon.Token);
         try
         {
             while (ReferenceEquals(Run, run)
@@ -158,23 +149,23 @@ internal sealed class SessionRunner
             await abandon.CancelAsync();
         }
 
-        var answer = await action;
+        var outcome = await action;
         if (ReferenceEquals(Run, run))
         {
-            var isDone = answer.Result == RecoveryResult.Done;
-            _committedAtStart = run.Next.Kind == RecoveryActionKind.Connect && isDone ? answer.Lsn : _committedAtStart;
+            var isDone = outcome.Result == RecoveryResult.Done;
+            _committedAtStart = run.Next.Kind == RecoveryActionKind.Connect && isDone ? outcome.Lsn : _committedAtStart;
 
             // A pin that cannot be released expires. It must not keep the replica from its next session for ever.
             var givesUp = run.Next.Kind == RecoveryActionKind.Unpin && _progress.Silences >= RecoveryProgress.MaxSilences;
-            _progress = _progress.After(givesUp ? StepOutcome.Done : answer, Now.UtcDateTime, renews);
+            _progress = _progress.After(givesUp ? StepOutcome.Done : outcome, Now.UtcDateTime, renews);
         }
     }
 
-    private async Task<StepOutcome> ActAsync(RecoveryRun run, bool renews, CancellationToken ct)
+    private async Task<StepOutcome> TryStepAsync(RecoveryRun run, bool renews, CancellationToken ct)
     {
         try
         {
-            return await _shared.Actions.DoAsync(run, renews, new StepContext(_shared.Calls, _state, _committedAtStart), ct);
+            return await _shared.Steps.RunAsync(run, renews, new StepContext(_shared.Calls, _state, _committedAtStart), ct);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
@@ -234,7 +225,7 @@ internal sealed class SessionRunner
 
         if (_isLost)
         {
-            edit.Registry.Invalidate(Replica, Run.SessionId, TakeRecovery.RunLost);
+            edit.Registry.Invalidate(Replica, Run.SessionId, RecoveryEvents.RunLost);
         }
 
         // Whoever has ended the session has logged that. Only the release of a logged pin may follow.

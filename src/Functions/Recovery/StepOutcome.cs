@@ -2,39 +2,37 @@ using Baton.Core.Recovery;
 
 namespace Baton.Functions.Recovery;
 
-/// <summary>What an action of a session came to.</summary>
 internal enum RecoveryResult
 {
-    /// <summary>It is done, or is on its way: the rest of the answer says how far.</summary>
+    /// <summary>The step is done, or its transfer is running.</summary>
     Done,
 
-    /// <summary>Nobody answered, or not in time, or not yet. Whether it was done is unknown, and it may be tried again.</summary>
+    /// <summary>No response, or the node is not ready. The step may have run, and can be retried.</summary>
     NoAnswer,
 
-    /// <summary>It was refused for good.</summary>
+    /// <summary>Rejected; a retry would not help.</summary>
     Refused,
 
     /// <summary>The session ended from outside, and nothing was done.</summary>
     Ended,
 
-    /// <summary>More of the log would have to be kept for the replica than may be.</summary>
+    /// <summary>The pin retains more than <c>Recovery:MaxRetainedBytes</c>.</summary>
     HoldsTooMuch,
 }
 
-/// <summary>What came of an action: of all but the first two values, those that the action has.</summary>
-/// <param name="Result">In a word.</param>
+/// <summary>A step's result, with the values that its kind has.</summary>
+/// <param name="Result">How it ended.</param>
 /// <param name="Reason">Why it is not done.</param>
-/// <param name="Replica">Handshake: what the replica says of its copy.</param>
+/// <param name="Replica">Handshake: what the replica has.</param>
 /// <param name="History">Handshake: what the log has.</param>
-/// <param name="InLog">Handshake and verification: the log's record there.</param>
-/// <param name="OfReplica">Verification: the replica's.</param>
+/// <param name="InLog">Handshake and verify: the log's record at the compared LSN.</param>
+/// <param name="OfReplica">Verify: the replica's record there.</param>
 /// <param name="Lsn">
-/// Connect: what the log had committed just before.
-/// Search, truncation and transfers: how far. Verification: the last LSN that the copy does without, since it begins behind it; 0 where it
-/// has the record that was to be compared.
+/// Connect: the committed LSN just before. Verify: the LSN before the replica's first, if it starts after the target; else 0.
+/// Other steps: the LSN found or reached.
 /// </param>
-/// <param name="Bytes">Transfers: what the replica says that it has fetched for this order.</param>
-/// <param name="Outside">Where the session ended: the replica's sender now; null where there is none any more.</param>
+/// <param name="Bytes">Transfers: what the replica has fetched for this request.</param>
+/// <param name="Outside">If the session has ended: the replica's stored sender, if any.</param>
 internal sealed record StepOutcome(
     RecoveryResult Result,
     string Reason = "",
@@ -46,6 +44,5 @@ internal sealed record StepOutcome(
     long Bytes = 0,
     ReplicaSender? Outside = null)
 {
-    /// <summary>It is done and there is nothing to say of it.</summary>
     public static StepOutcome Done { get; } = new(RecoveryResult.Done);
 }

@@ -68,7 +68,7 @@ public sealed class RequestTests(ModelAccounts storage) : IClassFixture<ModelAcc
     {
         var ids = Enumerable.Range(0, nodes).Select(i => $"n{i}").ToList();
 
-        var dealt = NodesToReconcile.Deal(ids);
+        var dealt = NodesToReconcile.Split(ids);
 
         Assert.Equal(activities, dealt.Count);
         Assert.Equal(ids.Order(StringComparer.Ordinal), dealt.SelectMany(d => d.NodeIds).Order(StringComparer.Ordinal));

@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Baton.Core.Recovery;
-using Baton.Functions.Compat;
 using Baton.Functions.Recovery;
 
 namespace Baton.Functions.Tests.Recovery;
@@ -32,7 +31,7 @@ public sealed class RecoveryMetricsTests
         { "epoch", "withdrawn" },
         { "moved", "withdrawn" },
         { "dropped", "withdrawn" },
-        { TakeRecovery.RunLost, "lost" },
+        { RecoveryEvents.RunLost, "lost" },
     };
 
     [Theory]

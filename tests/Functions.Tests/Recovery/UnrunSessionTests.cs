@@ -1,5 +1,6 @@
 using Azure;
 using Baton.Core.Operations;
+using Baton.Core.Recovery;
 using Baton.Functions.Compat;
 using Baton.Functions.Operations;
 using Baton.Functions.Recovery;
@@ -36,7 +37,7 @@ public sealed class UnrunSessionTests(ModelAccounts storage) : IClassFixture<Mod
 
         await plane.RunSliceAsync();
 
-        Assert.Equal(TakeRecovery.RunLost, (await plane.SenderAsync())!.Session!.EndedBecause);
+        Assert.Equal(RecoveryEvents.RunLost, (await plane.SenderAsync())!.Session!.EndedBecause);
         Assert.Equal(["n2 /replicas/ch1/release"], plane.Network.Requests.Select(r => $"{r.NodeId} {r.Path}"));
     }
 

@@ -7,7 +7,7 @@ using Baton.Simulation.Tests.Runtime;
 
 namespace Baton.Simulation.Tests.Replicas;
 
-/// <summary>The calls of one recovery session to the real follower and leader, as the control plane's ReplicaActions.</summary>
+/// <summary>The calls of one recovery session to the real follower and leader, as the control plane's SessionSteps.</summary>
 internal sealed class RecoverySession(World world, Region region, Actor control, ReplicaSender sender)
 {
     private const int WaitMs = 20 * Actor.MsPerTick;

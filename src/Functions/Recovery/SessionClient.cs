@@ -1,0 +1,69 @@
+using Baton.Core.Api;
+using Baton.Core.Recovery;
+using Baton.Functions.Topology;
+
+namespace Baton.Functions.Recovery;
+
+/// <summary>Calls a session's replica, and the leader of the session's term.</summary>
+internal sealed class SessionClient(RecoveryCalls calls, RecoveryRun run, Uri leader)
+{
+    // A replica fails a step itself after 10 s.
+    private const int StepTimeoutMs = 11_000;
+
+    private string Channel => run.Sender.Replica.Channel;
+
+    /// <exception cref="NodeCallException">The channel has no leader at the session's term.</exception>
+    public static SessionClient For(RecoveryRun run, StepContext context)
+    {
+        var (name, term) = (run.Sender.Replica.Channel, run.Sender.Epoch);
+        return context.State.Channels.GetValueOrDefault(name) is { Leader: { } id } channel && channel.Term == term
+            && context.State.Nodes.GetValueOrDefault(id) is { } node
+            ? new SessionClient(context.Calls, run, node.Endpoint)
+            : throw new NodeCallException(NodeCallFailure.Unreachable, $"channel {name} has no leader at term {term}");
+    }
+
+    public static RecordMark? MarkOf(ReplicaPositionResponse? record) => record is null ? null : new RecordMark(record.Term, record.Crc);
+
+    /// <summary>Binds the replica to the session. It then rejects sessions with lower ids.</summary>
+    public Task ConnectAsync(CancellationToken ct) => CallReplicaAsync<ReplicaConnectResponse>(
+        "connect", new ReplicaConnectRequest(run.SessionId, run.Sender.Epoch, leader), waitMs: 0, ct);
+
+    /// <summary>Runs a step. If the replica has dropped the session, as after its idle timeout, connects and repeats the step.</summary>
+    public async Task<StepOutcome> WithReconnectAsync(Func<SessionClient, Task<StepOutcome>> step, CancellationToken ct)
+    {
+        try
+        {
+            return await step(this);
+        }
+        catch (NodeCallException e)
+            when (e.Is(ApiErrorCode.Conflict) && e.Problem?.Detail?.Contains(Refusals.NoActiveSession, StringComparison.Ordinal) == true)
+        {
+            await ConnectAsync(ct);
+            return await step(this);
+        }
+    }
+
+    public Task<ReplicaHandshakeResponse> HandshakeAsync(CancellationToken ct) =>
+        CallReplicaAsync<ReplicaHandshakeResponse>("handshake", new ReplicaSessionRequest(run.SessionId), waitMs: 0, ct);
+
+    public async Task<RecordMark?> ReplicaRecordAsync(long lsn, CancellationToken ct) =>
+        MarkOf(await CallReplicaAsync<ReplicaPositionResponse>("position", new ReplicaPositionRequest(run.SessionId, lsn), waitMs: 0, ct));
+
+    public Task<T> CallReplicaAsync<T>(string step, object body, int waitMs, CancellationToken ct) => calls.CallAsync<T>(
+        run.Sender.Endpoint.ControlAddress, new RecoveryCall(Channel, step, body, TimeSpan.FromMilliseconds(StepTimeoutMs + waitMs)), ct);
+
+    public async Task<RecordMark?> LeaderRecordAsync(long lsn, CancellationToken ct) =>
+        MarkOf((await LeaderHistoryAsync(lsn, verifySnapshot: false, ct)).Record);
+
+    /// <summary>A response at another term counts as none: it may describe other records.</summary>
+    public async Task<ChannelHistoryResponse> LeaderHistoryAsync(long? lsn, bool verifySnapshot, CancellationToken ct)
+    {
+        var request = new ChannelHistoryRequest(lsn, verifySnapshot);
+        var log = await calls.CallAsync<ChannelHistoryResponse>(
+            leader, new RecoveryCall(Channel, ReplicaStep.History, request, NodeClient.ControlTimeout), ct);
+        return log.Term == run.Sender.Epoch
+            ? log
+            : throw new NodeCallException(
+                NodeCallFailure.TimedOut, $"{leader} leads channel {Channel} at term {log.Term}, not {run.Sender.Epoch}");
+    }
+}
