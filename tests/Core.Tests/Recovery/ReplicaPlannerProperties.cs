@@ -6,7 +6,7 @@ using FsCheck.Fluent;
 
 namespace Baton.Core.Tests.Recovery;
 
-/// <summary>What should be recovered and who is ready, for any cluster, any accounts of nodes, and whatever is known of recoveries.</summary>
+/// <summary>Which replicas are in sync and which get a session, for any cluster state, heartbeats and stored sessions.</summary>
 public sealed class ReplicaPlannerProperties
 {
     private const long ReadyLag = 10;
@@ -17,7 +17,8 @@ public sealed class ReplicaPlannerProperties
     private static readonly string[] Channels = ["ch0", "ch1", "ch2"];
 
     /// <summary>A cluster as it was read.</summary>
-    private sealed record Case(ClusterState State, IReadOnlyDictionary<string, NodeBeat> Beats, IReadOnlyDictionary<string, ChannelReplicas> Known, int AtOnce)
+    private sealed record Case(
+        ClusterState State, IReadOnlyDictionary<string, NodeBeat> Beats, IReadOnlyDictionary<string, ChannelReplicas> Known, int AtOnce)
     {
         public ReplicaReports Reports => new(Beats, Timeout, ReadyLag, Now);
 
@@ -34,7 +35,8 @@ public sealed class ReplicaPlannerProperties
             var after = new Dictionary<string, ChannelReplicas>(Known, StringComparer.Ordinal);
             foreach (var intent in Intents())
             {
-                after[intent.Channel] = (after.GetValueOrDefault(intent.Channel) ?? ChannelReplicas.Unknown(intent.Channel)).Apply(intent, 1_000).After;
+                after[intent.Channel] =
+                    (after.GetValueOrDefault(intent.Channel) ?? ChannelReplicas.Unknown(intent.Channel)).Apply(intent, 1_000).After;
             }
 
             return after;
@@ -46,7 +48,8 @@ public sealed class ReplicaPlannerProperties
     private static readonly Gen<NodeState> Node =
         from incarnation in Gen.Choose(1, 2)
         from state in Gen.Choose(0, 7)
-        select new NodeState(new Uri("http://node:1"), incarnation, Failed: state == 0, Draining: state == 1, RemovedAt: state == 2 ? Now : null);
+        select new NodeState(
+            new Uri("http://node:1"), incarnation, Failed: state == 0, Draining: state == 1, RemovedAt: state == 2 ? Now : null);
 
     private static readonly Gen<HeartbeatChannel> Said =
         from channel in Gen.Elements(Channels)
@@ -71,13 +74,15 @@ public sealed class ReplicaPlannerProperties
         from term in Gen.Choose(1, 2)
         from replicas in Gen.SubListOf(NodeIds)
         from progress in Gen.Elements(Enum.GetValues<ReplicaProgress>()).ListOf(4)
-        select new ChannelState(leader, term, 3, [.. replicas.Where(r => r != leader).Select((r, i) => new ReplicaState(r, ReplicaMode.Sync, progress[i], 70))], 0);
+        let followers = replicas.Where(r => r != leader).Select((r, i) => new ReplicaState(r, ReplicaMode.Sync, progress[i], 70))
+        select new ChannelState(leader, term, 3, [.. followers], 0);
 
     // Whatever senders can be: made by their own calls, so that none is what no sender can be.
     private static Gen<ReplicaSender> Sender(string channel, string id, long epoch) =>
         from version in Gen.Choose(1, 2)
         from life in Gen.Choose(0, 6)
-        let fresh = new ReplicaSender(new ReplicaKey(channel, id), new ReplicaEndpoint(new Uri("http://node:1"), new Uri("http://node:1"), version), epoch)
+        let fresh = new ReplicaSender(
+            new ReplicaKey(channel, id), new ReplicaEndpoint(new Uri("http://node:1"), new Uri("http://node:1"), version), epoch)
         let attached = fresh.Attach(life + 1, epoch, SessionKind.Catchup).Sender
         let completed = Completed(attached)
         select life switch
@@ -110,7 +115,12 @@ public sealed class ReplicaPlannerProperties
         from isKnown in Gen.Elements(true, true, true, false).ListOf(3)
         from atOnce in Gen.Choose(1, 8)
         select new Case(
-            new ClusterState("b", 7, NodeIds.Select((n, i) => (n, nodes[i])).ToDictionary(n => n.n, n => n.Item2, StringComparer.Ordinal), Channels.Select((c, i) => (c, channels[i] with { Index = i })).ToDictionary(c => c.c, c => c.Item2, StringComparer.Ordinal)),
+            new ClusterState(
+                "b",
+                7,
+                NodeIds.Select((n, i) => (n, nodes[i])).ToDictionary(n => n.n, n => n.Item2, StringComparer.Ordinal),
+                Channels.Select((c, i) => (c, channels[i] with { Index = i }))
+                    .ToDictionary(c => c.c, c => c.Item2, StringComparer.Ordinal)),
             NodeIds.Select((n, i) => (n, beats[i])).ToDictionary(b => b.n, b => b.Item2, StringComparer.Ordinal),
             known.Where((_, i) => isKnown[i]).ToDictionary(k => k.Channel, StringComparer.Ordinal),
             atOnce);
@@ -139,7 +149,8 @@ public sealed class ReplicaPlannerProperties
         {
             Assert.DoesNotContain(channel.Replicas, r => r.State == ReplicaProgress.InSync
                 && Now - c.Beats[r.NodeId].At < Timeout
-                && c.Beats[r.NodeId].Channels.LastOrDefault(s => s.Name == name && s.Role == Assignments.Replica)?.State is FollowState.Diverged or FollowState.NeedsRebuild);
+                && c.Beats[r.NodeId].Channels.LastOrDefault(s => s.Name == name && s.Role == Assignments.Replica)?.State
+                    is FollowState.Diverged or FollowState.NeedsRebuild);
         }
     });
 
@@ -170,7 +181,8 @@ public sealed class ReplicaPlannerProperties
         }
 
         Assert.Equal(c.State.Version + (ReferenceEquals(after, c.State) ? 0 : 1), after.Version);
-        Assert.Equal(ReferenceEquals(after, c.State), c.State.Channels.All(o => o.Value.Replicas.SequenceEqual(after.Channels[o.Key].Replicas)));
+        Assert.Equal(
+            ReferenceEquals(after, c.State), c.State.Channels.All(o => o.Value.Replicas.SequenceEqual(after.Channels[o.Key].Replicas)));
         Assert.Same(after, (c with { State = after }).Plan().State);
     });
 
@@ -202,9 +214,12 @@ public sealed class ReplicaPlannerProperties
         {
             var channel = c.Plan().State.Channels[intent.Channel];
             Assert.Equal(channel.Term, intent.Epoch);
-            Assert.All(intent.Replicas, r => Assert.True(c.State.Nodes[r.ReplicaId].RemovedAt is null && r.Endpoint == ReplicaEndpoint.Of(c.State.Nodes[r.ReplicaId])));
-            Assert.All(intent.RecoveryTargets.Keys, t => Assert.True(c.State.Nodes[t].IsCandidate && Now - c.Beats[t].At < Timeout && channel.Replicas.Any(r => r.NodeId == t)));
-            Assert.Empty((c.Known.GetValueOrDefault(intent.Channel) ?? ChannelReplicas.Unknown(intent.Channel)).Apply(intent, 1_000).Result.SessionsFailed);
+            Assert.All(intent.Replicas, r => Assert.True(
+                c.State.Nodes[r.ReplicaId].RemovedAt is null && r.Endpoint == ReplicaEndpoint.Of(c.State.Nodes[r.ReplicaId])));
+            Assert.All(intent.RecoveryTargets.Keys, t => Assert.True(
+                c.State.Nodes[t].IsCandidate && Now - c.Beats[t].At < Timeout && channel.Replicas.Any(r => r.NodeId == t)));
+            Assert.Empty((c.Known.GetValueOrDefault(intent.Channel) ?? ChannelReplicas.Unknown(intent.Channel))
+                .Apply(intent, 1_000).Result.SessionsFailed);
         }
     });
 
@@ -217,7 +232,9 @@ public sealed class ReplicaPlannerProperties
     });
 
     private static EqualityComparer<ChannelState> Same { get; } = EqualityComparer<ChannelState>.Create(
-        (one, other) => (one?.Leader, one?.Term, one?.ReplicationFactor, one?.Index) == (other?.Leader, other?.Term, other?.ReplicationFactor, other?.Index), c => c.Index);
+        (one, other) => (one?.Leader, one?.Term, one?.ReplicationFactor, one?.Index)
+            == (other?.Leader, other?.Term, other?.ReplicationFactor, other?.Index),
+        c => c.Index);
 
     private static void Check(Action<Case> holds) => Prop.ForAll(Cases.ToArbitrary(), c =>
     {
