@@ -2,20 +2,20 @@ using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Recovery;
 
-/// <summary>Leaders killed by SIGKILL: how soon the replicas that are left may lead again, and how soon all of them when the node is back.</summary>
+/// <summary>Kills leaders by SIGKILL. Measures how soon the surviving replicas may lead, and all once the node is back.</summary>
 internal static class ReadyAgain
 {
     private const int Nodes = 3;
     private const int Channels = 3;
 
-    // A sweep comes every two seconds, and one more notices the end of its sessions; behind each are a session of nothing to fetch or a pass of reconciliation.
+    // A replica reports the new term in a heartbeat, and the next sweep marks it in sync.
     private const double LeftMedianMs = 5_000;
     private const double LeftWorstMs = 15_000;
 
-    // Before that the node must join, and a pass give it the copies back that it lost as a leader.
+    // Before that the node must join, and be assigned replicas of the channels that it led.
     private const double AllMedianMs = 10_000;
     private const double AllWorstMs = 30_000;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     public static async Task MeasureAsync(
         LocalMachine machine, Conditions conditions, int failovers, Budgets budgets, Action<string> say,
@@ -33,17 +33,21 @@ internal static class ReadyAgain
             var killed = cluster.NodeIndex(channel.Leader!);
             await cluster.KillNodeAsync(killed);
             await ClusterClient.UntilAsync(
-                $"{channel.Name} has another leader", async () => (await client.TopologyAsync(cancellationToken)).PChannels.All(c => c.Leader != cluster.NodeId(killed)), Patience, cancellationToken);
+                $"{channel.Name} has another leader",
+                async () => (await client.TopologyAsync(cancellationToken)).PChannels.All(c => c.Leader != cluster.NodeId(killed)),
+                Timeout,
+                cancellationToken);
             await left.TimeAsync(() => ReadyAsync(n => n != cluster.NodeId(killed), Nodes - 2));
             await cluster.StartNodeAsync(killed, cancellationToken);
             await all.TimeAsync(() => ReadyAsync(_ => true, Nodes - 1));
-            say(FormattableString.Invariant($"{cluster.NodeId(killed)} killed: the replicas that were left were ready {left.Last:0} ms after the failover, all {all.Last:0} ms after the node's return"));
+            say($"{cluster.NodeId(killed)} killed: the surviving replicas were ready {left.Last:0} ms after the failover, "
+                + $"all {all.Last:0} ms after the node's return");
         }
 
         budgets.Add("failover → replicas of live nodes ready to lead", left, LeftMedianMs, LeftWorstMs);
         budgets.Add("node listens again → all replicas ready to lead", all, AllMedianMs, AllWorstMs);
 
         Task ReadyAsync(Func<string, bool> counts, int replicas) =>
-            ClusterClient.UntilAsync("the replicas are ready", () => SessionLog.AreReadyAsync(client, counts, replicas, cancellationToken), Patience, cancellationToken);
+            SessionLog.UntilReadyAsync(client, counts, replicas, Timeout, cancellationToken);
     }
 }

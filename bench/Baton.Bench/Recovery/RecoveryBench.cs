@@ -5,7 +5,7 @@ using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Recovery;
 
-/// <summary>Recovery sessions of real processes: how fast one fetches, what many at once take, and how soon a failover's replicas are ready again.</summary>
+/// <summary>Measures the recovery of replicas with real processes.</summary>
 internal static class RecoveryBench
 {
     public static Command Command()
@@ -19,7 +19,10 @@ internal static class RecoveryBench
             Description = "Folder for the replicas, on the disk to measure.",
             DefaultValueFactory = _ => Path.GetTempPath(),
         };
-        var command = new Command("recovery", "Recovery sessions: speed, many at once, and readiness after a failover.") { mib, rounds, replicas, failovers, folder };
+        var command = new Command("recovery", "Replica recovery: a session's speed, a returning node, and readiness after a failover.")
+        {
+            mib, rounds, replicas, failovers, folder,
+        };
         var conditions = ConditionsOptions.AddTo(command);
         command.SetAction((parsed, cancellationToken) => RunAsync(
             parsed.GetValue(mib), parsed.GetValue(rounds), parsed.GetValue(replicas), parsed.GetValue(failovers), parsed.GetValue(folder)!,
@@ -32,15 +35,16 @@ internal static class RecoveryBench
     {
         var scratch = Directory.CreateDirectory(Path.Combine(folder, $"baton-bench-{Guid.NewGuid():N}")).FullName;
         var clock = Stopwatch.StartNew();
-        void Say(string text) => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{clock.Elapsed.TotalSeconds,6:0} s  {text}"));
+        void Say(string text) =>
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{clock.Elapsed.TotalSeconds,6:0} s  {text}"));
         var budgets = new Budgets();
         try
         {
-            // One part after the other, each on a machine of its own: what one has stored is no load on the next.
+            // Each part has its own storage, so that its data does not slow the next.
             var speed = Path.Combine(scratch, "speed");
             await OnMachineAsync(
                 "speed", m => SessionSpeed.MeasureAsync(m, conditions, speed, mib, rounds, budgets, Say, cancellationToken));
-            await OnMachineAsync("many", m => ManySessions.MeasureAsync(m, conditions, replicas, budgets, Say, cancellationToken));
+            await OnMachineAsync("many", m => ReturningNode.MeasureAsync(m, conditions, replicas, budgets, Say, cancellationToken));
             await OnMachineAsync("ready", m => ReadyAgain.MeasureAsync(m, conditions, failovers, budgets, Say, cancellationToken));
         }
         finally

@@ -14,15 +14,15 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Baton.Bench.Recovery;
 
 /// <summary>
-/// An empty replica, brought in sync by a session, beside a raw ranged download of the same blobs into a file: from <c>catchup_started</c> to <c>completed</c>. A replica would fetch by itself until its
-/// session holds it. So the copy is dropped by a session of the benchmark's own, which holds it until the control plane's takes its place.
+/// Compares a session's catch-up of an empty replica with a raw ranged download of the same blobs. A replica outside a session fetches by
+/// itself. So the benchmark truncates it in a session of its own, which holds it until the control plane's takes over.
 /// </summary>
 internal static class SessionSpeed
 {
     private const int RecordBytes = 1024;
     private const int RecordsPerRequest = 1_000;
     private const int RequestsAtOnce = 4;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
     public static async Task MeasureAsync(
         LocalMachine machine, Conditions conditions, string folder, int mib, int rounds, Budgets budgets, Action<string> say,
@@ -34,7 +34,7 @@ internal static class SessionSpeed
         var topology = await client.TopologyAsync(cancellationToken);
         var replica = topology.Nodes.Single(n => n.NodeId != topology.PChannels[0].Leader);
         await FillAsync(client, channel, mib, cancellationToken);
-        await ClusterClient.UntilAsync("the replica is ready", () => SessionLog.AreReadyAsync(client, _ => true, 1, cancellationToken), Patience, cancellationToken);
+        await SessionLog.UntilReadyAsync(client, _ => true, 1, Timeout, cancellationToken);
         say($"{mib} MiB of records of {RecordBytes} bytes in {channel}");
 
         var storage = BatonStorage.Open(new StorageOptions { ConnectionString = cluster.StorageConnectionString });
@@ -46,7 +46,9 @@ internal static class SessionSpeed
         {
             var (transfer, share) = await RecoverAsync(cluster, replica, cancellationToken);
             var clock = Stopwatch.StartNew();
-            var bytes = await DownloadAsync(storage.Blobs.GetBlobContainerClient("wal"), (await store.ReadManifestAsync(channel, cancellationToken))!, share, Path.Combine(folder, "raw"), cancellationToken);
+            var manifest = (await store.ReadManifestAsync(channel, cancellationToken))!;
+            var bytes = await DownloadAsync(
+                storage.Blobs.GetBlobContainerClient("wal"), manifest, share, Path.Combine(folder, "raw"), cancellationToken);
             var raw = clock.Elapsed;
 
             // The channel's own blobs lack what is not yet flushed from the journal, so each rate has its own bytes.
@@ -81,48 +83,55 @@ internal static class SessionSpeed
             async (request, ct) => _ = (await client.AppendAsync(channel, request, ct)).Value);
     }
 
-    /// <summary>Takes the replica its copy, and has it brought back.</summary>
+    /// <summary>Empties the replica, and requests a session for it.</summary>
     /// <returns>How long the session's transfer took, and which share of the channel it had to fetch.</returns>
-    private static async Task<(TimeSpan Transfer, double Share)> RecoverAsync(LocalCluster cluster, NodeView replica, CancellationToken cancellationToken)
+    private static async Task<(TimeSpan Transfer, double Share)> RecoverAsync(
+        LocalCluster cluster, NodeView replica, CancellationToken cancellationToken)
     {
         var (client, channel) = (cluster.Client, cluster.Channels[0]);
         var since = DateTimeOffset.UtcNow;
         await ClusterClient.UntilAsync(
-            "the replica is dropped", () => DropAsync(cluster, channel, replica, cancellationToken), Patience, cancellationToken);
+            "the replica is dropped", () => DropAsync(cluster, channel, replica, cancellationToken), Timeout, cancellationToken);
         await ClusterClient.UntilAsync(
-            "a recovery assignment is accepted", () => IntendAsync(cluster, channel, replica.NodeId, replica.NodeId, cancellationToken),
-            Patience, cancellationToken);
+            "a recovery assignment is accepted", () => AssignAsync(cluster, channel, replica.NodeId, replica.NodeId, cancellationToken),
+            Timeout, cancellationToken);
         IReadOnlyList<LoggedEvent>? session = null;
         await ClusterClient.UntilAsync(
             "the replica is in sync",
-            async () => (session = (await SessionLog.SessionsAsync(client, channel, since, cancellationToken)).FirstOrDefault(SessionLog.IsComplete)) is not null,
-            Patience,
+            async () => (session = (await SessionLog.SessionsAsync(client, channel, since, cancellationToken))
+                .FirstOrDefault(SessionLog.IsComplete)) is not null,
+            Timeout,
             cancellationToken);
-        await ClusterClient.UntilAsync("it is ready", () => SessionLog.AreReadyAsync(client, _ => true, 1, cancellationToken), Patience, cancellationToken);
+        await SessionLog.UntilReadyAsync(client, _ => true, 1, Timeout, cancellationToken);
 
         // target=100 start=70
         var began = session!.Single(e => e.Event == RecoveryEvents.CatchupStarted);
-        var numbers = began.Detail.Split(' ').Select(n => n.Split('=')).ToDictionary(n => n[0], n => double.Parse(n[1], CultureInfo.InvariantCulture), StringComparer.Ordinal);
+        var numbers = began.Detail.Split(' ').Select(n => n.Split('='))
+            .ToDictionary(n => n[0], n => double.Parse(n[1], CultureInfo.InvariantCulture), StringComparer.Ordinal);
         return (SessionLog.End(session!).At - began.At, (numbers["target"] - numbers["start"]) / numbers["target"]);
     }
 
     private static async Task<bool> DropAsync(LocalCluster cluster, string channel, NodeView replica, CancellationToken cancellationToken)
     {
-        // An intent for a replica that there is not uses up a session's id: above all that were, below all that will be.
-        if (!await IntendAsync(cluster, channel, replica.NodeId, "nobody", cancellationToken))
+        // An assignment for an unknown replica uses up a session id: above all earlier ones, below all later ones.
+        if (!await AssignAsync(cluster, channel, replica.NodeId, "nobody", cancellationToken))
         {
             return false;
         }
 
-        var id = 1 + (await SessionLog.SessionsAsync(cluster.Client, channel, DateTimeOffset.MinValue, cancellationToken)).Max(s => s[0].SessionId);
+        var earlier = await SessionLog.SessionsAsync(cluster.Client, channel, DateTimeOffset.MinValue, cancellationToken);
+        var id = 1 + earlier.Select(s => s[0].SessionId).DefaultIfEmpty().Max();
         return await StepAsync("connect", new ReplicaConnectRequest(id, await TermAsync(cluster, channel, cancellationToken), null))
             && await StepAsync("truncate", new ReplicaTruncateRequest(id, 0));
 
         async Task<bool> StepAsync<T>(string step, T body) =>
-            (await cluster.Client.NodeAsync<object>(replica.Endpoint, HttpMethod.Post, $"replicas/{channel}/{step}", ClusterClient.Json(body), asControlPlane: true, cancellationToken)).Status == 200;
+            (await cluster.Client.NodeAsync<object>(
+                replica.Endpoint, HttpMethod.Post, $"replicas/{channel}/{step}", ClusterClient.Json(body), asControlPlane: true,
+                cancellationToken)).Status == 200;
     }
 
-    private static async Task<bool> IntendAsync(LocalCluster cluster, string channel, string replica, string target, CancellationToken cancellationToken)
+    private static async Task<bool> AssignAsync(
+        LocalCluster cluster, string channel, string replica, string target, CancellationToken cancellationToken)
     {
         var body = new
         {
@@ -131,20 +140,24 @@ internal static class SessionSpeed
             replicas = new[] { new { replicaId = replica } },
             recoveryTargets = new Dictionary<string, SessionKind>(StringComparer.Ordinal) { [target] = SessionKind.Catchup },
         };
-        return (await cluster.Client.ControlPlaneAsync<object>(HttpMethod.Post, "api/recovery/assignments", ClusterClient.Json(body), cluster.Secrets.FunctionKey, cancellationToken)).Status == 200;
+        var response = await cluster.Client.ControlPlaneAsync<object>(
+            HttpMethod.Post, "api/recovery/assignments", ClusterClient.Json(body), cluster.Secrets.FunctionKey, cancellationToken);
+        return response.Status == 200;
     }
 
     private static async Task<long> TermAsync(LocalCluster cluster, string channel, CancellationToken cancellationToken) =>
         (await cluster.Client.TopologyAsync(cancellationToken)).Channels.Single(c => c.Name == channel).Term;
 
     // The last share of the channel's bytes: its records are all of one size.
-    private static async Task<long> DownloadAsync(BlobContainerClient container, WalManifest manifest, double share, string path, CancellationToken cancellationToken)
+    private static async Task<long> DownloadAsync(
+        BlobContainerClient container, WalManifest manifest, double share, string path, CancellationToken cancellationToken)
     {
         var blobs = new List<(BlobClient Blob, long Length)>();
         foreach (var segment in manifest.Segments)
         {
             var blob = container.GetBlobClient(segment.BlobName(manifest.Channel));
-            blobs.Add((blob, segment.LengthBytes ?? (await blob.GetPropertiesAsync(cancellationToken: cancellationToken)).Value.ContentLength));
+            var length = segment.LengthBytes ?? (await blob.GetPropertiesAsync(cancellationToken: cancellationToken)).Value.ContentLength;
+            blobs.Add((blob, length));
         }
 
         var skipped = (long)(blobs.Sum(b => b.Length) * (1 - share));
@@ -157,8 +170,10 @@ internal static class SessionSpeed
             skipped -= offset;
             while (offset < length)
             {
-                using var answer = (await blob.DownloadStreamingAsync(new BlobDownloadOptions { Range = new HttpRange(offset, Math.Min(range.Length, length - offset)) }, cancellationToken)).Value;
-                var got = await answer.Content.ReadAtLeastAsync(range, (int)Math.Min(range.Length, length - offset), throwOnEndOfStream: false, cancellationToken);
+                var count = (int)Math.Min(range.Length, length - offset);
+                var options = new BlobDownloadOptions { Range = new HttpRange(offset, count) };
+                using var response = (await blob.DownloadStreamingAsync(options, cancellationToken)).Value;
+                var got = await response.Content.ReadAtLeastAsync(range, count, throwOnEndOfStream: false, cancellationToken);
                 RandomAccess.Write(file, range.AsSpan(0, got), written);
                 (offset, written) = (offset + got, written + got);
             }
