@@ -11,7 +11,7 @@ namespace Baton.Functions;
 /// The only timer. It resumes work whose queue message was lost, and deletes expired data. A missed or concurrent run is harmless.
 /// </summary>
 internal sealed class Backstop(
-    OlderOperations operations,
+    OperationIndexBackfill operations,
     Sweep sweep,
     TopicHandover handover,
     WitnessReconciler witness,
@@ -29,7 +29,7 @@ internal sealed class Backstop(
         var isFullHour = time.GetUtcNow().AddMinutes(1).Minute < 5;
         Func<Task>[] parts =
         [
-            () => operations.PlaceRunningAsync(cancellationToken),
+            () => operations.IndexRunningAsync(cancellationToken),
             () => sweep.RunAsync(client, cancellationToken),
             () => handover.ResumeIfAbandonedAsync(cancellationToken),
             () => witness.RunAsync(client, reportedBy: null, cancellationToken),

@@ -106,7 +106,7 @@ internal static class Composition
         services.AddSingleton<NodeReconciler>();
         services.AddSingleton<ReconcileRequests>();
         services.AddSingleton<OperationStore>();
-        services.AddSingleton<OlderOperations>();
+        services.AddSingleton<OperationIndexBackfill>();
         services.AddSingleton<SweepSchedule>();
         services.AddSingleton<Sweep>();
         services.AddSingleton<OperationSweep>();

@@ -23,8 +23,6 @@ internal sealed class RoutineReconcile(
     TimelineStore timeline,
     DeadLetters deadLetters)
 {
-    public const string OperationId = ReconcileRequests.OperationId;
-
     [Function("RoutineReconcile")]
     public async Task<RoutineReconcileOutputs> RunAsync(
         [ServiceBusTrigger(QueueNames.Routine, Connection = QueueNames.Connection, IsBatched = false)] byte[] body,

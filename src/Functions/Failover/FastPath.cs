@@ -69,7 +69,7 @@ internal sealed class FastPath(
             time.GetUtcNow(),
             new ReconcileScope(NodeId: evidence.NodeId),
             done.Plan.Outcome == FailoverOutcome.Planned
-                ? new FailoverReport(Summary(evidence, reason, done.Plan), Timings(queued, done, hintMs, missed), CommandAuthor.Present)
+                ? new FailoverReport(Summary(evidence, reason, done.Plan), Timings(queued, done, hintMs, missed), CommandAuthor.Current)
                 : null,
             AwaitsLeaders: missed == 0);
         await sendAsync(routine, cancellationToken);

@@ -51,7 +51,7 @@ internal sealed class NodeFailed(
 
     private async Task<IResult> AcceptAsync(HttpRequest request, string nodeId, NodeFailedRequest report, CancellationToken ct)
     {
-        var message = FailureMessages.MessageOf(nodeId, report, time.GetUtcNow(), ids) with { Order = CommandAuthor.Present };
+        var message = FailureMessages.MessageOf(nodeId, report, time.GetUtcNow(), ids) with { Order = CommandAuthor.Current };
         if (request.QueryBoolean(FailureMessages.Direct) != true)
         {
             await FailureMessages.EnqueueAsync(queues, message, ct);

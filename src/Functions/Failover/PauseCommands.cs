@@ -26,7 +26,7 @@ internal sealed class PauseStart(
     {
         var body = await RequestBody.ReadAsync<PauseRequest>(request, MaxBodyBytes, cancellationToken);
         var length = TimeSpan.FromMilliseconds(Checked(body.ForMs));
-        var author = CommandAuthor.Present;
+        var author = CommandAuthor.Current;
 
         // From here on the caller's disconnect changes nothing.
         await sweeps.RequestAsync(length, CancellationToken.None);
@@ -45,7 +45,7 @@ internal sealed class PauseStart(
                 TimelineKinds.Paused,
                 pause.Until - length,
                 $"Automatic failover is paused until {InWords.Time(pause.Until)}. `baton resume` lifts the pause.")
-                .OrderedBy(author),
+                .RequestedBy(author),
             CancellationToken.None);
         return await copyPause(CancellationToken.None) is { } failure
             ? throw new ApiException(
@@ -81,7 +81,7 @@ internal sealed class PauseLift(
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Admin, "delete", Route = "pause")] HttpRequest request, CancellationToken cancellationToken)
     {
-        var author = CommandAuthor.Present ?? new OrderNote();
+        var author = CommandAuthor.Current ?? new OrderNote();
 
         // The sweep also starts a rebalance that the pause has deferred.
         await sweeps.RequestAsync(TimeSpan.Zero, CancellationToken.None);

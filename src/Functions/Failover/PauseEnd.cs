@@ -84,6 +84,6 @@ internal sealed class PauseEnd(
             gone.Count == 0
                 ? $"{end}; no failover was deferred."
                 : $"{end}. Failing over the nodes that still send no heartbeat: {string.Join(", ", gone)}.")
-            .OrderedBy(pause.Lifted);
+            .RequestedBy(pause.Lifted);
     }
 }

@@ -59,9 +59,9 @@ internal sealed class AutomaticOperations(
         }
 
         CommandAuthor.Continue(new OrderNote(By, report?.Loss ?? "an earlier attempt has won the witness"));
-        logger.LogWarning("Starting the automatic promotion {OperationId}: {Reason}", id, CommandAuthor.Present!.Reason);
+        logger.LogWarning("Starting the automatic promotion {OperationId}: {Reason}", id, CommandAuthor.Current!.Reason);
         await WantedConfiguration.KeepAsync(operations, id, wanted, ct);
-        var input = new PromotionInput(id, time.GetUtcNow(), CommandAuthor.Present);
+        var input = new PromotionInput(id, time.GetUtcNow(), CommandAuthor.Current);
         await starter.RequestAsync(client, id, ForcedPromotionOrchestration.Name, input, OperationStarter.UnlessSucceeded, ct);
     }
 

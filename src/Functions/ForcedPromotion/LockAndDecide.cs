@@ -99,7 +99,7 @@ internal sealed class LockAndDecide(
                     TimelineKinds.PromotionStarted,
                     promotion.RequestedAt,
                     $"Forced promotion of cluster {cluster.Id} started: {began}.",
-                    id).OrderedBy(promotion.Order),
+                    id).RequestedBy(promotion.Order),
                 cancellationToken));
         logger.LogInformation("Promotion {OperationId} completed FenceIn: {Began} (forceUpdate=true)", id, began);
         return new LockOutcome(Decision: decision, State: state);

@@ -175,7 +175,7 @@ internal sealed class ReplicateConfigurationUpdate(
         var configuration = update.Configuration!;
         if (update.ForceUpdate)
         {
-            var promotion = PromotionInput.Of(update, meta, time.GetUtcNow(), CommandAuthor.Present);
+            var promotion = PromotionInput.Of(update, meta, time.GetUtcNow(), CommandAuthor.Current);
             return await RequestAsync(promotion.OperationId, ForcedPromotionOrchestration.Name, promotion);
         }
 

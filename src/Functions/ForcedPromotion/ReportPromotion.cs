@@ -33,7 +33,7 @@ internal sealed class ReportPromotion(
         await Task.WhenAll(
             timeline.AddAsync(
                 new TimelineEntry($"{id}-finished", TimelineKinds.PromotionFinished, end, Summary(report), id, Timings(report.Steps, end))
-                    .OrderedBy(promotion.Order),
+                    .RequestedBy(promotion.Order),
                 cancellationToken),
             EndBroadcastAsync(decision.BroadcastId, cancellationToken));
     }

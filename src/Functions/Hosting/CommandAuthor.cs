@@ -13,7 +13,7 @@ internal static class CommandAuthor
     private static readonly AsyncLocal<OrderNote?> Ambient = new();
 
     /// <summary>Null if the headers are absent, or outside a command.</summary>
-    public static OrderNote? Present => Ambient.Value;
+    public static OrderNote? Current => Ambient.Value;
 
     /// <summary>Reads the headers, before the function runs.</summary>
     /// <exception cref="ApiException">A header is too long.</exception>

@@ -8,7 +8,7 @@ internal sealed class CommandLog(TimelineStore timeline, TimeProvider time, IdSo
     /// <summary>Records a completed command if it has an author or a reason. A transient storage error does not fail the command.</summary>
     public async Task NoteAsync(string summary, string? operationId = null)
     {
-        if (CommandAuthor.Present is not { } author)
+        if (CommandAuthor.Current is not { } author)
         {
             return;
         }
@@ -16,7 +16,7 @@ internal sealed class CommandLog(TimelineStore timeline, TimeProvider time, IdSo
         var entry = new TimelineEntry($"order-{ids.NewGuid():N}", TimelineKinds.Ordered, time.GetUtcNow(), summary, operationId);
         try
         {
-            await timeline.AddAsync(entry.OrderedBy(author), CancellationToken.None);
+            await timeline.AddAsync(entry.RequestedBy(author), CancellationToken.None);
         }
         catch (Exception e) when (StorageFault.IsTransient(e))
         {

@@ -30,7 +30,7 @@ internal sealed record TimelineEntry(
     /// <inheritdoc cref="Core.Audit.ChangeEntry.Omitted"/>
     public long? Omitted { get; init; }
 
-    public TimelineEntry OrderedBy(OrderNote? author) => this with { By = author?.By, Reason = author?.Reason };
+    public TimelineEntry RequestedBy(OrderNote? author) => this with { By = author?.By, Reason = author?.Reason };
 }
 
 internal sealed record TimelineStep(string Name, long ElapsedMs, string? Detail = null);

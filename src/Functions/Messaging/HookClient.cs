@@ -6,19 +6,19 @@ namespace Baton.Functions.Messaging;
 
 /// <summary>The result of a webhook call.</summary>
 /// <param name="Problem">Why it failed, with the receiver's host; null on success.</param>
-/// <param name="Answer">The start of the response body, if the caller asked for it.</param>
-internal sealed record HookReply(string? Problem, byte[] Answer);
+/// <param name="Body">The start of the response body, if the caller asked for it.</param>
+internal sealed record HookReply(string? Problem, byte[] Body);
 
 /// <summary>Posts signed webhooks within <see cref="HookOptions.Timeout"/>. It follows no redirects.</summary>
 internal sealed class HookClient(HookOptions options, TimeProvider time, Connector connector) : IDisposable
 {
-    public const int MostAnswerBytes = 4 * 1024;
+    public const int MaxResponseBytes = 4 * 1024;
 
     private readonly HttpClient _http = connector.CreateClient(
-        new ConnectionOptions { Lifetime = TimeSpan.FromMinutes(2), UsesSystemTrust = true, MaxDrainBytes = MostAnswerBytes });
+        new ConnectionOptions { Lifetime = TimeSpan.FromMinutes(2), UsesSystemTrust = true, MaxDrainBytes = MaxResponseBytes });
 
     /// <summary>Makes one attempt.</summary>
-    public async Task<HookReply> PostAsync(Uri hook, string id, byte[] body, bool wantsAnswer, CancellationToken cancellationToken)
+    public async Task<HookReply> PostAsync(Uri hook, string id, byte[] body, bool readBody, CancellationToken cancellationToken)
     {
         var timestamp = time.GetUtcNow().ToUnixTimeSeconds();
         using var request = new HttpRequestMessage(HttpMethod.Post, hook) { Content = new ByteArrayContent(body) };
@@ -33,7 +33,7 @@ internal sealed class HookClient(HookOptions options, TimeProvider time, Connect
             using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, deadline.Token);
             return response switch
             {
-                { IsSuccessStatusCode: true } => new HookReply(null, wantsAnswer ? await ReadAsync(response, deadline.Token) : []),
+                { IsSuccessStatusCode: true } => new HookReply(null, readBody ? await ReadAsync(response, deadline.Token) : []),
                 { StatusCode: >= (System.Net.HttpStatusCode)300 and < (System.Net.HttpStatusCode)400 } =>
                     Failed($"redirected to another address (HTTP {(int)response.StatusCode}); redirects are not followed"),
                 _ => Failed($"returned HTTP {(int)response.StatusCode}"),
@@ -56,7 +56,7 @@ internal sealed class HookClient(HookOptions options, TimeProvider time, Connect
 
     private static async Task<byte[]> ReadAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
-        var bytes = new byte[MostAnswerBytes];
+        var bytes = new byte[MaxResponseBytes];
         await using var body = await response.Content.ReadAsStreamAsync(cancellationToken);
         return bytes[..await body.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, cancellationToken)];
     }

@@ -90,5 +90,5 @@ internal sealed record FailoverReport(string Summary, IReadOnlyList<TimelineStep
     /// <summary>The same request always gives the same entry, so both its sender and its receiver may add it.</summary>
     public TimelineEntry ToEntry(RoutineMessage.Reconcile request) =>
         new TimelineEntry($"failover-{request.EventId}", TimelineKinds.Failover, request.RequestedAt, Summary, Steps: Steps)
-            .OrderedBy(Order);
+            .RequestedBy(Order);
 }

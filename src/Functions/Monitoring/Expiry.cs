@@ -43,7 +43,7 @@ internal sealed record Expiry(
 /// </summary>
 internal sealed class ExpiryReader(
     OperationStore operations,
-    OlderOperations older,
+    OperationIndexBackfill older,
     ReplicateConfigurationStore configurations,
     ClusterStateStore states,
     BroadcastStore broadcasts,
@@ -54,7 +54,7 @@ internal sealed class ExpiryReader(
     public async Task<Expiry> ReadAsync(DateTimeOffset cutoff, CancellationToken cancellationToken)
     {
         // With a complete index, the listing also removes the index rows of finished runs. They must go before their ids are free again.
-        await older.PlaceAllAsync(cancellationToken);
+        await older.IndexAllAsync(cancellationToken);
         var running = await operations.ListRunningAsync(cancellationToken);
         var configuration = await configurations.ReadAsync(cancellationToken);
         var state = (await states.ReadAsync(cancellationToken)).State;

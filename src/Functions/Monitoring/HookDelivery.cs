@@ -94,7 +94,7 @@ internal sealed class HookDelivery(
             return;
         }
 
-        var reply = await client.PostAsync(url, hook.Id, Encoding.UTF8.GetBytes(claimed.Body), wantsAnswer: false, cancellationToken);
+        var reply = await client.PostAsync(url, hook.Id, Encoding.UTF8.GetBytes(claimed.Body), readBody: false, cancellationToken);
         if (reply.Problem is not { } problem)
         {
             if (claimed.Tries > HookTries.BeforeWarning)

@@ -60,7 +60,7 @@ internal sealed class NodeDrill(
         var seconds = (body.OutageMs / 1_000d).ToString("0.#", CultureInfo.InvariantCulture);
         var summary = $"Drill: node {nodeId} stops responding for {seconds} s.";
         var entry = new TimelineEntry(id, TimelineKinds.Drill, time.GetUtcNow(), summary);
-        await timeline.AddAsync(entry.OrderedBy(CommandAuthor.Present), CancellationToken.None);
+        await timeline.AddAsync(entry.RequestedBy(CommandAuthor.Current), CancellationToken.None);
         return Results.Json(new DrillView(nodeId, preconditions, id), BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
     }
 
@@ -98,7 +98,7 @@ internal sealed class DrillReportReceive(TimelineStore timeline, TimeProvider ti
             ? $"The drill of node {report.NodeId} failed: {string.Join(", ", broken)}; {seen}."
             : $"The drill of node {report.NodeId} passed: {seen}.";
         var entry = new TimelineEntry($"{id}-report", TimelineKinds.Drill, time.GetUtcNow(), summary);
-        await timeline.AddAsync(entry.OrderedBy(CommandAuthor.Present), cancellationToken);
+        await timeline.AddAsync(entry.RequestedBy(CommandAuthor.Current), cancellationToken);
         return Results.Json(report, BatonJson.Options);
     }
 }

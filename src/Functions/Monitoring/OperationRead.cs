@@ -32,7 +32,7 @@ internal sealed class OperationRead(OperationStore operations, UpdateResponses r
 }
 
 /// <summary><c>GET /api/operations?status=running&amp;last=20</c>: the newest operations, or the newest of those that run.</summary>
-internal sealed class OperationsRead(ControlPlaneTables tables, OlderOperations older)
+internal sealed class OperationsRead(ControlPlaneTables tables, OperationIndexBackfill older)
 {
     private const int MaxOperations = 100;
 
@@ -49,7 +49,7 @@ internal sealed class OperationsRead(ControlPlaneTables tables, OlderOperations 
             "running" => true,
             _ => throw new ApiException(ApiErrorCode.InvalidArgument, "'status' must be running. Omit it to list all operations."),
         };
-        await older.PlaceAllAsync(cancellationToken);
+        await older.IndexAllAsync(cancellationToken);
         IReadOnlyList<Operation> found = onlyRunning
             ? await OperationRow.ReadRunningAsync(tables.Operations, last, cancellationToken)
             : await OperationRow.ReadNewestAsync(tables.Operations, last, cancellationToken);

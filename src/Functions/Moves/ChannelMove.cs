@@ -147,7 +147,7 @@ internal sealed class PlanMove(
         var summary = $"Channel {move.Channel} was not moved to node {move.To}. {error.Detail}";
         var entry = new TimelineEntry(
             $"{head.Id}-{head.FirstAttempt}-refused", TimelineKinds.OperationFailed, head.StartedAt, summary, head.Id);
-        await timeline.AddAsync(entry.OrderedBy(head.Order), cancellationToken);
+        await timeline.AddAsync(entry.RequestedBy(head.Order), cancellationToken);
         return new Planned(error);
     }
 }

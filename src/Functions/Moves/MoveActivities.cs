@@ -77,7 +77,7 @@ internal sealed class ConfirmMoved(OperationStore operations, ClusterStateStore 
         for (var poll = 0; ; poll++)
         {
             var confirmation = await context.CallActivityAsync<Confirmation>(nameof(ConfirmMoved), round, Backoff.Storage);
-            if (confirmation.Pending == 0 || waiting.Look() >= Limit)
+            if (confirmation.Pending == 0 || waiting.Poll() >= Limit)
             {
                 return confirmation;
             }
@@ -111,7 +111,7 @@ internal sealed class ReportMove(OperationStore operations, TimelineStore timeli
         await operations.RecordStepAsync(report.OperationId, MoveStep.Report, report.Summary, cancellationToken);
         var entry = new TimelineEntry(
             $"{report.OperationId}-{head.FirstAttempt}", report.Kind, head.StartedAt, report.Summary, report.OperationId);
-        await timeline.AddAsync(entry.OrderedBy(head.Order), cancellationToken);
+        await timeline.AddAsync(entry.RequestedBy(head.Order), cancellationToken);
         var input = new ReconcileInput(ReconcileRequests.OperationId);
         await operations.RequestAsync(
             ReconcileRequests.OperationId, ReconcileOrchestration.Name, input, OperationStarter.Always, cancellationToken);

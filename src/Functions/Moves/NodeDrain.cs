@@ -60,7 +60,7 @@ internal sealed class NodeUndrain(ClusterStateStore states, OperationStore opera
             var id = $"undrained-{result.State.Version}-{nodeId}";
             var entry = new TimelineEntry(
                 id, TimelineKinds.NodeDrained, time.GetUtcNow(), $"Node {nodeId} is eligible for leadership again.");
-            await timeline.AddAsync(entry.OrderedBy(CommandAuthor.Present), cancellationToken);
+            await timeline.AddAsync(entry.RequestedBy(CommandAuthor.Current), cancellationToken);
         }
 
         return Results.Json(new NodeUndrained(nodeId, result.Changed), BatonJson.Options);

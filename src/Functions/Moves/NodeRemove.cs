@@ -143,7 +143,7 @@ internal static class NodeRemovalOrchestration
                 return null;
             }
 
-            if (waiting.Look() >= ReplicasLimit)
+            if (waiting.Poll() >= ReplicasLimit)
             {
                 return new ApiError(
                     ApiErrorCode.Unavailable,
@@ -152,7 +152,7 @@ internal static class NodeRemovalOrchestration
                     + "See GET /api/recovery/replicas for the cause, then retry.");
             }
 
-            await Backoff.Copies.WaitAsync(context, poll);
+            await Backoff.CatchUp.WaitAsync(context, poll);
         }
     }
 }
@@ -210,7 +210,7 @@ internal sealed class AbandonedRemoval(OperationStore operations, ClusterStateSt
     public string Kind => NodeRemovalOrchestration.Name;
 
     /// <inheritdoc/>
-    public async Task<string?> TakeBackAsync(string operationId, CancellationToken cancellationToken)
+    public async Task<string?> UndoAsync(string operationId, CancellationToken cancellationToken)
     {
         var removal = (await operations.ReadInputAsync(operationId, cancellationToken)).Deserialize<RemovalInput>(BatonJson.Options)!;
         var state = await states.UpdateAsync(s => Rules.Undrain(s, removal.NodeId).State, cancellationToken);

@@ -159,7 +159,7 @@ internal sealed class AbandonedRebalance(ClusterStateStore states) : IAbandonedO
     public string Kind => RebalanceOrchestration.Name;
 
     /// <inheritdoc/>
-    public async Task<string?> TakeBackAsync(string operationId, CancellationToken cancellationToken)
+    public async Task<string?> UndoAsync(string operationId, CancellationToken cancellationToken)
     {
         await states.UpdateAsync(LeavingCopies.TakeBack, cancellationToken);
         return "Completed moves are kept.";

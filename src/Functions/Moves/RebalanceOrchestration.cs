@@ -100,7 +100,7 @@ internal static class RebalanceOrchestration
             else
             {
                 // By then a silent target has sent a heartbeat again, or is about to be failed over.
-                await Backoff.Copies.WaitAsync(context, input.Pass + 2);
+                await Backoff.CatchUp.WaitAsync(context, input.Pass + 2);
                 return (null, input with { Pass = input.Pass + 1, Round = next.Round + 1 });
             }
         }
@@ -125,7 +125,7 @@ internal static class RebalanceOrchestration
                 return null;
             }
 
-            var waited = waiting.Look();
+            var waited = waiting.Poll();
             if (replicas.Left < fewest)
             {
                 (fewest, poll) = (replicas.Left, 0);
@@ -139,7 +139,7 @@ internal static class RebalanceOrchestration
                     + "See GET /api/recovery/replicas for the cause, then retry.");
             }
 
-            await Backoff.Copies.WaitAsync(context, poll);
+            await Backoff.CatchUp.WaitAsync(context, poll);
         }
     }
 

@@ -27,7 +27,7 @@ internal sealed record Backoff(TimeSpan First, TimeSpan Longest)
     public static Backoff Confirmation { get; } = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2));
 
     /// <summary>Until replicas are in sync. Each poll reads the cluster state, which can be large.</summary>
-    public static Backoff Copies { get; } = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(2));
+    public static Backoff CatchUp { get; } = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(2));
 
     /// <summary>
     /// Retries for activities that only use storage, to outlast throttling or a restart. After the last one the instance fails, and the

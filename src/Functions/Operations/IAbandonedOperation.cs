@@ -9,5 +9,5 @@ internal interface IAbandonedOperation
     public string Kind { get; }
 
     /// <summary>Must be idempotent. Returns a sentence for operators about the resulting state, or null.</summary>
-    public Task<string?> TakeBackAsync(string operationId, CancellationToken cancellationToken);
+    public Task<string?> UndoAsync(string operationId, CancellationToken cancellationToken);
 }

@@ -79,12 +79,12 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
                     await AddRowAsync(id, InputRow, input, ct);
                     var now = time.GetUtcNow();
                     var first = new OperationHead(id, kind, OperationStatus.Running, 1, 1, 1, now, now, null, null, null, default);
-                    return await BeginAsync(null, first with { Order = CommandAuthor.Present }, ct);
+                    return await BeginAsync(null, first with { Order = CommandAuthor.Current }, ct);
                 }
 
                 if (head.Running)
                 {
-                    var counted = head with { Requests = head.Requests + 1, Order = head.Order ?? CommandAuthor.Present };
+                    var counted = head with { Requests = head.Requests + 1, Order = head.Order ?? CommandAuthor.Current };
                     return await ReplaceHeadAsync(counted, ct);
                 }
 
@@ -247,7 +247,7 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
                 AttemptAt = now,
                 FinishedAt = null,
                 Error = null,
-                Order = CommandAuthor.Present,
+                Order = CommandAuthor.Current,
             },
             cancellationToken);
     }

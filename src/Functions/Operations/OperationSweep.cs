@@ -36,9 +36,9 @@ internal sealed class OperationSweep(
     /// How long the first attempt's orchestrator may go without running. Durable timers and activities' timeouts are shorter. It doubles
     /// with each attempt, so that new attempts do not further delay work that is only slow.
     /// </summary>
-    public static readonly TimeSpan FirstSilence = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan FirstStallTimeout = TimeSpan.FromSeconds(15);
 
-    public static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(4);
+    public static readonly TimeSpan MaxStallTimeout = TimeSpan.FromMinutes(4);
 
     /// <summary>Returns whether any operation was running.</summary>
     public async Task<bool> RunAsync(DurableTaskClient client, CancellationToken cancellationToken)
@@ -119,12 +119,13 @@ internal sealed class OperationSweep(
     }
 
     private static TimeSpan StallTimeoutOf(OperationHead head) =>
-        new ExponentialBackoff(FirstSilence.TotalMilliseconds, LongestSilence.TotalMilliseconds).Step(head.Attempt - head.FirstAttempt);
+        new ExponentialBackoff(FirstStallTimeout.TotalMilliseconds, MaxStallTimeout.TotalMilliseconds)
+            .Step(head.Attempt - head.FirstAttempt);
 
     private async Task AbandonAsync(OperationHead head, string lost, CancellationToken cancellationToken)
     {
         var cleanup = cleanups.FirstOrDefault(c => c.Kind == head.Kind);
-        var outcome = cleanup is null ? null : await cleanup.TakeBackAsync(head.Id, cancellationToken);
+        var outcome = cleanup is null ? null : await cleanup.UndoAsync(head.Id, cancellationToken);
         var reason =
             $"Failed after {MaxAttempts} attempts; the last one failed because {lost}. "
             + $"{(outcome is null ? string.Empty : $"{outcome} ")}Repeat the request to continue.";
@@ -132,7 +133,7 @@ internal sealed class OperationSweep(
         await timeline.AddAsync(
             new TimelineEntry(
                 $"{head.InstanceId}-failed", TimelineKinds.OperationFailed, head.AttemptAt, $"{head.Kind} {head.Id}: {reason}", head.Id)
-                .OrderedBy(head.Order),
+                .RequestedBy(head.Order),
             cancellationToken);
         await operations.FinishAsync(
             new OperationEnd(head.Id, head.InstanceId, new ApiError(ApiErrorCode.Unavailable, reason)), cancellationToken);

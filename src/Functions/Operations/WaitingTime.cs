@@ -13,7 +13,7 @@ internal sealed class WaitingTime(TaskOrchestrationContext context)
     private TimeSpan _waited;
 
     /// <summary>Call it at each poll. Returns the total so far.</summary>
-    public TimeSpan Look()
+    public TimeSpan Poll()
     {
         var gap = context.CurrentUtcDateTime - _lastPoll;
         _lastPoll += gap;

@@ -37,7 +37,7 @@ internal sealed class NodeRepair(ClusterStateStore states, NodeClient nodes, Tim
         foreach (var repair in due.Concat(view.Channels.Where(r => !view.Running && r is { Status: RepairStatus.Failed, Term: > 0 })))
         {
             var entry = new TimelineEntry($"repair-{body.Id}-{repair.Channel}", TimelineKinds.Repair, repair.At, SummaryOf(state, repair));
-            await timeline.AddAsync(entry.OrderedBy(CommandAuthor.Present), cancellationToken);
+            await timeline.AddAsync(entry.RequestedBy(CommandAuthor.Current), cancellationToken);
         }
 
         if (due.Count > 0)

@@ -26,7 +26,7 @@ internal sealed class RunRecoveries(
     IdSource ids,
     ILogger<RunRecoveries> logger)
 {
-    // With the grace for the last releases, well below the time after which an attempt counts as lost (OperationSweep.FirstSilence).
+    // With the grace for the last releases, well below the time after which an attempt counts as lost (OperationSweep.FirstStallTimeout).
     private static readonly TimeSpan Length = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 

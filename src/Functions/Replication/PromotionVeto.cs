@@ -47,8 +47,8 @@ internal sealed class PromotionVeto(
 
         var planned = new HookEvent(PlannedPromotion.Type, new PlannedPromotion(cluster.Id, to, current.Version, dryRun));
         var body = JsonSerializer.SerializeToUtf8Bytes(planned.ToBody(id, time.GetUtcNow()), BatonJson.Options);
-        var reply = await client.PostAsync(hook, id, body, wantsAnswer: true, cancellationToken);
-        var verdict = reply.Problem is null ? VetoAnswer.Read(reply.Answer) : null;
+        var reply = await client.PostAsync(hook, id, body, readBody: true, cancellationToken);
+        var verdict = reply.Problem is null ? VetoAnswer.Read(reply.Body) : null;
         if (verdict is { Allow: true })
         {
             return verdict with { Reason = verdict.Reason is null ? null : OneLine.Of(verdict.Reason) };
@@ -68,7 +68,7 @@ internal sealed class PromotionVeto(
             {
                 var summary = $"The planned promotion of cluster {to} {what.TrimEnd('.')}.";
                 var entry = new TimelineEntry(id, TimelineKinds.PromotionVeto, time.GetUtcNow(), summary);
-                await timeline.AddAsync(entry.OrderedBy(CommandAuthor.Present), cancellationToken);
+                await timeline.AddAsync(entry.RequestedBy(CommandAuthor.Current), cancellationToken);
             }
         }
     }
@@ -84,13 +84,13 @@ internal sealed class PromotionVeto(
         var id = $"msg_{ids.NewGuid():N}";
         var asked = new HookEvent(AutomaticPromotion.Type, promotion).ToBody(id, time.GetUtcNow());
         var reply = await client.PostAsync(
-            hook, id, JsonSerializer.SerializeToUtf8Bytes(asked, BatonJson.Options), wantsAnswer: true, cancellationToken);
+            hook, id, JsonSerializer.SerializeToUtf8Bytes(asked, BatonJson.Options), readBody: true, cancellationToken);
         if (reply.Problem is not null)
         {
             logger.LogWarning("The automatic promotion goes on without the veto hook: {Reason}", reply.Problem);
         }
 
-        return reply.Problem is null && VetoAnswer.Read(reply.Answer) is { Allow: false } verdict
+        return reply.Problem is null && VetoAnswer.Read(reply.Body) is { Allow: false } verdict
             ? $"the veto hook (Hooks:VetoUrl) rejected it: {OneLine.Of(verdict.Reason ?? "no reason given").TrimEnd('.')}"
             : null;
     }

@@ -215,7 +215,7 @@ internal sealed class SwitchoverSchedule(
     {
         var id = $"switchover-{switchover.ScheduledAt.UtcTicks}-{what}";
         var entry = new TimelineEntry(id, TimelineKinds.Switchover, time.GetUtcNow(), summary, operationId);
-        return timeline.AddAsync(entry.OrderedBy(CommandAuthor.Present), cancellationToken);
+        return timeline.AddAsync(entry.RequestedBy(CommandAuthor.Current), cancellationToken);
     }
 
     private static TableEntity ToRow(ScheduledSwitchover switchover, string? operationId)

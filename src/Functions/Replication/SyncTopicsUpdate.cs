@@ -27,7 +27,7 @@ internal sealed class SyncTopicsUpdate(ClusterStateStore states, NodeClient node
         var changed = await CallAsync(change, cancellationToken);
         var summary = $"RPO 0 is {(change.IsChosen ? "on" : "off")} for the topics {InWords.Few(change.Patterns)}.";
         var entry = new TimelineEntry($"sync-topics-{ids.NewGuid():N}", TimelineKinds.ConfigurationApplied, time.GetUtcNow(), summary);
-        await timeline.AddAsync(entry.OrderedBy(CommandAuthor.Present), cancellationToken);
+        await timeline.AddAsync(entry.RequestedBy(CommandAuthor.Current), cancellationToken);
         return Results.Json(changed, BatonJson.Options);
     }
 

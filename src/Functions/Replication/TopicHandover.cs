@@ -28,7 +28,7 @@ internal sealed class TopicHandover(
     ConditionalWrite conditional,
     ILogger<TopicHandover> logger)
 {
-    /// <summary>Less than twice <see cref="OperationSweep.FirstSilence"/>, or the second attempt would count as stalled too.</summary>
+    /// <summary>Less than twice <see cref="OperationSweep.FirstStallTimeout"/>, or the second attempt would count as stalled too.</summary>
     private static readonly TimeSpan ApproachWithin = TimeSpan.FromSeconds(25);
 
     /// <summary>Less than a gateway holds a Kafka batch by default, so producers see no error if the switchover is called off.</summary>

@@ -19,7 +19,7 @@ internal sealed record RestoreOutcome(bool HasAdvanced = false, bool IsOver = fa
 internal sealed class AdvanceRestore(
     OperationStore operations, ClusterStateStore states, NodeClient nodes, TimelineStore timeline, TimeProvider time) : IAbandonedOperation
 {
-    /// <summary>With the last round, it stays below <see cref="OperationSweep.FirstSilence"/>.</summary>
+    /// <summary>With the last round, it stays below <see cref="OperationSweep.FirstStallTimeout"/>.</summary>
     private static readonly TimeSpan Slice = TimeSpan.FromSeconds(3);
 
     /// <summary>Outlasts a failover at a secondary.</summary>
@@ -80,7 +80,7 @@ internal sealed class AdvanceRestore(
         {
             Undo = progress.Undo(run) is { } undo ? [undo] : null,
         };
-        await timeline.AddAsync(entry.OrderedBy(head.Order), ct);
+        await timeline.AddAsync(entry.RequestedBy(head.Order), ct);
         return new(IsOver: true, Error: progress.Error);
 
         Task ShowAsync(string? problem) =>
@@ -88,7 +88,7 @@ internal sealed class AdvanceRestore(
     }
 
     /// <inheritdoc/>
-    public async Task<string?> TakeBackAsync(string operationId, CancellationToken cancellationToken)
+    public async Task<string?> UndoAsync(string operationId, CancellationToken cancellationToken)
     {
         var input = (await operations.ReadInputAsync(operationId, cancellationToken)).Deserialize<RestoreInput>(BatonJson.Options)!;
         var head = (await operations.ReadHeadAsync(operationId, cancellationToken))!;

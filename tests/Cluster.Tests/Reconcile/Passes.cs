@@ -3,9 +3,9 @@ using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
-using Baton.Functions;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
+using Baton.Functions.Recovery;
 using TimelineEntry = Baton.Functions.Hosting.TimelineEntry;
 
 namespace Baton.Cluster.Tests.Reconcile;
@@ -43,7 +43,7 @@ internal static class Passes
     {
         var operations = cluster.A.ControlPlane.Service<OperationStore>();
         await cluster.EventuallyAsync(
-            "no pass runs", async () => await operations.ReadHeadAsync(RoutineReconcile.OperationId, default) is { Running: false });
+            "no pass runs", async () => await operations.ReadHeadAsync(ReconcileRequests.OperationId, default) is { Running: false });
         var timeline = await cluster.A.ControlPlane.Service<TimelineStore>().ReadAsync(100, default);
         return timeline.First(entry => entry.Kind == TimelineKinds.Reconciled);
     }

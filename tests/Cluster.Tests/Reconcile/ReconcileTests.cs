@@ -6,7 +6,7 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Operations;
-using Baton.Functions;
+using Baton.Functions.Recovery;
 using Baton.Functions.Topology;
 using Baton.Storage.Cluster;
 
@@ -31,7 +31,7 @@ public sealed class ReconcileTests
         await cluster.UntilAsync("it leads them", () => lacked.TrueForAll(c => behind.Leads(c.Channel)));
         Assert.Contains("2 channels to be opened", pass.Summary, StringComparison.Ordinal);
         Assert.Equal(["Answering", "NotAnswering", "Replicas", "Pass"], pass.Steps!.Select(s => s.Name));
-        var operation = await cluster.A.Client.GetAsync<Operation>($"api/operations/{RoutineReconcile.OperationId}");
+        var operation = await cluster.A.Client.GetAsync<Operation>($"api/operations/{ReconcileRequests.OperationId}");
         Assert.Equal(["Plan", "Nodes", "Replicas", "Report"], operation.Steps.Select(s => s.Name));
     });
 

@@ -101,7 +101,7 @@ public sealed class PromotionVetoTests(ModelAccounts storage) : IClassFixture<Mo
     {
         await using var hook = await HookReceiver.StartAsync();
         await using var plane = await PrimaryAsync(hook);
-        hook.Answer($$"""{"allow": true, "more": "{{new string('x', HookClient.MostAnswerBytes)}}"}""");
+        hook.Answer($$"""{"allow": true, "more": "{{new string('x', HookClient.MaxResponseBytes)}}"}""");
 
         Assert.Equal(409, (await OrderAsync(plane)).Status);
     }

@@ -27,7 +27,7 @@ public sealed class WrongClockTests(ModelAccounts storage) : IClassFixture<Model
 
         foreach (var plane in (ControlPlane[])[right, wrong])
         {
-            var input = new ReconcileInput(RoutineReconcile.OperationId);
+            var input = new ReconcileInput(ReconcileRequests.OperationId);
             await plane.Operations.RequestAsync(input.OperationId, "Reconcile", input, OperationStarter.Always, default);
             await right.BeatAsync("n1", 1);
             await wrong.BeatAsync("n2", 1);

@@ -122,13 +122,13 @@ public sealed class OperationTests(ModelAccounts storage) : IClassFixture<ModelA
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var hold = await StandStillAsync(plane);
-        await TestMachine.AdvanceAsync(OperationSweep.FirstSilence / 2);
+        await TestMachine.AdvanceAsync(OperationSweep.FirstStallTimeout / 2);
 
         await plane.SweepAsync();
         Assert.Equal((OperationStatus.Running, 1), await StandAsync(plane));
         hold.SetResult();
         await plane.Engine.EndOfAsync("op-1");
-        await TestMachine.AdvanceAsync(OperationSweep.LongestSilence);
+        await TestMachine.AdvanceAsync(OperationSweep.MaxStallTimeout);
         await plane.SweepAsync();
 
         Assert.Equal((OperationStatus.Succeeded, 1), await StandAsync(plane));
@@ -141,7 +141,7 @@ public sealed class OperationTests(ModelAccounts storage) : IClassFixture<ModelA
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var hold = await StandStillAsync(plane);
-        await TestMachine.AdvanceAsync(OperationSweep.FirstSilence);
+        await TestMachine.AdvanceAsync(OperationSweep.FirstStallTimeout);
 
         await plane.SweepAsync();
         await plane.Engine.EndOfAsync("op-2");
@@ -162,14 +162,14 @@ public sealed class OperationTests(ModelAccounts storage) : IClassFixture<ModelA
             stands.TrySetResult();
             return Task.Delay(Timeout.InfiniteTimeSpan, TestMachine.Time);
         };
-        await TestMachine.AdvanceAsync(OperationSweep.FirstSilence);
+        await TestMachine.AdvanceAsync(OperationSweep.FirstStallTimeout);
         await plane.SweepAsync();
         await stands.Task;
 
-        await TestMachine.AdvanceAsync(OperationSweep.FirstSilence * 1.5);
+        await TestMachine.AdvanceAsync(OperationSweep.FirstStallTimeout * 1.5);
         await plane.SweepAsync();
         Assert.Equal((OperationStatus.Running, 2), await StandAsync(plane));
-        await TestMachine.AdvanceAsync(OperationSweep.FirstSilence);
+        await TestMachine.AdvanceAsync(OperationSweep.FirstStallTimeout);
         await plane.SweepAsync();
         Assert.Equal((OperationStatus.Running, 3), await StandAsync(plane));
     }

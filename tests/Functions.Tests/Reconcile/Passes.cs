@@ -3,6 +3,7 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Operations;
 using Baton.Functions.Hosting;
+using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
 
 namespace Baton.Functions.Tests.Reconcile;
@@ -29,6 +30,6 @@ internal static class Passes
     public static async Task<IReadOnlyList<TimelineEntry>> PassesAsync(this ControlPlane plane) => [.. (await plane.TimelineAsync()).Where(e => e.Kind == TimelineKinds.Reconciled)];
 
     public static Task PassIsOverAsync(this ControlPlane plane) => Eventually.HoldsAsync(
-        async () => await plane.Operations.ReadAsync(RoutineReconcile.OperationId, default) is { Status: not OperationStatus.Running },
+        async () => await plane.Operations.ReadAsync(ReconcileRequests.OperationId, default) is { Status: not OperationStatus.Running },
         "the pass is over");
 }

@@ -86,12 +86,12 @@ public sealed class ReconcileTests(ModelAccounts storage) : IClassFixture<ModelA
         await plane.AskAsync();
         await plane.AskAsync();
         hold.SetResult();
-        await ForcedPromotionTests.FinishedAsync(plane, RoutineReconcile.OperationId);
+        await ForcedPromotionTests.FinishedAsync(plane, ReconcileRequests.OperationId);
         Assert.Equal(2, plane.Engine.Runs(nameof(PlanReconcile)));
 
         await plane.AskAsync();
         await Eventually.HoldsAsync(() => plane.Engine.Runs(nameof(PlanReconcile)) == 3, "a third pass runs");
-        Assert.Equal(OperationStatus.Succeeded, (await ForcedPromotionTests.FinishedAsync(plane, RoutineReconcile.OperationId)).Status);
+        Assert.Equal(OperationStatus.Succeeded, (await ForcedPromotionTests.FinishedAsync(plane, ReconcileRequests.OperationId)).Status);
     }
 
     [Theory]

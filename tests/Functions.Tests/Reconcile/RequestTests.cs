@@ -24,7 +24,7 @@ public sealed class RequestTests(ModelAccounts storage) : IClassFixture<ModelAcc
         go.SetResult();
         await Task.WhenAll([first, .. others]);
 
-        Assert.Equal(2, (await plane.Operations.ReadHeadAsync(RoutineReconcile.OperationId, default))!.Requests);
+        Assert.Equal(2, (await plane.Operations.ReadHeadAsync(ReconcileRequests.OperationId, default))!.Requests);
         Assert.Single(plane.Engine.InstanceIds);
     }
 
@@ -38,7 +38,7 @@ public sealed class RequestTests(ModelAccounts storage) : IClassFixture<ModelAcc
         plane.Storage.Before = null;
         await plane.AskAsync();
 
-        Assert.Equal(1, (await plane.Operations.ReadHeadAsync(RoutineReconcile.OperationId, default))!.Requests);
+        Assert.Equal(1, (await plane.Operations.ReadHeadAsync(ReconcileRequests.OperationId, default))!.Requests);
     }
 
     [Fact]

@@ -121,7 +121,7 @@ public sealed class OperationDeletionTests(ModelAccounts storage) : IClassFixtur
     private async Task<ControlPlane> StartAsync()
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.Get<OlderOperations>().PlaceAllAsync(default);
+        await plane.Get<OperationIndexBackfill>().IndexAllAsync(default);
         await plane.AddFinishedAsync(Id);
         await plane.Operations.ListRunningAsync(default);
         await TestMachine.AdvanceAsync(TimeSpan.FromDays(31));

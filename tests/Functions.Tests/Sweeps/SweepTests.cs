@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.Operations;
+using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.Reconcile;
@@ -78,7 +79,7 @@ public sealed class SweepTests(ModelAccounts storage) : IClassFixture<ModelAccou
             await plane.NextSweepAsync();
         }
 
-        Assert.True(plane.Time.GetUtcNow() - began < OperationSweep.FirstSilence + SweepSchedule.Interval);
+        Assert.True(plane.Time.GetUtcNow() - began < OperationSweep.FirstStallTimeout + SweepSchedule.Interval);
         await plane.Engine.EndOfAsync("op-2");
     }
 
@@ -310,7 +311,7 @@ public sealed class SweepTests(ModelAccounts storage) : IClassFixture<ModelAccou
         await plane.AskAsync("""{"eventId":"join-1-n1","reason":"node n1 has joined","requestedAt":"2026-01-01T00:00:00Z"}""");
 
         Assert.Equal(TimeSpan.Zero, Assert.Single(plane.Sweeps()).Delay);
-        Assert.NotNull(await plane.Operations.ReadHeadAsync(RoutineReconcile.OperationId, default));
+        Assert.NotNull(await plane.Operations.ReadHeadAsync(ReconcileRequests.OperationId, default));
         await plane.PassIsOverAsync();
     }
 

@@ -34,7 +34,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
         Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.NodeRemoved);
 
         // Its copies are made elsewhere by a reconciliation, which is asked for.
-        Assert.NotNull(await plane.Operations.ReadHeadAsync(RoutineReconcile.OperationId, default));
+        Assert.NotNull(await plane.Operations.ReadHeadAsync(ReconcileRequests.OperationId, default));
     }
 
     [Fact]

@@ -9,14 +9,14 @@ namespace Baton.Functions.Operations;
 /// Adds the operations of earlier versions to the index (<see cref="OperationPlaces"/>). It indexes all of them once, and later the running
 /// ones, which an earlier version may start during an upgrade. The next call completes an interrupted one.
 /// </summary>
-internal sealed class OlderOperations(ControlPlaneTables tables, ConditionalWrite conditional)
+internal sealed class OperationIndexBackfill(ControlPlaneTables tables, ConditionalWrite conditional)
 {
     private const int Parallelism = 16;
 
     private volatile bool _complete;
 
     /// <summary>Ensures that every operation is in the index by time.</summary>
-    public async Task PlaceAllAsync(CancellationToken cancellationToken)
+    public async Task IndexAllAsync(CancellationToken cancellationToken)
     {
         if (_complete)
         {
@@ -36,9 +36,9 @@ internal sealed class OlderOperations(ControlPlaneTables tables, ConditionalWrit
     }
 
     /// <summary>Also scans all heads for running operations that are not indexed.</summary>
-    public async Task PlaceRunningAsync(CancellationToken cancellationToken)
+    public async Task IndexRunningAsync(CancellationToken cancellationToken)
     {
-        await PlaceAllAsync(cancellationToken);
+        await IndexAllAsync(cancellationToken);
         await IndexAsync(TableClient.CreateQueryFilter($"Status eq {nameof(OperationStatus.Running)}"), cancellationToken);
     }
 
