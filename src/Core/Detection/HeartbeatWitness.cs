@@ -5,7 +5,9 @@ namespace Baton.Core.Detection;
 /// <param name="StoredAt">When the storage service took it, by the service's clock.</param>
 /// <param name="Mark">What is another with each beat.</param>
 /// <param name="WritesPerSecond">See <see cref="Cluster.NodeLoad.WritesPerSecond"/>; null if the heartbeat does not say.</param>
-public sealed record SeenBeat(string NodeId, DateTimeOffset StoredAt, string Mark, double? WritesPerSecond = null);
+/// <param name="ClientsWait">See <see cref="Cluster.NodeBeat.ClientsWait"/>.</param>
+public sealed record SeenBeat(
+    string NodeId, DateTimeOffset StoredAt, string Mark, double? WritesPerSecond = null, bool ClientsWait = false);
 
 /// <summary>A node that has been silent for too long.</summary>
 /// <param name="NodeId">The node.</param>

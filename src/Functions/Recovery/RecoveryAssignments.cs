@@ -37,13 +37,12 @@ internal sealed class RecoveryAssignments(RecoveryStore recoveries, OperationSta
             },
             cancellationToken);
 
-    /// <summary>Ends a replica's session. Returns whether it had one; null if nothing is stored for the replica.</summary>
-    public Task<bool?> CancelAsync(ReplicaKey replica, CancellationToken cancellationToken) => recoveries.ChangeAsync(
+    /// <summary>Ends a replica's session. False if it has none.</summary>
+    public Task<bool> CancelAsync(ReplicaKey replica, CancellationToken cancellationToken) => recoveries.ChangeAsync(
         replica.Channel,
         0,
-        registry => registry.Find(replica) is { } sender
-            ? sender.HasActiveSession && registry.Invalidate(replica, sender.Session!.Id, RecoveryEvents.Cancelled) is { Refused: null }
-            : (bool?)null,
+        registry => registry.Find(replica) is { HasActiveSession: true, Session.Id: var id }
+            && registry.Invalidate(replica, id, RecoveryEvents.Cancelled) is { Refused: null },
         cancellationToken);
 
     private static AssignmentResult Apply(RecoveryEdit edit, ClusterState state, AssignmentIntent intent)

@@ -41,6 +41,9 @@ internal sealed partial class PeerMonitor(
     private readonly FailureDetector _detector = new(node.Value.Id);
     private long? _replicasCheckedAt;
 
+    /// <summary>At the last poll, a live node's clients were being kept waiting. Its followers' recovery adds to that.</summary>
+    public bool ClientsWait { get; private set; }
+
     private TimeSpan Interval => TimeSpan.FromMilliseconds(node.Value.HeartbeatIntervalMs);
 
     private TableClient Rows => storage.SingleAttemptTables.GetTableClient(TableNames.Nodes);
@@ -100,10 +103,11 @@ internal sealed partial class PeerMonitor(
             reports.Send(report);
         }
 
+        ClientsWait = heartbeats.Any(h => h.ClientsWait && agreed.StorageNow - h.StoredAt < timeout);
         budget.OtherWritesPerSecond = all ? WritesOfOtherLeaders(state, heartbeats) : double.PositiveInfinity;
         if (!all)
         {
-            // A new metadata leader finds all replicas behind. Its failover has requested a reconciliation, for after the takeover.
+            // The failover that makes this node the metadata leader has requested a reconciliation.
             _replicasCheckedAt = time.GetTimestamp();
         }
         else if (_replicasCheckedAt is not { } last || time.GetElapsedTime(last) >= ReplicaCheckInterval)

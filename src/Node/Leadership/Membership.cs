@@ -318,7 +318,7 @@ internal sealed partial class Membership(
                 follower.Follow(answer.Assignments);
                 channels.Release(held, answer.Assignments);
                 channels.ReportUnmoved(answer.Assignments);
-                replicas.Follow(answer.Assignments);
+                replicas.Follow(answer.Assignments, monitor.ClientsWait);
                 if (cluster.Known is { } state)
                 {
                     channels.ForgetDeleted(state);

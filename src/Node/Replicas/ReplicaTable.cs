@@ -36,12 +36,13 @@ internal sealed class ReplicaTable(FollowerLoops loops, ChannelTable channels, I
 
     /// <summary>Begins to follow, behind the caller's back, what the assignments say that this node should, and stops what they no longer say. Waits for nothing.</summary>
     /// <param name="assignments">What this node should own now.</param>
-    public void Follow(IReadOnlyList<Assignment> assignments)
+    /// <param name="clientsWaitElsewhere">Whether another node has reported that.</param>
+    public void Follow(IReadOnlyList<Assignment> assignments, bool clientsWaitElsewhere = false)
     {
         // A led channel may become a replica, and a new node gets its part of the cluster's replicas in steps.
         Store.ExpectedLogs = Math.Max(assignments.Count(a => !MetadataChannel.Is(a.Channel)), ReplicasPerNode());
         var assigned = new HashSet<string>(StringComparer.Ordinal);
-        var left = new RecoveryPace(channels.ClientsWait).AssignmentsPerHeartbeat;
+        var left = new RecoveryPace(channels.ClientsWait || clientsWaitElsewhere).AssignmentsPerHeartbeat;
         foreach (var assignment in assignments.Where(a => string.Equals(a.Role, Assignments.Replica, StringComparison.Ordinal)))
         {
             assigned.Add(assignment.Channel);

@@ -27,7 +27,7 @@ public static class NodeRow
     private const string WritesPerSecondColumn = "WritesPerSecond";
     private const string ClientsWaitColumn = "ClientsWait";
 
-    private static readonly string[] Marks = ["PartitionKey", "RowKey", AtColumn, "Timestamp", WritesPerSecondColumn];
+    private static readonly string[] Marks = ["PartitionKey", "RowKey", AtColumn, "Timestamp", WritesPerSecondColumn, ClientsWaitColumn];
 
     /// <summary>Keeps a beat.</summary>
     public static Task WriteAsync(TableClient table, string nodeId, NodeBeat beat, CancellationToken cancellationToken)
@@ -123,5 +123,6 @@ public static class NodeRow
         row.RowKey,
         row.Timestamp ?? default,
         $"{row.ETag} {row.GetDateTimeOffset(AtColumn)?.UtcTicks}",
-        row.GetDouble(WritesPerSecondColumn));
+        row.GetDouble(WritesPerSecondColumn),
+        row.GetBoolean(ClientsWaitColumn) == true);
 }

@@ -15,7 +15,8 @@ public sealed class ManyReplicasTests
     private static readonly ReplicaState Replica = new("n2", ReplicaMode.Sync, ReplicaProgress.Disconnected, 0);
     private static readonly ClusterState State = States.Of(
         ["n1", "n2"],
-        [.. Enumerable.Range(0, Channels).Select(i => ($"ch{i}", States.Led("n1", 1) with { ReplicationFactor = 2, Replicas = [Replica] }))]);
+        [.. Enumerable.Range(0, Channels).Select(
+            i => ($"ch{i}", States.Led("n1", 1) with { ReplicationFactor = 2, Replicas = [Replica] }))]);
 
     [Theory]
     [InlineData(false, 100, 1)]
@@ -45,7 +46,8 @@ public sealed class ManyReplicasTests
     }
 
     private static List<HeartbeatChannel> Said(string role, Func<int, long> lsn) =>
-        [.. Enumerable.Range(0, Channels).Select(i => new HeartbeatChannel($"ch{i}", 1, role, lsn(i), lsn(i), State: FollowState.Following))];
+        [.. Enumerable.Range(0, Channels).Select(
+            i => new HeartbeatChannel($"ch{i}", 1, role, lsn(i), lsn(i), State: FollowState.Following))];
 
     private static Dictionary<string, NodeBeat> Beats(IReadOnlyList<HeartbeatChannel> ofReplicas) =>
         new() { ["n1"] = new(Now, Said(Assignments.Leader, _ => 100)), ["n2"] = new(Now, ofReplicas) };

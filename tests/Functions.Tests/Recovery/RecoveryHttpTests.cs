@@ -148,6 +148,17 @@ public sealed class RecoveryHttpTests(ModelAccounts storage) : IClassFixture<Mod
         Assert.True((await plane.SenderAsync())!.IsInSync);
     }
 
+    [Fact]
+    public async Task A_replica_that_never_had_a_session_is_known_and_so_is_its_term()
+    {
+        await using var plane = await storage.StartRecoveriesAsync();
+        await plane.RaiseTermAsync();
+
+        Assert.Equal("""{"ended":false}""", (await CancelAsync(plane, "ch1", "n2")).Body);
+        await plane.AssignAsync("""{"channel":"ch1","epoch":1,"replicas":[{"replicaId":"n2"}],"recoveryTargets":{"n2":"rebuild"}}""");
+        Assert.Equal(Refusals.StaleEpoch, Assert.Single(await plane.EventsAsync()).Detail);
+    }
+
     private static Task<Answer> CancelAsync(ControlPlane plane, string channel, string nodeId) =>
         plane.SendAsync($"DELETE recovery/channels/{channel}/replicas/{nodeId}/session");
 }
