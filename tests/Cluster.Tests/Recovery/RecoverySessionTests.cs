@@ -1,6 +1,7 @@
 using System.Globalization;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Cluster;
 
 namespace Baton.Cluster.Tests.Recovery;
 
@@ -28,6 +29,43 @@ public sealed partial class RecoverySessionTests
             await channel.AssertCopyAsync(replica, last);
             Assert.Equal([new RecoveryEvent(0, "completed", "zero_gap")], await channel.EventsAsync(replica));
         }
+    });
+
+    [Fact]
+    public Task A_failover_takes_no_surviving_replica_out_of_sync() => RunAsync(async channel =>
+    {
+        for (var failover = 0; failover < 2; failover++)
+        {
+            await channel.UntilFollowedAsync(await channel.WriteAsync(20));
+            var leader = await channel.LeaderAsync();
+            leader.KillForNow();
+            for (var poll = 0; poll < 100; poll++)
+            {
+                await channel.Cluster.AdvanceAsync(TimeSpan.FromMilliseconds(200));
+                var replicas = (await channel.Region.ChannelAsync(channel.Name)).Replicas;
+                Assert.All(replicas.Where(r => r.NodeId != leader.Host), r => Assert.Equal(ReplicaProgress.InSync, r.State));
+            }
+
+            Assert.NotEqual(leader, await channel.LeaderAsync());
+            await channel.Region.StartNodeAsync(leader);
+            await channel.UntilInSyncAsync();
+        }
+
+        Assert.DoesNotContain(channel.Cluster.A.Engine.InstanceIds, id => id.StartsWith("recovery-", StringComparison.Ordinal));
+    });
+
+    [Fact]
+    public Task A_replica_that_is_cut_off_while_no_sweep_runs_is_out_of_sync_until_it_follows_again() => RunAsync(async channel =>
+    {
+        var (cluster, leader, node) = (channel.Cluster, await channel.LeaderAsync(), (await channel.ReplicasAsync())[0]);
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        cluster.Network.Cut((from, to) => from == node.Process && to == leader.Process, TimeSpan.FromSeconds(45));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(40));
+
+        var replicas = (await channel.Region.ChannelAsync(channel.Name)).Replicas;
+        Assert.Equal([node.Host], replicas.Where(r => r.State != ReplicaProgress.InSync).Select(r => r.NodeId));
+        await channel.UntilInSyncAsync();
     });
 
     [Fact]
