@@ -1,5 +1,4 @@
 using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Operations;

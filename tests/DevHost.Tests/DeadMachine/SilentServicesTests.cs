@@ -11,7 +11,7 @@ namespace Baton.DevHost.Tests.DeadMachine;
 /// would never end.
 /// </summary>
 [Tier(Tier.Gate), Collection(nameof(RunsAlone))]
-public sealed class SilentServicesTests(ITestOutputHelper output) : OneCluster("silent-services")
+public sealed class SilentServicesTests(ITestOutputHelper output) : OneCluster("silent-services"), IDisposable
 {
     private CloudServices _cloud = null!;
     private PrivateResolver _resolver = null!;
@@ -51,8 +51,9 @@ public sealed class SilentServicesTests(ITestOutputHelper output) : OneCluster("
         await _resolver.DisposeAsync();
         await base.DisposeAsync();
         await _cloud.DisposeAsync();
-        _nodeCertificate.Dispose();
     }
+
+    public void Dispose() => _nodeCertificate.Dispose();
 
     protected override LocalClusterOptions Options(LocalClusterOptions options)
     {

@@ -55,7 +55,7 @@ public sealed class HookTests : IAsyncLifetime
 
         await _host.PassesAsync("control-plane", "postdeploy");
 
-        var limit = TimeProvider.System.GetUtcNow().AddDays(90).ToUnixTimeSeconds();
+        var limit = TestMachine.Time.GetUtcNow().AddDays(90).ToUnixTimeSeconds();
         Assert.Equal(["text/plain", "text/plain"], _host.WrittenSecrets.Select(secret => (string?)secret["contentType"]));
         Assert.All(_host.WrittenSecrets, secret => Assert.InRange((long)secret["attributes"]!["exp"]!, limit - 86_400, limit));
 

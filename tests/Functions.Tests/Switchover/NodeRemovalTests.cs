@@ -4,6 +4,7 @@ using Baton.Core.Operations;
 using Baton.Functions.Hosting;
 using Baton.Functions.Moves;
 using Baton.Functions.Operations;
+using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.ForcedPromotion;
