@@ -6375,6 +6375,7 @@ components:
         partitions: {type: integer, format: int32}
         offlinePartitions: {type: integer, format: int32}
         underReplicatedPartitions: {type: integer, format: int32, description: 'Fewer in sync than the factor and the nodes allow.'}
+        startingPartitions: {type: integer, format: int32, description: 'Of those, fully placed ones of topics under a minute old.'}
         unknownPartitions: {type: integer, format: int32, description: 'The sums lack these, and are absent if they would be 0.'}
         sizeBytes: {type: integer, format: int64}
         messagesPerSecond: {type: number, format: double, description: 'Writes, over the last two steps of the history.'}

@@ -64,8 +64,9 @@ public sealed class TopicOverview(MetadataState state, Rights rights, UsageSurve
     // The same rows as in DescribeConfigs: every known config, and the topic's free-form keys.
     private static List<EffectiveConfig> ConfigsOf(IReadOnlyDictionary<string, string> stored, TopicDefaults defaults)
     {
+        var policy = TopicPolicy.Of(stored, defaults);
         var known = TopicConfigTable.All.Where(c => !c.IsInternal || c.Own(stored) is not null)
-            .Select(c => new EffectiveConfig(c.Name, c.InForce(stored, defaults), !IsSet(c), c.Effect is not null));
+            .Select(c => new EffectiveConfig(c.Name, c.InForce(stored, defaults), !IsSet(c), policy.Applies(c)));
         var free = stored.Where(c => c.Key != KafkaNames.Setting && TopicConfigTable.Find(c.Key) is null && !DefaultConfigs.IsMarker(c.Key))
             .Where(c => !RestoreRun.IsMarker(c.Key))
             .Select(c => new EffectiveConfig(

@@ -36,6 +36,7 @@ public sealed record TopicSummary(string Name, int ReplicationFactor, TopicUsage
 /// <param name="MessagesPerSecond">Messages written, as the mean of the last two steps of the history.</param>
 /// <param name="BytesPerSecond">The same for their bytes, as they are stored.</param>
 /// <param name="History">Absent if all partitions are unknown.</param>
+/// <param name="StartingPartitions">The under-replicated ones of new topics whose replicas are all placed. Absent if none.</param>
 public sealed record TopicUsage(
     int Partitions,
     int OfflinePartitions,
@@ -44,7 +45,8 @@ public sealed record TopicUsage(
     long? SizeBytes,
     double? MessagesPerSecond,
     double? BytesPerSecond,
-    WriteHistory? History);
+    WriteHistory? History,
+    int? StartingPartitions = null);
 
 /// <summary>What was written in each step of the last minutes, oldest first. A null is unknown.</summary>
 /// <param name="From">When the first step began.</param>
@@ -94,5 +96,5 @@ public sealed record PartitionSummary(
 /// <param name="Name">Kafka's name.</param>
 /// <param name="Value">Its value.</param>
 /// <param name="IsDefault">The topic does not set it.</param>
-/// <param name="HasEffect">False if it is only accepted for compatibility.</param>
+/// <param name="HasEffect">False if it is only accepted for compatibility, or the topic's cleanup policy ignores it.</param>
 public sealed record EffectiveConfig(string Name, string Value, bool IsDefault, bool HasEffect);

@@ -9,6 +9,9 @@ public sealed class UsageSurvey(DateTimeOffset at, IReadOnlyDictionary<string, U
 {
     private const int RateSteps = 2;
 
+    /// <summary>How long a new topic's replicas may take to come in sync. <c>baton status</c> waits as long.</summary>
+    private static readonly TimeSpan FirstSyncTimeout = TimeSpan.FromMinutes(1);
+
     private readonly ILookup<long, LeaderUsage> _byTopic =
         responses.Values.OfType<UsageResponse>().SelectMany(r => r.Topics).ToLookup(t => t.Key, t => t.Value);
 
@@ -44,16 +47,22 @@ public sealed class UsageSurvey(DateTimeOffset at, IReadOnlyDictionary<string, U
         var unknown = partitions - parts.Sum(p => p.Partitions);
         var size = parts.Sum(p => p.SizeBytes);
         var history = unknown > 0 && unknown == partitions ? null : HistoryOf(parts, lacksPartitions: unknown > 0);
+        var starting = topics.Where(t => at - t.CreatedAt < FirstSyncTimeout)
+            .Sum(t => UnderReplicated(state, t).Count(p => p.Replicas.Length >= WantedReplicas(state, t)));
         return new TopicUsage(
             partitions,
             partitions - topics.Sum(t => t.Partitions.Values.Count(p => p.Leader is not null)),
-            topics.Sum(t => t.Partitions.Values.Count(p => p.Leader is not null && p.Isr.Length < WantedReplicas(state, t))),
+            topics.Sum(t => UnderReplicated(state, t).Count()),
             unknown,
             size == 0 && unknown > 0 ? null : size,
             RateOf(history?.Messages),
             RateOf(history?.Bytes),
-            history);
+            history,
+            starting > 0 ? starting : null);
     }
+
+    private static IEnumerable<PartitionState> UnderReplicated(MetadataState state, TopicState topic) =>
+        topic.Partitions.Values.Where(p => p.Leader is not null && p.Isr.Length < WantedReplicas(state, topic));
 
     private static long FirstStepAt(DateTimeOffset at) => WriteCounts.StepAt(at) - WriteCounts.Steps;
 

@@ -54,6 +54,14 @@ public sealed record TopicPolicy
     /// <summary><c>message.timestamp.after.max.ms</c>.</summary>
     public long TimestampAfterMaxMs { get; init; }
 
+    /// <summary>Whether a config has an effect under this <c>cleanup.policy</c>.</summary>
+    public bool Applies(TopicConfig config) => config.Name switch
+    {
+        "retention.ms" or "retention.bytes" => Deletes,
+        "delete.retention.ms" or "min.compaction.lag.ms" or "max.compaction.lag.ms" or "min.cleanable.dirty.ratio" => Compacts,
+        _ => config.Effect is not null,
+    };
+
     /// <summary>The policy of a topic with this config. A value that is not valid counts as not set.</summary>
     public static TopicPolicy Of(IReadOnlyDictionary<string, string> config, TopicDefaults defaults)
     {

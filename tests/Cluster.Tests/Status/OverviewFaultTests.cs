@@ -42,6 +42,22 @@ public sealed class OverviewFaultTests
     });
 
     [Fact]
+    public Task A_new_topic_has_a_minute_for_its_replicas_to_come_in_sync() => KafkaScenario.RunAsync(TwoNodes, async s =>
+    {
+        await s.Http.RunAsync(new CreateTopic("orders", 1, ReplicationFactor: 2));
+        await s.Cluster.EventuallyAsync("it has a leader", async () => (await TopicAsync(s)).Usage.OfflinePartitions == 0);
+
+        // Only the control plane declares a replica in sync.
+        s.Cluster.A.ControlPlane.Kill(TimeSpan.FromHours(1));
+        var young = (await TopicAsync(s)).Usage;
+        await s.Cluster.AdvanceAsync(TimeSpan.FromMinutes(1) + PageReads.Step);
+        var old = (await TopicAsync(s)).Usage;
+
+        Assert.Equal((1, 1), (young.UnderReplicatedPartitions, young.StartingPartitions));
+        Assert.Equal((1, null), (old.UnderReplicatedPartitions, old.StartingPartitions));
+    });
+
+    [Fact]
     public Task After_a_failover_earlier_writes_are_unknown_and_later_ones_count() => KafkaScenario.RunAsync(TwoNodes, async s =>
     {
         await s.Http.RunAsync(new CreateTopic("orders", 1, ReplicationFactor: 2));
@@ -59,6 +75,7 @@ public sealed class OverviewFaultTests
         var topic = await TopicAsync(s);
         var history = topic.Usage.History!;
         Assert.Equal((37, 1, 0), (topic.Partitions[0].EndOffset, topic.Usage.UnderReplicatedPartitions, topic.Usage.UnknownPartitions));
+        Assert.Null(topic.Usage.StartingPartitions);
         Assert.InRange(topic.Usage.SizeBytes!.Value, 3_700, 10_000);
         Assert.Equal(7, history.Messages.Sum());
         Assert.Equal(history.From + (PageReads.Step * history.Messages.Count(count => count is null)), history.CompleteFrom);

@@ -59,6 +59,22 @@ public sealed class OverviewTests
     });
 
     [Theory]
+    [InlineData("delete", true, false)]
+    [InlineData("compact", false, true)]
+    [InlineData("compact,delete", true, true)]
+    public Task A_config_that_the_cleanup_policy_ignores_has_no_effect(string policy, bool expires, bool compacts) =>
+        KafkaScenario.RunAsync(async s =>
+        {
+            await s.CreateTopicAsync("prices", 1, $"cleanup.policy={policy}");
+
+            var topic = await s.Cluster.A.PageAsync<TopicReport>("topic?name=prices");
+
+            var effects = topic.Configs!.ToDictionary(c => c.Name, c => c.HasEffect, StringComparer.Ordinal);
+            Assert.Equal((expires, expires), (effects["retention.ms"], effects["retention.bytes"]));
+            Assert.Equal(compacts, effects["max.compaction.lag.ms"]);
+        });
+
+    [Theory]
     [InlineData("classic", "Billing Service/../EU")]
     [InlineData("consumer", "..")]
     public Task A_group_shows_its_members_partitions_and_Kafkas_offsets(string type, string name) => KafkaScenario.RunAsync(async s =>

@@ -4,6 +4,7 @@ import { element } from './elements.js';
 import { clock, count, number, quoted } from './format.js';
 import { poll } from './polling.js';
 import { mirrorProblems } from './replication.js';
+import { underReplicated } from './topics.js';
 
 const MOST_NAMES = 5;
 
@@ -44,11 +45,11 @@ function ofTopics(topics) {
     return notKnown(topics);
   }
 
-  const { total, summary: { partitions, offlinePartitions, underReplicatedPartitions, unknownPartitions } } = topics.body;
+  const { total, summary, summary: { partitions, offlinePartitions, unknownPartitions } } = topics.body;
   const [grade, title] = total === 0 ? ['quiet', 'You can see no topics']
     : offlinePartitions > 0 ? ['bad', `${count(offlinePartitions, 'partition')} without a leader`]
     : unknownPartitions > 0 ? ['part', `${count(unknownPartitions, 'partition')} could not be checked`]
-    : underReplicatedPartitions > 0 ? ['part', `${count(underReplicatedPartitions, 'partition')} with a replica out of sync`]
+    : underReplicated(summary) > 0 ? ['part', `${count(underReplicated(summary), 'partition')} with a replica out of sync`]
     : ['good', 'Your topics are online'];
   const seen = `Your ACLs show ${count(total, 'topic')} with ${count(partitions, 'partition')}.`;
   return { grade, title, details: [seen, 'You may not see nodes, replication or the timeline.'] };
@@ -71,8 +72,14 @@ function ofCluster(cluster, service, topics) {
   const unmirrored = mirrorProblems(status);
   const unprotected = status.mirror?.witness?.problem;
   const failed = nodes.filter(n => n.state === 'failed').map(n => n.nodeId);
-  const lagging = channels.flatMap(c => c.replicas).filter(r => r.state !== 'inSync' && !failed.includes(r.nodeId));
-  const { unknownPartitions: unmeasured, underReplicatedPartitions } = isFresh(topics) ? topics.body.summary : {};
+  const lagging = channels.flatMap(c => c.replicas.map(r => ({ ...r, topic: c.topic })))
+    .filter(r => r.state !== 'inSync' && !failed.includes(r.nodeId));
+  const summary = isFresh(topics) ? topics.body.summary : undefined;
+  const unmeasured = summary?.unknownPartitions;
+  const lacking = summary && underReplicated(summary);
+
+  // Only the topics' summary knows which topics are new.
+  const isStarting = replica => lacking === 0 && replica.topic && !isStuck(replica);
   const unchecked = notChecked ?? (service.failure && `The service check is unknown. ${service.failure}`);
 
   // The first that applies is the verdict.
@@ -86,8 +93,8 @@ function ofCluster(cluster, service, topics) {
     [problems.some(p => p.kind === 'job'), 'part', 'Background work is failing'],
     [problems.length > 0, 'part', 'Not everything is being served yet'],
     [failed.length > 0, 'part', `${count(failed.length, 'node')} failed, and every partition has a leader`],
-    [lagging.some(r => !r.starting), 'part', 'Some replicas are not in sync'],
-    [underReplicatedPartitions > 0 && lagging.length === 0, 'part', 'Some partitions lack a replica'],
+    [lagging.some(r => !isStarting(r)), 'part', 'Some replicas are not in sync'],
+    [lacking > 0, 'part', 'Some partitions lack a replica'],
     [unprotected, 'part', 'The pair is unprotected'],
     [pause, 'part', 'Automatic failover is paused'],
     [unchecked || unmeasured > 0 || topics.failure, 'part', 'Not everything could be checked'],
@@ -110,6 +117,9 @@ function ofCluster(cluster, service, topics) {
   ];
   return { grade, title, details, problems: [pause && paused(pause), ...unserved, ...unmirrored, unprotected && quoted(unprotected)] };
 }
+
+const isStuck = ({ state, following, flushedLsn }) => state === 'needsRebuild' || ['diverged', 'needsRebuild'].includes(following)
+  || (following === 'disconnected' && flushedLsn > 0);
 
 function offlineNames({ channels, offlineCount }) {
   const names = channels.filter(c => !c.leader).slice(0, MOST_NAMES).map(c => partitionName(c, c.name));

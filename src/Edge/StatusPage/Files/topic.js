@@ -100,7 +100,7 @@ function configs({ configs: all }) {
 }
 
 function configValue({ name: config, value, isDefault, hasEffect }) {
-  const amount = Number(value);
+  const amount = hasEffect === false ? NaN : Number(value);
   const remarks = [
     Number.isSafeInteger(amount) && amount >= 1_000 && config.endsWith('.ms') && duration(amount),
     Number.isSafeInteger(amount) && amount >= 1_024 && config.endsWith('.bytes') && bytes(amount),

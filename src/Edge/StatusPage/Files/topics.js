@@ -48,10 +48,13 @@ const columns = spanMs => [
   { title: 'Trend', kind: 'trend minor', cell: ({ usage }) => sparkline(rates(usage, 'messages'), messageRate, spanMs) },
 ];
 
+/** How many partitions lack a replica, other than those of a new topic that is still starting. */
+export const underReplicated = ({ underReplicatedPartitions, startingPartitions = 0 }) => underReplicatedPartitions - startingPartitions;
+
 /** What is wrong with a topic's partitions, if anything. */
-export const trouble = ({ offlinePartitions, underReplicatedPartitions }) => [
-  offlinePartitions > 0 && state('bad', `${number(offlinePartitions)} offline`),
-  underReplicatedPartitions > 0 && state('part', `${number(underReplicatedPartitions)} under-replicated`),
+export const trouble = usage => [
+  usage.offlinePartitions > 0 && state('bad', `${number(usage.offlinePartitions)} offline`),
+  underReplicated(usage) > 0 && state('part', `${number(underReplicated(usage))} under-replicated`),
 ];
 
 /** The cards of messages and bytes written, for the usage that `select` finds in a poll's body. */

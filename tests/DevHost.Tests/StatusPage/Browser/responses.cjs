@@ -91,6 +91,7 @@ function topic(query, isUser) {
     : { partition: number, leader: nodes[0], replicas: nodes, inSyncReplicas: nodes, startOffset: 0, endOffset: 9_000, sizeBytes: 5e6 });
   const configs = [
     { name: 'retention.ms', value: '604800000', isDefault: false, hasEffect: true },
+    { name: 'delete.retention.ms', value: '3600000', isDefault: false, hasEffect: false },
     { name: 'cleanup.policy', value: 'delete', isDefault: true, hasEffect: true },
     { name: MARKUP, value: LONG_NAME, isDefault: false, hasEffect: false },
   ];

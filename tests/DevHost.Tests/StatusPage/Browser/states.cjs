@@ -27,6 +27,7 @@ run(async (page, given, complaints) => {
     pollsKeepFocusTypingAndSelection,
     staleDataIsMarked,
     onlyCheckedHealthIsHealthy,
+    aNewTopicIsNoWarning,
     onlyWhatIsShownIsPolled,
     aUserSeesWhatItsAclsAllow,
     theControlPlaneHasNoMessages,
@@ -82,7 +83,11 @@ async function everyViewIsReadableAndSmall(page, { open }) {
       '#groups': /unknown[^]*Billing[^]*18,250\s+3,212 held\s+4 min/,
     }],
     ['topics', 'topics', { '#topics': /1–50 of 5,000/ }],
-    ['topic', 'topics/Orders', { '#messages': /8,999/, '#partitions': /2 of 2\s+0\s+9,000/, '#configs': /604800000\s+7 days/ }],
+    ['topic', 'topics/Orders', {
+      '#messages': /8,999/,
+      '#partitions': /2 of 2\s+0\s+9,000/,
+      '#configs': /604800000\s+7 days[^]*3600000\s+no effect/,
+    }],
     ['large-topic', 'topics/clicks?page=200', { '#messages': /8,999/, '#partitions': /4,976–5,000 of 5,000/ }],
     ['long-topic', `topics/${LONG_NAME}`, { '#message-rate': /0\.2/, '#messages': /8,999/ }],
     ['unmeasured-topic', 'topics/unmeasured', { '#message-rate': /unknown/, '#partitions': /offline\s+unknown/ }],
@@ -234,6 +239,32 @@ async function onlyCheckedHealthIsHealthy(page) {
   await pollUntil(page, '#verdict', /Not everything could be checked[^]*no node responds/);
   await page.unroute('**/status/cluster');
   await page.unroute('**/status/service');
+}
+
+async function aNewTopicIsNoWarning(page) {
+  const nodes = ['a-node1', 'a-node2'].map(nodeId => ({ nodeId, state: 'live', leads: 1, copies: 1 }));
+  const replica = { nodeId: 'a-node2', flushedLsn: 0 };
+  const channels = [{ name: 'new-0', topic: 'new', partition: 0, leader: 'a-node1', term: 1, replicas: [replica] }];
+  const summary = { partitions: 1, offlinePartitions: 0, underReplicatedPartitions: 1, unknownPartitions: 0 };
+  const responses = Object.entries({
+    '**/status/cluster': { nodes, channels, channelCount: 1, offlineCount: 0, targets: [], operations: [], timeline: [] },
+    '**/status/service': { problems: [] },
+    '**/status/topics?*': { reader: { name: 'admin', seesCluster: true }, total: 1, matched: 0, summary, topics: [] },
+  });
+  await Promise.all(responses.map(([url, json]) => change(page, url, () => ({ clusterId: 'a', ...json }))));
+  for (const [state, following, startingPartitions, verdict] of [
+    ['disconnected', 'following', 1, 'Healthy'],
+    ['disconnected', 'diverged', 1, 'Some replicas are not in sync'],
+    ['inSync', 'following', 1, 'Healthy'],
+    ['inSync', 'following', undefined, 'Some partitions lack a replica'],
+    ['disconnected', 'following', undefined, 'Some replicas are not in sync'],
+  ]) {
+    Object.assign(replica, { state, following });
+    Object.assign(summary, { startingPartitions });
+    await pollUntil(page, '#verdict h1', verdict);
+  }
+
+  await Promise.all(responses.map(([url]) => page.unroute(url)));
 }
 
 async function onlyWhatIsShownIsPolled(page, { open }) {
