@@ -44,7 +44,7 @@ public sealed class ConsumerProtocolTests
             Assert.Null((await client.CallAsync<ApiVersionsResponse>(new ApiVersionsRequest("test", "1"))).FinalizedFeatures);
             Assert.Empty(await client.ErrorsAsync(Commit));
             Assert.Empty(await client.ErrorsAsync(new OffsetFetchRequest("", null, [new("classic", [new("t", [0])])], false)));
-            Assert.Equal([("classic", ListedGroup.Classic)], await ListAsync(client));
+            Assert.Equal([("classic", "classic")], await ListAsync(client));
             Assert.Empty(await ListAsync(client, "consumer"));
             Assert.Equal(["", "?clientId", ""], known.Select(tap => tap.Requests.Single().Query.Split('=')[0]));
             Assert.Equal([KafkaError.UnsupportedVersion], await client.ErrorsAsync(Join));
@@ -78,7 +78,7 @@ public sealed class ConsumerProtocolTests
         Assert.Equal(KafkaError.None, await FetchOffsetsAsync("m", epoch));
         Assert.Equal(KafkaError.StaleMemberEpoch, await FetchOffsetsAsync("m", epoch + 7));
         Assert.Equal(KafkaError.UnknownMemberId, await FetchOffsetsAsync("other", epoch));
-        Assert.Equal([("g", ListedGroup.Consumer)], await ListAsync(s.Client, "consumer"));
+        Assert.Equal([("g", "consumer")], await ListAsync(s.Client, "consumer"));
 
         async Task<KafkaError> FetchOffsetsAsync(string member, int memberEpoch) => (await s.Client.CallAsync<OffsetFetchResponse>(
             new OffsetFetchRequest("", null, [new("g", member, memberEpoch, [new("t", [0])])], false))).Groups[0].Error;
