@@ -30,6 +30,7 @@ public static class BatonBuilderExtensions
             name, (services, _) => ActivatorUtilities.CreateInstance<BatonRunner>(services, resource, options ?? new BatonOptions()));
         return builder.AddResource(resource)
             .WithInitialState(new CustomResourceSnapshot { ResourceType = "Baton", State = KnownResourceStates.Starting, Properties = [] })
+            .WithDashboardCommands()
             .OnInitializeResource((_, context, _) => context.Services.GetRequiredKeyedService<BatonRunner>(name).RunAsync(context));
     }
 }

@@ -66,7 +66,8 @@ internal sealed class BatonRunner(BatonResource resource, BatonOptions options, 
             Urls = s.Urls.Add(statusPage),
         }).ConfigureAwait(false);
 
-        var exitCode = await cluster.Exited.WaitAsync(stop).ConfigureAwait(false);
+        await new ServerLogs(cluster.LogFolder, context.Logger).CopyUntilAsync(cluster.Exited, stop).ConfigureAwait(false);
+        var exitCode = await cluster.Exited.ConfigureAwait(false);
         await context.Notifications.PublishUpdateAsync(resource, s => s with
         {
             State = KnownResourceStates.Exited,

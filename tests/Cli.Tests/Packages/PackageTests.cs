@@ -28,6 +28,46 @@ public sealed class PackageTests(InstalledTool tool, ITestOutputHelper output)
         </Project>
         """;
 
+    private const string DashboardTests = """
+        using Aspire.Hosting;
+        using Aspire.Hosting.ApplicationModel;
+        using Aspire.Hosting.Testing;
+        using Microsoft.Extensions.DependencyInjection;
+
+        [assembly: CollectionBehavior(DisableTestParallelization = true)]
+
+        public sealed class DashboardTests
+        {
+            [Fact]
+            public async Task The_dashboard_shows_server_logs_kills_a_leader_and_stops_the_cluster()
+            {
+                using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(3));
+                var ct = timeout.Token;
+                var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(ct);
+                await using var app = await builder.BuildAsync(ct);
+                await app.StartAsync(ct);
+                await app.ResourceNotifications.WaitForResourceHealthyAsync("orders", ct);
+                using var orders = app.CreateHttpClient("orders", "http");
+                (await orders.PostAsync("/orders?customer=alice&item=tea", null, ct)).EnsureSuccessStatusCode();
+
+                var log = app.Services.GetRequiredService<ResourceLoggerService>().WatchAsync("kafka");
+                Assert.True(await log.AnyAsync(lines => lines.Any(line => line.Content.Contains("a-node1: ")), ct));
+                Assert.Contains("'typo' does not exist", (await KillAsync("typo")).Message);
+                Assert.StartsWith("Killed a-node", (await KillAsync("orders")).Message);
+                Assert.True((await app.ResourceCommands.ExecuteCommandAsync("kafka", KnownResourceCommands.StopCommand, ct)).Success);
+                await app.ResourceNotifications.WaitForResourceAsync("kafka", KnownResourceStates.Exited, ct);
+
+                #pragma warning disable ASPIRECERTIFICATES001
+                Assert.True(builder.Resources.Single(r => r.Name == "orders").HasAnnotationOfType<HttpsCertificateAnnotation>());
+
+                Task<ExecuteCommandResult> KillAsync(string topic) => app.ResourceCommands.ExecuteCommandAsync(
+                    "kafka", "kill-leader", new InteractionInputCollection([Input("topic", topic), Input("partition", "0")]), ct);
+
+                InteractionInput Input(string name, string value) => new() { Name = name, InputType = InputType.Text, Value = value };
+            }
+        }
+        """;
+
     [Fact, Tier(Tier.Gate)]
     public void The_solution_packs_into_three_packages_with_a_licence_a_README_and_no_further_dependencies()
     {
@@ -45,7 +85,8 @@ public sealed class PackageTests(InstalledTool tool, ITestOutputHelper output)
 
         // Each count includes the template's empty test.
         Assert.Matches(@"Passed:\s+3,", await team.FollowAsync("use/testing.md"));
-        Assert.Matches(@"Passed:\s+2,", await team.FollowAsync("use/aspire.md"));
+        await team.SaveAsync("AppHost.Tests/DashboardTests.cs", DashboardTests);
+        Assert.Matches(@"Passed:\s+3,", await team.FollowAsync("use/aspire.md"));
 
         await team.SaveAsync("XunitV3/XunitV3.csproj", XunitV3Project);
         await team.RunAsync("dotnet build XunitV3");
