@@ -14,27 +14,51 @@ public sealed class OrderConsumer(string servers, Action<string> ship, ILogger l
         {
             BootstrapServers = servers,
             GroupId = "shipping",
-            AllowAutoCreateTopics = true,
+            ClientId = "shipping",
             AutoOffsetReset = AutoOffsetReset.Earliest,
             EnableAutoOffsetStore = false,
         }).Build();
         consumer.Subscribe("orders");
-        while (!ct.IsCancellationRequested)
+        try
         {
-            try
+            while (!ct.IsCancellationRequested)
             {
-                if (consumer.Consume(TimeSpan.FromMilliseconds(100)) is { } order)
+                if (Next(consumer) is { } order)
                 {
                     ship(order.Message.Value);
-                    consumer.StoreOffset(order);
+                    Store(consumer, order);
                 }
             }
-            catch (KafkaException e) when (!e.Error.IsFatal)
-            {
-                log.LogWarning(e, "Failed to consume orders; continuing");
-            }
         }
+        finally
+        {
+            consumer.Close();
+        }
+    }
 
-        consumer.Close();
+    private ConsumeResult<string, string>? Next(IConsumer<string, string> consumer)
+    {
+        try
+        {
+            return consumer.Consume(TimeSpan.FromMilliseconds(100));
+        }
+        catch (ConsumeException e) when (!e.Error.IsFatal
+            && e.Error.Code is not (ErrorCode.Local_KeyDeserialization or ErrorCode.Local_ValueDeserialization))
+        {
+            log.LogWarning("Waiting for orders: {Reason}", e.Error.Reason);
+            return null;
+        }
+    }
+
+    private void Store(IConsumer<string, string> consumer, ConsumeResult<string, string> order)
+    {
+        try
+        {
+            consumer.StoreOffset(order);
+        }
+        catch (KafkaException e) when (e.Error.Code == ErrorCode.Local_State)
+        {
+            log.LogWarning("A rebalance took the partition, so {Order} will be repeated", order.TopicPartitionOffset);
+        }
     }
 }
