@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.DevHost.Throwaway;
 
-/// <summary>The HTTP routes by which a test injects faults into a throwaway cluster: docs/use/testing.md#other-languages.</summary>
+/// <summary>The HTTP routes by which a test injects faults into a throwaway cluster: docs/reference/throwaway.md.</summary>
 internal sealed class ControlServer : IAsyncDisposable
 {
     private readonly WebApplication _server = HostListener.Create(0, HttpProtocols.Http1, 1024, NullLoggerFactory.Instance, _ => { });

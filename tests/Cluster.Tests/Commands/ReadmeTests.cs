@@ -6,7 +6,7 @@ using Baton.Core.Api;
 
 namespace Baton.Cluster.Tests.Commands;
 
-/// <summary>The README's requests to the control plane do what it says.</summary>
+/// <summary>The README's code and its requests to the control plane do what it says.</summary>
 public sealed class ReadmeTests
 {
     private static readonly string Readme = File.ReadAllText(Path.Combine(DocsPage.Root, "README.md"));
@@ -32,12 +32,31 @@ public sealed class ReadmeTests
     public Task The_queue_message_fails_the_node_over() => TestCluster.RunAsync(new ClusterPlan { Nodes = 2 }, async cluster =>
     {
         var leader = cluster.A.BusiestNode;
-        var message = LinesOf("json").Single().Replace("a-node1", leader.Host, StringComparison.Ordinal);
 
-        Assert.True(await cluster.A.Queues.Triggers[QueueNames.Urgent](Encoding.UTF8.GetBytes(message)));
+        await ReportAsync(cluster, leader.Host);
 
         await cluster.A.Client.UntilReplacedAsync(leader);
     });
+
+    [Fact]
+    public Task The_queue_message_respects_a_pause() => TestCluster.RunAsync(new ClusterPlan { Nodes = 2 }, async cluster =>
+    {
+        await cluster.ExpectAsync("pause --for 1h --reason maintenance", 0, "paused");
+
+        await ReportAsync(cluster, "a-node1");
+
+        Assert.False((await cluster.A.Client.TopologyAsync()).Nodes.Single(node => node.NodeId == "a-node1").Failed);
+    });
+
+    [Fact]
+    public void The_producer_is_the_sample_that_the_build_compiles() =>
+        Assert.Equal(File.ReadAllLines(Path.Combine(DocsPage.Root, "samples/Hello/Program.cs")), LinesOf("csharp"));
+
+    private static async Task ReportAsync(TestCluster cluster, string node)
+    {
+        var message = LinesOf("json").Single().Replace("a-node1", node, StringComparison.Ordinal);
+        Assert.True(await cluster.A.Queues.Triggers[QueueNames.Urgent](Encoding.UTF8.GetBytes(message)));
+    }
 
     private static string[] LinesOf(string language) =>
         Readme.Split($"```{language}")[1].Split("```")[0].Trim().Split('\n', StringSplitOptions.TrimEntries);

@@ -10,7 +10,7 @@ using Baton.Node.Leadership;
 
 namespace Baton.Node.Hosting.Lag;
 
-/// <summary>Consumer lag over HTTP: docs/use/consumer-groups.md. Any node forwards the reads to the metadata leader.</summary>
+/// <summary>Consumer lag over HTTP: docs/reference/consumer-lag.md. Any node forwards the reads to the metadata leader.</summary>
 internal static class LagEndpoints
 {
     public static void AddLag(this IServiceCollection services) =>
