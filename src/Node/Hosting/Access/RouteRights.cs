@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 using Baton.Core.Users;
-using Baton.Node.Hosting.Query;
+using Baton.Edge.Queries;
 
 namespace Baton.Node.Hosting.Access;
 

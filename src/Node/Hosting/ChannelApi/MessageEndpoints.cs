@@ -7,7 +7,6 @@ using Baton.Node.Cluster;
 using Baton.Node.Coordination.Forwarding;
 using Baton.Node.Hosting.Access;
 using Baton.Node.Hosting.PartitionApi;
-using Baton.Node.Hosting.Query;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Leadership;
 using Baton.Node.Replicas;

@@ -6,7 +6,6 @@ using Baton.Edge.Queries;
 using Baton.Node.Cluster;
 using Baton.Node.Hosting.Access;
 using Baton.Node.Hosting.PartitionApi;
-using Baton.Node.Hosting.Query;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Leadership;
 using Baton.Node.Mirror;

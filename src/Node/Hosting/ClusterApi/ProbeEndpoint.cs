@@ -4,7 +4,6 @@ using Baton.Edge.Peers;
 using Baton.Edge.Queries;
 using Baton.Node.Cluster;
 using Baton.Node.Hosting.Access;
-using Baton.Node.Hosting.Query;
 using Baton.Node.Leadership;
 using Baton.Node.Runtime;
 

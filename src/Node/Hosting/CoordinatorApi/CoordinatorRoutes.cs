@@ -1,11 +1,11 @@
 using Baton.Edge.Audit;
 using Baton.Edge.Bodies;
+using Baton.Edge.Queries;
 using Baton.Kafka.Messages;
 using Baton.Node.Coordination;
 using Baton.Node.Coordination.Forwarding;
 using Baton.Node.Coordination.KafkaApis;
 using Baton.Node.Hosting.Access;
-using Baton.Node.Hosting.Query;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Leadership;
 using Baton.Node.Log;

@@ -8,7 +8,6 @@ using Baton.Node.Channels;
 using Baton.Node.Coordination.KafkaApis;
 using Baton.Node.Coordination.Transactions;
 using Baton.Node.Hosting.Access;
-using Baton.Node.Hosting.Query;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Leadership;
 

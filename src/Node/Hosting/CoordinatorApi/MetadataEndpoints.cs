@@ -15,7 +15,6 @@ using Baton.Node.Coordination;
 using Baton.Node.Coordination.Forwarding;
 using Baton.Node.Coordination.Topics;
 using Baton.Node.Hosting.Access;
-using Baton.Node.Hosting.Query;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Leadership;
 using Baton.Node.Log;

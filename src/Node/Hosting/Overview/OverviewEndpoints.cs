@@ -5,7 +5,6 @@ using Baton.Edge.Queries;
 using Baton.Node.Coordination;
 using Baton.Node.Coordination.Forwarding;
 using Baton.Node.Hosting.Access;
-using Baton.Node.Hosting.Query;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Leadership;
 

@@ -6,7 +6,6 @@ using Baton.Kafka;
 using Baton.Kafka.Records;
 using Baton.Node.Channels;
 using Baton.Node.Hosting.Access;
-using Baton.Node.Hosting.Query;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Leadership;
 

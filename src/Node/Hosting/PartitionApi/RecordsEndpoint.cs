@@ -2,7 +2,6 @@ using System.Globalization;
 using Baton.Core.Api;
 using Baton.Edge.Queries;
 using Baton.Node.Hosting.Access;
-using Baton.Node.Hosting.Query;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Leadership;
 using Baton.Node.Partitions;

@@ -1,10 +1,11 @@
 using System.Globalization;
 using Baton.Core.Api;
+using Microsoft.AspNetCore.Http;
 
-namespace Baton.Node.Hosting.Query;
+namespace Baton.Edge.Queries;
 
 /// <summary>Whole numbers of a query.</summary>
-internal static class QueryNumber
+public static class QueryNumber
 {
     /// <summary>The number named <paramref name="name"/>; <paramref name="otherwise"/> where it is left out.</summary>
     /// <exception cref="ApiException">It is none, or out of bounds.</exception>

@@ -1,9 +1,10 @@
 using Baton.Core.Api;
+using Microsoft.AspNetCore.Http;
 
-namespace Baton.Node.Hosting.Query;
+namespace Baton.Edge.Queries;
 
 /// <summary>A query parameter that is true or false.</summary>
-internal static class QueryFlag
+public static class QueryFlag
 {
     /// <summary>Its value; false where it is not given.</summary>
     /// <exception cref="ApiException">400 where it is something else.</exception>
