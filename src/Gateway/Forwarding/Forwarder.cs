@@ -36,7 +36,7 @@ internal sealed class Forwarder(
     /// <exception cref="ApiException">404 if the channel does not exist; 429 and 503 if it cannot be held, or was for too long.</exception>
     public async Task<NodeAnswer> AnswerAsync(ForwardedRequest request, TimeSpan most, CancellationToken aborted)
     {
-        using var hold = new Hold(held, demand, request.Wait, most, stopping, time, aborted);
+        using var hold = new Hold(held, demand, request.Wait, most, stopping, time, aborted) { IsRead = request.Method == HttpMethod.Get };
         RouteEntry? previous = null;
         var isSlow = false;
         var mayBeWritten = false;

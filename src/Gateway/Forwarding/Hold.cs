@@ -22,6 +22,9 @@ internal sealed class Hold(
     private bool _wantsRoute;
     private string _reason = "";
 
+    /// <summary>The request changes nothing.</summary>
+    public bool IsRead { get; init; }
+
     /// <summary>When the request came, as a timestamp.</summary>
     public long Began => _began;
 
@@ -117,8 +120,8 @@ internal sealed class Hold(
         {
             throw new ApiException(
                 ApiErrorCode.Unavailable,
-                $"held for {(long)Elapsed.TotalMilliseconds} ms (Gateway:HoldMs) without a response: {_reason}; "
-                + "the request may have taken effect")
+                $"held for {(long)Elapsed.TotalMilliseconds} ms (Gateway:HoldMs) without a response: {_reason}"
+                + (IsRead ? "" : "; the request may have taken effect"))
             {
                 RetryAfterSeconds = 1,
             };
