@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using Baton.Cli.Partitions;
 using Baton.Cli.Text;
 using Baton.Core.Api;
@@ -84,7 +83,7 @@ internal sealed record Asked(ParseResult Parsed, ClusterApi Cluster, Output Outp
     {
         if (Json)
         {
-            Output.Line(JsonSerializer.Serialize(body, BatonJson.Options));
+            Output.Json(body);
         }
         else
         {

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.DevHost.Clusters;
@@ -145,7 +144,7 @@ internal static class ClustersCommand
     {
         if (json)
         {
-            output.Line(JsonSerializer.Serialize(profiles, BatonJson.Options));
+            output.Json(profiles);
             return ExitCode.Clean;
         }
 

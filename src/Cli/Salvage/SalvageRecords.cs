@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Baton.Cli.Clusters;
 using Baton.Cli.Text;
 using Baton.Core.Api;
@@ -40,7 +39,7 @@ internal static class SalvageRecords
             var read = await client.GetAsync<ReadResponse>(channel, $"messages?from={from}&max={Page}", ct);
             foreach (var message in read.Messages.Where(m => Holds(range, m.Lsn)))
             {
-                output.Line(JsonSerializer.Serialize(new { channel, message }, BatonJson.Options));
+                output.Json(new { channel, message });
                 left--;
             }
 
@@ -64,7 +63,7 @@ internal static class SalvageRecords
             foreach (var message in read.Messages.Where(m => IsSalvage(m, range)))
             {
                 var record = new { topic, channel, offset = Offsets.Of(message.Lsn), message, partition };
-                output.Line(JsonSerializer.Serialize(record, BatonJson.Options));
+                output.Json(record);
             }
 
             from = read.NextLsn > from ? read.NextLsn : throw new CannotLookException(

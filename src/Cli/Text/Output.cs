@@ -1,4 +1,6 @@
 using System.Text;
+using System.Text.Json;
+using Baton.Core.Api;
 using Microsoft.Win32.SafeHandles;
 using Spectre.Console;
 
@@ -58,6 +60,9 @@ internal sealed class Output : IDisposable
 
     /// <summary>One line, as it is: escape first what others chose.</summary>
     public void Line(string text) => _writer.WriteLine(text);
+
+    /// <summary>One line of JSON. Invisible characters are escaped, which changes nothing for a parser.</summary>
+    public void Json<T>(T body) => Line(Printable.Plain(JsonSerializer.Serialize(body, BatonJson.Options)));
 
     /// <summary>A table; where it has no row, a sentence that there is none of the kind.</summary>
     public void Rows(Table table, string noun)
