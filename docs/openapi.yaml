@@ -1076,6 +1076,13 @@ paths:
         - {$ref: '#/components/parameters/shift'}
         - {name: max, in: query, description: 0 only with a shift., schema: {type: integer, minimum: 0, maximum: 1000, default: 100}}
         - {$ref: '#/components/parameters/waitMs'}
+        - name: decode
+          in: query
+          description: Adds each message's `text`, and applies `key`, `header` and `text` to the messages that were read.
+          schema: {type: boolean, default: false}
+        - {$ref: '#/components/parameters/filterKey'}
+        - {$ref: '#/components/parameters/filterHeader'}
+        - {$ref: '#/components/parameters/filterText'}
       responses:
         '200':
           description: The messages, and the next offset to read.
@@ -1096,6 +1103,50 @@ paths:
         '200':
           description: The messages are durable.
           content: {application/json: {schema: {$ref: '#/components/schemas/ProducedMessages'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /topics/{topic}/search:
+    servers: [{url: 'http://127.0.0.1:7200', description: gateway}]
+    parameters:
+      - {name: topic, in: path, required: true, description: Its Kafka name., schema: {type: string}}
+    get:
+      operationId: searchMessages
+      summary: Runs one step of a search through the committed messages of a topic.
+      description: While the response has a cursor, repeat the request with it. 429 if too many searches are running.
+      tags: [messages]
+      security: [clientSecret: [], user: []]
+      parameters:
+        - {$ref: '#/components/parameters/filterKey'}
+        - {$ref: '#/components/parameters/filterHeader'}
+        - {$ref: '#/components/parameters/filterText'}
+        - {name: partition, in: query, description: All by default., schema: {type: integer, minimum: 0}}
+        - {name: since, in: query, description: Starts each partition at this time., schema: {type: string, format: date-time}}
+        - {name: offset, in: query, description: Starts each partition here instead., schema: {type: integer, format: int64, minimum: 0}}
+        - {name: cursor, in: query, description: From the previous response., schema: {type: string}}
+        - {name: max, in: query, description: Matches., schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+        - {name: maxBytes, in: query, description: Lowers the limit of 32 MiB., schema: {type: integer, format: int64, minimum: 1}}
+      responses:
+        '200':
+          description: The matches, and how far the search has got.
+          content: {application/json: {schema: {$ref: '#/components/schemas/SearchPage'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /channels/{channel}/scan:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    parameters:
+      - {$ref: '#/components/parameters/channel'}
+    get:
+      operationId: scanRecords
+      summary: The leader's part of searchMessages.
+      tags: [messages]
+      security: [clientSecret: [], user: []]
+      parameters:
+        - {name: offset, in: query, description: The earliest by default., schema: {type: integer, format: int64, minimum: 0}}
+        - {name: sinceMs, in: query, description: A Unix time to start at instead., schema: {type: integer, format: int64, minimum: 0}}
+      responses:
+        '200':
+          description: The messages, and the next offset to read.
+          content: {application/json: {schema: {$ref: '#/components/schemas/ScanPage'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /channels/{channel}/records:
@@ -3355,6 +3406,21 @@ components:
       description: A version. The request waits for a higher one.
       schema: {type: integer, format: int64, minimum: 0}
     waitMs: {name: waitMs, in: query, description: The duration., schema: {type: integer, minimum: 0, maximum: 60000, default: 0}}
+    filterKey:
+      name: key
+      in: query
+      description: The whole key, as text or as hex after `0x`.
+      schema: {type: string, maxLength: 1000}
+    filterHeader:
+      name: header
+      in: query
+      description: '`name` or `name=value`.'
+      schema: {type: array, maxItems: 8, items: {type: string, maxLength: 1000}}
+    filterText:
+      name: text
+      in: query
+      description: A part of the key, the value or a header. Case counts.
+      schema: {type: string, maxLength: 1000}
     shift:
       name: shift
       in: query
@@ -4503,6 +4569,49 @@ components:
             ended, or the search reached its limit.'}
         searchedFromOffset: {type: integer, format: int64, description: 'Where a backward search stopped with too few messages.
             The offsets before it were not read.'}
+    MessageText:
+      type: object
+      required: [key, value, headers]
+      properties:
+        key: {$ref: '#/components/schemas/PayloadText'}
+        value: {$ref: '#/components/schemas/PayloadText'}
+        headers: {type: array, items: {$ref: '#/components/schemas/PayloadText'}, description: The values of the first 50.}
+    PayloadText:
+      type: object
+      required: [format]
+      properties:
+        format: {type: string, description: '`text`, `hex`, `avro`, `json` or `protobuf`.'}
+        text: {type: string, description: Absent if the bytes are null. Escape it before you display it.}
+        schemaId: {type: integer, format: int32}
+        reason: {type: string, description: Why bytes with a schema id were not decoded.}
+        shownBytes: {type: integer, format: int32, description: 'How many of the bytes the text covers, if not all.'}
+    ScanPage:
+      type: object
+      required: [messages, nextOffset, endOffset]
+      properties:
+        messages: {type: array, items: {$ref: '#/components/schemas/TopicMessage'}}
+        nextOffset: {type: integer, format: int64}
+        endOffset: {type: integer, format: int64}
+        skipped: {type: string, description: 'Which offsets were passed without being read, and why.'}
+    SearchPage:
+      type: object
+      required: [partitions, searchedMessages, searchedBytes, undecoded, skipped]
+      properties:
+        partitions: {type: array, items: {$ref: '#/components/schemas/SearchedPartition'}}
+        searchedMessages: {type: integer, format: int64}
+        searchedBytes: {type: integer, format: int64}
+        undecoded: {type: integer, format: int64, description: Messages that might have matched if they had been decoded.}
+        undecodedReason: {type: string}
+        skipped: {type: array, items: {type: string}, description: A sentence for each range of offsets that could not be read.}
+        cursor: {type: string, description: Absent if the search is complete.}
+    SearchedPartition:
+      type: object
+      required: [partition, messages, nextOffset, endOffset]
+      properties:
+        partition: {type: integer, format: int32}
+        messages: {type: array, items: {$ref: '#/components/schemas/TopicMessage'}, description: The matches.}
+        nextOffset: {type: integer, format: int64, description: The first offset that was not searched.}
+        endOffset: {type: integer, format: int64, description: Where the search of this partition ends.}
     MetadataAnswer:
       description: The response to every metadata read. It has one of the six fields from topics to group, deletedTopics or groupConfigs.
       type: object
@@ -6838,6 +6947,7 @@ components:
         key: {type: string, contentEncoding: base64, description: Absent if it is null.}
         value: {type: string, contentEncoding: base64, description: Absent if it is null.}
         headers: {type: array, items: {$ref: '#/components/schemas/MessageHeader'}}
+        text: {$ref: '#/components/schemas/MessageText'}
     TopicOrigin:
       type: object
       required: [clusterId, topicId, createdAt]

@@ -89,9 +89,13 @@ internal static class HelpNotes
             Only committed messages are printed. The search for the last ones goes back at least 8,000 offsets
             in each partition. If it stops with too few, standard error says where.
 
-            Control characters are escaped, and bytes that are not UTF-8 are printed in hex. --json prints one
-            object per message, with the exact bytes in base64. The command retries for a minute while the
-            cluster is unavailable.
+            --since, --key, --header and --text search one partition after the other, from the start unless
+            --since or --from is given. Case counts. With --last, only the last matches are printed. A search
+            that stops at a limit says how to continue it, and exits with 2. --follow has no limits.
+
+            Control characters are escaped. Binary data is printed and typed as 0x00ff. A gateway with a schema
+            registry decodes Avro, JSON Schema and Protobuf. --json prints one object per message, with the
+            exact bytes in base64. The command retries for a minute while the cluster is unavailable.
             """,
         ["baton groups"] = """
             With --json, an offset's topic is the stored name and its offset an LSN: read kafkaTopic,

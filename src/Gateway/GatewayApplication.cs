@@ -25,6 +25,8 @@ using Baton.Gateway.Metrics;
 using Baton.Gateway.Producers;
 using Baton.Gateway.Reports;
 using Baton.Gateway.Routing;
+using Baton.Gateway.Schemas;
+using Baton.Gateway.Search;
 using Baton.Gateway.Settings;
 using Baton.Gateway.Status;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -81,6 +83,7 @@ internal static partial class GatewayApplication
         app.MapStatusPage().TakesAnyone();
         app.MapGroup("").TakesUsers().MapForwarding();
         app.MapGroup("").TakesUsers().MapTopicMessages();
+        app.MapGroup("").TakesUsers().MapSearch();
         app.Lifetime.ApplicationStarted.Register(() =>
             LogBudgets(app.Logger, settings.MaxRequestBytesInFlight, settings.MaxAnswerBytesInFlight));
         app.Lifetime.ApplicationStarted.Register(() =>
@@ -142,6 +145,8 @@ internal static partial class GatewayApplication
         services.AddSingleton<ClientForwarder>();
         services.AddSingleton<PartitionPaths>();
         services.AddSingleton<PartitionCalls>();
+        services.AddSingleton<SchemaCache>();
+        services.AddSingleton<SearchSlots>();
         services.AddSingleton<BasicAuthenticator>();
         services.AddOidc();
 

@@ -1,8 +1,6 @@
-using System.Buffers.Binary;
 using System.Globalization;
-using System.Text;
 using System.Text.Json;
-using System.Text.Unicode;
+using System.Text.Json.Nodes;
 using Baton.Cli.Clusters;
 using Baton.Cli.Text;
 using Baton.Core.Api;
@@ -12,14 +10,13 @@ namespace Baton.Cli.Topics;
 /// <summary>Prints a line for each message: columns for people, and with <c>--json</c> an object.</summary>
 internal sealed class MessagePrinter(Asked asked)
 {
-    private const int FrameBytes = 5;
-
     private bool _hasPrinted;
     private bool _hasStopped;
+    private bool _hasNamedRegistry;
 
-    public void Print(int partition, MessagePage page)
+    public void Print(int partition, IReadOnlyList<TopicMessage> messages)
     {
-        foreach (var message in page.Messages)
+        foreach (var message in messages)
         {
             Print(partition, message);
         }
@@ -29,18 +26,10 @@ internal sealed class MessagePrinter(Asked asked)
     {
         if (asked.Json)
         {
-            var json = JsonSerializer.SerializeToNode(message, BatonJson.Options)!.AsObject();
+            var json = JsonSerializer.SerializeToNode(message with { Text = null }, BatonJson.Options)!.AsObject();
             json.Insert(0, "partition", partition);
-            if (SchemaIdOf(message.Key) is { } keyId)
-            {
-                json["keySchemaId"] = keyId;
-            }
-
-            if (SchemaIdOf(message.Value) is { } valueId)
-            {
-                json["valueSchemaId"] = valueId;
-            }
-
+            AddSchema(json, "key", message.Key, message.Text?.Key);
+            AddSchema(json, "value", message.Value, message.Text?.Value);
             asked.Output.Line(json.ToJsonString());
             return;
         }
@@ -53,8 +42,14 @@ internal sealed class MessagePrinter(Asked asked)
 
         var time = message.Timestamp.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
         var headers = string.Concat(message.Headers.Select(header => $"  [{Printable.Plain(header.Key)}: {TextOf(header.Value)}]"));
-        var schemas = SchemaNote("key", message.Key) + SchemaNote("value", message.Value);
-        Row(Lines.Number(partition), Lines.Number(message.Offset), time, TextOf(message.Key), TextOf(message.Value) + headers + schemas);
+        var (key, value) = (message.Text?.Key, message.Text?.Value);
+        var notes = headers + SchemaNote("key", message.Key, key) + SchemaNote("value", message.Value, value);
+        Row(Lines.Number(partition), Lines.Number(message.Offset), time, TextOf(message.Key, key), TextOf(message.Value, value) + notes);
+        if (!_hasNamedRegistry && (key?.Reason ?? value?.Reason) == PayloadText.NoRegistry)
+        {
+            _hasNamedRegistry = true;
+            Machine.Error.WriteLine($"Data with a schema id is not decoded: {PayloadText.NoRegistry}.");
+        }
     }
 
     /// <summary>Names the places at which the search reached its limit. It writes to standard error, also with JSON.</summary>
@@ -76,21 +71,31 @@ internal sealed class MessagePrinter(Asked asked)
         }
     }
 
-    // Confluent's wire format: a zero byte, a 32-bit id from 1 on, and the data.
-    private static int? SchemaIdOf(byte[]? bytes) =>
-        bytes is [0, ..] and { Length: >= FrameBytes } && BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(1)) is > 0 and var id
-            ? id
-            : null;
+    private static void AddSchema(JsonObject json, string part, byte[]? bytes, PayloadText? text)
+    {
+        if (PayloadText.SchemaIdOf(bytes) is not { } id)
+        {
+            return;
+        }
 
-    private static string SchemaNote(string part, byte[]? bytes) =>
-        SchemaIdOf(bytes) is { } id ? string.Create(CultureInfo.InvariantCulture, $"  ({part}: schema id {id})") : "";
+        json[$"{part}SchemaId"] = id;
+        if (text is not null)
+        {
+            json[text.Reason is null ? $"{part}Decoded" : $"{part}DecodeError"] = text.Reason ?? text.Text;
+        }
+    }
 
-    private static string TextOf(byte[]? bytes) => bytes switch
+    // A missing registry is named once, and not in each row.
+    private static string SchemaNote(string part, byte[]? bytes, PayloadText? text) =>
+        (PayloadText.SchemaIdOf(bytes) is { } id ? $"  ({part}: schema id {Lines.Number(id)})" : "")
+        + (text?.Reason is { } reason and not PayloadText.NoRegistry ? $"  (not decoded: {Printable.Plain(reason)})" : "");
+
+    // The gateway's text of other bytes is only their start.
+    private static string TextOf(byte[]? bytes, PayloadText? text = null) => (text?.DecodedText() ?? PayloadText.Of(bytes).Text) switch
     {
         null => "(null)",
-        [] => "(empty)",
-        _ when Utf8.IsValid(bytes) => Printable.Plain(Encoding.UTF8.GetString(bytes)),
-        _ => $"0x{Convert.ToHexStringLower(bytes)}",
+        "" => "(empty)",
+        var shown => Printable.Plain(shown),
     };
 
     private void Row(string partition, string offset, string time, string key, string value) =>

@@ -32,17 +32,31 @@ internal static class TailCommand
 
     private static readonly Option<bool> Follow = new("--follow", "-f") { Description = "Go on printing new messages until Ctrl-C." };
 
-    public static Command Create() =>
-        ClusterCommand.Create("tail", "Print the last messages of a topic, and follow it.", RunAsync, Topic, Last, From, Partition, Follow);
+    public static Command Create() => ClusterCommand.Create(
+        "tail",
+        "Print the last messages of a topic, search it, or follow it.",
+        RunAsync,
+        [Topic, Last, From, Partition, Follow, .. SearchOptions.All]);
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken ct)
     {
         var (name, last, from) = (asked.Parsed.GetRequiredValue(Topic), asked.Parsed.GetValue(Last), asked.Parsed.GetValue(From));
         Check(last, from);
+        var (isSearch, follows) = (IsSearch(asked.Parsed), asked.Parsed.GetValue(Follow));
         var topic = (await TopicListing.ReadAsync(asked.Cluster, name, ct)).Topics[0];
-        var (client, printer) = (new MessageClient(asked.Cluster, KafkaNames.Of(topic)), new MessagePrinter(asked));
+        var client = new MessageClient(asked.Cluster, KafkaNames.Of(topic)) { Filter = SearchOptions.FilterOf(asked.Parsed) };
+        var printer = new MessagePrinter(asked);
         var positions = PartitionsOf(asked, topic).ToDictionary(partition => partition, _ => from ?? "latest");
-        if (from is null && last != 0)
+        if (isSearch)
+        {
+            var range = SearchOptions.Parameter("partition", asked.Parsed.GetValue(Partition)?.ToString(CultureInfo.InvariantCulture))
+                + SearchOptions.Parameter("offset", from == "earliest" ? null : from);
+            if (!await new TailSearch(asked, client, printer, positions).RunAsync(range, last, isLimited: !follows, ct))
+            {
+                return ExitCode.CannotLook;
+            }
+        }
+        else if (from is null && last != 0)
         {
             await PrintLastAsync(client, printer, positions, last ?? 10, ct);
         }
@@ -51,7 +65,7 @@ internal static class TailCommand
             await PrintToEndAsync(client, printer, positions, ct);
         }
 
-        if (!asked.Parsed.GetValue(Follow))
+        if (!follows)
         {
             printer.SayIfEmpty();
             return ExitCode.Clean;
@@ -87,34 +101,47 @@ internal static class TailCommand
         }
     }
 
+    private static bool IsSearch(ParseResult parsed)
+    {
+        var (since, cursor, from) = (SearchOptions.SinceOf(parsed), parsed.GetValue(SearchOptions.Continue), parsed.GetValue(From));
+        if (since is not null && from is not null)
+        {
+            throw new CannotLookException("--since and --from are both given.", "Give one of them.");
+        }
+
+        if (cursor is not null && parsed.GetValue(Follow))
+        {
+            throw new CannotLookException("--continue and --follow are both given.", "Give one of them.");
+        }
+
+        var hasCondition = since is not null || SearchOptions.FilterOf(parsed).Length > 0;
+        if (cursor is not null && !hasCondition)
+        {
+            throw new CannotLookException("--continue is given without a search.", "Repeat its --since, --key, --header and --text.");
+        }
+
+        return hasCondition && from != "latest" && parsed.GetValue(Last) != 0;
+    }
+
     private static IEnumerable<int> PartitionsOf(Asked asked, TopicView topic) =>
         asked.Parsed.GetValue(Partition) is { } only ? [only] : Enumerable.Range(0, topic.Partitions.Count);
 
-    /// <summary>Merges the last messages of the partitions by time. Each partition's stay in the order of their offsets.</summary>
     private static async Task PrintLastAsync(
         MessageClient client, MessagePrinter printer, Dictionary<int, string> positions, int count, CancellationToken ct)
     {
-        var latest = new List<(DateTimeOffset Order, int Partition, TopicMessage Message)>();
+        var latest = new LastMessages(count);
         var stops = new List<string>();
         foreach (var partitions in positions.Keys.ToList().Chunk(ConcurrentReads))
         {
             foreach (var (partition, messages, next, searchedFrom) in await Task.WhenAll(partitions.Select(ReadLastAsync)))
             {
-                var order = DateTimeOffset.MinValue;
-                foreach (var message in messages)
-                {
-                    order = message.Timestamp > order ? message.Timestamp : order;
-                    latest.Add((order, partition, message));
-                }
-
+                latest.Add(partition, messages);
                 positions[partition] = Lines.Number(next);
                 stops.AddRange(searchedFrom is { } offset ? [$"offset {Lines.Number(offset)} of partition {Lines.Number(partition)}"] : []);
             }
-
-            latest = [.. latest.OrderBy(entry => entry.Order).TakeLast(count)];
         }
 
-        latest.ForEach(entry => printer.Print(entry.Partition, entry.Message));
+        latest.PrintTo(printer);
         await printer.SayWhereStoppedAsync(stops);
 
         async Task<(int Partition, List<TopicMessage> Messages, long Next, long? SearchedFrom)> ReadLastAsync(int partition)
@@ -141,11 +168,11 @@ internal static class TailCommand
             foreach (var (partition, first) in partitions.Zip(firstPages))
             {
                 var page = first;
-                printer.Print(partition, page);
+                printer.Print(partition, page.Messages);
                 while (page.NextOffset < Math.Min(first.EndOffset, page.EndOffset))
                 {
                     page = await client.ReadAsync(partition, Lines.Number(page.NextOffset), PageSize, ct);
-                    printer.Print(partition, page);
+                    printer.Print(partition, page.Messages);
                 }
 
                 positions[partition] = Lines.Number(page.NextOffset);

@@ -25,7 +25,11 @@ public sealed record MessagePage(IReadOnlyList<TopicMessage> Messages, long Next
 /// <param name="Key">Absent if it is null.</param>
 /// <param name="Value">Absent if it is null.</param>
 /// <param name="Headers">In their order.</param>
-public sealed record TopicMessage(long Offset, DateTimeOffset Timestamp, byte[]? Key, byte[]? Value, IReadOnlyList<MessageHeader> Headers);
+public sealed record TopicMessage(long Offset, DateTimeOffset Timestamp, byte[]? Key, byte[]? Value, IReadOnlyList<MessageHeader> Headers)
+{
+    /// <summary>Set by a search, and by a read that asks for it.</summary>
+    public MessageText? Text { get; init; }
+}
 
 /// <summary>A header of a message. Several may have one key.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]

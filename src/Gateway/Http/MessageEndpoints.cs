@@ -7,6 +7,8 @@ using Baton.Edge.Bodies;
 using Baton.Edge.Queries;
 using Baton.Gateway.Access;
 using Baton.Gateway.Forwarding;
+using Baton.Gateway.Schemas;
+using Baton.Gateway.Search;
 using Baton.Kafka.Records;
 
 namespace Baton.Gateway.Http;
@@ -22,19 +24,48 @@ internal static class MessageEndpoints
     /// <summary>Messages and headers of one request. It bounds the memory of the parsed body.</summary>
     private const int MaxObjects = 16 * 1024;
 
+    /// <summary>The query names that the gateway handles itself.</summary>
+    private static readonly string[] DecodingNames = ["decode", .. MessageFilter.QueryNames];
+
+    /// <summary>The leader has limited the page's size. The time allows for one timeout of the registry.</summary>
+    private static readonly SelectionLimits DecodingLimits = new(int.MaxValue, long.MaxValue, TimeSpan.FromSeconds(4));
+
     public static void MapTopicMessages(this IEndpointRouteBuilder routes)
     {
         routes.MapGet(Route, ReadAsync);
         routes.MapPost(Route, ProduceAsync);
     }
 
-    private static async Task ReadAsync(string topic, string partition, HttpContext context, PartitionCalls calls)
+    private static async Task ReadAsync(
+        string topic, string partition, HttpContext context, PartitionCalls calls, SchemaCache schemas, SearchSlots slots,
+        TimeProvider time)
     {
         await context.RequireAsync(new RequiredRight(AclOperation.Read, AclResource.Topic, topic));
+        var (query, ct) = (context.Request.Query, context.RequestAborted);
+        var filter = QueryFlag.Read(query, "decode") ? MessageFilter.Of(query) : null;
+        var forLeader = filter is null
+            ? context.Request.QueryString
+            : QueryString.Create(query.Where(pair => !DecodingNames.Contains(pair.Key, StringComparer.OrdinalIgnoreCase)));
         var noBody = new RepeatableBody(ReadOnlyMemory<byte>.Empty, null);
-        var request = new ForwardedRequest(HttpMethod.Get, null, "records", context.Request.QueryString, noBody);
-        using var response = await calls.SendAsync(topic, IndexOf(partition), OfCaller(request, context), context.RequestAborted);
-        await response.PassOnAsync(context.Response, context.RequestAborted);
+        var request = new ForwardedRequest(HttpMethod.Get, null, "records", forLeader, noBody);
+        using var response = await calls.SendAsync(topic, IndexOf(partition), OfCaller(request, context), ct);
+        if (filter is null || (int)response.Status >= StatusCodes.Status400BadRequest)
+        {
+            await response.PassOnAsync(context.Response, ct);
+            return;
+        }
+
+        var page = await slots.ReadAsync(() => DecodeAsync(response, new MessageSelector(filter, DecodingLimits, schemas, time), ct), ct);
+        context.Response.Headers.CacheControl = "no-store";
+        await context.Response.WriteAsJsonAsync(page, BatonJson.Options, ct);
+    }
+
+    private static async Task<MessagePage> DecodeAsync(NodeAnswer response, MessageSelector selector, CancellationToken ct)
+    {
+        var page = JsonSerializer.Deserialize<MessagePage>((await response.BodyAsync(ct)).Span, BatonJson.Options)!;
+        var matches = new List<TopicMessage>();
+        var stoppedAt = await selector.SelectAsync(page.Messages, matches, ct);
+        return page with { Messages = matches, NextOffset = stoppedAt ?? page.NextOffset };
     }
 
     // The messages go on as a Kafka batch, so that the topic's configs apply to them as to any producer's.

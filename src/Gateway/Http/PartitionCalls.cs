@@ -48,7 +48,7 @@ internal sealed class PartitionCalls(
             null => $"there is no topic '{Names.Shown(topic)}': create it with `baton topics create`",
             { Partitions.Count: var count } when partition >= count =>
                 $"topic {topic} has no partition {partition}: its last is {count - 1}",
-            _ => $"the leader of {topic}-{partition} does not serve this route: upgrade the nodes to 0.5.0 or later",
+            _ => $"the leader of {topic}-{partition} does not serve this route: upgrade the nodes to the gateway's version",
         };
         throw new ApiException(ApiErrorCode.NotFound, detail);
     }

@@ -44,6 +44,15 @@ internal sealed class GatewaySettings
     /// <summary>Bytes that the answers under way may take together. An answer that finds no room is passed on while it comes: one that then breaks off breaks off at the client too, where it would have been asked for again.</summary>
     public long MaxAnswerBytesInFlight { get; set; } = DefaultBudget.Bytes;
 
+    /// <summary>The schema registry that decodes messages for the status page and <c>baton topics tail</c>.</summary>
+    public string SchemaRegistryUrl { get; set; } = "";
+
+    /// <summary>The user or API key for the registry's basic authentication.</summary>
+    public string SchemaRegistryUser { get; set; } = "";
+
+    /// <summary>That user's password.</summary>
+    public string SchemaRegistryPassword { get; set; } = "";
+
     /// <summary>Requests that may be held at once. Each has its connection and its body; what comes beyond is answered 429.</summary>
     public int MaxHeldRequests { get; set; } = 10_000;
 

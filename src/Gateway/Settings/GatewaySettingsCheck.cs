@@ -27,6 +27,7 @@ internal sealed class GatewaySettingsCheck : IValidateOptions<GatewaySettings>, 
         wrong.CheckRange("Gateway:MaxHeldRequests", options.MaxHeldRequests, 1, 1_000_000);
         wrong.CheckRange("Gateway:ProducersPerChannel", options.ProducersPerChannel, 1, 10_000);
         wrong.CheckLogFormat("Gateway:LogFormat", options.LogFormat);
+        CheckRegistry(options, wrong);
         return wrong.Result();
     }
 
@@ -50,5 +51,16 @@ internal sealed class GatewaySettingsCheck : IValidateOptions<GatewaySettings>, 
             [("Cluster:ClientSecret", options.ClientSecret), ("Cluster:AlternateClientSecret", options.AlternateClientSecret)],
             "every client could then have nodes failed over");
         return wrong.Result();
+    }
+
+    // The address is not repeated, since it may have a password in it.
+    private static void CheckRegistry(GatewaySettings options, SettingProblems wrong)
+    {
+        var isAddress = Uri.TryCreate(options.SchemaRegistryUrl, UriKind.Absolute, out var address)
+            && address is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" };
+        if (options.SchemaRegistryUrl.Length > 0 && !isAddress)
+        {
+            wrong.Add("Gateway:SchemaRegistryUrl is invalid: give one address such as https://registry:8081, without a password or query.");
+        }
     }
 }

@@ -51,6 +51,7 @@ internal static class NodeRoutes
         app.MapFetch();
         app.MapOffsets();
         app.MapRecords();
+        app.MapScan();
         app.MapDeleteRecords();
         app.MapErase();
         app.MapImport();

@@ -103,6 +103,7 @@ public sealed class HiddenTopicTests
         {
             yield return ($"metadata/topics/{name}", null);
             yield return ($"status/topic?name={name}", null);
+            yield return ($"topics/{name}/search?partition=1000", null);
             yield return ("metadata/commands", new MetadataCommandsRequest([new DeleteTopic(name)]));
             foreach (var partition in Partitions)
             {

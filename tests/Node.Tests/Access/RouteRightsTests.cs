@@ -76,6 +76,7 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
         new("HEAD /health", Everyone),
         new("GET /channels/{channel}/messages", With(Topic, Read)),
         new("GET /channels/{channel}/records", With(Topic, Read)),
+        new("GET /channels/{channel}/scan", With(Topic, Read)),
         new("GET /channels/{channel}/checksum", With(Topic, Read)),
         new("GET /channels/{channel}/status", Describing(Topic)),
         new("POST /channels/{channel}/messages", With(Topic, Write), Messages),

@@ -14,6 +14,8 @@ public sealed class GatewayLayerTests
         "Compat",
         "Access",
         "Metadata",
+        "Schemas",
+        "Search",
         "Http",
         "Kafka",
         "Kafka.Login",

@@ -13,6 +13,7 @@ internal static class RouteRights
     {
         [("GET", "/channels/{channel}/messages")] = ReadMessages,
         [("GET", "/channels/{channel}/records")] = OnChannel(AclOperation.Read),
+        [("GET", "/channels/{channel}/scan")] = OnChannel(AclOperation.Read),
         [("GET", "/channels/{channel}/checksum")] = OnChannel(AclOperation.Read),
         [("GET", "/channels/{channel}/status")] = OnChannel(AclOperation.Describe),
         [("POST", "/channels/{channel}/messages/delete")] = OnChannel(AclOperation.Delete),

@@ -11,12 +11,37 @@ namespace Baton.Node.Hosting.PartitionApi;
 internal sealed class MessagePages(KafkaLog log)
 {
     private const int FetchBytes = 1024 * 1024;
+    private const int MaxScanMessages = 10_000;
 
     /// <summary>Up to <paramref name="max"/> messages from <paramref name="offset"/> on.</summary>
     /// <exception cref="ApiException">RangeNotSatisfiable; PayloadTooLarge; or as <see cref="KafkaLog.FetchAsync"/>.</exception>
     public async Task<MessagePage> ReadAsync(long offset, int max, CancellationToken ct)
     {
         var read = await log.FetchAsync(offset + 1, max == 0 ? 0 : FetchBytes, Isolation.Committed, ct);
+        var (page, tooLarge) = PageOf(read, offset, max);
+        return tooLarge is { } batch ? throw TooLarge(batch) : page;
+    }
+
+    /// <summary>The same for a search, which passes deleted offsets and batches that are too large, and says so.</summary>
+    /// <exception cref="ApiException">RangeNotSatisfiable beyond the end; or as <see cref="KafkaLog.FetchAsync"/>.</exception>
+    public async Task<ScanPage> ScanAsync(long offset, CancellationToken ct)
+    {
+        var read = await log.FetchAsync(offset + 1, FetchBytes, Isolation.Committed, ct);
+        var (start, end) = (read.Found.FirstLsn - 1, read.Found.StableLsn - 1);
+        if (read.Found.Error is not null && offset < start)
+        {
+            return new ScanPage([], start, end, $"offsets {offset} to {start - 1} were deleted before the search reached them");
+        }
+
+        var (page, tooLarge) = PageOf(read, offset, MaxScanMessages);
+        return tooLarge is { BaseOffset: var first, LastOffsetDelta: var delta }
+            ? new ScanPage([], first + delta + 1, end, $"offsets {first} to {first + delta} were not searched: their batch is too large")
+            : new ScanPage(page.Messages, page.NextOffset, end);
+    }
+
+    /// <summary>The page, and the batch that keeps it from having any message.</summary>
+    private static (MessagePage Page, RecordBatch? TooLarge) PageOf(KafkaRead read, long offset, int max)
+    {
         var (start, end) = (read.Found.FirstLsn - 1, read.Found.StableLsn - 1);
         if (read.Found.Error is not null)
         {
@@ -30,22 +55,29 @@ internal sealed class MessagePages(KafkaLog log)
         {
             if (Unpack(batch) is not { } records)
             {
-                return messages.Count > 0 ? new MessagePage(messages, batch.BaseOffset, start, end) : throw TooLarge(batch);
+                return (new MessagePage(messages, batch.BaseOffset, start, end), messages.Count > 0 ? null : batch);
             }
 
             foreach (var record in records.Where(record => record.Offset >= offset))
             {
                 if (messages.Count == max || bytes >= RequestLimits.AnswerBytes)
                 {
-                    return new MessagePage(messages, record.Offset, start, end);
+                    return (new MessagePage(messages, record.Offset, start, end), null);
+                }
+
+                // Millions of empty headers fit into a batch, but not into a gateway's memory.
+                var size = SizeOf(record);
+                if (size > RecordBatch.MaxUnpackedBytes)
+                {
+                    return (new MessagePage(messages, record.Offset, start, end), messages.Count > 0 ? null : batch);
                 }
 
                 messages.Add(MessageOf(record));
-                bytes += SizeOf(record);
+                bytes += size;
             }
         }
 
-        return new MessagePage(messages, read.NextLsn - 1, start, end);
+        return (new MessagePage(messages, read.NextLsn - 1, start, end), null);
     }
 
     private static IEnumerable<RecordBatch> BatchesOf(KafkaRead read)

@@ -34,7 +34,10 @@ public sealed class CredentialTests
 
     /// <summary>A node gets these under another path. <see cref="TopicMessageTests"/> has their rights.</summary>
     private static readonly string[] ByTopic =
-        ["GET /topics/{topic}/partitions/{partition}/messages", "POST /topics/{topic}/partitions/{partition}/messages"];
+    [
+        "GET /topics/{topic}/partitions/{partition}/messages", "POST /topics/{topic}/partitions/{partition}/messages",
+        "GET /topics/{topic}/search",
+    ];
 
     /// <summary>The gateway serves them itself, to superusers only.</summary>
     private static readonly string[] Own = ["GET /status/problems"];

@@ -1,0 +1,67 @@
+using System.Buffers.Binary;
+using System.Text;
+using System.Text.Unicode;
+
+namespace Baton.Core.Api;
+
+/// <summary>A message as people read it.</summary>
+/// <param name="Key">Its key.</param>
+/// <param name="Value">Its value.</param>
+/// <param name="Headers">The values of its first headers, in their order.</param>
+public sealed record MessageText(PayloadText Key, PayloadText Value, IReadOnlyList<PayloadText> Headers);
+
+/// <summary>A key, a value or a header's value as text. Whoever displays it must escape it.</summary>
+/// <param name="Format"><c>text</c>, <c>hex</c>, or the type of the schema that decoded it.</param>
+/// <param name="Text">Absent if the bytes are null. Decoded data is JSON.</param>
+public sealed record PayloadText(string Format, string? Text)
+{
+    /// <summary>Confluent's wire format begins with a zero byte and a 32-bit schema id.</summary>
+    public const int FrameBytes = 5;
+
+    /// <summary>The <see cref="Reason"/> of a gateway without a registry.</summary>
+    public const string NoRegistry = "no schema registry is set (Gateway:SchemaRegistryUrl)";
+
+    /// <summary>Set if the bytes look like Confluent's wire format.</summary>
+    public int? SchemaId { get; init; }
+
+    /// <summary>Why bytes with a schema id were not decoded.</summary>
+    public string? Reason { get; init; }
+
+    /// <summary>How many of the bytes the text covers, if not all.</summary>
+    public int? ShownBytes { get; init; }
+
+    /// <summary>Small integers are valid UTF-8, so a zero byte counts as binary too.</summary>
+    public static bool IsBinary(ReadOnlySpan<byte> bytes) => bytes.Contains((byte)0) || !Utf8.IsValid(bytes);
+
+    /// <summary>The one notation of binary data.</summary>
+    public static string Hex(ReadOnlySpan<byte> bytes) => $"0x{Convert.ToHexStringLower(bytes)}";
+
+    /// <summary>The schema id, if the bytes look like Confluent's wire format.</summary>
+    public static int? SchemaIdOf(ReadOnlySpan<byte> bytes) =>
+        bytes is [0, ..] and { Length: >= FrameBytes } && BinaryPrimitives.ReadInt32BigEndian(bytes[1..]) is > 0 and var id ? id : null;
+
+    /// <summary>Up to <paramref name="maxBytes"/> as text or hex, without a schema.</summary>
+    public static PayloadText Of(byte[]? bytes, int maxBytes = int.MaxValue)
+    {
+        if (bytes is null)
+        {
+            return new("text", null);
+        }
+
+        var (isBinary, length) = (IsBinary(bytes), Math.Min(bytes.Length, maxBytes));
+        while (!isBinary && length < bytes.Length && IsInsideCharacter(bytes[length]))
+        {
+            length--;
+        }
+
+        return new(isBinary ? "hex" : "text", isBinary ? Hex(bytes.AsSpan(0, length)) : Encoding.UTF8.GetString(bytes, 0, length))
+        {
+            ShownBytes = length < bytes.Length ? length : null,
+        };
+    }
+
+    /// <summary>The text if a schema has decoded it.</summary>
+    public string? DecodedText() => SchemaId is not null && Reason is null ? Text : null;
+
+    private static bool IsInsideCharacter(byte utf8) => (utf8 & 0xC0) == 0x80;
+}

@@ -1,0 +1,94 @@
+using System.Globalization;
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Users;
+using Baton.Edge.Queries;
+using Baton.Gateway.Access;
+using Baton.Gateway.Forwarding;
+using Baton.Gateway.Metadata;
+using Baton.Gateway.Schemas;
+using Baton.Gateway.Search;
+
+namespace Baton.Gateway.Http;
+
+/// <summary>
+/// <c>GET /topics/{topic}/search</c>. The caller's right is checked before the topic is looked up, and again by each leader.
+/// </summary>
+internal static class SearchEndpoint
+{
+    private const int MaxBytes = 32 * 1024 * 1024;
+
+    private static readonly TimeSpan StepTime = TimeSpan.FromSeconds(1), ReadTimeout = TimeSpan.FromSeconds(20);
+
+    public static void MapSearch(this IEndpointRouteBuilder routes) => routes.MapGet("/topics/{topic}/search", SearchAsync);
+
+    private static async Task SearchAsync(
+        string topic, HttpContext context, TopicDirectory topics, PartitionCalls calls, SchemaCache schemas, SearchSlots slots,
+        TimeProvider time)
+    {
+        await context.RequireAsync(new RequiredRight(AclOperation.Read, AclResource.Topic, topic));
+        QueryNames.Check(context, [.. MessageFilter.QueryNames, "partition", "offset", "since", "cursor", "max", "maxBytes"]);
+        var (query, ct) = (context.Request.Query, context.RequestAborted);
+        var (filter, start) = (MessageFilter.Of(query), StartOf(query));
+        var maxBytes = Math.Min(QueryNumber.Read(query, "maxBytes", MaxBytes, 1, long.MaxValue), MaxBytes);
+        var limits = new SelectionLimits((int)QueryNumber.Read(query, "max", 100, 1, 1_000), maxBytes, StepTime);
+        var known = (KafkaNames.IsValid(topic) ? await topics.LookUpAsync(topic, ct) : null)
+            ?? throw new ApiException(ApiErrorCode.NotFound, $"there is no topic '{Names.Shown(topic)}'");
+        var id = topics.IdOf(known);
+        var (from, last) = RangeOf(query, known.Partitions.Count - 1, id);
+
+        var page = await slots.SearchAsync(
+            () => new TopicSearch(new MessageSelector(filter, limits, schemas, time), ScanAsync, time).RunAsync(from, last, id, ct), ct);
+        context.Response.Headers.CacheControl = "no-store";
+        await context.Response.WriteAsJsonAsync(page, BatonJson.Options, ct);
+
+        async Task<ScanPage> ScanAsync(SearchCursor at, CancellationToken stop)
+        {
+            var position = at.Offset is { } offset ? QueryOf("offset", offset) : start;
+            var request = new ForwardedRequest(HttpMethod.Get, null, "scan", position, new RepeatableBody(ReadOnlyMemory<byte>.Empty, null))
+            {
+                UserAuthorization = context.UserAuthorization(),
+                IsOfHttpClient = true,
+                Timeout = ReadTimeout,
+            };
+            using var response = await calls.SendAsync(topic, at.Partition, request, stop);
+            response.ThrowIfRefused();
+            return JsonSerializer.Deserialize<ScanPage>((await response.BodyAsync(stop)).Span, BatonJson.Options)!;
+        }
+    }
+
+    private static (SearchCursor From, int LastPartition) RangeOf(IQueryCollection query, int lastOfTopic, Guid topicId)
+    {
+        var only = (int)QueryNumber.Read(query, "partition", -1, 0, lastOfTopic);
+        var (first, last) = only < 0 ? (0, lastOfTopic) : (only, only);
+        var from = query["cursor"].ToString() is { Length: > 0 } text ? SearchCursor.Parse(text, topicId) : new SearchCursor(first);
+        return from.Partition >= first && from.Partition <= last
+            ? (from, last)
+            : throw Invalid($"the cursor is in partition {from.Partition}, which this search leaves out: repeat the search's options");
+    }
+
+    /// <summary>The leader's query for a partition that is not begun.</summary>
+    private static QueryString StartOf(IQueryCollection query)
+    {
+        var (offset, since) = (QueryNumber.Read(query, "offset", -1, 0, long.MaxValue - 1), query["since"].ToString());
+        if (since.Length == 0)
+        {
+            return offset < 0 ? QueryString.Empty : QueryOf("offset", offset);
+        }
+
+        if (offset >= 0)
+        {
+            throw Invalid("offset and since are both given: give one of them");
+        }
+
+        return since is [_, _, _, _, '-', ..]
+            && DateTimeOffset.TryParse(since, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at)
+            ? QueryOf("sinceMs", Math.Max(0, at.ToUnixTimeMilliseconds()))
+            : throw Invalid($"since is '{Names.Shown(since)}': give a time such as 2026-12-24T08:00:00Z");
+    }
+
+    private static QueryString QueryOf(string name, long value) => QueryString.Create(name, value.ToString(CultureInfo.InvariantCulture));
+
+    private static ApiException Invalid(string detail) => new(ApiErrorCode.InvalidArgument, detail);
+}

@@ -1,0 +1,56 @@
+using Baton.Core.Api;
+using Baton.Edge.Queries;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.Requests;
+using Baton.Node.Leadership;
+using Baton.Node.Partitions;
+using Baton.Storage.Wal;
+
+namespace Baton.Node.Hosting.PartitionApi;
+
+/// <summary><c>GET /channels/{channel}/scan</c>: the leader's part of a search. The gateway decodes and filters.</summary>
+internal static class ScanEndpoint
+{
+    private const long None = -1;
+
+    /// <summary>While clients wait, a search goes on, but slowly: an operator may need it most during an overload.</summary>
+    private static readonly TimeSpan BusyDelay = TimeSpan.FromMilliseconds(250);
+
+    public static void MapScan(this IEndpointRouteBuilder routes) => routes.MapGet("/channels/{channel}/scan", ScanAsync)
+        .Takes(Caller.Client)
+        .WithMetadata(PartitionPaths.Marker)
+        .TakesQuery("offset", "sinceMs");
+
+    private static async Task<IResult> ScanAsync(
+        string channel, HttpContext context, PartitionPaths paths, ClientWaits clientWaits, Drain drain, TimeProvider time)
+    {
+        ChannelNames.Check(channel);
+        var offset = QueryNumber.Read(context.Request.Query, "offset", None, 0, long.MaxValue - 1);
+        var sinceMs = QueryNumber.Read(context.Request.Query, "sinceMs", None, 0, long.MaxValue);
+        return await drain.AnswerAsync(context, context.WhileAllowed(async ct =>
+        {
+            if (clientWaits.AreRecent)
+            {
+                await Task.Delay(BusyDelay, time, ct);
+            }
+
+            var log = (await paths.LedAsync(context, channel)).Partition.Kafka;
+            var page = await new MessagePages(log).ScanAsync(offset == None ? await FindStartAsync(log, sinceMs, ct) : offset, ct);
+            context.Response.Headers.CacheControl = "no-store";
+            return Results.Json(page, BatonJson.Options);
+        }));
+    }
+
+    private static async Task<long> FindStartAsync(KafkaLog log, long sinceMs, CancellationToken ct)
+    {
+        // The end is read before the lookup, so that a message that arrives in between is not passed.
+        var ends = await log.EndsAsync(ct);
+        if (sinceMs == None)
+        {
+            return ends.FirstLsn - 1;
+        }
+
+        var lookup = await log.FirstAtAsync(sinceMs, Isolation.Committed, earlier: null, ct);
+        return (lookup.Found?.Lsn ?? ends.StableLsn) - 1;
+    }
+}
