@@ -5,6 +5,7 @@ import { bytes, clock, count, number } from './format.js';
 import { facts, none, note } from './parts.js';
 import { full, preview, schemaTag, sizeOf } from './payload.js';
 import { INTERVAL_MS, poll, route } from './polling.js';
+import { CONDITIONS, forgetSearch, search } from './search.js';
 import { atControlPlane } from './session.js';
 import { step } from './table.js';
 
@@ -26,16 +27,44 @@ export function messages({ name: topic, mayRead, usage }) {
     return note('You may not read the messages. That needs Read on this topic.');
   }
 
+  const mistyped = ['partition', 'offset'].find(name => setting(name) && wholeSetting(name) === null);
+  const mistake = mistyped ? note(`“${setting(mistyped)}” is no ${mistyped}. Type a whole number.`)
+    : wholeSetting('partition') >= usage.partitions && note(`This topic has the partitions 0 to ${usage.partitions - 1}.`);
+  const condition = (label, name, placeholder, resets = '') =>
+    field(label, name, { inputmode: 'text', spellcheck: 'false', placeholder, 'data-resets': `before follow ${resets}` });
+  return [
+    element('div', { class: 'tools conditions', role: 'search' },
+      condition('Since', 'since', '2h or 10:30', 'offset'),
+      condition('Key', 'key', 'equals'),
+      condition('Header', 'header', 'name=value'),
+      condition('Text', 'text', 'contains')),
+    (CONDITIONS.some(setting) ? matches : latest)(topic, usage, mistake),
+  ];
+}
+
+function matches(topic, { partitions }, mistake) {
+  const partition = wholeSetting('partition') ?? (partitions === 1 ? 0 : null);
+  const offset = partition === null || setting('since') ? null : wholeSetting('offset');
+  return [
+    element('div', { class: 'tools' },
+      field('Partition', 'partition', { placeholder: 'all', 'data-resets': 'offset' }),
+      field('Offset', 'offset', { placeholder: 'earliest', disabled: partition === null, 'data-resets': 'since' }),
+      element('span', { class: 'actions' }, step('Clear search', Object.fromEntries(CONDITIONS.map(name => [name, null]))))),
+    mistake || search({ topic, partitions, partition, offset }, table),
+  ];
+}
+
+function latest(topic, usage, mistake) {
+  forgetSearch();
   const canMerge = usage.partitions > 1 && usage.partitions <= MOST_MERGED;
   const chosen = wholeSetting('partition') ?? (canMerge ? null : 0);
   const offset = chosen === null ? null : wholeSetting('offset');
   const before = chosen === null || offset !== null ? null : wholeSetting('before');
   const position = before === null ? { offset: offset ?? -SHOWN } : { offset: before, shift: -SHOWN };
-  const mistyped = ['partition', 'offset'].find(name => setting(name) && wholeSetting(name) === null);
   const isFollowing = setting('follow') !== null;
   const partitions = chosen === null ? [...Array(usage.partitions).keys()] : [chosen].filter(p => p < usage.partitions);
   const reads = partitions.map(partition => {
-    const url = route(`topics/${encodeURIComponent(topic)}/partitions/${partition}/messages`, { ...position, max: SHOWN });
+    const url = route(`topics/${encodeURIComponent(topic)}/partitions/${partition}/messages`, { ...position, max: SHOWN, decode: true });
     return { partition, ...poll(`messages ${url}`, url, isFollowing ? INTERVAL_MS : Infinity) };
   });
   return [
@@ -46,9 +75,7 @@ export function messages({ name: topic, mayRead, usage }) {
         chosen !== null && paging(reads[0]?.body, offset),
         element('button', { type: 'button', 'data-refresh': 'messages ' }, 'Refresh'),
         step(isFollowing ? 'Stop following' : 'Follow', isFollowing ? { follow: null } : { follow: 1, offset: null, before: null }))),
-    mistyped ? note(`“${setting(mistyped)}” is no ${mistyped}. Type a whole number.`)
-      : reads.length === 0 ? note(`This topic has the partitions 0 to ${usage.partitions - 1}.`)
-      : list(reads, offset ?? before),
+    mistake || list(reads, offset ?? before),
     reads.filter(hasStopped).map(whereStopped),
     reads.length === 1 && usage.partitions > MOST_MERGED
       && note(`Only partition ${chosen} of ${count(usage.partitions, 'partition')} was read. Type another number to read that one.`),
@@ -101,30 +128,33 @@ function list(reads, offset) {
       failed[0].failure),
     isLoading && note('Loading…'),
     !isLoading && rows.length === 0 && failed.length === 0 && note(absence(reads, offset)),
-    !isLoading && rows.length > 0 && [
-      element('div', { class: 'message-row column-heads', 'aria-hidden': 'true' },
-        ['Partition', 'Offset', 'Time', 'Key', 'Value'].map(title => element('span', {}, title))),
-      element('ol', { class: 'messages' }, rows.slice(0, SHOWN).map(message)),
-      element('p', { class: 'detail' }, `Committed messages, newest first, as of ${clock(Math.min(...received.map(r => r.receivedAt)))}.`),
-    ],
+    !isLoading && rows.length > 0
+      && table(rows.slice(0, SHOWN), `Committed messages, newest first, as of ${clock(Math.min(...received.map(r => r.receivedAt)))}.`),
   ];
 }
 
-function message({ partition, offset, timestamp, key, value, headers = [] }) {
+const table = (rows, caption) => [
+  element('div', { class: 'message-row column-heads', 'aria-hidden': 'true' },
+    ['Partition', 'Offset', 'Time', 'Key', 'Value'].map(title => element('span', {}, title))),
+  element('ol', { class: 'messages' }, rows.map(message)),
+  element('p', { class: 'detail' }, caption),
+];
+
+function message({ partition, offset, timestamp, key, value, headers = [], text = { headers: [] } }) {
   const cell = (kind, content) => element('span', { class: kind }, element('span', { class: 'label' }, `${kind} `), content);
-  const part = (title, base64) => [element('h3', {}, title, base64 && ` (${bytes(sizeOf(base64))})`), full(base64)];
-  const header = h => [h.key.length > LONGEST_HEADER_KEY ? `${h.key.slice(0, LONGEST_HEADER_KEY)}…` : h.key, preview(h.value)];
+  const part = (title, base64, shown) => [element('h3', {}, title, base64 && ` (${bytes(sizeOf(base64))})`), full(sizeOf(base64), shown)];
+  const header = (h, i) => [h.key.length > LONGEST_HEADER_KEY ? `${h.key.slice(0, LONGEST_HEADER_KEY)}…` : h.key, preview(text.headers[i])];
   return element('li', { 'data-key': `${partition} ${offset}` },
     element('details', {},
       element('summary', { class: 'message-row' },
         cell('partition', partition),
         cell('offset', number(offset)),
         element('span', { class: 'time' }, timestamp ? clock(timestamp) : none()),
-        cell('key', [schemaTag(key), preview(key)]),
-        cell('value', [schemaTag(value), preview(value)])),
+        cell('key', [schemaTag(text.key), preview(text.key)]),
+        cell('value', [schemaTag(text.value), preview(text.value)])),
       element('div', { class: 'message' },
-        part('Key', key),
-        part('Value', value),
+        part('Key', key, text.key),
+        part('Value', value, text.value),
         headers.length > 0 && [element('h3', {}, 'Headers'), facts(...headers.slice(0, MOST_HEADERS).map(header))],
         headers.length > MOST_HEADERS && element('p', { class: 'detail' }, `And ${number(headers.length - MOST_HEADERS)} more.`),
         timestamp && [element('h3', {}, 'Timestamp'), element('p', {}, timestamp)])));

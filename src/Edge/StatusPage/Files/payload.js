@@ -1,11 +1,12 @@
-// The bytes of a key, value or header: as text if they are UTF-8, and as hex if not.
+// A key, value or header, as the gateway has rendered it: text, hex, or the JSON that its schema gives.
 import { element } from './elements.js';
-import { bytes, escaped, HIDDEN_CHARACTER } from './format.js';
+import { bytes, escaped, HIDDEN_CHARACTER, number } from './format.js';
 
-const FRAME_BYTES = 5;
-const PREVIEW_BYTES = 200;
-const FULL_BYTES = 16_384;
-const FULL_HEX_BYTES = 2_048;
+const PREVIEW_LENGTH = 200;
+const FULL_LENGTH = 65_536;
+
+/** During an upgrade, an older gateway may respond. */
+const NOT_RENDERED = { text: '(not shown: this gateway is older than the page)' };
 
 /** Each mark of a hidden character is an element, so only so many are marked. The others are escaped all the same. */
 const MOST_MARKS = 50;
@@ -13,55 +14,35 @@ const MOST_MARKS = 50;
 /** The size of a base64 value in bytes; 0 for null. */
 export const sizeOf = base64 => (base64 ? (base64.length / 4) * 3 - (base64.slice(-2).split('=').length - 1) : 0);
 
-/** A tag for a key or value that looks like Confluent's wire format: a zero byte, a 32-bit id from 1 on, and the data. */
-export function schemaTag(base64) {
-  const { data } = decode(base64 ?? '', FRAME_BYTES);
-  const id = data.length === FRAME_BYTES && data[0] === 0 ? new DataView(data.buffer).getInt32(1) : 0;
-  return id > 0 && [element('span', { class: 'tag' }, `schema id ${id}`), ' '];
+/** A tag for a key or value that looks like Confluent's wire format. */
+export const schemaTag = ({ schemaId, reason } = NOT_RENDERED) =>
+  schemaId && [element('span', { class: 'tag', title: reason }, `schema id ${schemaId}`), ' '];
+
+/** Its start, on one line. */
+export function preview({ text, shownBytes } = NOT_RENDERED) {
+  return text ? [marked(startOf(text, PREVIEW_LENGTH)), (text.length > PREVIEW_LENGTH || shownBytes > 0) && '…'] : absent(text);
 }
 
-/** The start of a base64 value, on one line. */
-export function preview(base64) {
-  if (!base64) {
-    return absent(base64);
+/** All of it up to a limit, with JSON indented. */
+export function full(size, { format, text, schemaId, reason, shownBytes } = NOT_RENDERED) {
+  if (!text) {
+    return element('p', {}, absent(text));
   }
 
-  const { data, text, isCut } = decode(base64, PREVIEW_BYTES);
-  return [text === null ? [element('span', { class: 'tag' }, 'hex'), ' ', hex(data)] : marked(text), isCut && '…'];
-}
-
-/** A base64 value up to a limit, with JSON indented. */
-export function full(base64) {
-  if (!base64) {
-    return element('p', {}, absent(base64));
-  }
-
-  const { data, text, isCut } = decode(base64, FULL_BYTES);
-  const shown = text === null ? data.subarray(0, FULL_HEX_BYTES) : data;
   const notes = [
-    text === null && 'Not UTF-8, so shown as hex.',
-    shown.length < sizeOf(base64) && `The first ${bytes(shown.length)} of ${bytes(sizeOf(base64))}.`,
+    reason ? `Not decoded: ${reason}.` : schemaId ? `Decoded as ${format}.` : format === 'hex' && 'Binary, so shown as hex.',
+    shownBytes && `The first ${bytes(shownBytes)} of ${bytes(size)}.`,
+    text.length > FULL_LENGTH && `The first ${number(FULL_LENGTH)} of ${number(text.length)} characters.`,
   ].filter(Boolean);
   return [
-    element('pre', {}, text === null ? hex(shown) : marked(isCut ? text : indented(text))),
+    element('pre', {}, marked(indented(startOf(text, FULL_LENGTH)))),
     notes.length > 0 && element('p', { class: 'detail' }, notes.join(' ')),
   ];
 }
 
-const absent = base64 => element('span', { class: 'tag' }, base64 === '' ? 'empty' : 'null');
+const absent = text => element('span', { class: 'tag' }, text === '' ? 'empty' : 'null');
 
-function decode(base64, limit) {
-  const data = Uint8Array.from(atob(base64.slice(0, Math.ceil(limit / 3) * 4)), c => c.charCodeAt(0)).subarray(0, limit);
-  const isCut = data.length < sizeOf(base64);
-  try {
-    // As a stream, a character that the cut divides is no error.
-    return { data, isCut, text: new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(data, { stream: isCut }) };
-  } catch {
-    return { data, isCut, text: null };
-  }
-}
-
-const hex = data => Array.from(data, byte => byte.toString(16).padStart(2, '0')).join(' ');
+const startOf = (text, length) => text.slice(0, length).replace(/[\ud800-\udbff]$/, '');
 
 /** Marks hidden characters, so that one differs from text that spells its code. */
 function marked(text) {

@@ -26,7 +26,7 @@ export function topicView(topicName) {
       card({ id: 'size', title: 'Size' }, size(topic))),
     element('div', { class: 'sided' },
       element('div', {},
-        card({ id: 'messages', title: 'Latest messages' }, messages(topic)),
+        card({ id: 'messages', title: 'Messages' }, messages(topic)),
         card({ id: 'partitions', title: 'Partitions' }, partitionTable(partitions, topic))),
       element('div', {},
         card({ id: 'groups', title: 'Consumer groups' }, groups(topic)),

@@ -44,12 +44,23 @@ const GROUPS = [
   { name: LONG_NAME, state: 'Stable', members: 1, topics: 0, unknownPartitions: 0 },
 ];
 
+/** A message with a gateway's text of it. */
+const rendered = (key, value, headers = [], text = {}) => ({
+  key: key && base64(key),
+  value: value && base64(value),
+  headers: headers.map(([name]) => ({ key: name })),
+  text: { key: { text: key }, value: { text: value }, headers: headers.map(header => ({ text: header[1] })), ...text },
+});
+
 const MESSAGES = [
-  { key: base64('order-1'), value: base64('{"id":12345678901234567890,"items":[],"note":"a, b: {c}"}') },
-  { key: base64(MARKUP), value: base64('<script>alert(1)</script>'), headers: [{ key: MARKUP }, { key: 'trace', value: base64('7f') }] },
-  { key: '', value: undefined },
-  { key: base64([0xff, 0xfe, 0]), value: base64('\u001b[31mred\u202egpj.exe') },
-  { key: base64([0, 0, 1, 0x86, 0xa1, 0xff]), value: base64('€'.repeat(350_000)) },
+  rendered('order-1', '{"id":12345678901234567890,"items":[],"note":"a, b: {c}"}'),
+  rendered(MARKUP, '<script>alert(1)</script>', [[MARKUP], ['trace', '7f']]),
+  rendered('', undefined),
+  rendered([0xff, 0xfe, 0], '\u001b[31mred\u202egpj.exe', [], { key: { format: 'hex', text: '0xfffe00' } }),
+  rendered([0, 0, 1, 0x86, 0xa1, 0xff], '€'.repeat(350_000), [], {
+    key: { format: 'hex', text: '0x00000186a1ff', schemaId: 100_001, reason: MARKUP },
+    value: { text: '€'.repeat(5_461), shownBytes: 16_383 },
+  }),
 ];
 
 const FIGURES = {
@@ -158,10 +169,23 @@ function messages({ offset, shift = 0 }, isUser, path) {
   return { messages: rows.map(message), nextOffset: first + rows.length, startOffset: 0, endOffset: 9_000 };
 }
 
-const ROUTES = { topics, topic, groups, group, messages };
+/** Each of four partitions takes a step, and has one match. */
+function search({ cursor = '0' }) {
+  const partition = Number(cursor);
+  return {
+    partitions: [{ partition, messages: [{ offset: 7, ...MESSAGES[partition] }], nextOffset: 1_000, endOffset: 1_000 }],
+    searchedMessages: 1_000,
+    searchedBytes: 2 ** 27,
+    undecoded: 0,
+    skipped: [],
+    cursor: partition < 3 ? `${partition + 1}` : undefined,
+  };
+}
+
+const ROUTES = { topics, topic, groups, group, messages, search };
 
 /** Responds to the page's requests for topics, groups and messages. */
-exports.respond = (page, secret) => page.route(/\/(topics?|groups?|messages)\?/, route => {
+exports.respond = (page, secret) => page.route(/\/(topics?|groups?|messages|search)\?/, route => {
   const { pathname, searchParams } = new URL(route.request().url());
   const { authorization, 'x-functions-key': key } = route.request().headers();
   const isUser = authorization === `Basic ${base64(`${USER.name}:${USER.password}`)}`;

@@ -22,6 +22,7 @@ run(async (page, given, complaints) => {
     pagingCrossesAGap,
     aStoppedSearchSaysWhere,
     bytesAreText,
+    aSearchPausesAndContinues,
     anOpenTransactionIsNamed,
     linksSurviveReloadAndBack,
     pollsKeepFocusTypingAndSelection,
@@ -118,8 +119,8 @@ async function bytesAreText(page, { open }) {
   await shows(page, '#messages', '8,999');
   await page.locator('#messages details').evaluateAll(all => all.forEach(details => details.setAttribute('open', '')));
   const [huge, binary, absent, markup, json] = await page.locator('.message').allInnerTexts();
-  assert.match(huge, /€\s+The first 16 KiB of 1 MiB/);
-  assert.match(binary, /ff fe 00\s+Not UTF-8[^]*\\u001b\[31mred\\u202egpj\.exe/);
+  assert.match(huge, /Not decoded: <img src=x>[^]*€\s+The first 16 KiB of 1 MiB/);
+  assert.match(binary, /0xfffe00\s+Binary[^]*\\u001b\[31mred\\u202egpj\.exe/);
   assert.deepEqual([...new Set(await page.locator('#messages .tag', { hasText: 'schema' }).allTextContents())], ['schema id 100001']);
   assert.match(absent, /Key\s+empty\s+Value\s+null/);
   assert.match(markup, /<script>alert\(1\)<\/script>\s+Headers\s+<img src=x>\s+null\s+trace\s+7f/);
@@ -132,6 +133,20 @@ async function bytesAreText(page, { open }) {
   await shows(page, '#messages', '1,204');
   await page.getByLabel('Offset', { exact: true }).fill('12x');
   await shows(page, '#messages', '“12x” is no offset');
+}
+
+async function aSearchPausesAndContinues(page, { open }) {
+  await open('topics/clicks');
+  await page.getByLabel('Text', { exact: true }).fill('4711');
+  await shows(page, '#messages', /2,000 messages[^]*found 2. The search stopped at offset 1,000 of 1,000 in partition 1, with 4,998 more/);
+  await checkEverywhere(page, 'search');
+  await page.getByRole('button', { name: 'Continue' }).click();
+  await shows(page, '#messages', /4,000 messages[^]*found 4. The search is complete/);
+  assert.equal(await page.locator('#messages li').count(), 4);
+  await page.getByLabel('Since', { exact: true }).fill('soon');
+  await shows(page, '#messages', '“soon” is no time');
+  await page.getByRole('link', { name: 'Clear search' }).click();
+  await shows(page, '#messages', '8,999');
 }
 
 async function pagingCrossesAGap(page, { open }) {

@@ -15,6 +15,8 @@ run(async (page, { url, user, secret, topic, group }) => {
   await shows(page, '#messages', /2\s[^]*<b>third<\/b>[^]*second[^]*first/);
   await shows(page, '#partitions', /1 of 1\s+0\s+3\s/);
   await shows(page, '#configs', /retention\.ms\s+86400000/);
+  await page.getByLabel('Text', { exact: true }).fill('second');
+  await shows(page, '#messages', /Searched 3 messages.* found 1. The search is complete[^]*second/);
 
   await page.getByRole('link', { name: group }).click();
   await shows(page, '#members', new RegExp(`billing-1[^]*${topic}\\s+0`));
