@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Baton.Cli.Text;
+using Baton.Core.Api;
 using Baton.Core.Wal;
 using Baton.Kafka;
 using Baton.Kafka.Records;
@@ -66,8 +67,8 @@ internal sealed class TextRecordFormat(PayloadForm payloadForm) : IRecordFormat
             foreach (var message in batch.Records(RecordBatch.MaxUnpackedBytes))
             {
                 line.Append(CultureInfo.InvariantCulture, $"  offset {entry.FirstLsn - 1 + message.Offset - batch.BaseOffset} ");
-                line.Append(message.Key is { } key ? $"{Printable.Quote(key.Span, ShownChars)}=" : "");
-                line.Append(message.Value is { } value ? Printable.Quote(value.Span, ShownChars) : "null");
+                line.Append(message.Key is { } key ? $"{TextOf(key.Span)}=" : "");
+                line.Append(message.Value is { } value ? TextOf(value.Span) : "null");
             }
 
             return line;
@@ -77,6 +78,10 @@ internal sealed class TextRecordFormat(PayloadForm payloadForm) : IRecordFormat
             return line.Append("  not decoded: ").Append(Printable.Plain(e.Message));
         }
     }
+
+    private static string TextOf(ReadOnlySpan<byte> bytes) => PayloadText.IsBinary(bytes)
+        ? PayloadText.Hex(bytes[..Math.Min(bytes.Length, ShownBytes)]) + (bytes.Length > ShownBytes ? "…" : "")
+        : Printable.Quote(bytes, ShownChars);
 
     // Unix milliseconds × 1024 + counter.
     private static string Time(long tick) => TimeOf(tick) is { } time
