@@ -48,6 +48,9 @@ param alternateGatewaySecret string
 param kafkaCertificate string
 
 @secure()
+param schemaRegistryPassword string
+
+@secure()
 param tlsCaKey string
 
 @secure()
@@ -297,6 +300,17 @@ module kafkaCertificateValue 'secret.bicep' = if (!empty(kafkaCertificate)) {
     expiryDays: expiryDays
     name: 'kafka-certificate'
     value: kafkaCertificate
+    readers: [programIdentities[1].name]
+  }
+}
+
+module schemaRegistryPasswordValue 'secret.bicep' = if (!empty(schemaRegistryPassword)) {
+  name: 'schema-registry-password'
+  params: {
+    keyVaultName: keyVault.name
+    expiryDays: expiryDays
+    name: 'schema-registry-password'
+    value: schemaRegistryPassword
     readers: [programIdentities[1].name]
   }
 }

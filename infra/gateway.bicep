@@ -18,6 +18,8 @@ param oidcIssuer string = ''
 param oidcAudience string = ''
 param oidcScopes string = ''
 param oidcSuperusers string = ''
+param schemaRegistryUrl string = ''
+param schemaRegistryUser string = ''
 param acceptSharedLogin string
 
 @description('The name that Kafka clients connect to. Without it there is no port for them.')
@@ -89,6 +91,15 @@ resource gateway 'Microsoft.App/containerApps@2025-01-01' = {
         ...(takesKafka
           ? [{ name: 'kafka-certificate', keyVaultUrl: '${keyVault.properties.vaultUri}secrets/kafka-certificate', identity: identity.id }]
           : [])
+        ...(empty(schemaRegistryUser)
+          ? []
+          : [
+              {
+                name: 'schema-password'
+                keyVaultUrl: '${keyVault.properties.vaultUri}secrets/schema-registry-password'
+                identity: identity.id
+              }
+            ])
       ]
     }
     template: {
@@ -115,6 +126,9 @@ resource gateway 'Microsoft.App/containerApps@2025-01-01' = {
             { name: 'ServiceBusConnection__fullyQualifiedNamespace', value: queuesHost }
             { name: 'ServiceBusConnection__clientId', value: identity.properties.clientId }
             { name: 'APPLICATIONINSIGHTS_CONNECTION_STRING', value: insightsConnectionString }
+            { name: 'Gateway__SchemaRegistryUrl', value: schemaRegistryUrl }
+            { name: 'Gateway__SchemaRegistryUser', value: schemaRegistryUser }
+            ...(empty(schemaRegistryUser) ? [] : [{ name: 'Gateway__SchemaRegistryPassword', secretRef: 'schema-password' }])
             ...(takesKafka
               ? [
                   { name: 'Kafka__Port', value: string(kafkaPort) }

@@ -161,6 +161,16 @@ param kafkaHost string = ''
 @description('Certificate of that name with its key: a PEM or PFX file in base64. Kept in Key Vault, and left there where none is given.')
 param kafkaCertificate string = ''
 
+@description('The schema registry that decodes messages for the status page and the CLI. Only gateway.bicep applies it.')
+param schemaRegistryUrl string = ''
+
+@description('The user or API key for that registry, if it asks for one.')
+param schemaRegistryUser string = ''
+
+@secure()
+@description('The password of that user. Empty keeps the one in the Key Vault.')
+param schemaRegistryPassword string = ''
+
 // From deploy/hooks/secrets.sh. The defaults keep azd from prompting before that hook has run; secret-pair.bicep refuses them.
 @secure()
 @description('What the control plane and the nodes show each other. Kept in Key Vault.')
@@ -325,6 +335,7 @@ module cluster 'cluster.bicep' = {
     alternateGatewaySecret: alternateGatewaySecret
     allowReleasedPrograms: bool(allowReleasedPrograms)
     kafkaCertificate: kafkaCertificate
+    schemaRegistryPassword: schemaRegistryPassword
     trust: trust
     tlsCaKey: tlsCaKey
     tlsNodeCertificate: tlsNodeCertificate
@@ -476,6 +487,8 @@ var packedSettings = {
   BATON_NODE_SUBNET_ID: nodeSubnetId
   BATON_OUTBOUND_TYPE: outboundType
   BATON_PURGE_PROTECTION: purgeProtection
+  BATON_SCHEMA_REGISTRY_URL: schemaRegistryUrl
+  BATON_SCHEMA_REGISTRY_USER: schemaRegistryUser
   BATON_SECRET_EXPIRY_DAYS: expiryDays
   BATON_SERVICE_CIDR: serviceCidr
   BATON_TAGS: customTags
