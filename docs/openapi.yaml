@@ -1540,6 +1540,38 @@ paths:
         '304': {description: They have not changed after `since`.}
         default: {$ref: '#/components/responses/Problem'}
 
+  /metadata/quotas:
+    servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: readQuotas
+      summary: All quotas.
+      description: A user needs DescribeConfigs on the cluster. Without `since` the metadata leader responds.
+      tags: [catalogue]
+      security: [clientSecret: [], user: []]
+      parameters:
+        - {name: since, in: query, description: Waits for an `lsn` above this one., schema: {type: integer, format: int64, minimum: 0}}
+        - {$ref: '#/components/parameters/waitMs'}
+      responses:
+        '200':
+          description: The quotas.
+          content: {application/json: {schema: {$ref: '#/components/schemas/QuotasView'}}}
+        '304': {description: They have not changed after `since`.}
+        default: {$ref: '#/components/responses/Problem'}
+    post:
+      operationId: alterQuotas
+      summary: Sets or removes 1 to 1,000 quotas, atomically. Others stay as they are.
+      description: A user needs AlterConfigs on the cluster.
+      tags: [catalogue]
+      security: [clientSecret: [], user: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/AlterQuotasRequest'}}}
+      responses:
+        '200':
+          description: The changes are durable.
+          content: {application/json: {schema: {$ref: '#/components/schemas/MetadataCommandsResponse'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /metadata/role:
     servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
     get:
@@ -7184,6 +7216,28 @@ components:
       properties:
         name: {type: string}
         verifiers: {type: array, items: {$ref: '#/components/schemas/ScramVerifier'}}
+    AlterQuotasRequest:
+      type: object
+      required: [quotas]
+      additionalProperties: false
+      properties:
+        quotas: {type: array, items: {$ref: '#/components/schemas/Quota'}, minItems: 1, maxItems: 1000}
+    Quota:
+      description: One byte rate of a user, of a client id, or of a user's client id.
+      type: object
+      required: [key]
+      additionalProperties: false
+      properties:
+        key: {type: string, description: producer_byte_rate or consumer_byte_rate.}
+        user: {type: string, description: Empty for the default user; absent if the quota does not depend on the user.}
+        clientId: {type: string, description: Likewise.}
+        bytesPerSecond: {type: integer, format: int64, description: At each gateway. A change without it removes the quota.}
+    QuotasView:
+      type: object
+      required: [lsn, quotas]
+      properties:
+        lsn: {type: integer, format: int64, description: They have not changed after this LSN.}
+        quotas: {type: array, items: {$ref: '#/components/schemas/Quota'}}
     UsersView:
       type: object
       required: [lsn, users, acls]

@@ -115,7 +115,7 @@ internal static class HelpNotes
             """,
         ["baton users"] = """
             With --json, add and rotate print {name, password}, show prints {name, mechanisms, isRotating,
-            acls}, and list an array of those. grant and revoke print the ACLs.
+            acls, quotas}, and list an array of those. grant and revoke print the ACLs.
 
             Exit code 1 means that nothing was changed. With 2, standard error says whether the change may have
             been made. Granting a right again is no error. revoke warns if another ACL still allows the same.

@@ -23,6 +23,7 @@ using Baton.Gateway.Kafka.Listener;
 using Baton.Gateway.Kafka.Produce;
 using Baton.Gateway.Metrics;
 using Baton.Gateway.Producers;
+using Baton.Gateway.Quotas;
 using Baton.Gateway.Reports;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Schemas;
@@ -79,6 +80,7 @@ internal static partial class GatewayApplication
         app.UseRouting();
         app.UseChannelNames();
         app.UseClientAccess();
+        app.UseQuotas();
         app.MapStatus();
         app.MapStatusPage().TakesAnyone();
         app.MapGroup("").TakesUsers().MapForwarding();
@@ -148,11 +150,14 @@ internal static partial class GatewayApplication
         services.AddSingleton<SchemaCache>();
         services.AddSingleton<SearchSlots>();
         services.AddSingleton<BasicAuthenticator>();
+        services.AddSingleton<MetadataPoll>();
+        services.AddSingleton<Throttles>();
         services.AddOidc();
 
         // Started before the door is opened and stopped after it is closed, so that requests that are finished meanwhile still see the route.
         services.AddJobs<RouteFollower>();
         services.AddJobs<UserCache>();
+        services.AddJobs<QuotaCache>();
         services.AddSingleton(s => ActivatorUtilities.CreateInstance<FailureReports>(
             s, (Action<string>)s.GetRequiredService<GatewayMetrics>().Reported));
         services.AddJobs<FailureReports>();

@@ -51,6 +51,7 @@ public sealed class ApiAnswerTests(TwoClusters clusters)
         var reset = new OffsetResetRequest(Group, [new(Topic, 0, 0)]);
         await node.AskAsync(200, HttpMethod.Post, "/metadata/reset-offsets", reset with { DryRun = true });
         await node.AskAsync(200, HttpMethod.Post, "/metadata/reset-offsets", reset);
+        await node.AskAsync(200, HttpMethod.Post, "/metadata/quotas", new AlterQuotasRequest([new("producer_byte_rate", "ann", "", 1)]));
 
         await ReadAllAsync(plane);
         await ReadAllAsync(node);

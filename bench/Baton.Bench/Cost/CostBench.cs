@@ -40,16 +40,21 @@ internal static class CostBench
         {
             Description = "Instead of the applications: many small topics, backlogs, and an application beside bulk producers and replays.",
         };
+        var quotas = new Option<bool>("--quotas")
+        {
+            Description = "Instead of the applications: one beside four bulk producers, without a quota and at half of their throughput.",
+        };
         var command = new Command("cost", "Storage calls, their bill in Azure, CPU, connections and latency of Kafka applications.")
         {
-            names, partitions, rate, consumers, seconds, warmUp, idempotent, linger, brokerIds, lowLatency, sharing,
+            names, partitions, rate, consumers, seconds, warmUp, idempotent, linger, brokerIds, lowLatency, sharing, quotas,
         };
         command.Validators.Add(result =>
         {
             Option[] ofApplications = [names, partitions, consumers, idempotent, linger];
-            if (result.GetValue(sharing) && Array.Find(ofApplications, o => result.GetResult(o) is { Implicit: false }) is { } given)
+            if (Array.Find([quotas, sharing], o => result.GetValue(o)) is { } mode
+                && Array.Find(ofApplications, o => result.GetResult(o) is { Implicit: false }) is { } given)
             {
-                result.AddError($"--sharing has its own topics and clients: leave out {given.Name}.");
+                result.AddError($"{mode.Name} has its own topics and clients: leave out {given.Name}.");
             }
         });
         var conditions = ConditionsOptions.AddTo(command, isPaced: true);
@@ -67,9 +72,9 @@ internal static class CostBench
             {
                 IsLowLatency = parsed.GetValue(lowLatency),
             };
-            if (parsed.GetValue(sharing))
+            if (parsed.GetValue(sharing) || parsed.GetValue(quotas))
             {
-                return SharingRun.RunAsync(plan, ct);
+                return SharingRun.RunAsync(plan, parsed.GetValue(quotas), ct);
             }
 
             var applications = Select(parsed.GetValue(names) ?? [], parsed.GetValue(idempotent))

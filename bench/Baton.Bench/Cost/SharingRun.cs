@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using Baton.Bench.Kafka;
 using Baton.Bench.Promotion;
+using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Users;
 using Baton.DevHost.Clusters;
 using Confluent.Kafka;
 
@@ -20,7 +22,7 @@ internal sealed class SharingRun(LocalCluster cluster, CallCounter counter, Cost
     private ClientConfig Client => KafkaClients.Config(cluster, gateway: null);
 
     /// <returns>The exit code.</returns>
-    public static async Task<int> RunAsync(CostPlan plan, CancellationToken ct)
+    public static async Task<int> RunAsync(CostPlan plan, bool measuresQuotas, CancellationToken ct)
     {
         var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
         var storageLog = Path.Combine(folder, "requests");
@@ -30,8 +32,16 @@ internal sealed class SharingRun(LocalCluster cluster, CallCounter counter, Cost
         {
             var cluster = (await ReplicatedTopic.StartAsync(machine, "a", 1, o => plan.Apply(machine, o), ct)).Cluster;
             var run = new SharingRun(cluster, new CallCounter(cluster, storageLog), plan, ct);
-            await run.MeasureSmallTopicsAsync();
-            await run.MeasureNeighboursAsync();
+            if (measuresQuotas)
+            {
+                await run.MeasureQuotasAsync();
+            }
+            else
+            {
+                await run.MeasureSmallTopicsAsync();
+                await run.MeasureNeighboursAsync();
+            }
+
             await cluster.KillEverythingAsync();
             if (run._hasFailed)
             {
@@ -83,6 +93,27 @@ internal sealed class SharingRun(LocalCluster cluster, CallCounter counter, Cost
         await replays;
     }
 
+    private async Task MeasureQuotasAsync()
+    {
+        var alone = await MedianAsync("an application alone", await CreateAsync(1, 3), LightRate);
+        var (_, capacity) = await BesideFourAsync("beside 4 bulk");
+        var quota = new Quota(Quota.Produce, ClientId: Bulk.Name, BytesPerSecond: (long)(capacity * 1e6 / 2));
+        var request = ClusterClient.Json(new AlterQuotasRequest([quota]));
+        _ = (await cluster.Client.NodeAsync<MetadataCommandsResponse>(
+            cluster.Gateway, HttpMethod.Post, "metadata/quotas", request, asControlPlane: false, ct)).Value;
+        var (limited, megabytes) = await BesideFourAsync($"beside 4 bulk that share a quota of {capacity / 2:0.0} MB/s");
+        CheckRatio(limited, alone, 2);
+        Require(Math.Abs(megabytes / (capacity / 2) - 1) <= 0.1, $"{megabytes:0.0} MB/s is not within 10% of the quota");
+
+        async Task<(double Median, double Megabytes)> BesideFourAsync(string what)
+        {
+            var (light, heavy) = (await CreateAsync(1, 3), (await CreateAsync(4, BulkPartitions)).Chunk(BulkPartitions).ToList());
+            var median = 0.0;
+            var total = await BesideBulkAsync(heavy, async () => median = await MedianAsync(what, light, LightRate));
+            return (median, total);
+        }
+    }
+
     private async Task<TopicPartition[]> CreateAsync(int topics, int partitions)
     {
         var names = Enumerable.Range(0, topics).Select(_ => $"topic-{_topics++:000}").ToList();
@@ -110,17 +141,18 @@ internal sealed class SharingRun(LocalCluster cluster, CallCounter counter, Cost
         return producer.Latencies.Percentile(0.5);
     }
 
-    private async Task BesideBulkAsync(List<TopicPartition[]> topics, Func<Task> measure)
+    /// <returns>The MB a second of all bulk producers.</returns>
+    private async Task<double> BesideBulkAsync(List<TopicPartition[]> topics, Func<Task> measure)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var clock = Stopwatch.StartNew();
         var rates = Task.WhenAll(topics.Select(topic => ClientThread.RunAsync(() =>
         {
-            using var producer = new NumberedProducer(Client, topic, Bulk);
+            using var producer = new NumberedProducer(new ClientConfig(Client) { ClientId = Bulk.Name }, topic, Bulk);
             producer.Run(messagesPerSecond: 0, stop.Token);
             var megabytes = producer.Acknowledged / 1e6 * KafkaBench.MessageBytes / clock.Elapsed.TotalSeconds;
             CheckOutput(producer);
-            return $"{megabytes:0.0}";
+            return megabytes;
         })));
         try
         {
@@ -131,7 +163,8 @@ internal sealed class SharingRun(LocalCluster cluster, CallCounter counter, Cost
             await stop.CancelAsync();
         }
 
-        plan.Say($"  bulk: {string.Join(" + ", await rates)} MB/s");
+        plan.Say($"  bulk: {string.Join(" + ", (await rates).Select(rate => $"{rate:0.0}"))} MB/s");
+        return (await rates).Sum();
     }
 
     private void Replay(TopicPartition[] partitions, CancellationToken stop)

@@ -21,6 +21,7 @@ internal static class ImportCommand
         command.Subcommands.Add(CutoverCommand.Create());
         command.Subcommands.Add(VerifyImportCommand.Create());
         command.Subcommands.Add(ImportAclsCommand.Create());
+        command.Subcommands.Add(ImportQuotasCommand.Create());
         command.Subcommands.Add(AbortCommand.Create());
         return command;
     }

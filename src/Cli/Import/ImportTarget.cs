@@ -4,10 +4,12 @@ using Baton.Cli.Clusters;
 using Baton.Cli.Groups;
 using Baton.Cli.Text;
 using Baton.Cli.Topics;
+using Baton.Cli.Users;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.OffsetResets;
 using Baton.Core.Replication;
+using Baton.Core.Users;
 
 namespace Baton.Cli.Import;
 
@@ -62,6 +64,12 @@ internal sealed class ImportTarget(ClusterApi cluster, CallRetries retries)
 
     public Task<UsersView> UsersAsync(CancellationToken ct) =>
         retries.RunAsync(end => MetadataClient.AskAsync<UsersView>(cluster, "users", end), ct);
+
+    public Task<IReadOnlyList<Quota>?> QuotasAsync(CancellationToken ct) =>
+        retries.RunAsync(end => QuotaCommands.ReadAsync(cluster, end), ct);
+
+    public Task SetQuotasAsync(IReadOnlyList<Quota> quotas, CancellationToken ct) =>
+        retries.RunAsync(end => QuotaCommands.WriteAsync(cluster, quotas, end), ct);
 
     /// <summary>Writes commands, all or none. A refusal may mean that an earlier attempt has succeeded.</summary>
     public Task ChangeAsync(IReadOnlyList<MetadataCommand> commands, CancellationToken ct) =>

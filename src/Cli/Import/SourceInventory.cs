@@ -55,20 +55,11 @@ internal sealed class SourceInventory(ImportSession session)
         };
     }
 
-    internal static string WarningOf(QuotaEntry quota)
-    {
-        var entity = string.Join(
-            " and ", quota.Entity.Select(e => e.Name is null ? $"the default {e.EntityType}" : $"{e.EntityType} {e.Name}"));
-        var values = string.Join(", ", quota.Values.Select(value => FormattableString.Invariant($"{value.Key}={value.Value}")));
-        return $"the quota of {entity} ({values}) will not apply: Baton has no quotas";
-    }
-
     private async Task ReadAllAsync(ImportPlan plan, ImportedGroups groups, CancellationToken ct)
     {
         await ReadUsersAsync(plan, ct);
         Warnings.AddRange(groups.Unsupported);
-        await CheckAsync("quotas", async () =>
-            Warnings.AddRange((await Admin.QuotasAsync(ct)).Select(WarningOf).Order(StringComparer.Ordinal)));
+        await CheckAsync("quotas", () => ReadQuotasAsync(ct));
         await CheckAsync("login mechanisms, super users and plug-ins", async () =>
         {
             var configs = await Admin.BrokerConfigsAsync(ct);
@@ -119,6 +110,17 @@ internal sealed class SourceInventory(ImportSession session)
                 ? $"these users exist in Baton, and keep the passwords that they have there: {string.Join(", ", exists)}"
                 : $"passwords cannot be copied. Set them again with `baton users add`, for: {string.Join(", ", exists)}");
         }
+    }
+
+    private async Task ReadQuotasAsync(CancellationToken ct)
+    {
+        var imported = ImportedQuotas.Of(await Admin.QuotasAsync(ct));
+        if (imported.Quotas.Except(await session.Target.QuotasAsync(ct) ?? []).Count() is > 0 and var missing)
+        {
+            Warnings.Add($"Baton lacks {Lines.Count(missing, "quota")} of the source, which `baton import quotas` copies");
+        }
+
+        Warnings.AddRange(imported.Problems);
     }
 
     private async Task ReadTokensAsync(CancellationToken ct)

@@ -19,15 +19,17 @@ internal static class UsersCommand
     public static Command Create()
     {
         var command = ClusterCommand.Create(
-            "users", "List users, or show the one that is named. Add and remove them, grant rights, and rotate passwords.", ListAsync);
+            "users", "List users, or show the one that is named. Add and remove them, and set rights, passwords and quotas.", ListAsync);
         command.Subcommands.Add(ClusterCommand.Create("list", "List users, and other names that have ACLs.", ListAsync));
-        command.Subcommands.Add(ClusterCommand.Create("show", "Show a user with the ACLs that apply to it.", ShowAsync, Name));
+        command.Subcommands.Add(ClusterCommand.Create("show", "Show a user with the ACLs and quotas that apply to it.", ShowAsync, Name));
         command.Subcommands.Add(PasswordCommands.Add());
         command.Subcommands.Add(
             ClusterCommand.Create("remove", "Remove a user with its ACLs, and end its connections.", RemoveAsync, Name, Confirmation.Yes));
         command.Subcommands.Add(GrantCommands.Grant());
         command.Subcommands.Add(GrantCommands.Revoke());
         command.Subcommands.Add(PasswordCommands.Rotate());
+        command.Subcommands.Add(QuotaCommands.Set());
+        command.Subcommands.Add(QuotaCommands.List());
 
         // The verbs of topics and groups work too.
         foreach (var (name, alias) in new[] { ("show", "describe"), ("add", "create"), ("remove", "delete") })
@@ -90,12 +92,13 @@ internal static class UsersCommand
     private static async Task<int> ListAsync(Asked asked, CancellationToken ct)
     {
         var view = await ReadAsync(asked, ct);
+        var quotas = await QuotaCommands.ReadAsync(asked.Cluster, ct) ?? [];
         var acls = view.Acls.ToLookup(a => a.User, StringComparer.Ordinal);
         var users = view.Users.ToDictionary(u => u.Name, StringComparer.Ordinal);
         List<Shown> rows =
         [
             .. users.Keys.Union(acls.Select(ofUser => ofUser.Key), StringComparer.Ordinal).Order(StringComparer.Ordinal)
-                .Select(name => Shown.Of(name, users.GetValueOrDefault(name), acls[name])),
+                .Select(name => Shown.Of(name, users.GetValueOrDefault(name), acls[name], quotas.Where(q => q.User == name))),
         ];
         asked.Print(rows, () =>
         {
@@ -106,6 +109,7 @@ internal static class UsersCommand
             }
 
             asked.Output.Rows(table, "user");
+            QuotaCommands.PrintAny(asked, quotas);
         });
         return ExitCode.Clean;
     }
@@ -114,12 +118,14 @@ internal static class UsersCommand
     {
         var (name, view) = (asked.Parsed.GetRequiredValue(Name), await ReadAsync(asked, ct));
         var user = view.Users.FirstOrDefault(u => u.Name == name);
-        if (user is null && name != Acl.Wildcard && view.Acls.All(a => a.User != name))
+        var quotas = await QuotaCommands.ReadAsync(asked.Cluster, ct) ?? [];
+        if (user is null && name != Acl.Wildcard && view.Acls.All(a => a.User != name) && quotas.All(q => q.User != name))
         {
             throw NoUser(name);
         }
 
-        var shown = Shown.Of(name, user, view.Acls.Where(a => a.AppliesTo(name)));
+        var shown = Shown.Of(
+            name, user, view.Acls.Where(a => a.AppliesTo(name)), quotas.Where(q => q.User == name || q.User is Quota.Default));
         asked.Print(shown, () =>
         {
             asked.Say($"{name}  mechanisms {MechanismsOf(shown)}  password {PasswordOf(shown)}");
@@ -131,6 +137,7 @@ internal static class UsersCommand
             }
 
             asked.Output.Rows(table, "ACL");
+            QuotaCommands.PrintAny(asked, shown.Quotas);
         });
         return ExitCode.Clean;
     }
@@ -165,12 +172,14 @@ internal static class UsersCommand
     private static string PasswordOf(Shown user) => user.Mechanisms.Count == 0 ? "none" : user.IsRotating ? "rotating" : "set";
 
     /// <summary>What is printed of a user, or of a name that only has ACLs.</summary>
-    private sealed record Shown(string Name, IReadOnlyList<string> Mechanisms, bool IsRotating, IReadOnlyList<Acl> Acls)
+    private sealed record Shown(
+        string Name, IReadOnlyList<string> Mechanisms, bool IsRotating, IReadOnlyList<Acl> Acls, IReadOnlyList<Quota> Quotas)
     {
-        public static Shown Of(string name, User? user, IEnumerable<Acl> acls) => new(
+        public static Shown Of(string name, User? user, IEnumerable<Acl> acls, IEnumerable<Quota> quotas) => new(
             name,
             [.. (user?.Verifiers ?? []).Select(v => v.Mechanism == ScramMechanism.Sha256 ? "SCRAM-SHA-256" : "SCRAM-SHA-512")],
             user is not null && UsersCommand.IsRotating(user),
-            [.. acls]);
+            [.. acls],
+            [.. quotas]);
     }
 }

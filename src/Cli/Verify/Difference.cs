@@ -35,6 +35,9 @@ internal enum DifferenceKind
 
     /// <summary>A secondary has records that its consistent cut lacks.</summary>
     Cut,
+
+    /// <summary>Only one has a quota, or its rates differ.</summary>
+    Quota,
 }
 
 /// <summary>One difference.</summary>

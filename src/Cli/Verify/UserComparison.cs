@@ -1,9 +1,10 @@
+using Baton.Cli.Users;
 using Baton.Core.Api;
 using Baton.Core.Users;
 
 namespace Baton.Cli.Verify;
 
-/// <summary>Compares the users, password verifiers and ACLs of two clusters.</summary>
+/// <summary>Compares the users, password verifiers, ACLs and quotas of two clusters.</summary>
 internal sealed class UserComparison(VerifyRun run)
 {
     private List<Difference>? _differences;
@@ -29,13 +30,17 @@ internal sealed class UserComparison(VerifyRun run)
         .. own.Acls.Except(other.Acls).Select(acl => Of(DifferenceKind.Acl, acl.User, $"only {cluster.Name} has the ACL: {Shown(acl)}")),
     ];
 
+    private static IEnumerable<Difference> OnlyOn(VerifiedCluster cluster, QuotasView own, QuotasView other) => own.Quotas
+        .Except(other.Quotas)
+        .Select(quota => Of(DifferenceKind.Quota, quota.User, $"only {cluster.Name} has the quota {QuotaCommands.TextOf(quota)}"));
+
     // A cluster before 0.6.0 stores no session ids.
     private static ScramVerifier Passwords(ScramVerifier verifier) => verifier.WithoutSessionIds();
 
     private static string Shown(Acl acl) =>
         $"{(acl.Deny ? "deny" : "allow")} {acl.User} {acl.Operation} on {acl.Resource} {acl.Name} ({acl.Pattern})";
 
-    private static Difference Of(DifferenceKind kind, string user, string detail) => new(kind, null, null, detail) { User = user };
+    private static Difference Of(DifferenceKind kind, string? user, string detail) => new(kind, null, null, detail) { User = user };
 
     private async Task<bool> ReadAsync(CancellationToken ct)
     {
@@ -45,6 +50,11 @@ internal sealed class UserComparison(VerifyRun run)
             .Where(user => !user.A.Verifiers.Select(Passwords).ToHashSet().SetEquals(user.B.Verifiers.Select(Passwords)))
             .Select(user => Of(DifferenceKind.User, user.A.Name, $"the password verifiers of user {user.A.Name} differ"));
         List<Difference> found = NotCompared is null ? [.. OnlyOn(run.A, a, b), .. OnlyOn(run.B, b, a), .. passwords] : [];
+        if (await VerifyRun.BothAsync(run.A.QuotasAsync(ct), run.B.QuotasAsync(ct)) is ({ } quotasOfA, { } quotasOfB))
+        {
+            found.AddRange([.. OnlyOn(run.A, quotasOfA, quotasOfB), .. OnlyOn(run.B, quotasOfB, quotasOfA)]);
+        }
+
         _differences = [.. found.Intersect(_differences ?? found)];
         return _differences.Count == 0;
     }

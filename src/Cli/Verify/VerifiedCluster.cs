@@ -74,6 +74,10 @@ internal sealed class VerifiedCluster(ClusterApi api, ReplicateConfigurationView
     public async Task<UsersView> UsersAsync(CancellationToken ct) =>
         await UnlessUnknownRouteAsync(MetadataClient.AskAsync<UsersView>(api, "users", ct)) ?? new UsersView(0, [], []);
 
+    /// <summary>Its quotas; null from a version that does not show them.</summary>
+    public Task<QuotasView?> QuotasAsync(CancellationToken ct) =>
+        UnlessUnknownRouteAsync(MetadataClient.AskAsync<QuotasView>(api, "quotas", ct));
+
     /// <summary>Its mirrored partitions and its cut; null from a version without mirroring.</summary>
     public Task<MirrorStatus?> MirrorAsync(CancellationToken ct) =>
         UnlessUnknownRouteAsync(api.GetAsync<MirrorStatus>("api/mirror?partitions=true", ct));

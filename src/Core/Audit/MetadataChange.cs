@@ -6,10 +6,10 @@ using Baton.Core.Users;
 namespace Baton.Core.Audit;
 
 /// <summary>
-/// A change of a topic, a group, a user or an ACL, for operators. It holds no verifier and no value of a free-form config.
+/// A change of a topic, a group, a user, an ACL or a quota, for operators. It holds no verifier and no value of a free-form config.
 /// </summary>
 /// <param name="Verb">Such as "Deleted".</param>
-/// <param name="Noun">"topic", "group", "user" or "ACL".</param>
+/// <param name="Noun">"topic", "group", "user", "ACL" or "quota".</param>
 /// <param name="Subject">Which one, with any details in parentheses.</param>
 public sealed record MetadataChange(string Verb, string Noun, string Subject)
 {
@@ -46,6 +46,8 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
             var next = state.Apply(state.LastLsn + 1, DateTimeOffset.UnixEpoch, command);
             changes.AddRange(command switch
             {
+                UpdateGroupConfig c when StoredQuotas.Read(next.ConfigOfGroup(c.Name)) is { } quota =>
+                    OfQuota(quota, StoredQuotas.Read(state.ConfigOfGroup(c.Name))?.BytesPerSecond),
                 UpdateGroupConfig c => OfGroup(state.ConfigOfGroup(c.Name), next.ConfigOfGroup(c.Name)),
                 _ when TopicOf(command) is { } topic =>
                     OfTopic(topic, state, next, at, taken.Contains(topic)).Concat(Evictions(command, state, next)),
@@ -123,6 +125,18 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
             var values = keys.Select(key => config.ValueOf(key) is { } value ? $"{key}={value}" : $"{key} {absent}");
             return $"{Names.Shown(after.Name)} ({string.Join(", ", values)})";
         }
+    }
+
+    private static MetadataChange[] OfQuota(Quota quota, long? oldRate)
+    {
+        var change = new MetadataChange(Changed, "quota", Shown(quota.BytesPerSecond, "removed"))
+        {
+            Was = Shown(oldRate, "unset"),
+            Undo = [UndoCommands.Set(quota with { BytesPerSecond = oldRate })],
+        };
+        return quota.BytesPerSecond == oldRate ? [] : [change];
+
+        string Shown(long? rate, string absent) => $"for {quota.Entity()} ({quota.Key}{(rate is null ? $" {absent}" : $"={rate}")})";
     }
 
     private static IEnumerable<MetadataChange> OfUsers(MetadataCommand command, UserTable before, UserTable after) => command switch

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Baton.Core.Metadata;
+using Baton.Core.Users;
 
 namespace Baton.Core.Audit;
 
@@ -38,6 +39,20 @@ public static class UndoCommands
         var suffix = string.Create(CultureInfo.InvariantCulture, $"-before-{at.UtcDateTime:HHmmss.fff}");
         var copy = topic[..Math.Min(topic.Length, KafkaNames.MaxLength - suffix.Length)] + suffix;
         return Of("topics restore", topic, Option("--at", TimeBefore(at)), Option("--as", copy));
+    }
+
+    /// <summary>Sets or removes a quota.</summary>
+    internal static string Set(Quota quota)
+    {
+        string[] client = quota.ClientId is not { } id ? [] : [id is Quota.Default ? "--default-client-id" : Option("--client-id", id)];
+        var rate = quota.BytesPerSecond?.ToString(CultureInfo.InvariantCulture) ?? "off";
+        var options = string.Join(' ', [.. client, Option(quota.Key == Quota.Produce ? "--produce" : "--consume", rate)]);
+        return quota.User switch
+        {
+            null => $"baton users quota {options}",
+            Quota.Default => $"baton users quota --default-user {options}",
+            var user => Of("users quota", user, options),
+        };
     }
 
     private static string Quote(string word)

@@ -78,6 +78,9 @@ public sealed record Feature(string Name, FeatureLevel Level)
     /// <summary><c>topics restore --at</c>. An older node lacks its steps, and erases removed records at once.</summary>
     public static Feature PointInTimeRestores { get; } = new("point-in-time restores", FeatureLevel.Version08);
 
+    /// <summary>An older node keeps quotas, but does not give them to the gateways.</summary>
+    public static Feature Quotas { get; } = new("quotas", FeatureLevel.Version08);
+
     /// <summary>The ids of the members below <see cref="Level"/>, running ones first.</summary>
     public IReadOnlyList<string> FindOlderNodes(ClusterState state)
     {

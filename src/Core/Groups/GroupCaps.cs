@@ -19,7 +19,7 @@ public static class GroupCaps
 
     /// <summary>Groups that have configs of their own. Configs outlive their group, and are never evicted.</summary>
     public static Limit Configured { get; } =
-        new("groups_with_configs", MetadataLimits.MaxConfiguredGroups, "Delete the configs of groups that are no longer used.");
+        new("groups_with_configs", MetadataLimits.MaxConfiguredGroups, "Delete quotas and the configs of groups that are no longer used.");
 
     /// <summary>Offsets of one group, and of one commit.</summary>
     public static Limit OffsetsPerGroup { get; } =

@@ -12,6 +12,11 @@ public static class GroupConfigRules
     /// <summary>Why a group with the configs <paramref name="current"/> rejects the changes; null if it accepts them.</summary>
     public static string? Check(GroupConfig current, IReadOnlyDictionary<string, string?> changes, BrokerSettings broker)
     {
+        if (StoredQuotas.IsReserved(current.Name))
+        {
+            return "This group's name is reserved for quotas: give the group another name.";
+        }
+
         // As in Kafka, any key can be removed.
         foreach (var (key, value) in changes)
         {

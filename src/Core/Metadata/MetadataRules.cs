@@ -69,7 +69,7 @@ public static class MetadataRules
         UpdateTopicConfig c when EntriesAfter(state.Topics[c.Name], c) > MetadataLimits.MaxConfigEntries =>
             Full(Caps.TopicConfigs, "settings of a topic"),
         UpdateGroupConfig c when state.WithGroupConfig(state.ConfigOfGroup(c.Name).With(c.Config)).GroupConfigs.Count
-            > MetadataLimits.MaxConfiguredGroups => Full(GroupCaps.Configured, "groups with configs"),
+            > MetadataLimits.MaxConfiguredGroups => Full(GroupCaps.Configured, "quotas and groups with configs"),
         RegisterNode c when state.Nodes.Count >= MetadataLimits.MaxNodes && !state.Nodes.ContainsKey(c.NodeId) => Full(Caps.Nodes, "nodes"),
         SetGroupMembership or UpdateModernGroup or CreateConsumerGroup or CommitOffset => GroupLimit(state, command) is { } limit
             ? ApiError.InvalidArgument($"The limit {limit.Name} of {limit.Max} is reached.") with { Limit = limit }

@@ -70,6 +70,7 @@ internal ref struct MetadataSnapshotReader
         var state = _reader.Left > 0 ? throw _reader.Wrong($"{_reader.Left} bytes are left") : MetadataState.Empty with
         {
             LastLsn = lsn,
+            QuotasLsn = lsn,
             GenerationFloor = floor,
             Topics = topics,
             Nodes = nodes,

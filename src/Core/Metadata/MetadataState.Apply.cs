@@ -14,7 +14,8 @@ public sealed partial record MetadataState
             this with { Topics = Topics.SetItem(c.Name, Topics[c.Name] with { ReplicationFactor = c.ReplicationFactor }) },
         DeleteTopic c => Removed(lsn, c.Name),
         UpdateTopicConfig c => Configured(c),
-        UpdateGroupConfig c => WithGroupConfig(ConfigOfGroup(c.Name).With(c.Config)),
+        UpdateGroupConfig c =>
+            WithGroupConfig(ConfigOfGroup(c.Name).With(c.Config)) with { QuotasLsn = StoredQuotas.IsReserved(c.Name) ? lsn : QuotasLsn },
         RegisterNode c => Registered(c),
         UpdateNodeStatus c => this with { Nodes = Nodes.SetItem(c.NodeId, Nodes[c.NodeId] with { Status = c.Status }) },
         RemoveNode c => this with { Nodes = Nodes.Remove(c.NodeId) },

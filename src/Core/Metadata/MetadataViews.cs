@@ -79,7 +79,7 @@ public static class MetadataViews
     public static MetadataPage<GroupConfig> GroupConfigs(MetadataState state, string? after = null, int max = MetadataLimits.MaxPage)
     {
         ArgumentNullException.ThrowIfNull(state);
-        return Page(state.GroupConfigs, after, max, config => config, _ => 0);
+        return Page(state.GroupConfigs.Where(row => !StoredQuotas.IsReserved(row.Value.Name)), after, max, config => config, _ => 0);
     }
 
     /// <summary>A group with its offsets, or null.</summary>

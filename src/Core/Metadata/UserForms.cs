@@ -61,7 +61,7 @@ public static class UserForms
         return isBase64 && Convert.ToBase64String(bytes[..length]) == base64 ? length : -1;
     }
 
-    private static string? Text(string? text, string what) =>
+    internal static string? Text(string? text, string what) =>
         text is { Length: > 0 and <= MetadataLimits.MaxUserTextLength } && !text.Any(char.IsControl) && MetadataForms.IsWellFormed(text)
             ? null
             : $"{what} must be 1 to {MetadataLimits.MaxUserTextLength} characters of valid text, without control characters.";

@@ -1,8 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
-using Baton.Core.Retries;
 using Baton.Core.Users;
 using Baton.Edge.Jobs;
 using Baton.Gateway.Forwarding;
@@ -14,26 +12,18 @@ namespace Baton.Gateway.Access;
 
 /// <summary>
 /// The cluster's users and ACLs, followed by a long poll at the metadata leader. It never goes back in LSN, and keeps the last view while
-/// no node responds. The poll bypasses the <see cref="Forwarder"/>, whose retries make nodes read the route from storage.
+/// no node responds.
 /// </summary>
 internal sealed partial class UserCache(
     RouteClient nodes,
-    RouteTable routes,
+    MetadataPoll poll,
     Forwarder forwarder,
     IOptions<GatewaySettings> settings,
     TimeProvider time,
-    Random random,
     ILogger<UserCache> log) : IJobSource
 {
-    private static readonly TimeSpan LeaderWait = TimeSpan.FromSeconds(20);
-
-    /// <summary>Short: a follower may lag, so the leader is soon tried again.</summary>
-    private static readonly TimeSpan FollowerWait = TimeSpan.FromSeconds(2);
-
     /// <summary>Between the starts of two current reads. Anyone who reaches the gateway can ask for one, with a wrong password.</summary>
     private static readonly TimeSpan ReadInterval = TimeSpan.FromMilliseconds(50);
-
-    private static readonly ExponentialBackoff Backoff = new(FirstMs: 50, MaxMs: 2_000);
 
     private readonly Lock _lock = new();
     private volatile View _view = new(0, UserDirectory.Empty);
@@ -76,40 +66,7 @@ internal sealed partial class UserCache(
     }
 
     public IEnumerable<Job> Jobs() =>
-    [
-        new("user-cache", "Check that the gateway reaches the nodes. The last known users and ACLs stay in force meanwhile.", PollAsync)
-        {
-            Interval = TimeSpan.Zero,
-            Backoff = Backoff,
-        },
-    ];
-
-    private async Task PollAsync(JobRun run)
-    {
-        var newer = routes.Superseded;
-        var leader = run.Retries % 2 == 0 && routes.Find(MetadataChannel.Name) is { Leader: not null } led ? led : null;
-        if ((leader ?? routes.AnyNode(random.Next())) is not { } asked)
-        {
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(run.Token, newer);
-            await run.IdleAsync(Task.WhenAny(Task.Delay(Timeout.InfiniteTimeSpan, time, either.Token)));
-            return;
-        }
-
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(run.Token, asked.Left);
-        var (began, wait) = (time.GetTimestamp(), leader is null ? FollowerWait : LeaderWait);
-        try
-        {
-            var view = await nodes.UsersAsync(asked.Leader!, _view.Lsn, wait, end.Token);
-            if (!Take(view) && time.GetElapsedTime(began) < wait / 2)
-            {
-                run.BackOff();
-            }
-        }
-        catch (Exception) when (end.IsCancellationRequested)
-        {
-            // The node has left the route, and the next poll asks another.
-        }
-    }
+        [poll.JobFor("user-cache", "users and ACLs", async (node, wait, ct) => Take(await nodes.UsersAsync(node, _view.Lsn, wait, ct)))];
 
     // A read that is in flight may have missed the caller's change, so callers share the one after it.
     private async Task ReadAfterAsync(Task running)

@@ -18,6 +18,8 @@ internal sealed class GatewayMetrics
     private readonly Counter _kafkaRequests;
     private readonly Counter _kafkaResponses;
     private readonly Counter _kafkaIdleTimeouts;
+    private readonly Counter _throttled;
+    private readonly Counter _throttleSeconds;
     private readonly ConcurrentDictionary<(string Request, KafkaError Error), Counter.Child> _kafkaSeries = new();
     private int _kafkaConnections;
 
@@ -34,6 +36,8 @@ internal sealed class GatewayMetrics
         _kafkaResponses = metrics.Counter(
             "baton_gateway_kafka_responses_total", "Requests of Kafka clients, by API name and error code.", "request", "error");
         _kafkaIdleTimeouts = metrics.Counter("baton_gateway_kafka_idle_timeouts_total", "Kafka connections that were closed as idle.");
+        _throttled = metrics.Counter("baton_gateway_throttled_requests_total", "Requests of clients over their quota.", "quota");
+        _throttleSeconds = metrics.Counter("baton_gateway_throttle_seconds_total", "The sum of their throttle times.", "quota");
         metrics.Gauge("baton_gateway_kafka_connections", "Connections of Kafka clients.", () => Volatile.Read(ref _kafkaConnections));
         ProcessMetrics.AddTo(metrics);
     }
@@ -63,6 +67,13 @@ internal sealed class GatewayMetrics
 
     /// <summary>A Kafka connection is closed after <c>Kafka:MaxIdleMs</c>.</summary>
     public void KafkaIdleTimeout() => _kafkaIdleTimeouts.Inc();
+
+    /// <summary>A request has found its client over the quota with this key.</summary>
+    public void Throttled(string key, TimeSpan delay)
+    {
+        _throttled.WithLabels([key]).Inc();
+        _throttleSeconds.WithLabels([key]).Inc(delay.TotalSeconds);
+    }
 
     /// <summary>A Kafka client asks for something.</summary>
     /// <param name="request">Kafka's name of the request.</param>

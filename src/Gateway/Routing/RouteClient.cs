@@ -69,6 +69,10 @@ internal sealed class RouteClient : IDisposable
     public Task<UsersView?> UsersAsync(RouteEntry node, long since, TimeSpan wait, CancellationToken ct) =>
         GetAsync<UsersView>(node, $"metadata/users?{Above(since, wait)}", wait + CallTimeout, ct);
 
+    /// <summary>As <see cref="UsersAsync"/>, for quotas.</summary>
+    public Task<QuotasView?> QuotasAsync(RouteEntry node, long since, TimeSpan wait, CancellationToken ct) =>
+        GetAsync<QuotasView>(node, $"metadata/quotas?{Above(since, wait)}", wait + CallTimeout, ct);
+
     /// <summary>One GET at a node; null for 304 and 404.</summary>
     /// <exception cref="PeerCallException">The call has failed.</exception>
     public async Task<T?> GetAsync<T>(RouteEntry node, string path, TimeSpan timeout, CancellationToken ct)

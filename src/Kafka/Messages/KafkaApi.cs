@@ -58,6 +58,7 @@ public sealed record KafkaApi(short Key, short Lowest, short Highest, short Flex
         new(46, 0, 0, 0, typeof(ListPartitionReassignmentsRequest), typeof(ListPartitionReassignmentsResponse)),
         new(47, 0, 0, Never, typeof(OffsetDeleteRequest), typeof(OffsetDeleteResponse)),
         new(48, 0, 1, 1, typeof(DescribeClientQuotasRequest), typeof(DescribeClientQuotasResponse)),
+        new(49, 0, 1, 1, typeof(AlterClientQuotasRequest), typeof(AlterClientQuotasResponse)),
         new(50, 0, 0, 0, typeof(DescribeUserScramCredentialsRequest), typeof(DescribeUserScramCredentialsResponse)),
         new(51, 0, 0, 0, typeof(AlterUserScramCredentialsRequest), typeof(AlterUserScramCredentialsResponse)),
         new(60, 0, 2, 0, typeof(DescribeClusterRequest), typeof(DescribeClusterResponse)),

@@ -18,3 +18,18 @@ public sealed record QuotaEntity(string EntityType, string? Name);
 
 /// <summary>One quota.</summary>
 public sealed record QuotaValue(string Key, double Value);
+
+/// <summary>Sets and removes quotas.</summary>
+public sealed record AlterClientQuotasRequest(IReadOnlyList<QuotaAlteration> Entries, bool ValidateOnly);
+
+/// <summary>The changes for one entity.</summary>
+public sealed record QuotaAlteration(IReadOnlyList<QuotaEntity> Entity, IReadOnlyList<QuotaOperation> Operations);
+
+/// <summary>Sets one quota, or removes it.</summary>
+public sealed record QuotaOperation(string Key, double Value, bool Remove);
+
+/// <summary>A result for each entity.</summary>
+public sealed record AlterClientQuotasResponse(int ThrottleMs, IReadOnlyList<AlteredQuota> Entries);
+
+/// <summary>The result for one entity.</summary>
+public sealed record AlteredQuota(KafkaError Error, string? ErrorMessage, IReadOnlyList<QuotaEntity> Entity);

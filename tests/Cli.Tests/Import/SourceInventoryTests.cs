@@ -18,9 +18,11 @@ public sealed class SourceInventoryTests
     }
 
     [Fact]
-    public void A_quota_is_named_with_its_entity_and_its_values() => Assert.Matches(
-        @"quota .*user ann .*default client-id .*\(producer_byte_rate=1048576\)",
-        SourceInventory.WarningOf(new QuotaEntry([new("user", "ann"), new("client-id", null)], [new("producer_byte_rate", 1_048_576)])));
+    public void A_quota_that_Baton_lacks_is_named_with_its_entity_and_its_values() => Assert.Matches(
+        @"quota .*user ann .*default client-id .*\(request_percentage=50\)",
+        Assert.Single(ImportedQuotas
+            .Of([new([new("user", "ann"), new("client-id", null)], [new("producer_byte_rate", 1), new("request_percentage", 50)])])
+            .Problems));
 
     [Theory]
     [InlineData("super.users", null, "those users need ACLs in Baton")]

@@ -162,6 +162,7 @@ public sealed class AuthorizationTableTests
             new(new AlterPartitionReassignmentsRequest(0, true, [new("t", [new(0, null)])]), Cluster, "Cluster.Alter"),
             new(new ListPartitionReassignmentsRequest(0, null), Cluster, DescribesCluster),
             new(new DescribeClientQuotasRequest([], false), Cluster, "Cluster.DescribeConfigs Cluster.AlterConfigs"),
+            new(new AlterClientQuotasRequest([new([new("user", "other")], [])], false), Cluster, "Cluster.AlterConfigs"),
             new(new DescribeAclsRequest(1, null, 1, null, null, 1, 1), Cluster, DescribesCluster),
             new(new CreateAclsRequest([new(2, "other", 3, "User:other", "*", 3, 3)]), Cluster, "Cluster.Alter"),
             new(new DeleteAclsRequest([new(2, "other", 3, null, null, 1, 1)]), Cluster, "Cluster.Alter"),

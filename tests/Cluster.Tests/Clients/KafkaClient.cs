@@ -30,6 +30,8 @@ internal sealed record ClientOptions
 
     public short Acks { get; init; } = -1;
 
+    public string ClientId { get; init; } = "";
+
     public string User { get; init; } = "test";
 
     public string Password { get; init; } = Region.ClientSecret;

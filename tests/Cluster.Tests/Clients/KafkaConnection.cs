@@ -57,6 +57,7 @@ internal sealed class KafkaConnection : IDisposable
     public static async Task<KafkaConnection> OpenAsync(Network network, VirtualProcess process, string host, ClientOptions options)
     {
         var connection = await ConnectAsync(network, process, host);
+        connection.ClientId = options.ClientId;
         await connection.CallAsync<ApiVersionsResponse>(new ApiVersionsRequest(options.Software, "2.6.1"), SetupTimeout);
         await connection.CallAsync<SaslHandshakeResponse>(new SaslHandshakeRequest("PLAIN"), SetupTimeout);
         var token = Encoding.UTF8.GetBytes($"\0{options.User}\0{options.Password}");

@@ -137,6 +137,8 @@ public sealed partial class KafkaNamesTests
         await RunAsync($"users grant ann --read --topic {LongTopic} --group {Group}", shows: LongTopic);
         await RunAsync("users show ann", shows: Group);
         await RunAsync("users");
+        await RunAsync("users quota ann --produce 1MiB");
+        await RunAsync("users quotas");
         await RunAsync("users list");
         await RunAsync("users rotate ann");
         await RunAsync($"users revoke ann --read --group {Group}", shows: Group);
@@ -213,6 +215,7 @@ public sealed partial class KafkaNamesTests
         await RunAsync($"import --once {source}");
         await RunAsync($"users grant role:mover --read --topic {Moved} -c b");
         await RunAsync($"import acls --dry-run {source}", exitCode: 1, shows: Moved);
+        await RunAsync($"import quotas --dry-run {source}");
         await RunAsync("import abort --dry-run", shows: Moved);
         await RunAsync($"import verify {source}", shows: Moved);
         await RunAsync($"import cutover --yes --quiet-time 1 {source}", shows: Moved);

@@ -166,7 +166,7 @@ public sealed class UserCommandTests
         Assert.Equal(["* - none 1", "ann SCRAM-SHA-256 rotating 1"], list.Rows.Skip(1));
         Assert.Equal(["* allow Read topic b", "ann deny Read topic [a]"], show.Rows.Skip(2));
         Assert.Equal(
-            ["name", "mechanisms", "isRotating", "acls"],
+            ["name", "mechanisms", "isRotating", "acls", "quotas"],
             JsonSerializer.Deserialize<JsonElement>(json.Output)[1].EnumerateObject().Select(p => p.Name));
         Assert.All(
             [verifier.Salt, verifier.Current.StoredKey, verifier.Current.ServerKey],

@@ -40,7 +40,7 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
             clock.Watch(new GroupConsumer(client, ledger, Commits, pace, polled => NoteProgress(client.Name, polled)).RunAsync());
         }
 
-        clock.Watch(Payments.RunAsync(Steady("payer", Java with { Compresses = true })));
+        clock.Watch(Payments.RunAsync(Steady("payer", Java with { Compresses = true, ClientId = Quotas.Payer })));
         clock.Watch(HttpClients.ProduceAsync(Steady("http", Java), ledger, topics, pace));
         clock.Watch(RunBatchJobsAsync());
         var unnamed = new UnnamedProducers(cluster, ledger, topics, pace.WaitAsync, NoteProgress);
@@ -190,7 +190,7 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
 
     private void StartMember(string name)
     {
-        var client = new KafkaClient(cluster, name, Java with { UsesConsumerProtocol = _usesConsumerProtocol });
+        var client = new KafkaClient(cluster, name, Java with { UsesConsumerProtocol = _usesConsumerProtocol, ClientId = Quotas.Copier });
         _members.Add(new Copier(client, Topics.Orders, Topics.Copy) { OnCommit = NoteCopied });
         cluster.Clock.Watch(_members[^1].RunAsync());
     }

@@ -15,7 +15,7 @@ internal sealed partial class LifeRun
         await (_pair?.SetUpAsync() ?? Task.CompletedTask);
         await UntilHealthyAsync();
         await _topics.SetUpAsync();
-        await Task.WhenAll(_staticMembers.SetUpAsync(), _rights.SetUpAsync());
+        await Task.WhenAll(_staticMembers.SetUpAsync(), _rights.SetUpAsync(), Quotas.SetUpAsync(_ledger.Acknowledging));
         _applications.Start();
         _promotionReaders.Start();
         await UntilStoredAsync(Features.Pages, _cluster.Regions, Topics.Payments, manifest => manifest.HasPages);

@@ -247,6 +247,7 @@ internal sealed partial class LifeRun
         await _topics.AuditReplicasAsync(primary);
         _waitingFor = "the audit of standbys";
         await _standbys.AuditAsync();
+        Quotas.Audit(_cluster);
         _ledger.Secure(mark);
         _cluster.Log.Write("AUDIT", $"passed at {primary}");
     }

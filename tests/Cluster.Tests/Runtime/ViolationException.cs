@@ -45,6 +45,9 @@ internal enum Promise
     /// <summary>A user logs in with the present password, and with no other.</summary>
     PresentPasswords,
 
+    /// <summary>Every gateway of both regions applies the quotas.</summary>
+    PresentQuotas,
+
     /// <summary>A user may do what the present ACLs allow, and nothing else.</summary>
     PresentRights,
 

@@ -95,6 +95,8 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
         new("GET /metadata/groups/{id}", Describing(Group), Id: "g"),
         new("GET /metadata/group-configs", With(AclResource.Cluster, DescribeConfigs, AlterConfigs)),
         new("GET /metadata/group-configs/{id}", With(Group, DescribeConfigs, AlterConfigs), Id: "g"),
+        new("GET /metadata/quotas", With(AclResource.Cluster, DescribeConfigs, AlterConfigs)),
+        new("POST /metadata/quotas", With(AclResource.Cluster, AlterConfigs), """{"quotas":[{"key":"producer_byte_rate","user":"u"}]}"""),
         new("GET /metadata/nodes", Describing(AclResource.Cluster)),
         new("GET /metadata/nodes/{id}", Describing(AclResource.Cluster), Id: "n1"),
         new("GET /metadata/role", Describing(AclResource.Cluster)),

@@ -13,6 +13,7 @@ public sealed class GatewayLayerTests
         "Forwarding",
         "Compat",
         "Access",
+        "Quotas",
         "Metadata",
         "Schemas",
         "Search",

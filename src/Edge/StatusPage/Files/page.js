@@ -9,6 +9,7 @@ import { nodesView } from './nodes.js';
 import { overview } from './overview.js';
 import { heading } from './parts.js';
 import { activePolls, refresh, runPolls } from './polling.js';
+import { quotasView } from './quotas.js';
 import { atControlPlane, hasCredential, isSignedIn, lastRejection, signIn, signOut } from './session.js';
 import { timelineView } from './timeline.js';
 import { topicView } from './topic.js';
@@ -22,6 +23,7 @@ const VIEWS = new Map([
   ['', { label: 'Overview', build: overview }],
   ['topics', { label: 'Topics', build: name => (name ? topicView(name) : topicsView()) }],
   ['groups', { label: 'Groups', build: name => (name ? groupView(name) : groupsView()) }],
+  ['quotas', { label: 'Quotas', build: quotasView }],
   ['nodes', { label: 'Nodes', build: nodesView }],
   ['timeline', { label: 'Timeline', build: timelineView }],
 ]);

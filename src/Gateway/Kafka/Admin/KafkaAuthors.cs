@@ -16,7 +16,7 @@ internal static class KafkaAuthors
         if (request is MetadataRequest or CreateTopicsRequest or DeleteTopicsRequest or CreatePartitionsRequest or AlterConfigsRequest
             or IncrementalAlterConfigsRequest or CreateAclsRequest or DeleteAclsRequest or AlterUserScramCredentialsRequest
             or AlterPartitionReassignmentsRequest or DeleteRecordsRequest or DeleteGroupsRequest or OffsetDeleteRequest
-            or OffsetCommitRequest { MemberId: "" } or OffsetCommitRequest { Generation: < 0 })
+            or AlterClientQuotasRequest or OffsetCommitRequest { MemberId: "" } or OffsetCommitRequest { Generation: < 0 })
         {
             RequestAuthor.Current = new AuthorHeaders(
                 $"{Author.Client(call.Client.Login.Identity.Principal, "Kafka")} from {call.Client.Host.TrimStart('/')}",

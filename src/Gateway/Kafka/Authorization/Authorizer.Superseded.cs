@@ -28,7 +28,8 @@ internal sealed partial class Authorizer
 
             // Clients merge the lists of all brokers.
             ListGroupsRequest => new ListGroupsResponse(0, KafkaError.None, []),
-            DescribeAclsRequest or DescribeUserScramCredentialsRequest or DescribeConfigsRequest or ListConfigResourcesRequest =>
+            DescribeAclsRequest or DescribeUserScramCredentialsRequest or DescribeConfigsRequest or ListConfigResourcesRequest
+                or DescribeClientQuotasRequest =>
                 throw new KafkaFormatException(ClusterDenied, "this cluster is superseded, and serves only the superuser"),
             _ => null,
         };

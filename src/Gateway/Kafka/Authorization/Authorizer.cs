@@ -79,6 +79,10 @@ internal sealed partial class Authorizer(KafkaCall call, TopicDirectory topics, 
             await OnClusterAsync(Describe, r, why => new ListPartitionReassignmentsResponse(0, ClusterDenied, why, [])),
         DescribeClientQuotasRequest r =>
             await OnClusterAsync(DescribeConfigs, r, why => new DescribeClientQuotasResponse(0, ClusterDenied, why, null)),
+        AlterClientQuotasRequest r => await OnClusterAsync(
+            AlterConfigs,
+            r,
+            why => new AlterClientQuotasResponse(0, [.. r.Entries.Select(e => new AlteredQuota(ClusterDenied, why, e.Entity))])),
         ListConfigResourcesRequest r =>
             await OnClusterAsync(DescribeConfigs, r, _ => new ListConfigResourcesResponse(0, ClusterDenied, [])),
         DescribeAclsRequest r => await OnClusterAsync(Describe, r, why => new DescribeAclsResponse(0, ClusterDenied, why, [])),

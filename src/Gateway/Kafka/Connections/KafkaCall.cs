@@ -25,6 +25,9 @@ internal sealed class KafkaCall(RequestHeader header, KafkaClient client, Reques
     /// <summary>How long the batches of a Produce may wait; zero unless it was admitted.</summary>
     public TimeSpan ProduceTimeout { get; set; }
 
+    /// <summary>A quota allows this Fetch fewer bytes than its client does.</summary>
+    public bool IsCutByQuota { get; set; }
+
     /// <summary>The answer; nothing where the client wants none.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Answer { get; set; } = [];
 

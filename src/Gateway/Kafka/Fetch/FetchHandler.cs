@@ -61,7 +61,7 @@ internal sealed class FetchHandler(
     private async Task<List<PartitionFetch>> ReadAsync(FetchRequest request, KafkaCall call, TimeSpan wait)
     {
         var wanted = await FindAsync(request, call.Header.Version >= FetchTopic.FirstVersionById, call.Client, call.Aborted);
-        var known = InServingOrder(wanted.FindAll(w => w.Partition is not null), request, call.Client.Rotation);
+        var known = InServingOrder(wanted.FindAll(w => w.Partition is not null), request, call);
         if (call.Client.HasWritten)
         {
             await reads.AwaitRoutesAsync(known.Select(w => w.Partition!.Channel), call.Aborted);
@@ -110,13 +110,14 @@ internal sealed class FetchHandler(
     }
 
     /// <summary>Where the gateway has less room than the client allows, the partitions that have waited longest get it.</summary>
-    private List<PartitionFetch> InServingOrder(List<PartitionFetch> partitions, FetchRequest request, FetchRotation rotation)
+    private List<PartitionFetch> InServingOrder(List<PartitionFetch> partitions, FetchRequest request, KafkaCall call)
     {
-        if (request.MaxBytes <= Math.Min(PendingFetch.MaxBytes, memory.ShareBytes))
+        if (!call.IsCutByQuota && request.MaxBytes <= Math.Min(PendingFetch.MaxBytes, memory.ShareBytes))
         {
             return partitions;
         }
 
+        var rotation = call.Client.Rotation;
         rotation.Begin();
         return [.. partitions.OrderBy(p => rotation.MovedAt(p.Partition!.Channel, p.NextLsn))];
     }

@@ -6,11 +6,13 @@ namespace Baton.Gateway.Kafka.Listener;
 /// <summary>
 /// Notices that a connection is idle: it has no request in flight, and its last response was sent a timeout ago. A client's requests count
 /// only once it has logged in, or need not. Until then the timeout runs from its connect, and a full listener may replace it.
+/// A client that waits for its throttle time is not idle.
 /// </summary>
 internal sealed class ConnectionActivity : IDisposable
 {
     private readonly ClientLogin _login;
     private readonly IConnectionSlot _slot;
+    private readonly ConnectionThrottle _throttle;
     private readonly TimeSpan _timeout;
     private readonly TimeProvider _time;
     private readonly Action _onIdle;
@@ -19,9 +21,11 @@ internal sealed class ConnectionActivity : IDisposable
     private int _inFlight;
     private volatile bool _isKept;
 
-    public ConnectionActivity(ClientLogin login, IConnectionSlot slot, TimeSpan timeout, TimeProvider time, Action onIdle)
+    public ConnectionActivity(
+        ClientLogin login, IConnectionSlot slot, ConnectionThrottle throttle, TimeSpan timeout, TimeProvider time, Action onIdle)
     {
         (_login, _slot, _timeout, _time, _onIdle, _activeAt) = (login, slot, timeout, time, onIdle, time.GetTimestamp());
+        _throttle = throttle;
         _timer = time.CreateTimer(_ => Check(), null, timeout, Timeout.InfiniteTimeSpan);
     }
 
@@ -65,6 +69,7 @@ internal sealed class ConnectionActivity : IDisposable
     private void Check()
     {
         var left = Volatile.Read(ref _inFlight) > 0 ? _timeout : _timeout - _time.GetElapsedTime(Volatile.Read(ref _activeAt));
+        left = _throttle.MuteLeft + _timeout is { } afterMute && afterMute > left ? afterMute : left;
         if (left > TimeSpan.Zero)
         {
             _timer.Change(left, Timeout.InfiniteTimeSpan);

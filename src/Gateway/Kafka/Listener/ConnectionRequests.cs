@@ -4,8 +4,11 @@ using Baton.Gateway.Kafka.Produce;
 namespace Baton.Gateway.Kafka.Listener;
 
 /// <summary>The requests in flight of one connection.</summary>
-internal sealed class ConnectionRequests(IdSource ids)
+internal sealed class ConnectionRequests(IdSource ids, ConnectionThrottle throttle)
 {
+    /// <summary>Their quotas.</summary>
+    public ConnectionThrottle Throttle => throttle;
+
     /// <summary>The order in which they take effect.</summary>
     public RequestOrder Order { get; } = new();
 

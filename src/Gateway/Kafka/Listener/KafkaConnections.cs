@@ -8,6 +8,7 @@ using Baton.Edge.Listeners;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Login;
 using Baton.Gateway.Metrics;
+using Baton.Gateway.Quotas;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.AspNetCore.Connections;
@@ -27,6 +28,7 @@ internal sealed partial class KafkaConnections(
     LoginSecrets secrets,
     OpenConnections open,
     BodyBudget budget,
+    Throttles throttles,
     GatewayMetrics metrics,
     LimitMonitor limits,
     IOptions<KafkaSettings> settings,
@@ -66,8 +68,9 @@ internal sealed partial class KafkaConnections(
         try
         {
             var maxIdle = TimeSpan.FromMilliseconds(settings.Value.MaxIdleMs);
-            using var activity = new ConnectionActivity(client.Login, slot, maxIdle, time, () => CloseIdle(client));
-            await ServeAsync(connection, client, activity);
+            var throttle = new ConnectionThrottle(throttles, client, time);
+            using var activity = new ConnectionActivity(client.Login, slot, throttle, maxIdle, time, () => CloseIdle(client));
+            await ServeAsync(connection, client, activity, throttle);
         }
         finally
         {
@@ -83,7 +86,8 @@ internal sealed partial class KafkaConnections(
         client.Close();
     }
 
-    private async Task ServeAsync(ConnectionContext connection, KafkaClient client, ConnectionActivity activity)
+    private async Task ServeAsync(
+        ConnectionContext connection, KafkaClient client, ConnectionActivity activity, ConnectionThrottle throttle)
     {
         // What a client has sent before it went is still read: a producer that wants no answers does not wait for any.
         using var broken = new CancellationTokenSource();
@@ -95,7 +99,7 @@ internal sealed partial class KafkaConnections(
         var watching = CloseWhenRevokedAsync(connection, client, noMoreRequests, broken.Token);
         try
         {
-            await ReceiveAsync(connection, underWay.Writer, client, activity, noMoreRequests.Token, gone.Token);
+            await ReceiveAsync(connection, underWay.Writer, client, activity, throttle, noMoreRequests.Token, gone.Token);
         }
         catch (KafkaFormatException e)
         {
@@ -135,6 +139,7 @@ internal sealed partial class KafkaConnections(
         ChannelWriter<Task<KafkaCall>> underWay,
         KafkaClient client,
         ConnectionActivity activity,
+        ConnectionThrottle throttle,
         CancellationToken noMoreRequests,
         CancellationToken gone)
     {
@@ -143,11 +148,16 @@ internal sealed partial class KafkaConnections(
             connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(noMoreRequests, stopping);
         var (begun, bytes) = (new Queue<(Task Answered, int Bytes)>(), 0);
-        var requests = new ConnectionRequests(ids);
+        var requests = new ConnectionRequests(ids, throttle);
         var (input, longest) = (connection.Transport.Input, RequestBuffer.LimitWithin(budget));
         while (await RequestBuffer.ReadLengthAsync(input, end.Token) is { } length)
         {
             activity.RequestStarted();
+            if (client.Login.IsDone && length > 0 && length <= longest.Max)
+            {
+                await throttle.AdmitAsync(input, length, gone, end.Token);
+            }
+
             var request = await RequestBuffer.ReadAsync(input, length, client.Login.IsDone ? longest : null, budget, end.Token);
             limits.Observe(longest, request.Bytes.Length);
             var isLoginStep = client.Login.IsInProgress;

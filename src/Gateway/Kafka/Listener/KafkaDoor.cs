@@ -136,6 +136,7 @@ internal static partial class KafkaDoor
         services.AddSingleton<DescribeLogDirsHandler>();
         services.AddSingleton<AclsHandler>();
         services.AddSingleton<ScramCredentialsHandler>();
+        services.AddSingleton<ClientQuotasHandler>();
         services.AddSingleton<RequestAnswers>();
         services.AddSingleton<ResponseWriter>();
     }

@@ -49,6 +49,7 @@ internal sealed class RequestAnswers(
     DescribeLogDirsHandler logDirs,
     AclsHandler acls,
     ScramCredentialsHandler credentials,
+    ClientQuotasHandler quotas,
     LimitMonitor limits,
     IOptions<KafkaSettings> settings,
     GatewayMetrics metrics)
@@ -141,7 +142,7 @@ internal sealed class RequestAnswers(
             using var admitted = await admission.AdmitAsync(request, call, requests.Queues);
             var response = requests.Order.RunAsync(request, footprint, call, r => AuthorizeAsync(r, call, requests.Queues));
             placed.SetResult();
-            return await response;
+            return requests.Throttle.Complete((ProduceResponse?)await response, call);
         }
         finally
         {
@@ -162,7 +163,7 @@ internal sealed class RequestAnswers(
                 request,
                 call.Header.Version,
                 call.Client.Login.Identity.Principal,
-                async full => (FetchResponse)(await AuthorizeAsync(full, call, requests.Queues))!);
+                full => requests.Throttle.FetchAsync(full, call, cut => AuthorizeAsync(cut, call, requests.Queues)));
             return null;
         });
         return response;
@@ -239,10 +240,11 @@ internal sealed class RequestAnswers(
         DeleteAclsRequest r => await acls.HandleAsync(r, call.Header.Version, call.Aborted),
         DescribeUserScramCredentialsRequest r => await credentials.HandleAsync(r, call.Aborted),
         AlterUserScramCredentialsRequest r => await credentials.HandleAsync(r, call.Aborted),
+        DescribeClientQuotasRequest r => await quotas.HandleAsync(r, call.Aborted),
+        AlterClientQuotasRequest r => await quotas.HandleAsync(r, call.Aborted),
 
-        // No partition ever moves between brokers, and no client has a quota.
+        // No partition ever moves between brokers.
         ListPartitionReassignmentsRequest => new ListPartitionReassignmentsResponse(0, KafkaError.None, null, []),
-        DescribeClientQuotasRequest => new DescribeClientQuotasResponse(0, KafkaError.None, null, []),
         _ => await groups.AnswerAsync(request, call),
     };
 

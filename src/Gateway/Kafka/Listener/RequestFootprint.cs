@@ -20,7 +20,7 @@ internal enum State
     /// <summary>A group's members and generation.</summary>
     Members = 8,
 
-    /// <summary>Users and ACLs.</summary>
+    /// <summary>Users, ACLs and quotas.</summary>
     Users = 16,
 
     /// <summary>Transactional producers and their transactions.</summary>
@@ -82,10 +82,11 @@ internal readonly record struct RequestFootprint(State Reads, State Writes = Sta
 
         // A change may be to the connection's own rights, which every request depends on.
         CreateAclsRequest or DeleteAclsRequest or AlterUserScramCredentialsRequest => new(State.None, Writes: State.All),
-        DescribeAclsRequest or DescribeUserScramCredentialsRequest => new(State.Users),
+        DescribeAclsRequest or DescribeUserScramCredentialsRequest or DescribeClientQuotasRequest => new(State.Users),
+        AlterClientQuotasRequest => new(State.None, Writes: State.Users),
 
         ApiVersionsRequest or SaslHandshakeRequest or SaslAuthenticateRequest or FindCoordinatorRequest or InitProducerIdRequest
-            or DescribeClusterRequest or DescribeClientQuotasRequest or ListPartitionReassignmentsRequest => new(State.None),
+            or DescribeClusterRequest or ListPartitionReassignmentsRequest => new(State.None),
         _ => new(State.None, Writes: State.All),
     };
 

@@ -5,6 +5,7 @@ using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Topics;
+using Baton.Core.Users;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination.Groups;
 using Baton.Node.Coordination.Store;
@@ -75,6 +76,30 @@ internal sealed class CommandWriter(
 
             // Again, for a topic that this request or a concurrent one has deleted since.
             await deletedChannels.RemovePredecessorsAsync(store.Term, commands.SelectMany(NamesTakenBy), ct);
+        }
+    }
+
+    /// <summary>As <see cref="WriteAsync"/>, for valid changes of quotas.</summary>
+    public async Task<MetadataCommandsResponse> WriteQuotasAsync(
+        IReadOnlyList<Quota> quotas, ProducerStamp? producer, Author author, CancellationToken ct)
+    {
+        if (await features.CheckAsync(Feature.Quotas, ct) is { } unsupported)
+        {
+            throw unsupported.ToExceptionWithRetryAfter();
+        }
+
+        MetadataCommand[] commands = [.. quotas.Select(StoredQuotas.CommandFor)];
+        var written = await store.WriteAsync(MetadataWrite.Of(commands) with { Producer = producer, WhenDurable = AuditAsync }, ct);
+        return new MetadataCommandsResponse(written.FirstLsn, written.LastLsn, store.Term, node.Value.Id);
+
+        Task AuditAsync(MetadataAppend append)
+        {
+            if (append.IsNew)
+            {
+                audit.Record(MetadataChange.Of(append.Before, commands, append.At), author);
+            }
+
+            return Task.CompletedTask;
         }
     }
 

@@ -33,6 +33,8 @@ internal static class RouteRights
         [("GET", "/metadata/group-configs/{id}")] = (user, request) =>
             user.RequireAsync(state => [RequiredRight.OnGroup(AclOperation.DescribeConfigs, (string)request.RouteValues["id"]!, state)]),
         [("GET", "/metadata/group-configs")] = (user, _) => user.RequireAsync(_ => [RequiredRight.OnCluster(AclOperation.DescribeConfigs)]),
+        [("GET", "/metadata/quotas")] = (user, _) => user.RequireAsync(_ => [RequiredRight.OnCluster(AclOperation.DescribeConfigs)]),
+        [("POST", "/metadata/quotas")] = (user, _) => user.RequireAsync(_ => [RequiredRight.OnCluster(AclOperation.AlterConfigs)]),
         [("GET", "/metadata/nodes")] = DescribeCluster,
         [("GET", "/metadata/nodes/{id}")] = DescribeCluster,
         [("GET", "/metadata/role")] = DescribeCluster,

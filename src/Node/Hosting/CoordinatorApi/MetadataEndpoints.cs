@@ -62,7 +62,8 @@ internal static class MetadataEndpoints
             (s, page, _, a) => MetadataViews.GroupConfigs(s, page.After, page.Max) is var rows
                 ? a with { GroupConfigs = rows.Rows, Next = rows.Next }
                 : a,
-            (s, id, _, a) => a with { GroupConfigs = s.GroupConfigs.TryGetValue(id, out var config) ? [config] : [] });
+            (s, id, _, a) =>
+                a with { GroupConfigs = s.GroupConfigs.TryGetValue(id, out var row) && !StoredQuotas.IsReserved(row.Name) ? [row] : [] });
     }
 
     private static void Lists(

@@ -1,27 +1,39 @@
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Edge.Audit;
+using Baton.Edge.Bodies;
 using Baton.Edge.Queries;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination.Forwarding;
 using Baton.Node.Hosting.Access;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Leadership;
+using Baton.Node.Log;
 using Baton.Node.Runtime;
 
 namespace Baton.Node.Hosting.CoordinatorApi;
 
 /// <summary>
-/// <c>GET /metadata/users?since=LSN&amp;waitMs=</c>: users, verifiers and ACLs, for gateways and the CLI. Without <c>since</c> the metadata
-/// leader responds. With it this node does, once it has a later change, or with 304.
+/// Users, verifiers, ACLs and quotas, for gateways and the CLI. The metadata leader responds to a read without <c>since</c>. With
+/// <c>?since=LSN&amp;waitMs=</c> this node does, once it has a later change, or with 304.
 /// </summary>
 internal static class UsersEndpoint
 {
-    public static void MapUsers(this IEndpointRouteBuilder routes) =>
-        routes.MapGet("/metadata/users", ReadAsync).Takes(Caller.Client).TakesQuery("since", "waitMs");
+    public static void MapUsers(this IEndpointRouteBuilder routes)
+    {
+        MapRead("/metadata/users", new(state => state.UsersLsn, MetadataViews.Users));
+        MapRead("/metadata/quotas", new(state => state.QuotasLsn, StoredQuotas.ViewOf));
+        routes.MapPost("/metadata/quotas", AlterQuotasAsync).Takes(Caller.Client);
+
+        void MapRead(string path, Table table) => routes
+            .MapGet(path, (HttpContext context, MetadataCopy copy, MetadataReader reader, MetadataForwarder forwarder, Drain drain) =>
+                ReadAsync(table, context, copy, reader, forwarder, drain))
+            .Takes(Caller.Client).TakesQuery("since", "waitMs");
+    }
 
     // Node:MaxWaitingReaders does not count these waits: consumers that use it up must not keep a removal from reaching the gateways.
     private static Task<IResult> ReadAsync(
-        HttpContext context, MetadataCopy copy, MetadataReader reader, MetadataForwarder forwarder, Drain drain)
+        Table table, HttpContext context, MetadataCopy copy, MetadataReader reader, MetadataForwarder forwarder, Drain drain)
     {
         var since = QueryNumber.Read(context.Request.Query, "since", otherwise: -1, 0, long.MaxValue);
         var wait = TimeSpan.FromMilliseconds(QueryNumber.Read(context.Request.Query, "waitMs", 0, 0, RequestLimits.WaitMs));
@@ -33,11 +45,42 @@ internal static class UsersEndpoint
                 return await forwarder.AnswerAsync(request, (_, _) => Task.FromResult(View()), ct);
             }
 
-            var hasChanged = await copy.WaitAsync(state => state.UsersLsn > since, wait, ct);
+            var hasChanged = await copy.WaitAsync(state => table.LsnOf(state) > since, wait, ct);
             reader.ThrowIfStalled();
             return hasChanged ? View() : Results.StatusCode(StatusCodes.Status304NotModified);
         });
 
-        IResult View() => Results.Json(MetadataViews.Users(copy.State), BatonJson.Options);
+        IResult View() => Results.Json(table.ViewOf(copy.State), BatonJson.Options);
     }
+
+    private static async Task<IResult> AlterQuotasAsync(HttpContext context, MetadataForwarder forwarder, Drain drain)
+    {
+        var stamp = ProducerHeader.Read(context.Request);
+        if (!context.Request.HasJsonContentType())
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, "this path requires content type application/json");
+        }
+
+        var body = await RequestBody.ReadAsync(context.Request);
+        var request = JsonBody.Parse<AlterQuotasRequest>(body.Span);
+        var problem = request.Quotas.Count is < 1 or > MetadataLimits.MaxCommandsPerRequest || request.Quotas.Any(quota => quota is null)
+            ? $"quotas must be a list of 1 to {MetadataLimits.MaxCommandsPerRequest} objects"
+            : request.Quotas.Select(quota => quota.Check()).FirstOrDefault(found => found is not null);
+        if (problem is not null)
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, problem);
+        }
+
+        return await drain.AnswerAsync(context, ct => forwarder.AnswerAsync(
+            ForwardedRequest.Of(context.Request, body) with { Author = AuthorHeaders.Of(context.Request) },
+            async (coordinator, own) =>
+            {
+                var producer = context.ProducerOf(own is null ? stamp : ProducerHeader.Parse(own)).WithDigestOf(request);
+                var written = await coordinator.Commands.WriteQuotasAsync(request.Quotas, producer, context.AuthorOf(), ct);
+                return Results.Json(written, BatonJson.Options);
+            },
+            ct));
+    }
+
+    private sealed record Table(Func<MetadataState, long> LsnOf, Func<MetadataState, object> ViewOf);
 }

@@ -1,0 +1,52 @@
+using Baton.Core.Api;
+using Baton.Core.Users;
+
+namespace Baton.Core.Metadata;
+
+/// <summary>
+/// Stores each quota as a <see cref="GroupConfig"/> under a reserved name, with the halves of its rate as the two values. Versions from
+/// 0.5.0 on replay, snapshot and mirror such a row unchanged, so quotas survive a rollback and a secondary of 0.7.0. Those versions would
+/// stop at a new command, and drop a new field.
+/// </summary>
+public static class StoredQuotas
+{
+    // A quota's names have no control characters.
+    private const char Separator = '\t';
+    private const string Prefix = "__baton_quota\t";
+
+    /// <summary>Whether no group of this name can have configs.</summary>
+    public static bool IsReserved(string? name) => name?.StartsWith(Prefix, StringComparison.Ordinal) == true;
+
+    /// <summary>The command that sets or removes a valid quota.</summary>
+    public static MetadataCommand CommandFor(Quota quota)
+    {
+        ArgumentNullException.ThrowIfNull(quota);
+        var name = Prefix + string.Join(Separator, quota.Key, quota.User?.Insert(0, "="), quota.ClientId?.Insert(0, "="));
+        return new GroupConfig(name, (int?)(quota.BytesPerSecond >> 32), unchecked((int?)quota.BytesPerSecond)).ToCommand();
+    }
+
+    /// <summary>All quotas.</summary>
+    public static QuotasView ViewOf(MetadataState state)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        var quotas = state.GroupConfigs.Values.Select(Read).OfType<Quota>().Where(quota => quota.BytesPerSecond is not null)
+            .OrderBy(quota => quota.User, StringComparer.Ordinal)
+            .ThenBy(quota => quota.ClientId, StringComparer.Ordinal)
+            .ThenBy(quota => quota.Key, StringComparer.Ordinal);
+        return new(state.QuotasLsn, [.. quotas]);
+    }
+
+    /// <summary>The quota of a row; null if it is none. An older version lets clients write any name.</summary>
+    internal static Quota? Read(GroupConfig row)
+    {
+        if (!IsReserved(row.Name)
+            || row.Name.Split(Separator) is not [_, var key, ("" or ['=', ..]) and var user, ("" or ['=', ..]) and var clientId])
+        {
+            return null;
+        }
+
+        var rate = ((long?)row.SessionTimeoutMs << 32) + unchecked((uint?)row.HeartbeatIntervalMs);
+        var quota = new Quota(key, user is "" ? null : user[1..], clientId is "" ? null : clientId[1..], rate);
+        return quota.Check() is null ? quota : null;
+    }
+}

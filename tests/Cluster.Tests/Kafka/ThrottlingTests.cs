@@ -1,0 +1,207 @@
+using Baton.Cluster.Tests.Access;
+using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Gateways;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Api;
+using Baton.Core.Users;
+using Baton.Edge.Bodies;
+using Baton.Gateway.Quotas;
+using Baton.Kafka.Messages;
+using Microsoft.Extensions.DependencyInjection;
+using FetchRequest = Baton.Kafka.Messages.FetchRequest;
+
+namespace Baton.Cluster.Tests.Kafka;
+
+/// <summary>What a quota does to clients, which here ignore their throttle times.</summary>
+public sealed class ThrottlingTests
+{
+    private const int Rate = 10_000, Seconds = 30;
+    private const string App = "app";
+
+    private static readonly Quota OfProducer = new(Quota.Produce, null, App, Rate), OfConsumer = OfProducer with { Key = Quota.Consume };
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(16, false)]
+    [InlineData(4, true)]
+    public Task Producers_share_their_quota_from_the_first_second(int connections, bool reconnects) => RunAsync(OfProducer, s =>
+        AssertRateAsync(s, connections, reconnects, async client =>
+        {
+            Assert.Empty(await client.ErrorsAsync(Produce(Rate / 2)));
+            return Rate / 2;
+        }));
+
+    [Theory]
+    [InlineData(1, false, Rate / 10)]
+    [InlineData(12, false, Rate / 2)]
+    [InlineData(1, true, Rate / 2)]
+    [InlineData(2, false, Rate * 3 / 2)]
+    public Task Consumers_share_theirs_whatever_they_ask_for(int connections, bool reconnects, int batchBytes) =>
+        RunAsync(OfConsumer, async s =>
+        {
+            await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => s.Client.ErrorsAsync(Produce(batchBytes))));
+            var fetch = new FetchRequest(-1, 500, 1, 1 << 20, 0, 0, -1, [new("t", Guid.Empty, [new(0, -1, 0, -1, -1, 1 << 20)])], [], "");
+            await AssertRateAsync(s, connections, reconnects, async client =>
+                (await client.CallAsync<FetchResponse>(fetch, version: 7)).Topics[0].Partitions[0].Records.Length);
+        });
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(9)]
+    public Task Pipelined_requests_without_acks_are_paced_and_outlast_their_connection(short version) => RunAsync(OfProducer, async s =>
+    {
+        using (var client = await ConnectAsync(s))
+        {
+            Enumerable.Range(0, 20).ToList().ForEach(_ => client.Send(Produce(Rate / 2) with { Acks = 0 }, version));
+        }
+
+        await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        Assert.InRange((await s.Client.ListOffsetAsync("t")).Offset, 10, 13);
+        await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(6));
+        Assert.Equal(20, (await s.Client.ListOffsetAsync("t")).Offset);
+    });
+
+    [Fact]
+    public Task The_response_has_the_throttle_time_for_which_the_connection_is_muted_and_not_idle() =>
+        KafkaScenario.RunAsync(["Kafka:MaxIdleMs=5000"], async s =>
+        {
+            await s.CreateTopicAsync("t");
+            await SetAsync(s, OfProducer);
+            using var client = await ConnectAsync(s);
+            var began = s.Cluster.Now;
+
+            Assert.InRange((await client.CallAsync<ProduceResponse>(Produce(21 * Rate))).ThrottleMs, 19_000, 20_100);
+            Assert.Equal(0, (await s.Client.CallAsync<ProduceResponse>(Produce(21 * Rate))).ThrottleMs);
+            await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+            await client.MetadataAsync("t");
+
+            Assert.InRange((s.Cluster.Now - began).TotalSeconds, 20, 21);
+            Assert.Equal(1, PrometheusText.Parse(await s.Gateway.ScrapeAsync())
+                .Value("baton_gateway_throttled_requests_total", ("quota", Quota.Produce)));
+        });
+
+    [Theory]
+    [InlineData("removal")]
+    [InlineData("raise")]
+    [InlineData("shutdown")]
+    public Task A_wait_holds_no_memory_and_ends_within_seconds_of(string end) => RunAsync(OfProducer with { BytesPerSecond = 1 }, async s =>
+    {
+        using KafkaConnection muted = await ConnectAsync(s), queued = await ConnectAsync(s);
+        await muted.ErrorsAsync(Produce(Rate));
+        var waiting = Task.WhenAll(muted.TryCallAsync<ProduceResponse>(Produce(Rate)), queued.TryCallAsync<ProduceResponse>(Produce(Rate)));
+        await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(40));
+        Assert.Equal(0, s.Gateway.Services.GetRequiredService<BodyBudget>().UsedBytes);
+        Assert.Equal(1, (await s.Client.ListOffsetAsync("t")).Offset);
+
+        var (began, changed) = (s.Cluster.Now, OfProducer with { BytesPerSecond = end == "raise" ? 100 * Rate : null });
+        await (end == "shutdown" ? s.Gateway.TerminateAsync() : SetAsync(s, changed));
+
+        Assert.All(await waiting, response => Assert.Equal(end != "shutdown", response?.Topics[0].Partitions[0].BaseOffset > 0));
+        Assert.InRange((s.Cluster.Now - began).TotalSeconds, 0, 3);
+    });
+
+    [Fact]
+    public Task A_request_whose_client_gives_up_is_neither_written_nor_charged() => RunAsync(OfProducer, async s =>
+    {
+        using KafkaConnection first = await ConnectAsync(s), second = await ConnectAsync(s);
+        await first.ErrorsAsync(Produce(6 * Rate));
+
+        await Assert.ThrowsAsync<IOException>(() => second.CallAsync<ProduceResponse>(Produce(2 * Rate), TimeSpan.FromSeconds(2)));
+        await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(4));
+
+        var began = s.Cluster.Now;
+        Assert.Equal(1, (await first.CallAsync<ProduceResponse>(Produce(1))).Topics[0].Partitions[0].BaseOffset);
+        Assert.InRange((s.Cluster.Now - began).TotalSeconds, 0, 0.5);
+    });
+
+    [Fact]
+    public Task A_user_has_one_bucket_and_a_default_has_a_bounded_number() => RunAsync(OfProducer with { ClientId = "" }, async s =>
+    {
+        await SetAsync(s, new Quota(Quota.Produce, "ann", null, Rate));
+        var throttles = s.Gateway.Services.GetRequiredService<Throttles>();
+
+        Assert.Same(Find("ann", "x"), Find("ann", "y"));
+        Assert.Same(Find("bob", "x"), Find("eve", "x"));
+        Assert.NotSame(Find("bob", "x"), Find("bob", "y"));
+
+        Enumerable.Range(0, Throttles.MaxBuckets + 10).ToList().ForEach(id => Find("bob", $"{id}").Charge(1));
+        Assert.Same(Find("bob", "late"), Find("bob", "later"));
+        await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
+        Assert.NotSame(Find("bob", "late"), Find("bob", "later"));
+
+        TokenBucket Find(string user, string clientId) => throttles.Find(new(Quota.Produce, user, clientId))!;
+    });
+
+    [Theory]
+    [InlineData(Quota.Produce)]
+    [InlineData(Quota.Consume)]
+    public Task A_user_over_its_quota_gets_429_or_waits_over_HTTP_and_the_secret_does_not(string key) =>
+        RunAsync(new Quota(key, Quota.Default, null, Rate), async s =>
+        {
+            const string path = "topics/t/partitions/0/messages";
+            await s.AddUserAsync("ann", KafkaUsers.OnTopic("ann", AclOperation.All, "t"));
+            var messages = new { Messages = new[] { new { Value = new byte[9 * Rate] } } };
+            Assert.True((await s.Gateway.PostAsync<string>(path, messages)).IsSuccess);
+            Assert.True((await s.Gateway.PostAsync<string>(path, messages)).IsSuccess);
+            var began = s.Cluster.Now;
+
+            Assert.True((await CallAsync()).IsSuccess);
+            (await CallAsync()).AssertProblem(ApiErrorCode.Overloaded);
+            await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(8));
+            Assert.True((await CallAsync()).IsSuccess);
+            Assert.InRange((s.Cluster.Now - began).TotalSeconds, 11, 12);
+
+            Task<Response<string>> CallAsync() => s.Http.ExchangeAsync<string>(
+                key == Quota.Produce ? HttpMethod.Post : HttpMethod.Get,
+                s.Gateway.Host,
+                key == Quota.Produce ? path : $"{path}?offset=1",
+                key == Quota.Produce ? messages : null,
+                headers => headers.Add("Authorization", TestUsers.Basic("ann", KafkaUsers.Password)));
+        });
+
+    private static Task RunAsync(Quota quota, Func<KafkaScenario, Task> test) => KafkaScenario.RunAsync(async s =>
+    {
+        await s.CreateTopicAsync("t");
+        await SetAsync(s, quota);
+        await test(s);
+    });
+
+    private static async Task SetAsync(KafkaScenario s, Quota quota)
+    {
+        Assert.True((await s.Http.SendAsync<MetadataCommandsResponse>("metadata/quotas", new AlterQuotasRequest([quota]))).IsSuccess);
+        await s.Cluster.AdvanceAsync(TimeSpan.FromMilliseconds(100));
+    }
+
+    private static Task<KafkaConnection> ConnectAsync(KafkaScenario s) => s.ConnectAsync(new() { ClientId = App });
+
+    private static ProduceRequest Produce(int bytes)
+    {
+        var batch = Batches.Write([new(-1, "k", new string('v', bytes))], VirtualClock.Start, null, sequence: 0, isTransactional: false);
+        return new ProduceRequest(null, -1, 30_000, [new("t", [new(0, batch)])]);
+    }
+
+    private static async Task AssertRateAsync(KafkaScenario s, int connections, bool reconnects, Func<KafkaConnection, Task<int>> moveAsync)
+    {
+        var end = s.Cluster.Now + TimeSpan.FromSeconds(Seconds);
+        var moved = await Task.WhenAll(Enumerable.Range(0, connections).Select(async _ =>
+        {
+            var total = 0;
+            while (s.Cluster.Now < end)
+            {
+                using var client = await ConnectAsync(s);
+                do
+                {
+                    var bytes = await moveAsync(client);
+                    total += s.Cluster.Now < end ? bytes : 0;
+                    await s.Cluster.AdvanceAsync(TimeSpan.FromMilliseconds(100));
+                }
+                while (!reconnects && s.Cluster.Now < end);
+            }
+
+            return total;
+        }));
+
+        Assert.InRange(moved.Sum(), 0.9 * Rate * Seconds, 1.1 * Rate * Seconds);
+        Assert.InRange(moved.Min(), moved.Average() / 2, moved.Average());
+    }
+}
