@@ -1,4 +1,6 @@
+using Baton.Core.Api;
 using Baton.Core.Mirror;
+using Baton.Core.Users;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.Kafka;
@@ -68,9 +70,15 @@ public sealed class PairRollbackTests(ITestOutputHelper output)
             await UpgradeAsync(bank, nodes: 2);
             List<string> earlier = [.. await UpgradablePair.BlobsAsync(_pair.Primary), .. await UpgradablePair.BlobsAsync(_pair.Secondary)];
             await UntilBlobsAsync("a page of today's version", names => names.Except(earlier, StringComparer.Ordinal).Any(IsPage));
+            var quota = new AlterQuotasRequest([new(Quota.Produce, Quota.Default, BytesPerSecond: 5_000_000)]);
+            Assert.Equal(200, (await _pair.Primary.SendAsync<MetadataCommandsResponse>("metadata/quotas", quota)).Status);
 
             await RollBackAsync(bank, nodes: 2);
             await LosePrimaryAsync(bank);
+
+            // The release keeps the quota as a group's config.
+            var kept = (await _pair.Primary.SendAsync<MetadataAnswer>("metadata/group-configs", null)).Value.GroupConfigs!;
+            Assert.Equal(5_000_000, Assert.Single(kept).HeartbeatIntervalMs);
         });
 
     private static bool IsPage(string blob) => blob.EndsWith(".page", StringComparison.Ordinal);

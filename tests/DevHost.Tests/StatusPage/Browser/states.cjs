@@ -75,6 +75,8 @@ async function aWrongSecretIsRejected(page, { url, secret }) {
 }
 
 async function everyViewIsReadableAndSmall(page, { open }) {
+  const quotas = [{ key: 'producer_byte_rate', user: '', clientId: '<img src=x>', bytesPerSecond: 1_048_576 }];
+  await change(page, '**/metadata/quotas', () => ({ quotas }));
   const views = [
     ['overview', '', {
       '#verdict': /no leader[^]*customer-0: start one[^]*baton resume[^]*“baton repair”[^]*Not mirrored: <img src=x>\s+4 more/,
@@ -97,6 +99,7 @@ async function everyViewIsReadableAndSmall(page, { open }) {
       '#members': /billing-1[^]*Orders\s+0–2, 7/,
       '#partitions': /18,250\s+3,212 held\s+4 min\s+100\s+18,350[^]*unknown/,
     }],
+    ['quotas', 'quotas', { '#quotas': /<default>\s+<img src=x>\s+1 MiB\/s/ }],
     ['nodes', 'nodes', { '#placement': /Orders-0\s+2 of 3 in sync[^]*needs rebuild[^]*no leader[^]*And 1,200 more/ }],
     ['timeline', 'timeline', { '#operations': /Channel move[^]*by anna@ops1/, '#timeline': /Failover\s+56 ms[^]*Something new/ }],
     ['missing', 'topics/100%', { '#status': /There is no such topic/ }],
