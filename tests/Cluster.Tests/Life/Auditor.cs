@@ -75,6 +75,7 @@ internal sealed class Auditor(TestCluster cluster, Ledger ledger, Topics topics,
         if (partition.Topic == Topics.Payments)
         {
             ledger.Audit(await HttpClients.ReadAsync(log), mark);
+            await HttpClients.AuditSearchAsync(log);
         }
 
         if (partition.Topic is Topics.Payments or Topics.Copy)

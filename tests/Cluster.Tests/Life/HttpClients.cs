@@ -1,6 +1,7 @@
 using System.Text;
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Runtime;
 using Baton.Core.Api;
 
 namespace Baton.Cluster.Tests.Life;
@@ -56,6 +57,34 @@ internal static class HttpClients
         }
 
         return log with { Messages = messages, Range = (log.Range.From, position) };
+    }
+
+    /// <summary>Searches such a log for its last key, in small steps. The matches must be the messages that a consumer has read.</summary>
+    public static async Task AuditSearchAsync(Polled log)
+    {
+        if (log.Messages is not [.., var last])
+        {
+            return;
+        }
+
+        var path = $"topics/{log.Partition.Topic}/search?partition={log.Partition.Index}&key={Uri.EscapeDataString(last.Key)}&max=20";
+        var found = new List<long>();
+        for (var cursor = ""; cursor is not null;)
+        {
+            if (await TryAsync<SearchPage>(log.From, $"{path}&cursor={cursor}") is not { } page)
+            {
+                await log.From.Client.Cluster.AdvanceAsync(Backoff);
+                continue;
+            }
+
+            found.AddRange(page.Partitions.SelectMany(partition => partition.Messages, (_, message) => message.Offset));
+            cursor = page.Cursor;
+        }
+
+        if (!found.Where(offset => offset <= last.Offset).SequenceEqual(log.Messages.Where(m => m.Key == last.Key).Select(m => m.Offset)))
+        {
+            throw new ViolationException(Promise.NothingLost, $"{path} differs from a consumer's read: {string.Join(' ', found)}");
+        }
     }
 
     private static Message MessageOf(TopicMessage message) => Batches.MessageOf(new(

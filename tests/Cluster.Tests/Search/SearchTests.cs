@@ -74,7 +74,7 @@ public sealed class SearchTests
         await pair.UntilEqualAsync();
 
         await StepAsync(cluster.A);
-        (await cluster.A.Client.LeaderAsync("t-0")).KillForNow();
+        (await cluster.A.Client.LeaderAsync("t-0")).Kill(TimeSpan.FromSeconds(10));
         await StepAsync(cluster.A);
         await pair.SupersedeAsync();
         await cluster.ExpectAsync("topics produce t e -p 1 -c b");
