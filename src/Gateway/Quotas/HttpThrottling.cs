@@ -50,7 +50,7 @@ internal static class HttpThrottling
 
     private static QuotaClient? ClientOf(HttpContext context) =>
         context.Features.Get<Identity>() is { Principal.Kind: PrincipalKind.User or PrincipalKind.Token } identity
-        && (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText?.EndsWith("/messages", StringComparison.Ordinal) == true
+        && (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText?.Split('/')[^1] is "messages" or "search"
             ? new QuotaClient(HttpMethods.IsGet(context.Request.Method) ? Quota.Consume : Quota.Produce, identity.Name, ClientId: "")
             : null;
 

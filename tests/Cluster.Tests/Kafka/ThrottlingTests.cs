@@ -124,7 +124,7 @@ public sealed class ThrottlingTests
         Assert.Same(Find("bob", "x"), Find("eve", "x"));
         Assert.NotSame(Find("bob", "x"), Find("bob", "y"));
 
-        Enumerable.Range(0, Throttles.MaxBuckets + 10).ToList().ForEach(id => Find("bob", $"{id}").Charge(1));
+        Enumerable.Range(0, Throttles.MaxBuckets + 10).ToList().ForEach(id => Find("bob", $"{id}").Charge(Rate));
         Assert.Same(Find("bob", "late"), Find("bob", "later"));
         await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
         Assert.NotSame(Find("bob", "late"), Find("bob", "later"));
@@ -158,6 +158,23 @@ public sealed class ThrottlingTests
                 key == Quota.Produce ? messages : null,
                 headers => headers.Add("Authorization", TestUsers.Basic("ann", KafkaUsers.Password)));
         });
+
+    [Fact]
+    public Task The_matches_of_a_search_count_as_read() => RunAsync(new Quota(Quota.Consume, "ann", null, Rate), async s =>
+    {
+        await s.AddUserAsync("ann", KafkaUsers.OnTopic("ann", AclOperation.Read, "t"));
+        await s.Client.ErrorsAsync(Produce(9 * Rate));
+
+        Assert.True((await SearchAsync()).IsSuccess);
+        (await SearchAsync()).AssertProblem(ApiErrorCode.Overloaded);
+
+        Task<Response<string>> SearchAsync() => s.Http.ExchangeAsync<string>(
+            HttpMethod.Get,
+            s.Gateway.Host,
+            "topics/t/search?key=k",
+            null,
+            headers => headers.Add("Authorization", TestUsers.Basic("ann", KafkaUsers.Password)));
+    });
 
     private static Task RunAsync(Quota quota, Func<KafkaScenario, Task> test) => KafkaScenario.RunAsync(async s =>
     {
