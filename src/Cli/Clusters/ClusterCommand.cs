@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Baton.Cli.Partitions;
 using Baton.Cli.Text;
-using Baton.Core.Api;
 
 namespace Baton.Cli.Clusters;
 

@@ -35,7 +35,7 @@ public sealed class PairRoleAccessTests
 
     [Fact]
     public void Only_the_configurations_store_applies_events() => Assert.Equal(
-        ["Functions: ReplicateConfiguration.ReplicateConfigurationStore"],
+        ["Functions: Topology.ReplicateConfigurationStore"],
         CallersOf(typeof(ReplicateStanding), [nameof(ReplicateStanding.After)]));
 
     private static string[] CallersOf(Type type, IEnumerable<string> methods) =>
