@@ -305,11 +305,11 @@ module kafkaCertificateValue 'secret.bicep' = if (!empty(kafkaCertificate)) {
 }
 
 module schemaRegistryPasswordValue 'secret.bicep' = if (!empty(schemaRegistryPassword)) {
-  name: 'schema-registry-password'
+  name: 'schema-password'
   params: {
     keyVaultName: keyVault.name
     expiryDays: expiryDays
-    name: 'schema-registry-password'
+    name: 'schema-password'
     value: schemaRegistryPassword
     readers: [programIdentities[1].name]
   }

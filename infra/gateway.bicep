@@ -96,7 +96,7 @@ resource gateway 'Microsoft.App/containerApps@2025-01-01' = {
           : [
               {
                 name: 'schema-password'
-                keyVaultUrl: '${keyVault.properties.vaultUri}secrets/schema-registry-password'
+                keyVaultUrl: '${keyVault.properties.vaultUri}secrets/schema-password'
                 identity: identity.id
               }
             ])

@@ -60,6 +60,9 @@ fi
 if has_secret kafka-certificate && { is_unchanged BATON_KAFKA_CERTIFICATE || ! renews "${BATON_KAFKA_CERTIFICATE-}" "$stored"; }; then
   keep BATON_KAFKA_CERTIFICATE "$stored"
 fi
+if [ -z "${BATON_SCHEMA_REGISTRY_PASSWORD-}" ] && has_secret schema-password; then
+  keep BATON_SCHEMA_REGISTRY_PASSWORD "$stored"
+fi
 
 # Nothing else changes yet: azd asks for confirmation only after this hook.
 set_values "$(assignment BATON_KEPT_VALUES "$(printf '%s' "$kept" | jq -Rsj @base64)")"

@@ -48,7 +48,7 @@ internal sealed partial class AzdEnvironment
     /// <summary>The operator has set nothing.</summary>
     public static Lazy<Task<AzdEnvironment>> Plain { get; } = new(() => UpAsync(OfAzd));
 
-    /// <summary>The second cluster of a pair, with a port for Kafka clients.</summary>
+    /// <summary>The second cluster of a pair, with a port for Kafka clients and a schema registry.</summary>
     public static Lazy<Task<AzdEnvironment>> Full { get; } = new(async () =>
     {
         using var certificate = new NewCertificate(KafkaHost);
@@ -59,6 +59,9 @@ internal sealed partial class AzdEnvironment
             ("BATON_TLS_CA_KEY", first["BATON_TLS_CA_KEY"]),
             ("BATON_NETWORK", "3"),
             ("BATON_PEER_NETWORK_ID", PeerNetwork),
+            ("BATON_SCHEMA_REGISTRY_URL", "https://registry.example"),
+            ("BATON_SCHEMA_REGISTRY_USER", "baton"),
+            ("BATON_SCHEMA_REGISTRY_PASSWORD", "registry-password"),
             ("BATON_KAFKA_HOST", KafkaHost),
             ("BATON_KAFKA_CERTIFICATE", certificate.Pfx));
     });
@@ -83,9 +86,6 @@ internal sealed partial class AzdEnvironment
         ("BATON_NODE_POOL", "larger"),
         ("BATON_PACE_MS", "0"),
         ("BATON_WRITES_PER_SECOND", "60"),
-        ("BATON_SCHEMA_REGISTRY_URL", "https://registry.example"),
-        ("BATON_SCHEMA_REGISTRY_USER", "baton"),
-        ("BATON_SCHEMA_REGISTRY_PASSWORD", "registry-password"),
         ("BATON_OIDC_AUDIENCE", "client-id"),
         ("BATON_OIDC_SCOPES", "Kafka"),
         ("BATON_OIDC_SUPERUSERS", "role:Admin"),

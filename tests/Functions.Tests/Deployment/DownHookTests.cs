@@ -36,12 +36,14 @@ public sealed class DownHookTests : IAsyncLifetime
     public async Task The_settings_the_CA_and_the_vaults_secrets_outlive_the_cluster()
     {
         (_host.Vault["client-secret"], _host.Vault["tls-ca-key"], _host.Vault["kafka-certificate"]) = ("rotated", "key", "certificate");
+        _host.Vault["schema-password"] = "password";
 
         Assert.Equal("", await DownAsync());
 
         Assert.All(Settings, setting => Assert.Equal(setting.Value, _host.Variables[setting.Key]));
         Assert.Empty(OfResources.Intersect(_host.Variables.Keys, StringComparer.Ordinal));
         Assert.Equal("rotated", _host.Variables["BATON_CURRENT_CLIENT_SECRET"]);
+        Assert.Equal("password", _host.Variables["BATON_SCHEMA_REGISTRY_PASSWORD"]);
         Assert.Equal(("key", "certificate"), (_host.Variables["BATON_TLS_CA_KEY"], _host.Variables["BATON_KAFKA_CERTIFICATE"]));
         Assert.Equal("", _host.Variables["BATON_KEPT_VALUES"]);
     }

@@ -74,6 +74,7 @@ public sealed partial class InfraTests
             "gateways: Key Vault Secrets User on client-secret",
             "gateways: Key Vault Secrets User on gateway-secret",
             "gateways: Key Vault Secrets User on kafka-certificate",
+            "gateways: Key Vault Secrets User on schema-password",
 
             // The machines of the nodes.
             "kubelet: AcrPull on registries",
