@@ -14,9 +14,9 @@ const MOST_MARKS = 50;
 /** The size of a base64 value in bytes; 0 for null. */
 export const sizeOf = base64 => (base64 ? (base64.length / 4) * 3 - (base64.slice(-2).split('=').length - 1) : 0);
 
-/** A tag for a key or value that looks like Confluent's wire format. */
+/** A tag for a key or value that looks like Confluent's wire format, and was not decoded. */
 export const schemaTag = ({ schemaId, reason } = NOT_RENDERED) =>
-  schemaId && [element('span', { class: 'tag', title: reason }, `schema id ${schemaId}`), ' '];
+  reason && [element('span', { class: 'tag', title: reason }, `schema id ${schemaId}`), ' '];
 
 /** Its start, on one line. */
 export function preview({ text, shownBytes } = NOT_RENDERED) {
@@ -30,7 +30,9 @@ export function full(size, { format, text, schemaId, reason, shownBytes } = NOT_
   }
 
   const notes = [
-    reason ? `Not decoded: ${reason}.` : schemaId ? `Decoded as ${format}.` : format === 'hex' && 'Binary, so shown as hex.',
+    reason ? `Not decoded: ${reason}.`
+      : schemaId ? `Decoded as ${format}, with schema id ${schemaId}.`
+      : format === 'hex' && 'Binary, so shown as hex.',
     shownBytes && `The first ${bytes(shownBytes)} of ${bytes(size)}.`,
     text.length > FULL_LENGTH && `The first ${number(FULL_LENGTH)} of ${number(text.length)} characters.`,
   ].filter(Boolean);
