@@ -12,7 +12,7 @@ namespace Baton.Cluster.Tests.Search;
 
 /// <summary>
 /// Decoding with a registry. <c>registry.json</c> has what Confluent's serializers wrote and registered: .NET's for Avro and JSON Schema,
-/// and Python's 1.7 for Protobuf. The last two values are written by hand: zigzag message indexes, and an Avro reference.
+/// and Python's 1.7 for Protobuf. The last two values are constructed: zigzag message indexes, and an Avro reference.
 /// </summary>
 public sealed class RegistryTests
 {
