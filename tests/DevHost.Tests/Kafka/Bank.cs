@@ -64,10 +64,17 @@ internal sealed class Bank : IAsyncDisposable
     public ConcurrentQueue<(string Application, string Error)> Errors { get; } = new();
 
     public static async Task<Bank> StartAsync(
-        string name, ClientConfig connection, ITestOutputHelper output, int callTimeoutSeconds = 10, bool onlyConfluent = false)
+        string name,
+        ClientConfig connection,
+        ITestOutputHelper output,
+        int callTimeoutSeconds = 10,
+        bool onlyConfluent = false,
+        ClientConfig? adminConnection = null)
     {
         var bank = new Bank(name, connection, output) { CallTimeout = TimeSpan.FromSeconds(callTimeoutSeconds) };
-        using var admin = new DependentAdminClientBuilder(bank._feeder.Handle).Build();
+        using var admin = adminConnection is null
+            ? new DependentAdminClientBuilder(bank._feeder.Handle).Build()
+            : new AdminClientBuilder(adminConnection).Build();
         await admin.CreateTopicsAsync(
             new[] { bank.Transfers, bank.Entries }.Select(t => new TopicSpecification { Name = t, NumPartitions = Partitions }));
         bank.Start();

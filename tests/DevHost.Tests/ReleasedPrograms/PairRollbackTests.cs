@@ -121,7 +121,10 @@ public sealed class PairRollbackTests(ITestOutputHelper output)
             await _pair.InitializeAsync();
             await _pair.SetMaxLagAsync(0);
             var connection = new ClientConfig { BootstrapServers = _pair.BootstrapServers };
-            await using var bank = await Bank.StartAsync("bank", connection, output, callTimeoutSeconds: 30, onlyConfluent: true);
+
+            // A released secondary closes connections to send clients to the primary, and librdkafka retries no admin request.
+            var admin = new ClientConfig { BootstrapServers = _pair.GatewaysOf(_pair.Primary).Address.Authority };
+            await using var bank = await Bank.StartAsync("bank", connection, output, callTimeoutSeconds: 30, onlyConfluent: true, admin);
             await ContinuesAsync(bank, _pair.Primary, _pair.Primary.NodeCount);
 
             await stepsAsync(bank);
