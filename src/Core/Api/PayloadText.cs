@@ -10,7 +10,7 @@ namespace Baton.Core.Api;
 /// <param name="Headers">The values of its first headers, in their order.</param>
 public sealed record MessageText(PayloadText Key, PayloadText Value, IReadOnlyList<PayloadText> Headers);
 
-/// <summary>A key, a value or a header's value as text. Whoever displays it must escape it.</summary>
+/// <summary>A key, a value or a header's value as text. It must be escaped for display.</summary>
 /// <param name="Format"><c>text</c>, <c>hex</c>, or the type of the schema that decoded it.</param>
 /// <param name="Text">Absent if the bytes are null. Decoded data is JSON.</param>
 public sealed record PayloadText(string Format, string? Text)

@@ -34,7 +34,7 @@ internal sealed record RecoveryProgress(
     {
         renewed |= Run!.Next.Kind == RecoveryActionKind.Pin;
         var after = outcome.Result == RecoveryResult.Ended
-            ? this with { Run = EndedBy(Run, outcome.Outside) } // whoever ended it has logged that
+            ? this with { Run = EndedBy(Run, outcome.Outside) } // its end is already logged
             : With(Apply(Run, outcome, outcome.Bytes - (outcome.Bytes < Bytes ? 0 : Bytes), Tick(now)), now);
         after = after with { Silences = outcome.Result == RecoveryResult.NoAnswer ? Silences + 1 : 0 };
         return after.Silences == MaxSilences ? after.With(after.Run!.Refused("no response", Tick(now)), now)

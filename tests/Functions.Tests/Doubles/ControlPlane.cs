@@ -186,7 +186,8 @@ internal sealed class ControlPlane : IAsyncDisposable
 
     public async Task AddChannelAsync(string name)
     {
-        var answer = await CallAsync<Functions.Topics.ChannelCreate>((f, r) => f.RunAsync(r, default), new CreateChannelRequest(), ("name", name));
+        var answer = await CallAsync<Functions.Topics.ChannelCreate>(
+            (f, r) => f.RunAsync(r, default), new CreateChannelRequest(), ("name", name));
         Assert.Equal(201, answer.Status);
     }
 

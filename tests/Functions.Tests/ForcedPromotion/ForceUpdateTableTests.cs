@@ -113,7 +113,8 @@ public sealed class ForceUpdateTableTests(ModelAccounts storage) : IClassFixture
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
-        var answer = await plane.CallAsync<Functions.ForcedPromotion.ReplicateConfigurationUpdate>((f, r) => f.RunAsync(r, plane.Engine, default), new byte[(1024 * 1024) + 1]);
+        var answer = await plane.CallAsync<Functions.ForcedPromotion.ReplicateConfigurationUpdate>(
+            (f, r) => f.RunAsync(r, plane.Engine, default), new byte[(1024 * 1024) + 1]);
 
         Assert.Equal((413, "PayloadTooLarge"), (answer.Status, answer.Problem.Code));
     }

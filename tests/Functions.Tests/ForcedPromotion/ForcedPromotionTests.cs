@@ -21,7 +21,8 @@ public sealed class ForcedPromotionTests(ModelAccounts storage) : IClassFixture<
         plane.Engine.BeforeActivity = _ => hold.Task;
         using var caller = new CancellationTokenSource();
         var request = new UpdateReplicateConfigurationRequest(Clusters.BAlone, ForceUpdate: true, WaitMs: 60_000);
-        var call = plane.CallAsync<Functions.ForcedPromotion.ReplicateConfigurationUpdate>((f, r) => f.RunAsync(r, plane.Engine, caller.Token), request);
+        var call = plane.CallAsync<Functions.ForcedPromotion.ReplicateConfigurationUpdate>(
+            (f, r) => f.RunAsync(r, plane.Engine, caller.Token), request);
         await Eventually.HoldsAsync(() => plane.Engine.InstanceIds.Count == 1, "the promotion has started");
 
         await caller.CancelAsync();

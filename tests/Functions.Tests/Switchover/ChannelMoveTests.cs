@@ -230,7 +230,8 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.JoinNodesAsync("n1", "n2");
-        var created = await plane.CallAsync<Functions.Topics.ChannelCreate>((f, r) => f.RunAsync(r, default), new CreateChannelRequest(2), ("name", "ch1"));
+        var created = await plane.CallAsync<Functions.Topics.ChannelCreate>(
+            (f, r) => f.RunAsync(r, default), new CreateChannelRequest(2), ("name", "ch1"));
         Assert.Equal("n1", created.Read<ChannelView>().Leader);
         plane.ClearCalls();
         plane.Engine.BeforeActivity = name => ConfirmAsync(plane, name);
