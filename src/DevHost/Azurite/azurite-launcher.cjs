@@ -6,7 +6,8 @@ const saveAndExit = require('./save-and-exit.cjs');
 
 process.stdin.resume();
 process.stdin.once('end', saveAndExit);
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
+// On Windows, SIGHUP is a closed console, and SIGBREAK is Ctrl-Break.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGBREAK']) {
   process.on(signal, saveAndExit);
 }
 

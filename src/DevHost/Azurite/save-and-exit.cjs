@@ -18,6 +18,35 @@ Loki.prototype.autosaveEnable = function (...args) {
   return autosaveEnable.apply(this, args);
 };
 
+// LokiJS takes a database for saved before it writes it, and ignores a failure. Windows fails the save while a virus scanner or a backup
+// has the file open. Without this, neither the next timed save nor the exit would repeat it.
+const saveDatabaseInternal = Loki.prototype.saveDatabaseInternal;
+Loki.prototype.saveDatabaseInternal = function (callback) {
+  saveDatabaseInternal.call(this, (error) => {
+    if (error) {
+      this.collections.forEach(collection => (collection.dirty = true));
+      console.error(`Failed to save ${this.filename}; the next save repeats it: ${error.message}`);
+    }
+
+    callback?.(error);
+  });
+};
+
+// Blocks for up to three seconds while the file is in use, since no request may run between the last save and the exit.
+function replace(draft, file) {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return fs.renameSync(draft, file);
+    } catch (error) {
+      if (attempt === 30 || !['EPERM', 'EACCES', 'EBUSY'].includes(error.code)) {
+        throw error;
+      }
+
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
+    }
+  }
+}
+
 // Saves and exits in one turn of the event loop, so that no request is acknowledged after the save.
 module.exports = function saveAndExit() {
   databases.forEach(database => database.autosaveDisable());
@@ -29,7 +58,7 @@ module.exports = function saveAndExit() {
   for (const database of databases) {
     if (database.autosaveDirty()) {
       fs.writeFileSync(`${database.filename}~`, database.serialize());
-      fs.renameSync(`${database.filename}~`, database.filename);
+      replace(`${database.filename}~`, database.filename);
     }
   }
 
