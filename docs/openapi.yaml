@@ -6368,8 +6368,8 @@ components:
       type: object
       required: [kind, subject, cause, fix]
       properties:
-        kind: {type: string, description: 'channel, group, limit, overloaded, storage, node, job, import, restore, transaction, or pending
-          for what is normal for some seconds.'}
+        kind: {type: string, description: 'channel, group, limit, overloaded, storage, node, queue, job, import, restore, transaction,
+          or pending for what is normal for some seconds.'}
         subject: {type: string}
         cause: {type: string}
         fix: {type: string}

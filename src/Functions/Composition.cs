@@ -72,6 +72,7 @@ internal static class Composition
         services.AddJobs<MessageQueues>();
         services.AddSingleton<DeadLetters>();
         services.AddSingleton<QueueInspector>();
+        services.AddSingleton<QueueHealth>();
         services.AddSingleton<ProbeStore>();
 
         // One client serves all nodes for the life of the process. Each call has its own timeout.

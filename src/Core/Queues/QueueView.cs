@@ -18,10 +18,13 @@ public sealed record QueueView(
     /// <summary>A message waits no longer than it takes to wake a function app that sleeps.</summary>
     private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(30);
 
+    /// <summary>Whether a message that arrived at <paramref name="oldestAt"/> should have been consumed by now.</summary>
+    public static bool IsStuck(DateTimeOffset oldestAt, DateTimeOffset now) => now - oldestAt > LongWait;
+
     /// <summary>The same with its advice.</summary>
     public QueueView Advised(DateTimeOffset now) => this with
     {
-        Advice = OldestAt is { } oldest && now - oldest > LongWait
+        Advice = OldestAt is { } oldest && IsStuck(oldest, now)
             ? $"Messages have been waiting since {InWords.Time(oldest)} and are not being consumed: check that the function app is running."
             : DeadLetters.Count > 0
                 ? "Some messages were dead-lettered. Their reasons say what to fix. None needs to be resent: "

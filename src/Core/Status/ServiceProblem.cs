@@ -4,7 +4,7 @@ namespace Baton.Core.Status;
 
 /// <summary>Something that a node or gateway knows it cannot serve now.</summary>
 /// <param name="Kind">One of this type's constants. It is text, so that a reader can show a kind of a later version.</param>
-/// <param name="Subject">The channel, topic, group, transaction, limit, node, gateway or storage service.</param>
+/// <param name="Subject">The channel, topic, group, transaction, limit, node, gateway, queue or storage service.</param>
 /// <param name="Cause">What fails and why, as a sentence that names the subject.</param>
 /// <param name="Fix">The operator's next step, as a sentence.</param>
 public sealed record ServiceProblem(string Kind, string Subject, string Cause, string Fix)
@@ -29,6 +29,9 @@ public sealed record ServiceProblem(string Kind, string Subject, string Cause, s
 
     /// <summary>A node that has not been failed over does not respond.</summary>
     public const string Node = "node";
+
+    /// <summary>A queue of the control plane takes no messages, or they are not consumed.</summary>
+    public const string Queue = "queue";
 
     /// <summary>An import cannot continue, and its topic stays read-only.</summary>
     public const string Import = "import";

@@ -26,16 +26,13 @@ internal sealed class FailoverWarmUp(
     // Not a valid id, so no node has it, and the fast path ends before its write.
     private const string NoNode = "(warm-up)";
 
-    // A probe that was never started. Control planes since 0.4.0 complete it without a write.
-    private const long NoProbe = long.MaxValue;
-
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var report = ((UrgentMessage.Failure)UrgentMessage.Parse(Encoding.UTF8.GetBytes(FailureMessages.Example()))).Report;
         var evidence = new FailureEvidence(NoNode, FailureEvidenceKind.HeartbeatLost);
         PlanInMemory(evidence);
         var read = await fastPath.RunAsync(evidence, report.EventId, report.Reason, observedAt: null, cancellationToken);
-        await queues.SendProbeAsync(QueueNames.Urgent, NoProbe, cancellationToken);
+        await queues.SendProbeAsync(QueueNames.Urgent, QueueBody.NoProbe, cancellationToken);
         if (read.State.Nodes.Values.FirstOrDefault(n => n.IsLive) is { } node)
         {
             await nodes.HealthAsync(node.Endpoint, NodeClient.StatusTimeout, cancellationToken);

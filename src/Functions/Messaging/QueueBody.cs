@@ -8,6 +8,9 @@ namespace Baton.Functions.Messaging;
 /// <summary>Sends and reads queue bodies. <see cref="FailureMessages"/> sends the reports that nodes and gateways also send.</summary>
 internal static class QueueBody
 {
+    /// <summary>The number of a probe that was never started. Control planes since 0.4.0 complete it without a write.</summary>
+    public const long NoProbe = long.MaxValue;
+
     public static Task SendAsync(this IMessageQueues queues, RoutineMessage message, TimeSpan delay, CancellationToken cancellationToken) =>
         queues.SendAsync(QueueNames.Routine, message.ToJson(), delay, cancellationToken);
 

@@ -1,6 +1,7 @@
 using Azure.Data.Tables;
 using Baton.Core.Queues;
 using Baton.Functions.Hosting;
+using Baton.Functions.Messaging;
 
 namespace Baton.Functions.Monitoring;
 
@@ -27,8 +28,14 @@ internal sealed class ProbeStore(ControlPlaneTables tables, ConditionalWrite con
     public Task<long> NextAsync(CancellationToken cancellationToken) => RaiseAsync(Started, started => started + 1, cancellationToken);
 
     /// <summary>Records that a part has handled a probe.</summary>
-    public Task RecordAsync(ProbePart part, long id, CancellationToken cancellationToken) =>
-        RaiseAsync(part.Column, started => id <= started ? id : 0, cancellationToken);
+    public async Task RecordAsync(ProbePart part, long id, CancellationToken cancellationToken)
+    {
+        // Each status check sends this one. If it needed the table, an outage of the storage would fill the queue's dead letters.
+        if (id != QueueBody.NoProbe)
+        {
+            await RaiseAsync(part.Column, started => id <= started ? id : 0, cancellationToken);
+        }
+    }
 
     /// <summary>The state of a probe, or null if it was never started.</summary>
     public async Task<TriggerProbeView?> ReadAsync(long id, CancellationToken cancellationToken)

@@ -25,6 +25,11 @@ internal sealed class QueueInspector(ServiceBusClient client, TimeProvider time)
     public Task<QueueView[]> ReadAsync(CancellationToken cancellationToken) =>
         CallAsync(() => Task.WhenAll(DeadLetterQueues.Keys.Select(name => ReadAsync(name, cancellationToken))), cancellationToken);
 
+    /// <summary>When the oldest message arrived that could be consumed now; null if none waits.</summary>
+    /// <exception cref="ApiException"><see cref="ApiErrorCode.Unavailable"/>: the queue cannot be reached.</exception>
+    public Task<DateTimeOffset?> OldestAsync(string name, CancellationToken cancellationToken) =>
+        CallAsync(async () => Oldest(await PeekAsync(name, SubQueue.None, cancellationToken)), cancellationToken);
+
     /// <summary>Deletes a queue's dead letters and returns their number.</summary>
     /// <exception cref="ApiException">
     /// <see cref="ApiErrorCode.NotFound"/>: there is no such queue. <see cref="ApiErrorCode.Unavailable"/>: it cannot be reached.
@@ -68,10 +73,15 @@ internal sealed class QueueInspector(ServiceBusClient client, TimeProvider time)
         return new QueueView(
             name,
             waiting[false].Count(),
-            waiting[false].Select(m => (DateTimeOffset?)m.EnqueuedTime).Min(),
+            Oldest(await messages),
             waiting[true].Count(),
             [.. letters.OrderByDescending(l => l.At).Take(QueueView.MostCounted)]).Advised(time.GetUtcNow());
     }
+
+    // A message that was scheduled has waited only since it became due.
+    private static DateTimeOffset? Oldest(IEnumerable<ServiceBusReceivedMessage> messages) => messages
+        .Where(m => m.State != ServiceBusMessageState.Scheduled)
+        .Min(m => (DateTimeOffset?)(m.ScheduledEnqueueTime > m.EnqueuedTime ? m.ScheduledEnqueueTime : m.EnqueuedTime));
 
     private static DeadLetterView Refused(ServiceBusReceivedMessage message) =>
         new(message.EnqueuedTime, DeadLetter.ReasonOf(message.Body));

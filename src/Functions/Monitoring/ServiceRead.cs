@@ -8,7 +8,7 @@ using Baton.Storage.Status;
 namespace Baton.Functions.Monitoring;
 
 /// <summary><c>GET /api/status/service</c>: what the cluster cannot serve. It needs neither a gateway nor a metadata leader.</summary>
-internal sealed class ServiceRead(BatonStorage storage, ClusterOptions cluster, NodeClient nodes, TimeProvider time)
+internal sealed class ServiceRead(BatonStorage storage, ClusterOptions cluster, NodeClient nodes, QueueHealth queues, TimeProvider time)
 {
     [Function("ServiceRead")]
     public async Task<IResult> RunAsync(
@@ -16,7 +16,14 @@ internal sealed class ServiceRead(BatonStorage storage, ClusterOptions cluster, 
         CancellationToken cancellationToken)
     {
         request.HttpContext.Response.Headers.CacheControl = "no-store";
-        return Results.Json(await new ServiceReader(storage, cluster.Id, time).ReadAsync(AskAsync, cancellationToken), BatonJson.Options);
+        var reading = new ServiceReader(storage, cluster.Id, time).ReadAsync(AskAsync, cancellationToken);
+        var checking = queues.CheckAsync(cancellationToken);
+        await Task.WhenAll(reading, checking);
+        var report = await reading;
+
+        // Without the storage, the queues' functions cannot complete their messages either.
+        var ofQueues = report.IsStorageDown ? [] : await checking;
+        return Results.Json(report with { Problems = [.. report.Problems, .. ofQueues] }, BatonJson.Options);
 
         async Task<NodeProblems> AskAsync(string nodeId, Uri endpoint)
         {
