@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Baton.Cli.Text;
+using Baton.Edge.Tls;
 
 namespace Baton.Cli.KafkaClient;
 
@@ -107,7 +108,7 @@ internal sealed class ClientTls : IDisposable
             return new SourceException($"{subject} is invalid: {faults}.", "Check its dates, its CA's, and this machine's clock.");
         }
 
-        if (_checksHost && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
+        if (_checksHost && HostName.IsMismatch(errors, leaf, host))
         {
             return new SourceException(
                 $"{subject} is for another name, {Printable.Quote(leaf.GetNameInfo(X509NameType.DnsName, forIssuer: false))}.",

@@ -174,7 +174,7 @@ public sealed class TlsTrust : IDisposable
                 ?? $"is not from a trusted CA (see {_caSetting})";
         }
 
-        if (!errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
+        if (!HostName.IsMismatch(errors, leaf, host))
         {
             return null;
         }
