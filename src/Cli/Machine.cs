@@ -1,5 +1,6 @@
 using Baton.Core.Ids;
 using Baton.Edge.Connections;
+using Baton.Edge.Hosting;
 
 namespace Baton.Cli;
 

@@ -1,5 +1,6 @@
 using Baton.Cli;
 using Baton.Edge.Connections;
+using Baton.Edge.Hosting;
 
 LoopbackBypass.Install();
 using var console = new Utf8Console();

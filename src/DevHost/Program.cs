@@ -1,7 +1,9 @@
 using Baton.DevHost.Commands;
 using Baton.Edge.Connections;
+using Baton.Edge.Hosting;
 
 LoopbackBypass.Install();
+using var console = new Utf8Console();
 if (args is [HostCommand.Name])
 {
     return await HostCommand.RunAsync();

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Text;
 
 namespace Baton.Testing;
 
@@ -20,6 +21,8 @@ internal sealed class ToolProcess : IAsyncDisposable
         start.RedirectStandardInput = true;
         start.RedirectStandardOutput = true;
         start.RedirectStandardError = true;
+        start.StandardOutputEncoding = Encoding.UTF8;
+        start.StandardErrorEncoding = Encoding.UTF8;
         start.CreateNoWindow = true;
         _log = log;
         _stop = new Lazy<Task>(StopAsync);

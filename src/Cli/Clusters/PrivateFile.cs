@@ -1,3 +1,5 @@
+using Baton.DevHost.Files;
+
 namespace Baton.Cli.Clusters;
 
 /// <summary>Files that only their owner may read.</summary>
@@ -23,7 +25,7 @@ internal static class PrivateFile
             stream.Write(content);
         }
 
-        File.Move(draft, path, overwrite: true);
+        FileInUse.Retry(() => File.Move(draft, path, overwrite: true));
     }
 
     /// <summary>Reads a file of secrets.</summary>

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Baton.Core.Api;
-using Microsoft.Win32.SafeHandles;
+using Baton.DevHost.Processes;
 using Spectre.Console;
 
 namespace Baton.Cli.Text;
@@ -111,21 +111,8 @@ internal sealed class Output : IDisposable
 
     // The console's own stream says nothing when a pipe is closed, and a dump would go on reading a whole log for nobody. A file cannot be closed by its reader, and
     // must be written through the console's stream, which shares its position with the programs before and after this one.
-    private static Stream Open()
-    {
-        if (!OperatingSystem.IsWindows() && System.Console.IsOutputRedirected)
-        {
-            var raw = new FileStream(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write, bufferSize: 0);
-            if (!raw.CanSeek)
-            {
-                return new PipeStream(raw);
-            }
-
-            raw.Dispose();
-        }
-
-        return System.Console.OpenStandardOutput();
-    }
+    private static Stream Open() =>
+        StandardPipes.OpenPipedOutput() is { } pipe ? new PipeStream(pipe) : System.Console.OpenStandardOutput();
 
     private sealed class BrokenOutputException(IOException cause) : IOException("The output pipe was closed.", cause);
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Baton.DevHost.Clusters;
+using Baton.DevHost.Files;
 using Baton.DevHost.Processes;
 
 namespace Baton.DevHost.Azurite;
@@ -90,7 +91,7 @@ internal static class AzuriteFolder
             }
 
             await InstallAsync(draft.FullName, cancellationToken);
-            draft.MoveTo(folder);
+            FileInUse.Retry(() => draft.MoveTo(folder));
         }
         catch (Exception e)
         {

@@ -24,7 +24,11 @@ public sealed class ClusterClient : IDisposable
     /// <summary>A client of the control plane at <paramref name="controlPlane"/>.</summary>
     public ClusterClient(Uri controlPlane, ClusterSecrets secrets, TlsTrust? trust = null)
     {
-        var connections = new SocketsHttpHandler { SslOptions = (trust ?? TlsTrust.Public).ClientOptions() };
+        var connections = new SocketsHttpHandler
+        {
+            ConnectCallback = (context, ct) => new TcpTransport().ConnectAsync(context.DnsEndPoint, ct),
+            SslOptions = (trust ?? TlsTrust.Public).ClientOptions(),
+        };
         _http = new HttpClient(new ConnectFaults(connections)) { Timeout = TimeSpan.FromSeconds(100) };
         _controlPlane = controlPlane;
         _secrets = secrets;

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Settings;
 using Baton.DevHost.Azurite;
+using Baton.DevHost.Files;
 using Baton.Edge.Settings;
 
 namespace Baton.DevHost.Clusters;
@@ -157,7 +158,7 @@ public sealed class DataFolder
             stream.Write(content);
         }
 
-        File.Move(draft, file, overwrite: true);
+        FileInUse.Retry(() => File.Move(draft, file, overwrite: true));
     }
 
     private static ClusterSecrets Keep(string file, ClusterSecrets secrets)

@@ -19,7 +19,7 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <summary>Creations under way at once: each is a conditional write of the one row of the cluster's state, so more only repeat each other's.</summary>
     private const int CreatedAtOnce = 4;
 
-    private readonly List<LogFile> _logs = [];
+    private readonly Dictionary<string, LogFile> _logs = new(StringComparer.Ordinal);
     private readonly ChildProcess?[] _nodes;
     private readonly Uri?[] _nodeAddresses;
     private LocalClusterOptions _options;
@@ -77,6 +77,11 @@ public sealed class LocalCluster : IAsyncDisposable
 
     /// <summary>Process ids of all that runs, the handler under the host not counted.</summary>
     public IReadOnlyList<int> ProcessIds => [.. new[] { _host, _gateway }.Concat(_nodes).OfType<ChildProcess>().Where(p => !p.HasExited).Select(p => p.Id)];
+
+    /// <summary>The file with the output of its control plane.</summary>
+    internal string ControlPlaneLog => LogOf(ControlPlaneName);
+
+    private string ControlPlaneName => $"{ClusterId}-control-plane";
 
     /// <summary>Starts the control plane, the nodes and the gateway, waits until all nodes have joined, creates the channels that are not there, and waits until each has a serving leader.</summary>
     public static async Task<LocalCluster> StartAsync(LocalClusterOptions options, CancellationToken cancellationToken)
@@ -142,7 +147,7 @@ public sealed class LocalCluster : IAsyncDisposable
         var host = new HostCommandOptions(
             _options.ProgramOf(BuiltApps.FunctionApp), port, _options.StorageConnectionString, ServiceBus.ConnectionString,
             settings, Secrets.FunctionKey, Secrets.AdminKey, Secrets.SystemKey, crashAt);
-        var log = Log($"{ClusterId}-control-plane");
+        var log = Log(ControlPlaneName);
         _host = ChildProcess.Start(_options.StartOf(new ChildProcessStart(
             $"control plane of cluster {ClusterId}",
             BuiltApps.Dotnet,
@@ -314,7 +319,7 @@ public sealed class LocalCluster : IAsyncDisposable
             await _host.DisposeAsync();
         }
 
-        foreach (var log in _logs)
+        foreach (var log in _logs.Values)
         {
             log.Dispose();
         }
@@ -421,10 +426,17 @@ public sealed class LocalCluster : IAsyncDisposable
 
     private ChildProcess Started(int index) => _nodes[index] ?? throw new InvalidOperationException($"Node {NodeId(index)} was never started.");
 
+    // A restarted program continues its log. Windows would refuse a second writer.
     private LogFile Log(string name)
     {
-        var log = new LogFile(LogOf(name));
-        _logs.Add(log);
-        return log;
+        lock (_logs)
+        {
+            if (!_logs.TryGetValue(name, out var log))
+            {
+                _logs.Add(name, log = new LogFile(LogOf(name)));
+            }
+
+            return log;
+        }
     }
 }

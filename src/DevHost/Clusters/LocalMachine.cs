@@ -1,6 +1,8 @@
+using Baton.Core.Api;
 using Baton.DevHost.Azurite;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Commands;
+using Baton.DevHost.Files;
 using Baton.DevHost.ServiceBus;
 
 namespace Baton.DevHost.Clusters;
@@ -8,6 +10,9 @@ namespace Baton.DevHost.Clusters;
 /// <summary>The storage service, the queues and whatever clusters are started on it: everything Baton needs, on this machine.</summary>
 public sealed class LocalMachine : IAsyncDisposable
 {
+    private static readonly string[] Queues =
+        [QueueNames.Urgent, QueueNames.UrgentDeadLetter, QueueNames.Routine, QueueNames.RoutineDeadLetter];
+
     private readonly AzuriteServer _azurite;
     private readonly DataFolder _data;
     private readonly IDisposable _hold;
@@ -58,7 +63,7 @@ public sealed class LocalMachine : IAsyncDisposable
             if (!keepData && Directory.Exists(data.Replicas))
             {
                 // Copies of logs that are gone with the memory they were in.
-                Directory.Delete(data.Replicas, recursive: true);
+                FileInUse.Retry(() => Directory.Delete(data.Replicas, recursive: true));
             }
 
             var secrets = clusterIds.ToDictionary(id => id, data.Secrets, StringComparer.Ordinal);
@@ -175,6 +180,7 @@ public sealed class LocalMachine : IAsyncDisposable
                     SendLatency = () => Proxy?.Profile?.Queue ?? TimeSpan.Zero,
                 });
                 _brokers.Add(clusterId, broker);
+                Array.ForEach(Queues, broker.Open);
             }
 
             return broker;

@@ -6,7 +6,13 @@ namespace Baton.DevHost.Clusters;
 internal sealed class LogFile(string path) : IDisposable
 {
     private readonly Lock _lock = new();
-    private readonly StreamWriter _writer = new(path, append: true) { AutoFlush = true };
+
+    // On Windows, a viewer that follows the file may have it open, and the user may delete it.
+    private readonly StreamWriter _writer = new(File.Open(path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete))
+    {
+        AutoFlush = true,
+    };
+
     private bool _closed;
 
     public void Write(string line)

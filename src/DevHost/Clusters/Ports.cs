@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 
 namespace Baton.DevHost.Clusters;
@@ -18,10 +19,11 @@ public sealed record WantedPort(int Number, string Purpose, string Option)
         {
             if (Refusal(port.Number) is { } taken)
             {
-                throw new PortInUseException(
-                    $"Port {port.Number} ({port.Purpose}) is in use. "
-                    + $"Stop the process that listens on it, or choose another port with {port.Option}.",
-                    taken);
+                // Hyper-V, WSL and Docker make Windows reserve ranges of ports, on which nothing need listen.
+                var problem = taken.SocketErrorCode == SocketError.AccessDenied && OperatingSystem.IsWindows()
+                    ? "is in use, or reserved by Windows (`netsh interface ipv4 show excludedportrange protocol=tcp`). Choose"
+                    : "is in use. Stop the process that listens on it, or choose";
+                throw new PortInUseException($"Port {port.Number} ({port.Purpose}) {problem} another port with {port.Option}.", taken);
             }
         }
     }
@@ -48,6 +50,13 @@ public sealed record WantedPort(int Number, string Purpose, string Option)
     {
         try
         {
+            // Windows and macOS would let the bind succeed, and take the local clients of a server that listens on all addresses.
+            if (!OperatingSystem.IsLinux() && IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners()
+                .Any(other => other.Port == port && (other.Address.Equals(IPAddress.Any) || other.Address.Equals(IPAddress.IPv6Any))))
+            {
+                return new SocketException((int)SocketError.AddressAlreadyInUse);
+            }
+
             using var listener = new TcpListener(IPAddress.Loopback, port);
             listener.Start();
             return null;

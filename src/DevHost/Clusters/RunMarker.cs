@@ -1,4 +1,5 @@
 using System.Globalization;
+using Baton.DevHost.Files;
 
 namespace Baton.DevHost.Clusters;
 
@@ -66,7 +67,7 @@ internal sealed class RunMarker
     {
         if (Directory.Exists(Path.GetDirectoryName(_running)) && !(_hasServed && File.Exists(UnsavedFile)))
         {
-            File.Delete(_running);
+            FileInUse.Retry(() => File.Delete(_running));
             File.Delete(UnsavedFile);
         }
     }

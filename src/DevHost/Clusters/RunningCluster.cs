@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Settings;
+using Baton.DevHost.Files;
 
 namespace Baton.DevHost.Clusters;
 
@@ -40,7 +41,7 @@ public sealed record RunningCluster(string StorageConnectionString, Uri BlobEndp
         var folder = Path.Combine(dataFolder, RunMarker.Subfolder);
         foreach (var file in Directory.Exists(folder) ? Directory.GetFiles(folder, "addresses-*.json") : [])
         {
-            File.Delete(file);
+            FileInUse.Retry(() => File.Delete(file));
         }
     }
 

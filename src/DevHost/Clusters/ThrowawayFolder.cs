@@ -1,3 +1,4 @@
+using Baton.DevHost.Files;
 using Baton.DevHost.Surroundings;
 
 namespace Baton.DevHost.Clusters;
@@ -29,12 +30,23 @@ internal sealed class ThrowawayFolder : IDisposable
     {
         try
         {
-            Directory.Delete(Data.Root, recursive: true);
+            FileInUse.Retry(() => Delete(new DirectoryInfo(Data.Root)));
         }
         catch (DirectoryNotFoundException)
         {
             // Its lock was released, and another start was quicker.
         }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            Console.Error.WriteLine($"Could not delete {Data.Root}, so a later start will: {e.Message}");
+        }
+    }
+
+    // On Windows a log that somebody has open stays. The secrets go last, so that the next start still knows the folder as abandoned.
+    private static void Delete(DirectoryInfo folder)
+    {
+        Array.ForEach(folder.GetDirectories(), subfolder => subfolder.Delete(recursive: true));
+        folder.Delete(recursive: true);
     }
 
     // Secrets are written under the folder's lock. So a folder with secrets and a free lock is not one that is still starting.
@@ -46,7 +58,7 @@ internal sealed class ThrowawayFolder : IDisposable
             if (isPrivate && folder.GetFiles("secrets-*").Length > 0)
             {
                 new DataFolder(folder.FullName).Hold().Dispose();
-                folder.Delete(recursive: true);
+                Delete(folder);
             }
         }
         catch (Exception e) when (e is DataFolderInUseException or IOException or UnauthorizedAccessException)

@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using Baton.Core.Settings;
 using Baton.DevHost.Chaos.Rounds;
 using Baton.DevHost.Clusters;
+using Baton.DevHost.Files;
 using Spectre.Console;
 
 namespace Baton.DevHost.Commands;
@@ -186,9 +187,9 @@ internal static class ChaosCommand
     {
         try
         {
-            Directory.Delete(folder, recursive: true);
+            FileInUse.Retry(() => Directory.Delete(folder, recursive: true));
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // Logs that stay are no reason to stop.
         }

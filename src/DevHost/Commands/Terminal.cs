@@ -26,6 +26,9 @@ internal static class Terminal
         if (redirected)
         {
             console.Profile.Width = RedirectedWidth;
+
+            // On Windows it would go by the console's code page.
+            console.Profile.Capabilities.Unicode = true;
         }
 
         return console;

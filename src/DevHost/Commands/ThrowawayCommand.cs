@@ -22,10 +22,17 @@ internal static class ThrowawayCommand
         var pipeClosed = ParentProcess.WatchPipe();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(interrupted, pipeClosed);
         var parentWatch = ParentProcess.CancelAtExitAsync(stop);
+        var stopped = new TaskCompletionSource();
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
         {
             signal.Cancel = true;
             stop.Cancel();
+
+            // When its console closes, Windows ends a process as soon as this handler returns, and after five seconds at the latest.
+            if (OperatingSystem.IsWindows())
+            {
+                stopped.Task.Wait(CancellationToken.None);
+            }
         });
 
         // For the children: a .NET process that is killed leaves its diagnostic socket and pipes in the temporary folder.
@@ -49,6 +56,7 @@ internal static class ThrowawayCommand
         {
             await stop.CancelAsync();
             await parentWatch;
+            stopped.SetResult();
         }
     }
 
@@ -66,6 +74,7 @@ internal static class ThrowawayCommand
         await using var machine = await LocalMachine.StartAsync(folder.Data.Root, ids, keepData: false, conditions.Storage, stop);
         var clusters = await Task.WhenAll(ids.Select(id => machine.StartClusterAsync(id, Configure, stop)));
         await Task.WhenAll(clusters.Select(cluster => WaitForMetadataAsync(cluster, stop)));
+        await Task.WhenAll(clusters.Select(cluster => QueueCheck.RunAsync(cluster, ReadyTimeout, Console.Error.WriteLine, stop)));
 
         ThrowawayPair? pair = null;
         if (options.IsPair)

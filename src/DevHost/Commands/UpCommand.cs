@@ -6,6 +6,7 @@ using Baton.Core.Replication;
 using Baton.Core.Settings;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
+using Baton.DevHost.Files;
 using Baton.DevHost.Processes;
 using Baton.DevHost.Surroundings;
 using Spectre.Console;
@@ -20,6 +21,8 @@ internal static class UpCommand
     private const int MostCopies = PartitionInitializer.MaxReplicationFactor;
     private const int MostPorts = 65_535;
     private const int KafkaPortOfAll = 9092;
+
+    private static readonly TimeSpan QueueTimeout = TimeSpan.FromMinutes(1);
 
     private static readonly Option<DirectoryInfo> Data = DataOption.Create(
         "Folder for storage, secrets and logs.", Path.Combine(".baton", "data"));
@@ -149,6 +152,12 @@ internal static class UpCommand
     {
         const string longestEnd = "-gateway";
         var id = given.Tokens.Single().Value;
+        if (OperatingSystem.IsWindows() && WindowsNames.IsReserved(id))
+        {
+            given.AddError(SettingText.Line(ClusterId.Name, id, "Windows cannot give a folder that name. Choose another id."));
+            return null;
+        }
+
         if (Names.IsValidId(id + longestEnd) && VChannels.IsValidChannel(id))
         {
             return id;
@@ -201,6 +210,7 @@ internal static class UpCommand
             var cluster = await machine.StartClusterAsync(
                 clusterId, o => conditions.Apply(machine, configure(o)) with { KafkaPort = kafkaPort }, cancellationToken);
             machine.PublishAddresses(clusterId, cluster);
+            await QueueCheck.RunAsync(cluster, QueueTimeout, Terminal.Warn, cancellationToken);
             await ClusterSummary.PrintAsync(cluster, new DataFolder(data), cancellationToken);
             try
             {

@@ -65,6 +65,11 @@ internal sealed class AutomaticDemo(DemoRun run, KafkaTransactions clients, Time
         _narrator.Say("from here on, no operator sends a command");
 
         await LoseBothAsync(primary: run.A, secondary: run.B, Fault.Kill);
+        if (!FrozenProcesses.IsSupported)
+        {
+            _narrator.Say("Windows cannot freeze a process, so each region is killed again instead of going silent");
+        }
+
         var audit = await LoseBothAsync(primary: run.B, secondary: run.A, FrozenProcesses.IsSupported ? Fault.Silence : Fault.Kill);
 
         await CheckAsync(audit);

@@ -56,6 +56,7 @@ internal sealed record DemoRun(
             }
 
             var clusters = await StartClustersAsync(machines, conditions, gatewaySettings, cancellationToken);
+            await Task.WhenAll(clusters.Select(c => QueueCheck.RunAsync(c, TwoClusters.Patience, narrator.Say, cancellationToken)));
             foreach (var cluster in clusters)
             {
                 narrator.Say($"cluster {cluster.ClusterId}: control plane {cluster.ControlPlane}, {Nodes} nodes, a gateway, "
@@ -70,7 +71,7 @@ internal sealed record DemoRun(
             return 1;
         }
         catch (Exception e) when (e is ApiAnswerException or DataFolderInUseException or HttpRequestException or TimeoutException
-            or InvalidOperationException or IOException)
+            or InvalidOperationException or IOException or UnauthorizedAccessException)
         {
             narrator.Observe("The demo ran to completion", seen: false, e.Message);
         }

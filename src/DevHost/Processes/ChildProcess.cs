@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.Threading.Channels;
+using Baton.Edge.Hosting;
 
 namespace Baton.DevHost.Processes;
 
@@ -72,6 +73,9 @@ public sealed class ChildProcess : IAsyncDisposable
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            StandardInputEncoding = Utf8Console.Encoding,
+            StandardOutputEncoding = Utf8Console.Encoding,
+            StandardErrorEncoding = Utf8Console.Encoding,
             UseShellExecute = false,
             WorkingDirectory = start.WorkingDirectory ?? string.Empty,
         };
@@ -250,9 +254,14 @@ public sealed class ChildProcess : IAsyncDisposable
         await kill.WaitForExitAsync(cancellationToken);
     }
 
-    private async Task PumpAsync(StreamReader reader, Action<string>? onLine)
+    // On Windows these pipes have no asynchronous reads. Each would block a thread of the pool, which also runs the queues.
+    private Task PumpAsync(StreamReader reader, Action<string>? onLine) =>
+        Task.Factory.StartNew(() => Pump(reader, onLine), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private void Pump(StreamReader output, Action<string>? onLine)
     {
-        while (await reader.ReadLineAsync() is { } line)
+        using var reader = output;
+        while (reader.ReadLine() is { } line)
         {
             _lastLines.Enqueue(line);
             while (_lastLines.Count > KeptLines)

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using Baton.Core.Wal;
+using Baton.DevHost.Files;
 
 namespace Baton.DevHost.ServiceBus;
 
@@ -31,8 +32,10 @@ internal sealed class MessageStore : IDisposable
         var store = new MessageStore(path);
         if (path is not null)
         {
+            // Read first: Windows does not let a reader open a file that is open for writing.
+            store.Load(File.Exists(path) ? File.ReadAllBytes(path) : []);
             store._file = OpenFile(path);
-            store.Load();
+            store._file.SetLength(store._wholeBytes);
         }
 
         return store;
@@ -112,16 +115,14 @@ internal sealed class MessageStore : IDisposable
         return new StoredMessage(sequence, enqueuedAt, scheduledFor, failures, isDead ? note : null, reader.ReadBytes(reader.ReadInt32()));
     }
 
-    private void Load()
+    private void Load(byte[] bytes)
     {
-        var bytes = File.ReadAllBytes(_path!);
         while (RecordAt(bytes, _wholeBytes) is { } record)
         {
             Take(record);
             _wholeBytes += HeadBytes + record.Count;
         }
 
-        _file!.SetLength(_wholeBytes);
         _rewriteAt = Math.Max(_rewriteAt, _wholeBytes);
     }
 
@@ -177,21 +178,21 @@ internal sealed class MessageStore : IDisposable
     {
         var draft = _path + ".new";
         byte[] whole = [.. _messages.Values.SelectMany(m => Record([m]))];
+
+        // Windows does not replace a file that is open.
+        _file!.Dispose();
         try
         {
             File.WriteAllBytes(draft, whole);
+            File.Move(draft, _path!, overwrite: true);
+            _wholeBytes = whole.Length;
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // No room for two: the old one is as good, only longer.
-            _rewriteAt = 2 * _wholeBytes;
-            return;
+            // There is no room for two, or another program has one of them open. The old file is as good, only longer.
         }
 
-        _file!.Dispose();
-        File.Move(draft, _path!, overwrite: true);
-        _file = OpenFile(_path!);
-        _wholeBytes = whole.Length;
         _rewriteAt = Math.Max(SmallFileBytes, 2 * _wholeBytes);
+        FileInUse.Retry(() => _file = OpenFile(_path!));
     }
 }

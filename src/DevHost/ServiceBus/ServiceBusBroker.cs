@@ -92,6 +92,21 @@ public sealed class ServiceBusBroker : IAsyncDisposable
         return broker;
     }
 
+    /// <summary>Opens a queue before a client asks for it, who would get only an AMQP error if that fails.</summary>
+    /// <exception cref="InvalidOperationException">Its file cannot be opened.</exception>
+    public void Open(string queue)
+    {
+        try
+        {
+            Queue(queue);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new InvalidOperationException(
+                $"Queue {queue} cannot open its file. {e.Message} Make it writable, or delete it: it holds no messages of topics.", e);
+        }
+    }
+
     /// <summary>How many messages a queue has, without its dead letters: those that wait, are scheduled or are being handled.</summary>
     public int Count(string queue) => Queue(queue).Count;
 

@@ -14,6 +14,11 @@ public sealed class TcpTransport : ITransport
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
+            if (Array.TrueForAll(addresses, IPAddress.IsLoopback))
+            {
+                LoopbackRefusal.TryMakeImmediate(socket);
+            }
+
             await socket.ConnectAsync(addresses, endpoint.Port, cancellationToken);
             return new ReadAheadStream(socket);
         }

@@ -21,6 +21,7 @@ public static class Startup
     public static void PrepareProcess()
     {
         LoopbackBypass.Install();
+        Utf8Console.EncodeRedirectedOutput();
 
         // The pool starts with a thread per core, and adds at most two a second. So on two cores, two blocking calls would stop a node
         // for longer than a ping may take.

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace Baton.Storage.Disks;
@@ -73,6 +74,15 @@ public sealed class ReplicaDisk(string folder) : IReplicaDisk
             nearest = parent;
         }
 
+        if (OperatingSystem.IsWindows())
+        {
+            // There DriveInfo knows only drive letters: it rejects a UNC path, and overlooks a volume that is mounted in a folder.
+            var path = Path.EndsInDirectorySeparator(nearest.FullName) ? nearest.FullName : nearest.FullName + '\\';
+            return GetDiskFreeSpace(path, out var freeBytes, out var totalBytes, out _)
+                ? (totalBytes, freeBytes)
+                : throw Unusable(new IOException(Marshal.GetLastPInvokeErrorMessage()));
+        }
+
         var drive = new DriveInfo(nearest.FullName);
         return (drive.TotalSize, drive.AvailableFreeSpace);
     }
@@ -119,6 +129,11 @@ public sealed class ReplicaDisk(string folder) : IReplicaDisk
 
     /// <inheritdoc/>
     public void Dispose() => _lock?.Dispose();
+
+    // LibraryImport would need unsafe code in the whole project.
+    [DllImport("kernel32", EntryPoint = "GetDiskFreeSpaceExW", CharSet = CharSet.Unicode, SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
+    private static extern bool GetDiskFreeSpace(string folder, out long availableBytes, out long totalBytes, out long freeBytes);
 
     private string PathOf(int file) => Path.Combine(_path, string.Create(CultureInfo.InvariantCulture, $"{file:D10}.blocks"));
 

@@ -4,6 +4,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
+using Baton.Edge.Connections;
 
 namespace Baton.DevHost.Chaos.Network;
 
@@ -162,6 +163,7 @@ public sealed class TcpRelay : IAsyncDisposable
                 await ForwardingAsync(ended.Token);
                 (caller.NoDelay, node.NoDelay) = (true, true);
                 var target = await _targetOf!(caller, ended.Token);
+                LoopbackRefusal.TryMakeImmediate(node);
                 await node.ConnectAsync(IPAddress.Loopback, target.Port, ended.Token);
                 await Task.WhenAll(PumpAsync(caller, node, ended), PumpAsync(node, caller, ended));
             }

@@ -11,7 +11,7 @@ internal sealed class CallLog : IDisposable
     public const string Variable = "BATON_CALL_LOG";
     private readonly Lock _gate = new();
     private readonly StreamWriter? _file = Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } path
-        ? new StreamWriter(path, append: true) { AutoFlush = true }
+        ? new StreamWriter(File.Open(path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite)) { AutoFlush = true }
         : null;
 
     private long _calls;
