@@ -45,8 +45,30 @@ jobs:
           path: TestResults/**/*.trx
           retention-days: 14
 
-  # A new user's first steps. Neither job has run yet.
-  first-message:
+  # The README's two commands as it prints them, in each system's own shell. Neither job has run yet.
+  readme:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-2025, macos-15]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v4
+        with:
+          dotnet-version: 10.0.x
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: dotnet run --project src/DevHost -- demo
+      - run: dotnet test
+        if: ${{ !cancelled() }}
+
+  # The quick start's installation, and the installed tool's clusters. Neither job has run yet.
+  installed-tool:
     strategy:
       fail-fast: false
       matrix:
@@ -67,7 +89,7 @@ jobs:
         with:
           node-version: 24
       - run: ./install.sh
-      - run: PATH="$HOME/.dotnet/tools:$PATH" node .ci/first-message.cjs
+      - run: PATH="$HOME/.dotnet/tools:$PATH" node .ci/local-cluster.cjs
 
   nightly:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
@@ -76,7 +98,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [logic, cluster, processes, faults, chaos, audit]
+        part: [logic, cluster, processes, faults, chaos, wine, audit]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -106,6 +128,18 @@ jobs:
           sudo apt-get install --yes --no-install-recommends kcat python3-kafka prometheus
           jars=$(tests/kafka-clients.sh jars)
           printf 'BATON_KAFKA_JARS=%s\nBATON_KUBERNETES=%s\n' "$jars" "$KUBERNETES" >>"$GITHUB_ENV"
+
+      - name: Install micromamba
+        if: matrix.part == 'wine'
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+
+      - name: Install Wine
+        if: matrix.part == 'wine'
+        run: |
+          sudo apt-get update
+          sudo apt-get install --yes --no-install-recommends wine wine64
 
       - run: .ci/nightly ${{ matrix.part }}
 

@@ -40,7 +40,7 @@ jobs:
           if-no-files-found: error
 
   # The same package must work on every platform.
-  first-message:
+  installed-tool:
     needs: packages
     strategy:
       fail-fast: false
@@ -63,7 +63,7 @@ jobs:
           name: packages
           path: publish/packages
       - run: dotnet tool install --global --source publish/packages Baton.Cli
-      - run: PATH="$HOME/.dotnet/tools:$PATH" node .ci/first-message.cjs
+      - run: PATH="$HOME/.dotnet/tools:$PATH" node .ci/local-cluster.cjs
 
   images:
     needs: packages
