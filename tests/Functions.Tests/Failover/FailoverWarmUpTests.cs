@@ -29,7 +29,7 @@ public sealed class FailoverWarmUpTests(ModelAccounts storage) : IClassFixture<M
         var outputs = await plane.HandleAsync(Encoding.UTF8.GetBytes(Assert.Single(plane.Sent.In(QueueNames.Urgent))));
 
         Assert.Null(outputs.DeadLetter);
-        Assert.Equal(["GET Operations"], plane.Storage.Calls);
+        Assert.Empty(plane.Storage.Calls);
     }
 
     [Fact]
