@@ -20,8 +20,11 @@ public sealed class PacedRollingUpgradeTestsFrom050() : BudgetedRollingUpgradeTe
 [Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
 public sealed class PacedRollingUpgradeTestsFrom060() : BudgetedRollingUpgradeTests("8e89aab5", "0.6.0");
 
-[Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
+[Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
 public sealed class PacedRollingUpgradeTestsFrom070() : BudgetedRollingUpgradeTests("ef99eb71", "0.7.0");
+
+[Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
+public sealed class PacedRollingUpgradeTestsFrom080() : BudgetedRollingUpgradeTests("54813cd6", "0.8.0");
 
 /// <summary>From 0.5.0 on, the templates give a cluster a budget of writes and one preferred leader.</summary>
 public abstract class BudgetedRollingUpgradeTests(string release, string old)

@@ -1,10 +1,12 @@
 using Baton.Core.Api;
+using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Users;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.Kafka;
 using Baton.DevHost.Tests.Mirror;
+using Baton.ReleasedData;
 using Confluent.Kafka;
 using Xunit.Abstractions;
 
@@ -63,7 +65,7 @@ public sealed class PairRollbackTests(ITestOutputHelper output)
         });
 
     [Fact]
-    public Task A_pair_with_pages_rolls_back_to_the_last_release_after_a_whole_upgrade_and_loses_a_region() =>
+    public Task A_pair_with_pages_rolls_back_to_a_release_without_quotas_after_a_whole_upgrade_and_loses_a_region() =>
         RunAsync(new("ef99eb71", "0.7.0", hasManyBlobs: true), async bank =>
         {
             await UntilBlobsAsync("a page", names => names.Exists(IsPage));
@@ -79,6 +81,32 @@ public sealed class PairRollbackTests(ITestOutputHelper output)
             // The release keeps the quota as a group's config.
             var kept = (await _pair.Primary.SendAsync<MetadataAnswer>("metadata/group-configs", null)).Value.GroupConfigs!;
             Assert.Equal(5_000_000, Assert.Single(kept).HeartbeatIntervalMs);
+        });
+
+    [Fact]
+    public Task A_pair_rolls_back_to_the_last_release_which_after_a_promotion_restores_records_that_the_new_version_deleted() =>
+        RunAsync(new("54813cd6", "0.8.0", hasManyBlobs: true), async bank =>
+        {
+            await UpgradeAsync(bank, nodes: 2);
+            Quota quota = new(Quota.Produce, Quota.Default, BytesPerSecond: 5_000_000);
+            _ = (await _pair.Primary.SendAsync<MetadataCommandsResponse>("metadata/quotas", new AlterQuotasRequest([quota]))).Value;
+            await _pair.Primary.RunAsync(new CreateTopic("notes", 1));
+            var channel = await _pair.Primary.ChannelAsync("notes");
+            await _pair.Primary.AppendAsync(channel, "one", "two");
+            await bank.ProgressAsync("two notes");
+            var at = DateTimeOffset.UtcNow;
+            await bank.ProgressAsync("the time to restore");
+            var all = new DeleteMessagesRequest(DeleteMessagesRequest.All);
+            _ = (await _pair.Primary.SendAsync<object>($"channels/{channel}/messages/delete", all)).Value;
+
+            await RollBackAsync(bank, nodes: 2);
+            await LosePrimaryAsync(bank);
+
+            Assert.Equal([quota], (await _pair.Primary.SendAsync<QuotasView>("metadata/quotas", null)).Value.Quotas);
+            Assert.Empty(await _pair.Primary.ReadAsync(channel));
+            await RestoringPair.RestoreAsync(_pair.Primary, new("notes", at, "restored"));
+            var restored = await KafkaPair.ReadAsync(_pair.Primary, new("restored", 0));
+            Assert.Equal(["one", "two"], restored.Select(record => record.Value), StringComparer.Ordinal);
         });
 
     private static bool IsPage(string blob) => blob.EndsWith(".page", StringComparison.Ordinal);

@@ -12,7 +12,9 @@ if (args is not [var commit, var folder])
 Directory.CreateDirectory(folder);
 var data = Path.Combine(folder, "clusters");
 var scribe = new Scribe();
-#if TAKE_BACK
+#if RESTORE
+await RestoreScenario.WriteAsync(scribe, data);
+#elif TAKE_BACK
 await TakeBackScenario.WriteAsync(scribe, data);
 #elif FAILOVER
 await FailoverScenario.WriteAsync(scribe, data);
