@@ -1,7 +1,5 @@
 extern alias cli;
 
-using System.Net;
-using System.Net.Sockets;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
@@ -78,11 +76,7 @@ public sealed class WalNamesTests(ModelAccounts storage) : IClassFixture<ModelAc
         var user = new Operator(_folder);
         var secretsFile = new DataFolder(_folder).SecretsFile("a");
         var addresses = Path.Combine(_folder, "last-run", "addresses-a.json");
-
-        // Bound and not listening, so that no other test can have the port.
-        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        var nowhere = new Uri($"http://{closed.LocalEndPoint}");
+        var nowhere = ClosedPort.Address;
         var endpoint = new Uri(_account.Split(';').Single(p => p.StartsWith("BlobEndpoint=", StringComparison.Ordinal)).Split('=')[1]);
         Directory.CreateDirectory(Path.Combine(_folder, "azurite"));
         Write(secretsFile, new { functionKey = "key" });

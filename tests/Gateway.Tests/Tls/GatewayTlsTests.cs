@@ -57,13 +57,15 @@ public sealed class GatewayTlsTests : IDisposable
     public async Task A_dead_node_is_reported_as_without_TLS(string how)
     {
         using var socket = Bound();
+        var node = ClosedPort.Address.Authority;
         if (how != "refuses")
         {
+            node = $"{socket.LocalEndPoint}";
             socket.Listen();
             _ = HangUpAsync(socket, reset: how.StartsWith("resets", StringComparison.Ordinal));
         }
 
-        await using var gateway = await LedAtAsync(new Uri($"https://{socket.LocalEndPoint}"));
+        await using var gateway = await LedAtAsync(new Uri($"https://{node}"));
 
         await gateway.AppendUntilAsync(gateway.HasReportedAsync, "the node is reported");
 

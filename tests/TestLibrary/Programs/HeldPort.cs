@@ -3,50 +3,52 @@ using System.Net.Sockets;
 
 namespace Baton.TestLibrary.Programs;
 
-/// <summary>Ports for programs that cannot take port 0. They stay bound until this process ends, so nobody else is given them.</summary>
-/// <remarks>Linux lets a program listen on a port that is only bound, if both have SO_REUSEADDR. .NET, Node.js and Go set that.</remarks>
+/// <summary>Ports for programs that cannot take port 0. Nobody else is given them until this process ends.</summary>
+/// <remarks>
+/// Only Linux lets a program listen on a TCP port that another has bound. So these ports lie below the range from which a system assigns
+/// ports, and the UDP port of the same number is the lock against other tests.
+/// </remarks>
 internal static class HeldPort
 {
-    private const int MaxRanges = 100;
+    // Released data has its fixed ports below these.
+    private const int First = 22_000, Last = 29_999;
 
-    private static readonly List<Socket> Held = [];
+    private static readonly List<Socket> Locks = [];
+
+    private static int _next = First;
 
     /// <summary>The first of <paramref name="count"/> consecutive ports.</summary>
     public static int Bind(int count = 1)
     {
-        for (var ranges = 1; ; ranges++)
+        lock (Locks)
         {
-            var first = Hold(0);
-            try
+            var held = 0;
+            while (held < count)
             {
-                for (var port = first + 1; port < first + count; port++)
-                {
-                    Hold(port);
-                }
+                Assert.True(_next <= Last, $"No port from {First} to {Last} is free.");
+                held = TryHold(_next++) ? held + 1 : 0;
+            }
 
-                return first;
-            }
-            catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse && ranges < MaxRanges)
-            {
-                // A neighbour is taken.
-            }
+            return _next - count;
         }
     }
 
-    private static int Hold(int port)
+    private static bool TryHold(int port)
     {
-        lock (Held)
+        var address = new IPEndPoint(IPAddress.Loopback, port);
+        using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        Locks.Add(new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp));
+        try
         {
-            // The same option would let this process hold a port twice.
-            if (Held.Any(held => (held.LocalEndPoint as IPEndPoint)?.Port == port))
-            {
-                throw new SocketException((int)SocketError.AddressAlreadyInUse);
-            }
-
-            var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-            Held.Add(socket);
-            socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
-            return ((IPEndPoint)socket.LocalEndPoint!).Port;
+            Locks[^1].Bind(address);
+            probe.Bind(address);
+            return true;
+        }
+        catch (SocketException e) when (e.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied)
+        {
+            // Windows denies the ports that Hyper-V has reserved.
+            Locks[^1].Dispose();
+            return false;
         }
     }
 }
