@@ -112,6 +112,10 @@ public sealed class ClientTlsTests : IDisposable
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(name != "localhost", false, 0, critical: true));
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddDnsName(name);
+        request.CertificateExtensions.Add(names.Build());
+        request.CertificateExtensions.Add(NewCertificate.ServerUsage);
         var today = new DateTimeOffset(DateTime.UtcNow.Date);
         if (issuer is null)
         {
@@ -120,7 +124,10 @@ public sealed class ClientTlsTests : IDisposable
 
         var until = days < 0 ? today.AddDays(days) : new DateTimeOffset(issuer.NotAfter);
         using var issued = request.Create(issuer, new DateTimeOffset(issuer.NotBefore), until, RandomNumberGenerator.GetBytes(8));
-        return issued.CopyWithPrivateKey(key);
+        using var withKey = issued.CopyWithPrivateKey(key);
+
+        // Windows cannot serve TLS with a key that is only in memory.
+        return X509CertificateLoader.LoadPkcs12(withKey.Export(X509ContentType.Pkcs12), password: null);
     }
 
     /// <summary>Returns the thumbprint of the client's certificate, if it has presented one.</summary>

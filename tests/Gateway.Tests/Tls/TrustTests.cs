@@ -85,6 +85,7 @@ public sealed class TrustTests
         var (request, names) = (new CertificateRequest("CN=node", key, HashAlgorithmName.SHA256), new SubjectAlternativeNameBuilder());
         names.AddDnsName(NodeName);
         request.CertificateExtensions.Add(names.Build());
+        request.CertificateExtensions.Add(NewCertificate.ServerUsage);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForEndEntity());
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
         using var certificate = request.CreateSelfSigned(NewCertificate.SystemDate.AddDays(-1), NewCertificate.SystemDate.AddDays(1));
@@ -103,12 +104,12 @@ public sealed class TrustTests
     public async Task Several_CAs_are_trusted_at_once(string form)
     {
         using NewCertificate one = new("127.0.0.1"), other = new("127.0.0.1");
-        var (first, second) = (await File.ReadAllTextAsync(one.RootFile), await File.ReadAllTextAsync(other.RootFile));
+        var (first, second) = (File.ReadAllText(one.RootFile), File.ReadAllText(other.RootFile));
         using var der = X509Certificate2.CreateFromPem(second);
         var ca = form switch
         {
             "PEM text" => $"{first}\n{second}",
-            "base64" => $"{Convert.ToBase64String(await File.ReadAllBytesAsync(one.RootFile))}, {Convert.ToBase64String(der.RawData)},",
+            "base64" => $"{Convert.ToBase64String(File.ReadAllBytes(one.RootFile))}, {Convert.ToBase64String(der.RawData)},",
             _ => second,
         };
         using var trust = TlsTrust.Load(new("file", form == "file and inline" ? one.RootFile : ""), new("ca", ca), new("name", ""));

@@ -35,6 +35,7 @@ internal sealed class NewCertificate : IDisposable
         }
 
         request.CertificateExtensions.Add(names.Build());
+        request.CertificateExtensions.Add(ServerUsage);
         using var own = IssuedBy(issuer, request).Create(issuer, now.AddDays(fromDay), Expiry, [2]).CopyWithPrivateKey(key);
 
         var certificates = $"{own.ExportCertificatePem()}\n{issuer.ExportCertificatePem()}\n";
@@ -45,6 +46,9 @@ internal sealed class NewCertificate : IDisposable
         using var issuerAlone = X509CertificateLoader.LoadCertificate(issuer.RawData);
         Pfx = Convert.ToBase64String(new X509Certificate2Collection { issuerAlone, own }.Export(X509ContentType.Pkcs12)!);
     }
+
+    /// <summary>macOS takes a server's certificate without it for one with another name.</summary>
+    public static X509Extension ServerUsage => new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.1")], critical: false);
 
     public static DateTimeOffset SystemDate => DateTimeOffset.UtcNow;
 
