@@ -82,6 +82,6 @@ public sealed class ConnectionTests
             await cluster.ExpectAsync($"connect {file} --url {cluster.A.ControlPlaneUrl}");
 
             Assert.Equal(ownersAlone, File.GetUnixFileMode(profiles));
-            Assert.DoesNotContain(FunctionsHost.FunctionKey, await File.ReadAllTextAsync(profiles), StringComparison.Ordinal);
+            Assert.DoesNotContain(FunctionsHost.FunctionKey, File.ReadAllText(profiles), StringComparison.Ordinal);
         });
 }

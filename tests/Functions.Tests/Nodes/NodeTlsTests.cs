@@ -17,7 +17,7 @@ public sealed class NodeTlsTests(ModelAccounts storage) : IClassFixture<ModelAcc
         using var certificate = new NewCertificate(NodeName);
         await using var node = await NodeAsync(certificate);
         await using var plane = await ControlPlane.StartAsync(
-            storage.NewAccount(), ("Tls:Ca", await File.ReadAllTextAsync(certificate.RootFile)), ("Tls:ServerName", NodeName));
+            storage.NewAccount(), ("Tls:Ca", File.ReadAllText(certificate.RootFile)), ("Tls:ServerName", NodeName));
         await plane.JoinAsync("n1", new UriBuilder(node.Address) { Scheme = "http" }.Uri, "before");
 
         var response = await plane.ApplyAsync("n1", node.Address, "after");

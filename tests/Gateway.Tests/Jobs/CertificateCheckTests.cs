@@ -33,7 +33,7 @@ public sealed class CertificateCheckTests
         using var certificate = new NewCertificate("127.0.0.1");
         await using var gateway = await StartAsync(certificate);
 
-        await File.WriteAllTextAsync(certificate.File, "no certificate");
+        File.WriteAllText(certificate.File, "no certificate");
 
         var jobs = gateway.Services.GetRequiredService<RunningJobs>();
         await Eventually.HoldsAsync(() => jobs["certificate-reload"].Health.IsFailing, "the reload fails");

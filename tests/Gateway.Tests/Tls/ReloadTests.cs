@@ -34,7 +34,7 @@ public sealed class ReloadTests : IDisposable
         Assert.Equal([$"Reloaded {_old.File}"], server.Log);
     }
 
-    [Fact]
+    [Fact, Needs(Tool.Unix)]
     public async Task A_symlink_to_a_folder_is_swapped_as_Kubernetes_does()
     {
         var volume = Directory.CreateDirectory(Path.Combine(Path.GetDirectoryName(_new.File)!, "volume")).FullName;
@@ -65,8 +65,8 @@ public sealed class ReloadTests : IDisposable
         using TlsTrust oldTrust = TlsTrust.Of(_old.RootFile, ""), newTrust = TlsTrust.Of(_new.RootFile, "");
         using var expired = new NewCertificate("127.0.0.1", fromDay: -2, toDay: -1);
         var source = fault == "expired" ? expired : _new;
-        var text = await File.ReadAllTextAsync(source.File);
-        await File.WriteAllTextAsync(_old.File, fault switch { "empty" => "", "cut in the intermediate" => text[..^100], _ => text });
+        var text = File.ReadAllText(source.File);
+        File.WriteAllText(_old.File, fault switch { "empty" => "", "cut in the intermediate" => text[..^100], _ => text });
         if (fault != "the old key")
         {
             File.Copy(source.KeyFile, _old.KeyFile, overwrite: true);
@@ -95,7 +95,7 @@ public sealed class ReloadTests : IDisposable
         await using var client = await TlsServer.StartAsync(("Tls:CaFile", _old.RootFile));
         await using var oldServer = await TlsServer.StartAsync(("Tls:Certificate", _old.Pem));
         await using var newServer = await TlsServer.StartAsync(("Tls:Certificate", _new.Pem));
-        var (oldRoot, newRoot) = (await File.ReadAllTextAsync(_old.RootFile), await File.ReadAllTextAsync(_new.RootFile));
+        var (oldRoot, newRoot) = (File.ReadAllText(_old.RootFile), File.ReadAllText(_new.RootFile));
         await RejectionAsync(newServer.Address, client.Trust);
 
         await WriteAsync($"{newRoot}\n{oldRoot}");
@@ -110,7 +110,7 @@ public sealed class ReloadTests : IDisposable
 
         async Task WriteAsync(string roots)
         {
-            await File.WriteAllTextAsync(_old.RootFile, roots);
+            File.WriteAllText(_old.RootFile, roots);
             await TlsServer.PollAsync();
         }
     }

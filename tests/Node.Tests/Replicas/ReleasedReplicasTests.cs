@@ -16,7 +16,7 @@ public sealed class ReleasedReplicasTests(NodeFixture fixture) : IClassFixture<N
         Write("empty", $"{TestNode.ClusterId}/{ReplicaScene.Follower}", 0, 9, []);
         Write("of-another-node", "b/other", 1, 1, ReplicaScene.Batch(1, "a"));
         Write("with-notes", "", 1, 1, ReplicaScene.Batch(1, "a"));
-        await File.WriteAllTextAsync(Path.Combine(scene.Folder, "with-notes", "notes"), "somebody's");
+        File.WriteAllText(Path.Combine(scene.Folder, "with-notes", "notes"), "somebody's");
 
         await using var node = await scene.StartFollowerAsync();
         var store = node.Services.GetRequiredService<ReplicaStore>();

@@ -34,7 +34,7 @@ public sealed class UnwantedCopiesTests(NodeFixture fixture) : IClassFixture<Nod
         await using var leader = await scene.LeadAsync();
         var follower = await FollowingAsync(scene, leader);
         var foreign = Directory.CreateDirectory(Path.Combine(scene.Folder, "not-ours")).FullName;
-        await File.WriteAllTextAsync(Path.Combine(foreign, "notes"), "somebody's");
+        File.WriteAllText(Path.Combine(foreign, "notes"), "somebody's");
         if (wasDown)
         {
             await follower.DisposeAsync();

@@ -21,7 +21,7 @@ public sealed partial class TelemetryFilesTests
         var commands = Command().Matches(await DocsPage.ReadAsync("reference/cli.md"))
             .Select(m => m.Groups["name"].Value)
             .ToHashSet(StringComparer.Ordinal);
-        var file = await File.ReadAllTextAsync(PathOf("alerts.yaml"));
+        var file = File.ReadAllText(PathOf("alerts.yaml"));
         var alerts = Alert().Matches(file);
 
         Assert.Equal(file.Split("- alert: ").Length - 1, alerts.Count);
@@ -36,7 +36,7 @@ public sealed partial class TelemetryFilesTests
     public async Task Every_panel_of_the_dashboard_shows_metrics_that_there_are()
     {
         var page = await MetricsPage.ReadAsync();
-        using var dashboard = JsonDocument.Parse(await File.ReadAllTextAsync(PathOf("grafana", "baton.json")));
+        using var dashboard = JsonDocument.Parse(File.ReadAllText(PathOf("grafana", "baton.json")));
         var panels = dashboard.RootElement.GetProperty("panels").EnumerateArray().ToList();
         Assert.NotEmpty(panels);
         Assert.All(
@@ -46,7 +46,7 @@ public sealed partial class TelemetryFilesTests
 
     [Fact]
     public async Task The_KEDA_example_queries_a_metric_that_there_is() => Check(
-        await MetricsPage.ReadAsync(), (await File.ReadAllTextAsync(PathOf("keda.yaml"))).Split("query: ")[1].Split('\n')[0]);
+        await MetricsPage.ReadAsync(), File.ReadAllText(PathOf("keda.yaml")).Split("query: ")[1].Split('\n')[0]);
 
     [Theory]
     [InlineData("rate(baton_node_appends_totals[5m])")]

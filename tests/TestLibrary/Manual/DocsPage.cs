@@ -9,7 +9,8 @@ internal static class DocsPage
     /// <summary>The checkout.</summary>
     public static string Root { get; } = FindRoot();
 
-    public static Task<string> ReadAsync(string name) => File.ReadAllTextAsync(Path.Combine(Root, "docs", name));
+    // On Windows, virtual time would not wait for an asynchronous read.
+    public static Task<string> ReadAsync(string name) => Task.FromResult(File.ReadAllText(Path.Combine(Root, "docs", name)));
 
     private static string FindRoot()
     {
