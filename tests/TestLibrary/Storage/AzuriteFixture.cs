@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Baton.DevHost.Azurite;
 
 namespace Baton.TestLibrary;
@@ -8,10 +9,12 @@ namespace Baton.TestLibrary;
 /// </summary>
 public sealed class AzuriteFixture : IAsyncLifetime
 {
-    // TRAP: Azurite gets them in one environment variable, which on Linux holds about 1,300.
-    private const int AccountCount = 1_200;
+    // TRAP: Azurite gets them in one environment variable, which on Windows holds 32,767 characters: 1,260 with keys this short.
+    private const int AccountCount = 1_200, KeyBytes = 12;
 
-    private static readonly AzuriteAccount[] Accounts = [.. Enumerable.Range(0, AccountCount).Select(i => AzuriteAccount.Create($"test{i:D4}"))];
+    private static readonly AzuriteAccount[] Accounts = [.. Enumerable.Range(0, AccountCount)
+        .Select(i => new AzuriteAccount($"test{i:D4}", Convert.ToBase64String(RandomNumberGenerator.GetBytes(KeyBytes))))];
+
     private static readonly Lazy<Task<AzuriteServer>> Shared =
         new(() => AzuriteServer.StartAsync(new AzuriteOptions { Accounts = Accounts }, CancellationToken.None));
 
