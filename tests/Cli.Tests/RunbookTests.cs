@@ -26,7 +26,7 @@ public sealed class RunbookTests(ITestOutputHelper output) : IAsyncLifetime
 
     public Task DisposeAsync() => _clusters.DisposeAsync();
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Unix)]
     public async Task Its_ten_steps_print_what_the_page_shows_and_leave_both_clusters_at_work()
     {
         var commands = RunbookCommand.Read(await DocsPage.ReadAsync("operate/runbook.md"));

@@ -31,14 +31,16 @@ internal sealed class Terminal : IDisposable
     /// <summary>A command without options.</summary>
     public Asked Command => new(new Command("test").Parse([]), _api, Output);
 
-    public string Text => _output.ToString();
+    public string Text => Run.Output;
 
-    public string Error => _error.ToString();
+    public string Error => Run.Error;
 
-    public string[] Lines => new BatonRun(0, Text, Error).Lines;
+    public string[] Lines => Run.Lines;
 
     /// <inheritdoc cref="BatonRun.Rows"/>
-    public string[] Rows => new BatonRun(0, Text, Error).Rows;
+    public string[] Rows => Run.Rows;
+
+    private BatonRun Run => new(0, _output.ToString(), _error.ToString());
 
     public void Dispose()
     {

@@ -3,7 +3,7 @@ using Baton.DevHost.Clusters;
 namespace Baton.Cli.Tests.Local;
 
 /// <summary><c>baton local</c>, installed and used where no checkout is.</summary>
-[Collection(nameof(InstalledTool))]
+[Collection(nameof(InstalledTool)), Needs(Tool.Unix)]
 public sealed class LocalCommandTests(InstalledTool tool)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
@@ -25,7 +25,7 @@ public sealed class LocalCommandTests(InstalledTool tool)
         {
             await ClusterClient.UntilAsync(
                 "npm is under way", () => Task.FromResult(slow.HasFetched("node_modules")), Patience, CancellationToken.None);
-            DevHostProcess.Signal(first, "KILL");
+            await first.KillAloneAsync();
         }
 
         await new Newcomer(folder, tool.SearchPath).SeesAClusterAsync();

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.InteropServices;
 using Baton.DevHost.Processes;
 
 namespace Baton.Cli.Tests.Local;
@@ -22,7 +23,7 @@ internal sealed class Newcomer(string root, string path)
             ["PATH"] = path,
             ["XDG_CACHE_HOME"] = _cache,
             ["BATON_CONFIG"] = Path.Combine(root, "config.json"),
-            ["DOTNET_ROOT"] = Path.GetDirectoryName(Environment.ProcessPath)!,
+            ["DOTNET_ROOT"] = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..")),
         });
 
     /// <summary>Whether the tool has begun to fetch a folder of this name, which it does once.</summary>
@@ -54,7 +55,7 @@ internal sealed class Newcomer(string root, string path)
         ]);
         await local.WaitForLineAsync(
             l => l.Contains("Ctrl-C stops everything", StringComparison.Ordinal), Patience, CancellationToken.None);
-        var children = DevHostProcess.Descendants(local.Id);
+        var children = ProcessTree.Descendants(local.Id);
         var commands = local.LastLines().Split('\n').Where(l => l.Contains(" baton ", StringComparison.Ordinal)).ToList();
 
         Assert.Equal(4, commands.Count);
@@ -67,7 +68,7 @@ internal sealed class Newcomer(string root, string path)
         await local.WaitForExitAsync(CancellationToken.None).WaitAsync(Patience);
         Assert.Equal(0, local.ExitCode);
         Assert.True(children.Count >= 5, "Azurite, the host, the function app, a node and the gateway");
-        Assert.DoesNotContain(children, DevHostProcess.IsAlive);
+        Assert.DoesNotContain(children, ProcessTree.IsAlive);
         Assert.True(Directory.Exists(Path.Combine(Folder, ".baton", "data")));
     }
 

@@ -9,7 +9,7 @@ public sealed class FailedStartTests : IDisposable
 
     private BatonOptions Options => new()
     {
-        Environment = { ["DOTNET_CLI_HOME"] = _home, ["PATH"] = _home, ["TMPDIR"] = _home, ["BATON_TOOL"] = "" },
+        Environment = { ["DOTNET_CLI_HOME"] = _home, ["PATH"] = _home, ["TMPDIR"] = _home, ["TMP"] = _home, ["BATON_TOOL"] = "" },
     };
 
     public void Dispose() => Directory.Delete(_home, recursive: true);
@@ -20,7 +20,7 @@ public sealed class FailedStartTests : IDisposable
     [Fact]
     public Task A_wrong_path_is_named() => FailsAsync(Options with { ToolPath = "nowhere" }, "ToolPath is 'nowhere'");
 
-    [Theory]
+    [Theory, Needs(Tool.Unix)]
     [InlineData("baton")]
     [InlineData(".dotnet/tools/baton")]
     public Task An_old_tool_on_the_PATH_or_among_the_global_tools_is_named_with_its_version(string name)
@@ -37,7 +37,7 @@ public sealed class FailedStartTests : IDisposable
     public Task An_option_that_the_tool_rejects_is_named() =>
         FailsAsync(Options with { ToolPath = FaultTests.BuiltTool, Arguments = ["--rpo-zero"] }, "Add --pair");
 
-    [Fact]
+    [Fact, Needs(Tool.Unix)]
     public async Task A_start_that_takes_too_long_is_stopped()
     {
         var file = WriteTool("baton", """read -r _; : > "$0.stopped" """);

@@ -15,9 +15,9 @@ public sealed class FaultTests : IDisposable
 
     private readonly string _temp = Directory.CreateTempSubdirectory("baton-temp-").FullName;
     private readonly CancellationTokenSource _stop = new(TimeSpan.FromMinutes(4));
-    private readonly IReadOnlyList<int> _earlierProcesses = DevHostProcess.Descendants(Environment.ProcessId);
+    private readonly IReadOnlyList<int> _earlierProcesses = ProcessTree.Descendants(Environment.ProcessId);
 
-    private BatonPairOptions Options => new() { ToolPath = BuiltTool, Environment = { ["TMPDIR"] = _temp } };
+    private BatonPairOptions Options => new() { ToolPath = BuiltTool, Environment = { ["TMPDIR"] = _temp, ["TMP"] = _temp } };
 
     private CancellationToken Ct => _stop.Token;
 
@@ -129,11 +129,11 @@ public sealed class FaultTests : IDisposable
         }
     }
 
-    private List<int> StartedProcesses() => [.. DevHostProcess.Descendants(Environment.ProcessId).Except(_earlierProcesses)];
+    private List<int> StartedProcesses() => [.. ProcessTree.Descendants(Environment.ProcessId).Except(_earlierProcesses)];
 
     private void AssertNothingIsLeft(List<int> processes)
     {
-        Assert.DoesNotContain(processes, DevHostProcess.IsAlive);
+        Assert.DoesNotContain(processes, ProcessTree.IsAlive);
         Assert.Empty(Directory.GetFileSystemEntries(_temp));
     }
 }

@@ -76,7 +76,7 @@ public sealed class PackageTests(InstalledTool tool, ITestOutputHelper output)
         Assert.Equal(["Baton.Aspire.Hosting: Baton.Testing Aspire.Hosting", "Baton.Cli: ", "Baton.Testing: "], packages);
     }
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Unix)]
     public async Task The_manuals_commands_and_code_work_as_printed_in_a_fresh_solution()
     {
         var team = new TeamSolution(tool, output);

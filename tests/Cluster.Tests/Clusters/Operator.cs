@@ -63,7 +63,7 @@ internal sealed class Operator(TestCluster cluster) : IDisposable
         using var output = new StringWriter();
         using var error = new StringWriter();
         var exitCode = await CommandLine.RunAsync(arguments, PortsWith(process ?? _process, output, error));
-        var result = new CommandResult(exitCode, output.ToString().TrimEnd(), error.ToString().TrimEnd());
+        var result = new CommandResult(exitCode, TextOf(output), TextOf(error));
         var line = $"baton {string.Join(' ', arguments)}: {result.ExitCode}: {Summarize(result.Output)}";
 
         // The folder has another name in each run, and the log must be the same.
@@ -73,6 +73,8 @@ internal sealed class Operator(TestCluster cluster) : IDisposable
         Assert.All(secrets, secret => Assert.DoesNotContain(secret, result.Output, StringComparison.Ordinal));
         Assert.DoesNotContain(result.Output.ReplaceLineEndings(""), char.IsControl);
         return result;
+
+        static string TextOf(StringWriter writer) => writer.ToString().Replace(writer.NewLine, "\n", StringComparison.Ordinal).TrimEnd();
     }
 
     /// <summary>Repeats a command until it succeeds, and returns its output.</summary>

@@ -23,11 +23,15 @@ public sealed class AzuriteStopTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Theory]
-    [InlineData(null)]
-    [ExtraData("HUP")]
-    [ExtraData("INT")]
-    public async Task Acknowledged_appends_and_rows_survive_the_death_of_the_parent_or_a_signal_under_load(string? signal)
+    [Fact]
+    public Task Acknowledged_appends_and_rows_survive_the_death_of_the_parent_under_load() => StopUnderLoadAsync(signal: null);
+
+    [Theory, Tier(Tier.Nightly), Needs(Tool.Unix)]
+    [InlineData("HUP")]
+    [InlineData("INT")]
+    public Task Acknowledged_appends_and_rows_survive_a_signal_under_load(string signal) => StopUnderLoadAsync(signal);
+
+    private async Task StopUnderLoadAsync(string? signal)
     {
         var acknowledged = new int[Writers];
         using var azurite = await StartAsync();

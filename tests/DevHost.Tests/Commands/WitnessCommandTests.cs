@@ -10,7 +10,7 @@ public sealed class WitnessCommandTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-witness-").FullName;
     private readonly string _port = HeldPort.Bind().ToString(CultureInfo.InvariantCulture);
 
-    [Fact, Tier(Tier.Nightly)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Unix)]
     public async Task The_URL_in_the_printed_file_opens_a_blob_that_outlasts_a_restart()
     {
         BlobClient? first = null;

@@ -4,6 +4,7 @@ using Baton.DevHost.Tests.EndToEnd;
 
 namespace Baton.DevHost.Tests.Demo;
 
+[Needs(Tool.Unix)]
 public sealed class FrozenProcessesTests
 {
     private static readonly string[] SignalsToTheGroup = ["INT", "HUP", "QUIT", "TERM"];
@@ -37,8 +38,7 @@ public sealed class FrozenProcessesTests
         await AssertEchoesAsync(running);
     }
 
-    private static bool IsStopped(ChildProcess process) =>
-        File.ReadAllText($"/proc/{process.Id}/stat").Contains("(cat) T ", StringComparison.Ordinal);
+    private static bool IsStopped(ChildProcess process) => ProcessTree.IsStopped(process.Id);
 
     private static async Task AssertEchoesAsync(ChildProcess cat)
     {

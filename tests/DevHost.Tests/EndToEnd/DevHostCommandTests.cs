@@ -52,7 +52,7 @@ public sealed class DevHostCommandTests : IDisposable
     }
 
     // The gate sees it by `baton local`, which is the same code: tests/Cli.Tests/Local.
-    [Fact, Tier(Tier.Nightly)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Unix)]
     public Task Ctrl_C_stops_every_child() => WriteAndInterruptAsync(SmallCluster());
 
     [Fact, Tier(Tier.Nightly)]
@@ -62,14 +62,14 @@ public sealed class DevHostCommandTests : IDisposable
         IReadOnlyList<int> children = [];
         await ClusterClient.UntilAsync(
             "Azurite, the host and the function app run",
-            () => Task.FromResult((children = DevHostProcess.Descendants(devHost.Id)).Count >= 3),
+            () => Task.FromResult((children = ProcessTree.Descendants(devHost.Id)).Count >= 3),
             Patience,
             CancellationToken.None);
 
         await KilledAsync(devHost, children);
     }
 
-    [Fact, Tier(Tier.Nightly)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Unix)]
     public async Task A_second_start_finds_the_data_again_and_no_child_outlives_it_when_it_is_killed()
     {
         var arguments = SmallCluster();
@@ -100,7 +100,7 @@ public sealed class DevHostCommandTests : IDisposable
         await KilledAsync(second, AllChildren(second));
     }
 
-    [Fact, Tier(Tier.Nightly)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Unix)]
     public async Task With_TLS_the_commands_that_it_prints_work()
     {
         await using var devHost = DevHostProcess.Start([.. SmallCluster(), "--tls"]);
@@ -186,21 +186,21 @@ public sealed class DevHostCommandTests : IDisposable
 
         await devHost.WaitForExitAsync(CancellationToken.None).WaitAsync(Patience);
         Assert.Equal(0, devHost.ExitCode);
-        Assert.DoesNotContain(children, DevHostProcess.IsAlive);
+        Assert.DoesNotContain(children, ProcessTree.IsAlive);
     }
 
     private static async Task KilledAsync(Processes.ChildProcess devHost, IReadOnlyList<int> children)
     {
-        DevHostProcess.Signal(devHost, "KILL");
+        await devHost.KillAloneAsync();
 
         await devHost.WaitForExitAsync(CancellationToken.None).WaitAsync(Patience);
         await ClusterClient.UntilAsync(
-            "all children are gone", () => Task.FromResult(!children.Any(DevHostProcess.IsAlive)), Patience, CancellationToken.None);
+            "all children are gone", () => Task.FromResult(!children.Any(ProcessTree.IsAlive)), Patience, CancellationToken.None);
     }
 
     private static IReadOnlyList<int> AllChildren(Processes.ChildProcess devHost)
     {
-        var children = DevHostProcess.Descendants(devHost.Id);
+        var children = ProcessTree.Descendants(devHost.Id);
         Assert.True(children.Count >= 5, "Azurite, the host, the function app, a node and the gateway");
         return children;
     }

@@ -18,7 +18,7 @@ public sealed class ThrowawayTests : IDisposable
         Directory.Delete(_project, recursive: true);
     }
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Linux)]
     public async Task Two_run_at_once_watch_no_files_and_leave_nothing_after_a_closed_pipe_or_a_killed_parent()
     {
         await File.WriteAllTextAsync(Path.Combine(_project, "appsettings.json"), "not for Baton");
@@ -26,7 +26,7 @@ public sealed class ThrowawayTests : IDisposable
         var first = await ReadyAsync(piped);
         await using var parent = Start("\"$@\" </dev/null & read -r _");
         var second = await ReadyAsync(parent);
-        int[] processes = [.. DevHostProcess.Descendants(piped.Id), .. DevHostProcess.Descendants(parent.Id)];
+        int[] processes = [.. ProcessTree.Descendants(piped.Id), .. ProcessTree.Descendants(parent.Id)];
 
         Assert.NotEqual($"{first["bootstrapServers"]}", $"{second["bootstrapServers"]}");
         Assert.True(File.Exists($"{first["secretsFile"]}"));
@@ -43,14 +43,14 @@ public sealed class ThrowawayTests : IDisposable
         Assert.Single(Directory.GetFileSystemEntries(_project));
     }
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Unix)]
     public async Task The_next_start_deletes_the_folder_of_one_that_was_killed_even_if_it_is_stopped_at_once()
     {
         await using var killed = Start("exec \"$@\"");
         IReadOnlyList<int> children = [];
         await ClusterClient.UntilAsync(
             "the emulator runs",
-            () => Task.FromResult((children = DevHostProcess.Descendants(killed.Id)).Count > 0),
+            () => Task.FromResult((children = ProcessTree.Descendants(killed.Id)).Count > 0),
             Timeout,
             CancellationToken.None);
         await killed.KillAloneAsync();
@@ -68,7 +68,7 @@ public sealed class ThrowawayTests : IDisposable
     [Fact]
     public async Task It_refuses_a_data_folder()
     {
-        await using var refused = Start("exec \"$@\" --data kept");
+        await using var refused = DevHostProcess.Start("--throwaway", "--nodes", "1", "--data", _project);
         await refused.WaitForExitAsync(CancellationToken.None).WaitAsync(Timeout);
 
         Assert.Equal(2, refused.ExitCode);
@@ -86,7 +86,7 @@ public sealed class ThrowawayTests : IDisposable
         JsonNode.Parse(await process.WaitForLineAsync(line => line.StartsWith('{'), Timeout, CancellationToken.None))!;
 
     private static Task GoneAsync(IReadOnlyList<int> processes) => ClusterClient.UntilAsync(
-        "all processes are gone", () => Task.FromResult(!processes.Any(DevHostProcess.IsAlive)), Timeout, CancellationToken.None);
+        "all processes are gone", () => Task.FromResult(!processes.Any(ProcessTree.IsAlive)), Timeout, CancellationToken.None);
 
     private static bool WatchesFiles(int process) =>
         Directory.EnumerateFileSystemEntries($"/proc/{process}/fd").Any(fd => new FileInfo(fd).LinkTarget == "anon_inode:inotify");

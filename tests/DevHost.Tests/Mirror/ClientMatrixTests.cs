@@ -14,6 +14,7 @@ namespace Baton.DevHost.Tests.Mirror;
 /// <c>Kafka:BrokerIds</c>, and null is the default.
 /// </summary>
 [Collection(nameof(RunsAlone))]
+[Needs(Tool.Unix)]
 public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
 {
     /// <summary>A name for all libraries that the gateway has never heard of.</summary>

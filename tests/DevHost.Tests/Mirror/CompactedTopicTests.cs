@@ -118,12 +118,19 @@ public sealed class CompactedTopicTests : IDisposable
         try
         {
             return Directory.EnumerateFiles(_folder, "*.blocks", SearchOption.AllDirectories)
-                .Any(file => File.ReadAllText(file).Contains(text, StringComparison.Ordinal));
+                .Any(file => Read(file).Contains(text, StringComparison.Ordinal));
         }
         catch (FileNotFoundException)
         {
             // It is being erased: look again.
             return true;
+        }
+
+        // A node has it open for writing.
+        static string Read(string file)
+        {
+            using var reader = new StreamReader(File.Open(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
+            return reader.ReadToEnd();
         }
     }
 

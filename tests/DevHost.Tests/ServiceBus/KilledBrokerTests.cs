@@ -62,8 +62,8 @@ public sealed class KilledBrokerTests : IDisposable
 
     private async Task<Broker> StartAsync()
     {
-        var program = Path.Combine(AppContext.BaseDirectory, "Baton.BrokerApp");
-        var process = ChildProcess.Start(new ChildProcessStart("broker", program, [_folder]));
+        var program = Path.Combine(AppContext.BaseDirectory, "Baton.BrokerApp.dll");
+        var process = ChildProcess.Start(new ChildProcessStart("broker", "dotnet", [program, _folder]));
         var line = await process.WaitForLineAsync(l => l.StartsWith("Endpoint=", StringComparison.Ordinal), Patience, default);
         return new Broker(process, line);
     }

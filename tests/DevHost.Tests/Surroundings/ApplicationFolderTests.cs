@@ -23,7 +23,7 @@ public sealed class ApplicationFolderTests : IDisposable
         _home.Delete(recursive: true);
     }
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Unix)]
     public async Task A_cluster_takes_only_its_own_settings_and_gives_nothing_to_the_proxy_or_to_git()
     {
         _elsewhere.Start();
@@ -46,7 +46,7 @@ public sealed class ApplicationFolderTests : IDisposable
         Assert.Contains("max.message.bytes = 54321", created, StringComparison.Ordinal);
         var status = await TypeAsync("baton topics produce orders hello && baton status");
         Assert.True(status.Contains("All is well.", StringComparison.Ordinal), status);
-        Assert.Equal($"{Files} mounted/Wal__RetainBytes package.json", (await TypeAsync(GitIgnoreTests.Untracked)).Trim());
+        Assert.Equal($"{Files} mounted/Wal__RetainBytes package.json", await GitIgnoreTests.UntrackedAsync(project));
         Assert.False(_elsewhere.Pending());
 
         Task<string> TypeAsync(string line) => user.TypeAsync($"cd jobs; {line}", "");

@@ -1,12 +1,10 @@
 using Baton.DevHost.Commands;
+using Baton.DevHost.Tests.Kafka;
 
 namespace Baton.DevHost.Tests.Surroundings;
 
 public sealed class GitIgnoreTests : IDisposable
 {
-    /// <summary>Prints the files that <c>git add .</c> would take, on one line.</summary>
-    internal const string Untracked = "git init -q 2>/dev/null; git ls-files --others --exclude-standard | xargs";
-
     private readonly string _repository = Directory.CreateTempSubdirectory("baton-repository-").FullName;
 
     public void Dispose() => Directory.Delete(_repository, recursive: true);
@@ -28,8 +26,16 @@ public sealed class GitIgnoreTests : IDisposable
 
         DataOption.Prepare(new DirectoryInfo(folder));
 
-        Assert.Equal(expected, (await new Operator(_repository).TypeAsync(Untracked, "")).Trim());
+        Assert.Equal(expected, await UntrackedAsync(_repository));
         Assert.Equal(first, await File.ReadAllTextAsync(Path.Combine(folder, ".gitignore")));
+    }
+
+    /// <summary>The files that <c>git add .</c> would take, on one line.</summary>
+    internal static async Task<string> UntrackedAsync(string folder)
+    {
+        await ClientProgram.RunAsync("git", "", "init", "--quiet", folder);
+        var files = await ClientProgram.RunAsync("git", "", "-C", folder, "ls-files", "--others", "--exclude-standard");
+        return files.ReplaceLineEndings(" ").Trim();
     }
 
     private void Create(string files)

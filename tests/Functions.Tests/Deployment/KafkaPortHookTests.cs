@@ -13,12 +13,18 @@ public sealed class KafkaPortHookTests
     private const string Name = "kafka.example.com";
 
     [Theory, Needs(Tool.Shell)]
-    [InlineData(Name, 1, true, 0, "completed a TLS handshake")]
-    [InlineData(Name, -1, true, 1, "its certificate expired")]
-    [InlineData("other.example.com", 1, true, 1, "is not for BATON_KAFKA_HOST")]
-    [InlineData(Name, 1, false, 1, "Check the gateways' log")]
-    public async Task The_deployment_passes_only_if_the_port_serves_a_current_certificate_for_its_name(
-        string name, int toDay, bool usesTls, int exitCode, string expected)
+    [InlineData(1, true, 0, "completed a TLS handshake")]
+    [InlineData(-1, true, 1, "its certificate expired")]
+    [InlineData(1, false, 1, "Check the gateways' log")]
+    public Task The_deployment_passes_only_if_the_port_serves_a_current_certificate(
+        int toDay, bool usesTls, int exitCode, string expected) => DeployAsync(Name, toDay, usesTls, exitCode, expected);
+
+    // The openssl of macOS cannot check a name.
+    [Fact, Needs(Tool.Shell, Tool.Linux)]
+    public Task A_certificate_for_another_name_fails_the_deployment() =>
+        DeployAsync("other.example.com", toDay: 1, usesTls: true, exitCode: 1, "is not for BATON_KAFKA_HOST");
+
+    private static async Task DeployAsync(string name, int toDay, bool usesTls, int exitCode, string expected)
     {
         using var files = new NewCertificate(name, fromDay: -2, toDay);
         using var certificate = X509Certificate2.CreateFromPemFile(files.File, files.KeyFile);

@@ -98,7 +98,7 @@ public sealed class ProcessExitTests(AzureNodeFixture fixture) : IClassFixture<A
         Assert.Contains(process.Lines, l => l.Contains("1 channels handed over, 0 not handed over", StringComparison.Ordinal));
     }
 
-    [Fact]
+    [Fact, Needs(Tool.Unix)]
     public async Task A_second_SIGTERM_ends_it_at_once()
     {
         var channel = NodeFixture.NewChannel();

@@ -11,17 +11,24 @@ public sealed class LostCopyTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     private static readonly (string, string)[] ManyFiles = [("Replicas:SegmentBytes", "1")];
 
     [Theory]
-    [InlineData("folder", false)]
-    [ExtraData("folder", true)]
     [ExtraData("first file", false)]
     [ExtraData("last file", true)]
     [ExtraData("all but the lock", false)]
-    [ExtraData("replaced", true)]
     [ExtraData("cut", false)]
     [ExtraData("cut", true)]
     [ExtraData("changed", false)]
     [InlineData("changed", true)]
-    public async Task A_copy_that_has_lost_records_fetches_them_again(string what, bool written)
+    public Task A_copy_that_has_lost_records_fetches_them_again(string what, bool written) => FetchesAgainAsync(what, written);
+
+    // Windows lets nobody do this to files that a node has open.
+    [Theory, Needs(Tool.Unix)]
+    [InlineData("folder", false)]
+    [ExtraData("folder", true)]
+    [ExtraData("replaced", true)]
+    public Task A_copy_whose_files_are_moved_away_or_replaced_fetches_them_again(string what, bool written) =>
+        FetchesAgainAsync(what, written);
+
+    private async Task FetchesAgainAsync(string what, bool written)
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();

@@ -7,7 +7,7 @@ namespace Baton.Storage.Tests.Wal;
 
 /// <summary>A writer that is stopped where it stands (SIGSTOP), replaced, and let go on: it believes that it leads, and can do nothing about it.</summary>
 [RealTime("Child processes, and Azurite")]
-[Tier(Tier.Gate)]
+[Tier(Tier.Gate), Needs(Tool.Unix)]
 public sealed class PausedWriterTests(AzuriteStorageFixture azurite) : IClassFixture<AzuriteStorageFixture>
 {
     private const int Writers = 4;

@@ -24,7 +24,7 @@ public sealed class ThousandChannelsTests(StorageFixture fixture, ITestOutputHel
 
     private readonly IReadOnlyList<string> _channels = [.. Enumerable.Range(0, Channels).Select(_ => WalTestExtensions.NewChannel())];
 
-    [Fact, Tier(Tier.Nightly)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Linux)]
     public async Task A_thousand_channels_are_opened_kept_idle_taken_over_and_closed_within_bounds()
     {
         var calls = new CallCounter();

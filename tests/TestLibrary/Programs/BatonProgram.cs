@@ -2,13 +2,18 @@ extern alias cli;
 
 using System.Diagnostics;
 using System.Reflection;
+using System.Text;
 using Baton.Edge.Connections;
 
 namespace Baton.TestLibrary.Programs;
 
-/// <summary>What a run of <c>baton</c> printed and ended with.</summary>
+/// <summary>What a run of <c>baton</c> printed and ended with. Lines end with <c>\n</c> on every system.</summary>
 internal sealed record BatonRun(int ExitCode, string Output, string Error)
 {
+    public string Output { get; init; } = Output.Replace(Environment.NewLine, "\n", StringComparison.Ordinal);
+
+    public string Error { get; init; } = Error.Replace(Environment.NewLine, "\n", StringComparison.Ordinal);
+
     public string[] Lines => Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>The lines with one space between a table's cells.</summary>
@@ -71,7 +76,7 @@ internal sealed class BatonProgram(string connectionString)
     public static Process StartFor(IEnumerable<KeyValuePair<string, string?>> environment, IEnumerable<string> arguments) =>
         Start("dotnet", [Program, .. arguments], string.Empty, environment);
 
-    /// <summary>Runs a line in a shell that knows <c>baton</c> as a command, from <paramref name="folder"/>.</summary>
+    /// <summary>Runs a line in a shell that knows <c>baton</c> as a command, from <paramref name="folder"/>. Unix only.</summary>
     public static Process StartShell(string line, string folder, IEnumerable<KeyValuePair<string, string?>> environment) =>
         Start("/bin/sh", ["-c", $"baton() {{ dotnet '{Program}' \"$@\"; }}\n{line}"], folder, environment);
 
@@ -103,6 +108,8 @@ internal sealed class BatonProgram(string connectionString)
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            StandardOutputEncoding = Encoding.UTF8,
+            StandardErrorEncoding = Encoding.UTF8,
         };
         foreach (var (name, value) in environment)
         {
@@ -118,6 +125,8 @@ internal sealed class BatonProgram(string connectionString)
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            StandardOutputEncoding = Encoding.UTF8,
+            StandardErrorEncoding = Encoding.UTF8,
             UseShellExecute = false,
         };
         foreach (var first in shell is null ? new[] { Program } : ["-c", shell, "dotnet", Program])

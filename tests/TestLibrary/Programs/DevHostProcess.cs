@@ -20,64 +20,39 @@ internal static class DevHostProcess
     /// <param name="environment">Set on top of the inherited one. Its <c>PATH</c> is where the program is looked for.</param>
     public static ChildProcess StartProgram(string[] command, string? folder, Dictionary<string, string> environment)
     {
+        var variables = new Dictionary<string, string>(environment, StringComparer.Ordinal) { ["ExitWhenStdinCloses"] = "true" };
+        for (; command[0].Split('=', 2) is [var name, var value] && !Path.IsPathRooted(name); command = command[1..])
+        {
+            variables[name] = value;
+        }
+
+        var program = variables.TryGetValue("PATH", out var path) && !Path.IsPathRooted(command[0])
+            ? Tools.OnPath(command[0], path) ?? throw new InvalidOperationException($"There is no {command[0]} in {path}.")
+            : command[0];
+
         // A shell without job control lets what it starts in the background ignore Ctrl-C, and that is inherited.
-        string[] options = IgnoresInterrupt() ? ["--default-signal=INT"] : [];
-        return ChildProcess.Start(new ChildProcessStart(
-            "devhost",
-            "env",
-            [.. options, .. command],
-            folder,
-            new Dictionary<string, string>(environment, StringComparer.Ordinal) { ["ExitWhenStdinCloses"] = "true" }));
+        return ChildProcess.Start(IgnoresInterrupt()
+            ? new ChildProcessStart("devhost", "env", ["--default-signal=INT", program, .. command[1..]], folder, variables)
+            : new ChildProcessStart("devhost", program, command[1..], folder, variables));
     }
 
+    /// <summary>Needs <see cref="Tool.Unix"/>.</summary>
     public static void Signal(ChildProcess process, string signal)
     {
         using var kill = System.Diagnostics.Process.Start("kill", [$"-{signal}", process.Id.ToString(CultureInfo.InvariantCulture)]);
         kill.WaitForExit();
     }
 
-    /// <summary>Ids of a process's children, their children, and so on.</summary>
-    public static IReadOnlyList<int> Descendants(int processId)
-    {
-        var parents = Directory.EnumerateDirectories("/proc")
-            .Select(d => int.TryParse(Path.GetFileName(d), CultureInfo.InvariantCulture, out var id) ? (Id: id, Parent: ParentOf(id)) : (Id: 0, Parent: 0))
-            .Where(p => p.Id > 0)
-            .ToLookup(p => p.Parent, p => p.Id);
-        var found = new List<int>();
-        var next = new Queue<int>([processId]);
-        while (next.TryDequeue(out var id))
-        {
-            foreach (var child in parents[id])
-            {
-                found.Add(child);
-                next.Enqueue(child);
-            }
-        }
-
-        return found;
-    }
-
-    public static bool IsAlive(int processId) => ParentOf(processId) >= 0;
-
+    // Only GNU's env can undo it.
     private static bool IgnoresInterrupt()
     {
+        if (!OperatingSystem.IsLinux())
+        {
+            return false;
+        }
+
         var ignored = File.ReadLines("/proc/self/status").First(l => l.StartsWith("SigIgn:", StringComparison.Ordinal)).Split('\t')[1];
         return (ulong.Parse(ignored, NumberStyles.HexNumber, CultureInfo.InvariantCulture) & (1UL << (Interrupt - 1))) != 0;
-    }
-
-    private static int ParentOf(int processId)
-    {
-        try
-        {
-            // "pid (name) state ppid …"; the name may hold spaces and parentheses. Z and X are dead already.
-            var stat = File.ReadAllText($"/proc/{processId}/stat");
-            var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
-            return fields[0] is "Z" or "X" ? -1 : int.Parse(fields[1], CultureInfo.InvariantCulture);
-        }
-        catch (IOException)
-        {
-            return -1;
-        }
     }
 
     private static string Assembly() =>

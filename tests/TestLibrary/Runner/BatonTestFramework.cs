@@ -20,15 +20,16 @@ public sealed class BatonTestFramework(IMessageSink sink) : XunitTestFramework(s
         protected override bool FindTestsForMethod(
             ITestMethod testMethod, bool includeSourceInformation, IMessageBus messageBus, ITestFrameworkDiscoveryOptions discoveryOptions)
         {
-            var method = testMethod.Method.ToRuntimeMethod();
-            var tier = TierAttribute.Of(testMethod.TestClass.Class.ToRuntimeType(), method);
-            if (tier > TierAttribute.LastToRun)
+            var (type, method) = (testMethod.TestClass.Class.ToRuntimeType(), testMethod.Method.ToRuntimeMethod());
+            var tier = TierAttribute.Of(type, method);
+            if (tier > TierAttribute.LastToRun || !method.IsDefined(typeof(FactAttribute)))
             {
                 return true;
             }
 
             using var bus = new TierTraitBus(messageBus, tier);
-            if (method.GetCustomAttribute<NeedsAttribute>()?.Tools.Select(Tools.Missing).OfType<string>().FirstOrDefault() is { } reason)
+            var needs = type.GetCustomAttributes<NeedsAttribute>().Concat(method.GetCustomAttributes<NeedsAttribute>());
+            if (needs.SelectMany(need => need.Tools).Select(Tools.Missing).OfType<string>().FirstOrDefault() is { } reason)
             {
                 var skipped = new XunitSkippedDataRowTestCase(
                     DiagnosticMessageSink, TestMethodDisplay.ClassAndMethod, TestMethodDisplayOptions.None, testMethod, reason);

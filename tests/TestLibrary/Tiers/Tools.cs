@@ -12,6 +12,7 @@ public enum Tool
     KafkaPython,
     Kcat,
     Kubernetes,
+    Linux,
     Namespaces,
     NewPicture,
     Promtool,
@@ -22,7 +23,7 @@ public enum Tool
 }
 
 /// <summary>Where a tool is missing, the test is skipped with the way to get it.</summary>
-[AttributeUsage(AttributeTargets.Method)]
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
 public sealed class NeedsAttribute(params Tool[] tools) : Attribute
 {
     public Tool[] Tools => tools;
@@ -33,6 +34,7 @@ internal static class Tools
 {
     public const string Kcat = "/usr/bin/kcat", Python = "/usr/bin/python3";
 
+    private static readonly string[] ChromiumPrograms = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
     private static readonly string[] ShellPrograms = ["bash", "curl", "jq", "openssl"];
     private static readonly string[] KubernetesPrograms =
         ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"];
@@ -41,7 +43,7 @@ internal static class Tools
         && SmallFileSystem.Run("unshare", "--map-root-user", "--mount", "mount", "--bind", "/dev/null", "/etc/hosts") is null);
 
     public static string? Chromium =>
-        Variable("BATON_CHROMIUM") ?? OnPath("chromium", "chromium-browser", "google-chrome", "google-chrome-stable");
+        Variable("BATON_CHROMIUM") ?? ChromiumPrograms.Select(OnPath).FirstOrDefault(file => file is not null);
 
     public static string? Promtool => Variable("BATON_PROMTOOL") ?? OnPath("promtool");
 
@@ -67,19 +69,24 @@ internal static class Tools
         Tool.Kcat when !Path.Exists(Kcat) => $"{Kcat} is not installed.",
         Tool.Kubernetes when KubernetesPrograms.Any(program => Kubernetes(program) is null) =>
             "Install conda-forge's kubernetes-server, kubernetes-client and etcd, and give their folder in BATON_KUBERNETES.",
+        Tool.Linux when !OperatingSystem.IsLinux() => "It needs what only Linux has: /proc, or OpenSSL as the system's TLS library.",
         Tool.Namespaces when !HasNamespaces.Value => "`unshare --map-root-user --mount` does not work here.",
         Tool.NewPicture when Variable("BATON_PICTURE") is null => "BATON_PICTURE=new replaces the manual's picture.",
         Tool.Promtool when Promtool is null => "There is no promtool on the PATH. Install Prometheus, or give its path in BATON_PROMTOOL.",
         Tool.PublishedApp when PublishedApp is null => "Install Core Tools, and give the published function app in BATON_PUBLISHED_APP.",
+        Tool.Shell when OperatingSystem.IsWindows() => "The hooks' tests replace azd and kubectl by Unix scripts.",
         Tool.Shell when ShellPrograms.Any(program => OnPath(program) is null) => $"The hooks need {string.Join(", ", ShellPrograms)}.",
         Tool.Tmpfs => SmallFileSystem.SkipReason,
-        Tool.Unix when OperatingSystem.IsWindows() => "This system has no signals or file modes.",
+        Tool.Unix when OperatingSystem.IsWindows() => "It needs Unix for signals, sh, file modes, symbolic links or moving open files.",
         _ => null,
     };
 
+    /// <summary>The file that a shell with this <c>PATH</c> would start.</summary>
+    public static string? OnPath(string program, string path) => path.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
+        .Select(folder => Path.Combine(folder, OperatingSystem.IsWindows() ? $"{program}.exe" : program))
+        .FirstOrDefault(File.Exists);
+
     private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 
-    private static string? OnPath(params string[] names) => (Variable("PATH") ?? "").Split(Path.PathSeparator)
-        .SelectMany(folder => names.Select(name => Path.Combine(folder, name)))
-        .FirstOrDefault(File.Exists);
+    private static string? OnPath(string program) => OnPath(program, Variable("PATH") ?? "");
 }

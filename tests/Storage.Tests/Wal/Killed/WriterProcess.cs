@@ -57,7 +57,7 @@ internal sealed class WriterProcess : IAsyncDisposable
     /// <param name="onAck">Gets each acknowledgement, one at a time, also those that are found after its death.</param>
     public static WriterProcess Start(WriterOptions options, string connectionString, Action<Acknowledged> onAck)
     {
-        var info = new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "Baton.WalApp"), options.Arguments())
+        var info = new ProcessStartInfo("dotnet", [typeof(WriterOptions).Assembly.Location, .. options.Arguments()])
         {
             UseShellExecute = false,
             RedirectStandardInput = true,
@@ -94,7 +94,7 @@ internal sealed class WriterProcess : IAsyncDisposable
     public async Task PauseAsync()
     {
         await SignalAsync("STOP");
-        await WriterConditions.UntilAsync(() => State() == 'T', $"process {Id} to be stopped");
+        await WriterConditions.UntilAsync(() => State().StartsWith('T'), $"process {Id} to be stopped");
     }
 
     /// <summary>Lets it go on (SIGCONT).</summary>
@@ -129,11 +129,11 @@ internal sealed class WriterProcess : IAsyncDisposable
         }
     }
 
-    private char State()
+    private string State()
     {
-        // "pid (name) state …"; the name may hold spaces and parentheses.
-        var stat = File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{Id}/stat"));
-        return stat[stat.LastIndexOf(')') + 2];
+        var start = new ProcessStartInfo("ps", ["-o", "stat=", "-p", $"{Id}"]) { UseShellExecute = false, RedirectStandardOutput = true };
+        using var ps = Process.Start(start)!;
+        return ps.StandardOutput.ReadToEnd().Trim();
     }
 
     private async Task SignalAsync(string signal)
