@@ -34,19 +34,22 @@ for program in git dotnet; do
   fi
 done
 
+# Git Bash must translate paths for git and dotnet. Docker's users often switch that off.
+unset MSYS_NO_PATHCONV MSYS2_ARG_CONV_EXCL
+
+# Windows deletes no folder that a process is in, and no file that one has open.
 work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+trap 'cd / && rm -rf "$work" || echo "Failed to delete $work. Nothing in it is needed." >&2' EXIT
 trap 'exit 1' HUP INT TERM
 
 echo "Fetching the source…"
 
-# Only from a URL does git take the last commit alone.
-[ ! -d "$from" ] || from=file://$(cd "$from" && pwd)
 if [ -z "${2-}" ]; then
-  git clone --quiet --depth 1 "$from" "$work/source"
+  # Without --no-local, git copies a folder's whole history.
+  git clone --quiet --no-local --depth 1 "$from" "$work/source"
 else
   # A server does not resolve an abbreviated commit, so this needs the history.
-  git clone --quiet --no-checkout "$from" "$work/source"
+  git clone --quiet --no-local --no-checkout "$from" "$work/source"
   revision=$2
   current=$(git -C "$work/source" show HEAD:Directory.Build.props 2>/dev/null | sed -n 's|.*<Version>\(.*\)</Version>.*|\1=HEAD|p')
   for release in $current $releases; do
@@ -69,13 +72,16 @@ if [ -n "$output" ]; then
     exit 1
   fi
   echo "Building the packages. This takes a few minutes, and names each project when it is done…"
-  dotnet pack --output "$output" --verbosity minimal
+  dotnet pack --output "$output" --verbosity minimal -nodeReuse:false
   exit
 fi
 
 echo "Building baton. This takes a few minutes, and names each project when it is done…"
-dotnet pack src/Cli -p:ForThisMachine=true --output "$work/package" --verbosity minimal
+dotnet pack src/Cli -p:ForThisMachine=true --output "$work/package" --verbosity minimal -nodeReuse:false
 
 # One of the same version would stay as it is.
-dotnet tool uninstall --global Baton.Cli >/dev/null 2>&1 || true
+if dotnet tool list --global Baton.Cli >/dev/null && ! dotnet tool uninstall --global Baton.Cli >/dev/null; then
+  echo "Failed to remove the installed version. Stop every baton that is running, and run this again." >&2
+  exit 1
+fi
 dotnet tool install --global --source "$work/package" Baton.Cli

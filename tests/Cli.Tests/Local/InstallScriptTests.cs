@@ -1,12 +1,14 @@
 namespace Baton.Cli.Tests.Local;
 
 /// <summary>Which source <c>install.sh</c> builds. Its <c>dotnet</c> here only says what it was given to pack.</summary>
+[Needs(Tool.Unix)]
 public sealed class InstallScriptTests : IAsyncLifetime
 {
     private const string Setup = """
         set -e
         mkdir ../programs
         printf '#!/bin/sh\necho "$@"\n[ "$1" != pack ] || echo "packed $(cat content)"\n' > ../programs/dotnet
+        echo '[ "$2" != "${REFUSED-none}" ]' >> ../programs/dotnet
         chmod +x ../programs/dotnet
         export GIT_CONFIG_GLOBAL=/dev/null
         commit() { echo "$1" > content; git add content; git -c user.name=t -c user.email=t@example.com commit --quiet -m "$1"; }
@@ -74,6 +76,16 @@ public sealed class InstallScriptTests : IAsyncLifetime
 
         Assert.Equal(expectedCode, exitCode);
         Assert.Contains(expected, output, StringComparison.Ordinal);
+        Assert.DoesNotContain("tool install", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_installed_version_that_cannot_be_removed_is_a_failure()
+    {
+        var (exitCode, output) = await _user.RunAsync("REFUSED=uninstall", "sh", Path.Combine(DocsPage.Root, "install.sh"), ".");
+
+        Assert.Equal(1, exitCode);
+        Assert.Contains("Stop every baton", output, StringComparison.Ordinal);
         Assert.DoesNotContain("tool install", output, StringComparison.Ordinal);
     }
 
