@@ -99,7 +99,8 @@ internal sealed class BuiltImage(string folder)
 
     private static void Copy(string from, string to, Func<string, bool> includes)
     {
-        var files = Directory.EnumerateFiles(from, "*", SearchOption.AllDirectories).Select(f => Path.GetRelativePath(from, f));
+        var files = Directory.EnumerateFiles(from, "*", SearchOption.AllDirectories)
+            .Select(file => Path.GetRelativePath(from, file).Replace(Path.DirectorySeparatorChar, '/'));
         foreach (var file in files.Where(includes))
         {
             Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(to, file))!);
