@@ -79,6 +79,7 @@ public sealed record ClusterSecrets(
 public sealed class DataFolder
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const string LockFile = "lock";
     private readonly string _root;
 
     /// <summary>The folder at <paramref name="root"/>, made if need be.</summary>
@@ -108,7 +109,7 @@ public sealed class DataFolder
     {
         try
         {
-            return new FileStream(Path.Combine(_root, "lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            return new FileStream(Path.Combine(_root, LockFile), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
         catch (IOException e)
         {
@@ -140,6 +141,9 @@ public sealed class DataFolder
 
         return Keep(file, ClusterSecrets.Create(clusterId));
     }
+
+    /// <summary>Whether a process has ever held the folder. It creates nothing.</summary>
+    internal static bool HasLockFile(string root) => File.Exists(Path.Combine(root, LockFile));
 
     /// <summary>Replaces a file that holds secrets.</summary>
     internal static void WritePrivate(string file, ReadOnlySpan<byte> content)

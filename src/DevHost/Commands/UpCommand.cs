@@ -108,7 +108,7 @@ internal static class UpCommand
         ];
         ports.RemoveAll(p => p.Number == 0);
         CheckDifferent(ports);
-        WantedPort.EnsureFree(ports);
+        EnsureFree(ports, isThrowaway ? null : parsed.GetValue(Data));
         var fromFile = isThrowaway ? null : SettingsFile.Read(Environment.CurrentDirectory, Terminal.Warn);
         WarnOfIgnoredOidc(fromFile);
         return isThrowaway
@@ -131,6 +131,20 @@ internal static class UpCommand
             ReplicationFactor = parsed.GetValue(Copies),
             FileSettings = fromFile,
         };
+    }
+
+    private static void EnsureFree(List<WantedPort> ports, DirectoryInfo? data)
+    {
+        try
+        {
+            WantedPort.EnsureFree(ports);
+        }
+        catch (PortInUseException) when (data is not null && DataFolder.HasLockFile(data.FullName))
+        {
+            // If this folder's own cluster has the ports, other ports would not help. Then this throws with the advice that does.
+            new DataFolder(data.FullName).Hold().Dispose();
+            throw;
+        }
     }
 
     private static void WarnOfIgnoredOidc(Dictionary<string, string>? fromFile)
