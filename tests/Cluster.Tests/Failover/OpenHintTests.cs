@@ -31,6 +31,8 @@ public sealed class OpenHintTests
         var hints = Tap.Watch(healthy, "POST /channels/open");
         Tap.Intercept(hung, "POST /channels/open", (_, _) => hung.Process.Ended);
 
+        // Otherwise the other nodes' reports race the operator's, which does not use the queue.
+        cluster.A.Queues.Triggers.Remove(QueueNames.Urgent);
         failed.KillForNow();
         await cluster.ExpectAsync($"failover {failed}");
 

@@ -39,8 +39,8 @@ internal static class NodeControls
         {
             await cluster.Operator.InsistAsync("create ch");
             await cluster.Operator.InsistAsync("status");
-            await cluster.UntilAsync("ch is open", () => cluster.A.BusiestNode.Leads("ch"));
-            await test(cluster, cluster.A.BusiestNode);
+            await cluster.UntilAsync("ch is open", () => cluster.A.Nodes.Any(node => node.Leads("ch")));
+            await test(cluster, cluster.A.Nodes.Single(node => node.Leads("ch")));
         });
 
     public static Server OtherThan(this Region region, Server node) => region.Nodes.Single(other => other != node);
