@@ -1,7 +1,7 @@
 openapi: 3.1.0
 info:
   title: Baton
-  version: 0.9.0
+  version: 0.10.0
   license: {name: MIT, identifier: MIT}
   description: |
     Every path of the control plane, the nodes and the gateway. [HTTP API](reference/http-api.md) explains them.

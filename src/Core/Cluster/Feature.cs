@@ -10,7 +10,7 @@ namespace Baton.Core.Cluster;
 public sealed record Feature(string Name, FeatureLevel Level)
 {
     /// <summary>The level with which a node of this version joins.</summary>
-    public const FeatureLevel LatestLevel = FeatureLevel.Version09;
+    public const FeatureLevel LatestLevel = FeatureLevel.Version10;
 
     /// <summary>An edge's <c>since</c>. An older node cannot read a configuration that has it.</summary>
     public static Feature PartialHistory { get; } = new("attach --since", FeatureLevel.Version07);

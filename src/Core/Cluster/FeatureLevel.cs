@@ -29,4 +29,7 @@ public enum FeatureLevel
 
     /// <summary>0.9.0.</summary>
     Version09 = 9,
+
+    /// <summary>0.10.0.</summary>
+    Version10 = 10,
 }

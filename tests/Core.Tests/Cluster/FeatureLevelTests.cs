@@ -48,6 +48,10 @@ public sealed class FeatureLevelTests
     public void Nodes_join_with_the_highest_level() => Assert.Equal(Feature.LatestLevel, Enum.GetValues<FeatureLevel>().Max());
 
     [Fact]
+    public void The_highest_level_is_the_minor_number_of_the_version() =>
+        Assert.Equal(Version.Parse(ProgramVersion.Number).Minor, (int)Feature.LatestLevel);
+
+    [Fact]
     public void A_cluster_without_nodes_has_the_initial_level() => Assert.Equal(FeatureLevel.Initial, ClusterState.Empty("a").FeatureLevel);
 
     [Fact]
