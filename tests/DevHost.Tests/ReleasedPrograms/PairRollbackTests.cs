@@ -55,6 +55,7 @@ public sealed class PairRollbackTests(ITestOutputHelper output)
     [Theory]
     [InlineData("ef99eb71", "0.7.0")]
     [InlineData("54813cd6", "0.8.0")]
+    [InlineData("a4d97aa0", "0.9.0")]
     public Task A_pair_with_pages_rolls_back_while_a_node_is_held_back_and_loses_a_region(string commit, string version) =>
         RunAsync(new(commit, version, hasManyBlobs: true), async bank =>
         {
@@ -72,9 +73,11 @@ public sealed class PairRollbackTests(ITestOutputHelper output)
             await LosePrimaryAsync(bank);
         });
 
-    [Fact]
-    public Task A_pair_of_the_last_release_moves_its_metadata_to_the_journal_and_then_loses_a_leader_and_a_region() =>
-        RunAsync(new("54813cd6", "0.8.0", hasManyBlobs: false), async bank =>
+    [Theory]
+    [InlineData("54813cd6", "0.8.0")]
+    [InlineData("a4d97aa0", "0.9.0")]
+    public Task A_pair_is_upgraded_wholly_and_then_loses_a_leader_and_a_region(string commit, string version) =>
+        RunAsync(new(commit, version, hasManyBlobs: false), async bank =>
         {
             await UpgradeAsync(bank, nodes: 2);
             await KillLeaderAsync(bank);
