@@ -196,7 +196,7 @@ internal static class StatusCommand
     {
         var nodes = topology.Nodes
             .CountBy(n => n.ProgramVersion ?? UnknownVersion, StringComparer.Ordinal)
-            .OrderBy(version => version.Key, StringComparer.Ordinal)
+            .OrderBy(version => Version.TryParse(version.Key, out var number) ? number : new Version(int.MaxValue, 0))
             .Select(version => $"{version.Key} ({Lines.Number(version.Value)})")
             .DefaultIfEmpty("none");
         var gateway = ofGateway switch

@@ -72,6 +72,16 @@ public sealed class StatusTextTests
     }
 
     [Fact]
+    public void Versions_are_ordered_by_their_numbers()
+    {
+        NodeView[] nodes = [Node, Node with { ProgramVersion = "0.10.0" }, Node with { ProgramVersion = "0.9.0" }];
+
+        var line = StatusCommand.Versions(new("a", 1, ClusterRole.Standalone, nodes, []), ofGateway: null);
+
+        Assert.EndsWith("nodes 0.9.0 (1), 0.10.0 (1), unknown (1)", line, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_primary_shows_topics_lag_and_rpo_and_each_partition_its_own_lag()
     {
         var partition = new PartitionMirror("orders", 0, 5, null, 0, 0)

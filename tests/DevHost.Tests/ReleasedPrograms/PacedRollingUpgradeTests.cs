@@ -23,8 +23,11 @@ public sealed class PacedRollingUpgradeTestsFrom060() : BudgetedRollingUpgradeTe
 [Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
 public sealed class PacedRollingUpgradeTestsFrom070() : BudgetedRollingUpgradeTests("ef99eb71", "0.7.0");
 
-[Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
+[Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
 public sealed class PacedRollingUpgradeTestsFrom080() : BudgetedRollingUpgradeTests("54813cd6", "0.8.0");
+
+[Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
+public sealed class PacedRollingUpgradeTestsFrom090() : BudgetedRollingUpgradeTests("a4d97aa0", "0.9.0");
 
 /// <summary>From 0.5.0 on, the templates give a cluster a budget of writes and one preferred leader.</summary>
 public abstract class BudgetedRollingUpgradeTests(string release, string old)
@@ -83,7 +86,7 @@ public abstract class PacedRollingUpgradeTests(string release, string old, bool 
         // Each version now leads a partition of each topic, and follows the other version.
         await MoveAsync("old-0", Cluster.NodeId(0));
         await MoveAsync("new-0", Cluster.NodeId(0));
-        var mixed = string.Join(", ", new[] { today, old }.Order(StringComparer.Ordinal).Select(version => $"{version} (1)"));
+        var mixed = old == "unknown" ? $"{today} (1), {old} (1)" : $"{old} (1), {today} (1)";
         await ContinuesAsync($"control plane {today}; nodes {mixed}; gateway {old}");
         Assert.Equal(hasConsumerProtocol, await AdvertisesConsumerProtocolAsync());
 
