@@ -3600,6 +3600,7 @@ components:
         skipped: {$ref: '#/components/schemas/LsnRange'}
         uncheckedKeys: {$ref: '#/components/schemas/LsnRange'}
         aborted: {type: array, items: {$ref: '#/components/schemas/LsnRange'}}
+        transactions: {type: array, items: {$ref: '#/components/schemas/TransactionSummary'}}
         unreachable: {type: array, items: {type: string}}
         term: {type: integer, format: int64}
         at: {type: string, format: date-time}

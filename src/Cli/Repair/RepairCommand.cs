@@ -4,11 +4,13 @@ using Baton.Cli.Operations;
 using Baton.Cli.Partitions;
 using Baton.Cli.Text;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Repair;
 
 namespace Baton.Cli.Repair;
 
 /// <summary><c>repair</c>: has the leaders scan their logs, shows what they found, and has them repair it.</summary>
+/// <remarks>The metadata goes first, because the scan of a partition asks the transaction coordinator.</remarks>
 internal static class RepairCommand
 {
     /// <summary>Polls that may fail in a row. A scan of hours must outlast a restart of the control plane.</summary>
@@ -32,45 +34,80 @@ internal static class RepairCommand
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken ct)
     {
-        var (name, id) = (asked.Parsed.GetValue(Channel), Machine.Ids.NewGuid().ToString("N"));
-        var topology = await asked.Cluster.GetAsync<TopologyView>("api/topology", ct);
-        var names = await PartitionNamesReader.ReadAsync(asked.Cluster, topology, ct);
-        var channels = name is null ? topology.Channels : [names.Resolve(name, topology)];
-        asked.Say($"Scanning {names.Count(channels.Select(c => c.Name))}.");
-        var scan = await OnLeadersAsync(asked.Cluster, channels, led => new RepairRequest(id, Scan: led), ct);
-        Show(asked, scan, names);
-        var chosen = scan.Channels.Where(r => r.Status == RepairStatus.Damaged && !asked.Parsed.GetValue(DryRun)).ToList();
-        var lossy = chosen.Where(r => r.LosesRecords()).Select(r => r.Channel).ToList();
-        if (lossy.Count > 0 && !await Confirmation.AskAsync(
-            asked, name ?? topology.ClusterId, $"{names.Count(lossy)} will go on without the lost records, for good.", ct))
+        var scope = await ReadScopeAsync(asked, ct);
+        asked.Say($"Scanning {scope.Names.Count(scope.Channels.Select(c => c.Name))}.");
+        var metadata = await RepairAsync(asked, scope.Where(MetadataChannel.Is), mayApply: !asked.Parsed.GetValue(DryRun), ct);
+        if (metadata.Applied.Count > 0)
         {
-            chosen.Clear();
+            // Names can be read again, and leaders may have changed.
+            scope = await ReadScopeAsync(asked, ct);
         }
 
-        var applied = await OnLeadersAsync(
-            asked.Cluster,
-            channels.IntersectBy(chosen.Select(r => r.Channel), c => c.Name, StringComparer.Ordinal),
-            led => new RepairRequest(id, Apply: led),
-            ct);
-        var result = scan with { Channels = [.. applied.Channels.UnionBy(scan.Channels, r => r.Channel, StringComparer.Ordinal)] };
-        var repaired = result.Channels.Count(r => r.Status == RepairStatus.Repaired);
-        asked.Print(names, result, () =>
+        var others = await RepairAsync(asked, scope.Where(channel => !MetadataChannel.Is(channel)), metadata.MayApply, ct);
+        var scan = Merge([metadata.Scan, others.Scan]);
+        var applied = metadata.Applied.Concat(others.Applied);
+        var result = scan with { Channels = [.. applied.UnionBy(scan.Channels, r => r.Channel, StringComparer.Ordinal)] };
+        asked.Print(scope.Names, result, () => ShowResult(asked, scan, result, scope.Names));
+        return result.Channels.All(r => r.Status == RepairStatus.Repaired) ? ExitCode.Clean : ExitCode.Damaged;
+    }
+
+    private static async Task<Scope> ReadScopeAsync(Asked asked, CancellationToken ct)
+    {
+        var name = asked.Parsed.GetValue(Channel);
+        var topology = await asked.Cluster.GetAsync<TopologyView>("api/topology", ct);
+        var names = await PartitionNamesReader.ReadAsync(asked.Cluster, topology, ct);
+        return new Scope(name ?? topology.ClusterId, name is null ? topology.Channels : [names.Resolve(name, topology)], names);
+    }
+
+    /// <summary>One job on each leader: scans, shows the damage, asks before a loss, and repairs.</summary>
+    private static async Task<Round> RepairAsync(Asked asked, Scope scope, bool mayApply, CancellationToken ct)
+    {
+        var id = Machine.Ids.NewGuid().ToString("N");
+        var scan = await OnLeadersAsync(asked.Cluster, scope.Channels, led => new RepairRequest(id, Scan: led), ct);
+        Show(asked, scan, scope.Names);
+        var damaged = scan.Channels.Where(r => r.Status == RepairStatus.Damaged).ToList();
+        var lossy = damaged.Where(r => r.LosesRecords()).Select(r => r.Channel).ToList();
+        var warning = $"{scope.Names.Count(lossy)} will go on without the lost records, for good.";
+        if (!mayApply || (lossy.Count > 0 && !await Confirmation.AskAsync(asked, scope.Name, warning, ct)))
         {
-            foreach (var failed in result.Channels.Where(r => r.Error is not null))
-            {
-                asked.Say($"{names.Of(failed.Channel)} failed: {names.InText(failed.Error!)}");
-            }
+            return new Round(scan, [], MayApply: false);
+        }
 
-            if (scan.Channels.Where(r => r.Status == RepairStatus.Failed).Select(r => r.Channel).ToList() is { Count: > 0 } unknown)
-            {
-                asked.Say($"The scan failed for {names.Count(unknown)}, which may be damaged.");
-            }
+        var chosen = scope.Channels.IntersectBy(damaged.Select(r => r.Channel), c => c.Name, StringComparer.Ordinal);
+        var applied = await OnLeadersAsync(asked.Cluster, chosen, led => new RepairRequest(id, Apply: led), ct);
+        return new Round(scan, applied.Channels, MayApply: true);
+    }
 
-            asked.Say(result.Channels.Count == 0
-                ? "No channel needs a repair."
-                : $"{Lines.Count(repaired, "channel")} of {result.Channels.Count} repaired.");
-        });
-        return repaired == result.Channels.Count ? ExitCode.Clean : ExitCode.Damaged;
+    private static void ShowResult(Asked asked, RepairView scan, RepairView result, PartitionNames names)
+    {
+        // A channel has a term once its transactions are aborted.
+        var settled = result.Channels.Where(r => r.Term > 0).ToList();
+        var aborted = settled.SelectMany(r => r.Transactions).Distinct().ToList();
+        var planned = scan.Channels.IntersectBy(settled.Select(r => r.Channel), r => r.Channel, StringComparer.Ordinal);
+        foreach (var transaction in aborted)
+        {
+            asked.Say($"Aborted {transaction.Describe()}, and fenced its producer.");
+        }
+
+        foreach (var transaction in planned.SelectMany(r => r.Transactions).Except(aborted))
+        {
+            asked.Say($"The {transaction.Describe()} ended before the repair could abort it. A commit lacks any records that are lost.");
+        }
+
+        foreach (var failed in result.Channels.Where(r => r.Error is not null))
+        {
+            asked.Say($"{names.Of(failed.Channel)} failed: {names.InText(failed.Error!)}");
+        }
+
+        if (scan.Channels.Where(r => r.Status == RepairStatus.Failed).Select(r => r.Channel).ToList() is { Count: > 0 } unknown)
+        {
+            asked.Say($"The scan failed for {names.Count(unknown)}, which may be damaged.");
+        }
+
+        var repaired = result.Channels.Count(r => r.Status == RepairStatus.Repaired);
+        asked.Say(result.Channels.Count == 0
+            ? "No channel needs a repair."
+            : $"{Lines.Count(repaired, "channel")} of {result.Channels.Count} repaired.");
     }
 
     private static void Show(Asked asked, RepairView scan, PartitionNames names)
@@ -114,9 +151,14 @@ internal static class RepairCommand
                 return new RepairView(false, 0, [], [.. led.Select(c => new ChannelRepair(c, RepairStatus.Failed) { Error = e.Message })]);
             }
         }));
-        return new RepairView(
-            false, views.Sum(v => v.Scanned), [.. views.SelectMany(v => v.Rescued)], [.. views.SelectMany(v => v.Channels)]);
+        return Merge(views);
     }
+
+    private static RepairView Merge(RepairView[] views) => new(
+        false,
+        views.Sum(v => v.Scanned),
+        [.. views.SelectMany(v => v.Rescued).Distinct(StringComparer.Ordinal)],
+        [.. views.SelectMany(v => v.Channels)]);
 
     // A node of 0.4.0 does not report that its job has died. It counts the channels that it has scanned, and does not name them.
     private static RepairView WithUnfinishedFailed(RepairView view, string node, RepairRequest request)
@@ -157,4 +199,13 @@ internal static class RepairCommand
             }
         }
     }
+
+    /// <summary>The channels to scan, and the name that confirms a loss in them.</summary>
+    private sealed record Scope(string Name, IReadOnlyList<ChannelView> Channels, PartitionNames Names)
+    {
+        public Scope Where(Func<string, bool> includes) => this with { Channels = [.. Channels.Where(c => includes(c.Name))] };
+    }
+
+    /// <summary>What the jobs for some channels have found and done. After a refusal, nothing more may be applied.</summary>
+    private sealed record Round(RepairView Scan, IReadOnlyList<ChannelRepair> Applied, bool MayApply);
 }

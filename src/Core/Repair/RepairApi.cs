@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
+using Baton.Core.Transactions;
 
 namespace Baton.Core.Repair;
 
@@ -57,6 +58,9 @@ public sealed record ChannelRepair(string Channel, RepairStatus Status)
     /// <summary>The readable parts of transactions that the loss aborts.</summary>
     public IReadOnlyList<LsnRange> Aborted { get; init; } = [];
 
+    /// <summary>The ongoing Kafka transactions that may lack records. Once the channel waits, those that the repair has aborted.</summary>
+    public IReadOnlyList<TransactionSummary> Transactions { get; init; } = [];
+
     /// <summary>Where values of deleted keys may return, because the other cluster's log could not be compared far enough.</summary>
     public LsnRange? UncheckedKeys { get; init; }
 
@@ -73,7 +77,8 @@ public sealed record ChannelRepair(string Channel, RepairStatus Status)
     public string? Error { get; init; }
 
     /// <summary>Whether the repair gives up records, or may.</summary>
-    public bool LosesRecords() => Lost.Count > 0 || Skipped is not null || Aborted.Count > 0 || UncheckedKeys is not null;
+    public bool LosesRecords() =>
+        Lost.Count > 0 || Skipped is not null || Aborted.Count > 0 || Transactions.Count > 0 || UncheckedKeys is not null;
 
     /// <summary>What the repair does, losses first, in Kafka's offsets or else in LSNs.</summary>
     public IEnumerable<string> Effects(bool inOffsets)
@@ -86,6 +91,7 @@ public sealed record ChannelRepair(string Channel, RepairStatus Status)
             .. Lost.Select(r => $"loses {Range(r.FirstLsn, r.LastLsn)}"),
             .. skipped.Select(r => $"loses any records from {One(r.FirstLsn)} on, and continues at {One(r.LastLsn + 1)}"),
             .. Aborted.Select(r => $"aborts the transaction at {Range(r.FirstLsn, r.LastLsn)}"),
+            .. Transactions.Select(t => $"aborts {t.Describe()} in all its partitions, and fences its producer"),
             .. uncheckedKeys.Select(r => $"may bring back deleted keys at {Range(r.FirstLsn, r.LastLsn)}: "
                 + "their tombstones may have expired, and the other cluster's log could not be compared far enough"),
             .. Restored.Select(r => $"restores {Range(r.FirstLsn, r.LastLsn)} from {r.From}"),

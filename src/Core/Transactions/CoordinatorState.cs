@@ -39,6 +39,9 @@ public sealed record CoordinatorState(
     /// <summary>Whether all its markers were written before this state.</summary>
     public bool IsComplete(long txnId) => txnId <= KnownId && !ById.ContainsKey(txnId);
 
+    /// <summary>Whether it is known to have committed. That is forgotten when its producer goes on, or is initialised again.</summary>
+    public bool HasCommitted(long txnId) => Producers.Values.Any(p => p.TxnId == txnId && p.Committed == true);
+
     internal CoordinatorState With(TransactionalProducer producer) => this with
     {
         Producers = Producers.SetItem(producer.TransactionalId, producer),

@@ -24,6 +24,7 @@ namespace Baton.Node.Repair;
 internal sealed partial class RepairJobs(
     WalStore store,
     LogRepair logs,
+    Func<TransactionRepair> newTransactionRepair,
     MemoryRescue rescue,
     OpeningHolds holds,
     ScannedDamage scanned,
@@ -57,7 +58,8 @@ internal sealed partial class RepairJobs(
 
                 _job?.Stop.Cancel();
                 _job?.Stop.Dispose();
-                var started = _job = new Job(request.Id, CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping));
+                var stop = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
+                var started = _job = new Job(request.Id, stop, newTransactionRepair());
                 string[] names = [.. scan.Distinct(StringComparer.Ordinal)];
                 started.Run(names, ct => ScanAsync(started, names, ct));
             }
@@ -106,6 +108,7 @@ internal sealed partial class RepairJobs(
             if (await (await opening)(channel) is { } remains)
             {
                 var (plan, report) = await logs.ScanAsync(remains, ct);
+                report = await job.Transactions.PlanAsync(plan, report, ct);
                 scanned.Note(channel, report.Damage is [var first, ..] ? first : null);
 
                 // A closed channel needs a new term, even if its blob is back.
@@ -146,7 +149,7 @@ internal sealed partial class RepairJobs(
             await current.Snapshots.SaveStateAsync(ct);
         }
 
-        var report = job.Reports[channel] with { Term = term };
+        var report = await job.Transactions.AbortAsync(job.Reports[channel], ct) with { Term = term };
         using (var hold = holds.Add(channel, term))
         {
             Report(job, report with { Status = RepairStatus.Waiting });
@@ -223,7 +226,7 @@ internal sealed partial class RepairJobs(
     [LoggerMessage(Message = "Failed to scan or repair channel {Channel}; the operator can run the repair again")]
     private static partial void LogFailed(ILogger log, LogLevel level, Exception exception, string channel);
 
-    private sealed record Job(string Id, CancellationTokenSource Stop)
+    private sealed record Job(string Id, CancellationTokenSource Stop, TransactionRepair Transactions)
     {
         public Task Work { get; private set; } = Task.CompletedTask;
 

@@ -1,9 +1,10 @@
 using Baton.Core.Channels;
 using Baton.Core.Cluster;
+using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Repair;
 using Baton.Core.Replication;
-using Baton.Core.Wal;
+using Baton.Core.Transactions;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Repair;
 
@@ -15,12 +16,22 @@ internal sealed class RepairPlan(RecordSources sources)
     private readonly Dictionary<(bool IsCompacted, long FirstLsn), (long Tick, IReadOnlyList<EpochStart> Epochs)> _damagedParts = [];
     private readonly List<RestoredRange> _restored = [];
     private readonly List<LsnRange> _lost = [];
-    private IReadOnlyDictionary<LsnRange, WalRecord> _gaps = new Dictionary<LsnRange, WalRecord>();
+    private GapPlanner _gaps = null!;
+    private long _firstWantedLsn;
     private LsnRange? _skipped;
     private DeletedKeys _deleted = null!;
 
     /// <summary>The state to go on from, if not the stored one.</summary>
     public WalSnapshot? State { get; init; }
+
+    /// <summary>Whether the log gets a gap.</summary>
+    public bool HasGaps => _gaps.HasLosses;
+
+    /// <summary>The readable parts of the transactions that the gaps abort.</summary>
+    public IReadOnlyList<LsnRange> Aborted => [.. _gaps.Aborted.Where(range => range.LastLsn >= _firstWantedLsn)];
+
+    /// <inheritdoc cref="GapPlanner.Consult"/>
+    public IReadOnlyList<KafkaTransaction> Consult(MetadataState metadata) => _gaps.Consult(metadata);
 
     public async Task<ChannelRepair> ScanAsync(LogRemains remains, ChannelMachine state, CancellationToken ct)
     {
@@ -51,14 +62,15 @@ internal sealed class RepairPlan(RecordSources sources)
         }
 
         await _deleted.FindAsync(log.Epochs, ct);
-        _gaps = gaps.Gaps();
+        _gaps = gaps;
+        _firstWantedLsn = manifest.FirstWantedLsn;
         return new ChannelRepair(manifest.Channel, RepairStatus.Damaged)
         {
             Damage = [.. remains.Damage.Distinct(StringComparer.Ordinal)],
             Restored = _restored,
             Lost = _lost,
             Skipped = _skipped,
-            Aborted = [.. gaps.Aborted.Where(range => range.LastLsn >= manifest.FirstWantedLsn)],
+            Aborted = Aborted,
             UncheckedKeys = _deleted.Unchecked,
             Unreachable = [.. log.Unreachable, .. _deleted.Failures],
         };
@@ -69,6 +81,7 @@ internal sealed class RepairPlan(RecordSources sources)
     public async Task<long> WriteAsync(LogRewrite rewrite, ChannelMachine state, CancellationToken ct)
     {
         var (log, firstLsn) = (new RestoredLog(rewrite.Remains, state, sources), 0L);
+        var replacements = _gaps.Replacements();
         rewrite.RemovedTombstoneLsn = _deleted.RemovedTombstoneLsn;
         foreach (var part in rewrite.Remains.Parts)
         {
@@ -82,7 +95,7 @@ internal sealed class RepairPlan(RecordSources sources)
             await foreach (var piece in log.ReadAsync(part, ct))
             {
                 var (term, range, batch, _, isSkip) = piece;
-                if ((batch is null && (isSkip ? range != _skipped : !_gaps.ContainsKey(range))) || !_deleted.HasChecked(part, piece))
+                if ((batch is null && (isSkip ? range != _skipped : !replacements.ContainsKey(range))) || !_deleted.HasChecked(part, piece))
                 {
                     throw new InvalidDataException("The damage or the copies have changed since the scan. Run the repair again.");
                 }
@@ -99,8 +112,10 @@ internal sealed class RepairPlan(RecordSources sources)
                 }
                 else if (range.LastLsn >= range.FirstLsn)
                 {
-                    var kept = batch is null ? new WalBatch(range.FirstLsn, [_gaps[range]]) : _deleted.Filter(batch);
-                    await rewrite.AddAsync(part, term, kept, ct);
+                    foreach (var kept in batch is null ? replacements[range] : [_deleted.Filter(batch)])
+                    {
+                        await rewrite.AddAsync(part, term, kept, ct);
+                    }
                 }
             }
         }

@@ -96,11 +96,14 @@ internal sealed class ForwardedAnswer(int status, string? contentType, string? r
         new((int)response.StatusCode, response.Content.Headers.ContentType?.ToString(), response.Headers.RetryAfter?.ToString(), await response.Content.ReadAsByteArrayAsync(ct));
 
     /// <summary>Its error, if the other node rejected the request at a limit.</summary>
-    public ApiError? ExceededLimit() =>
+    public ApiError? ExceededLimit() => ReadError() is { LimitName: not null } error ? error : null;
+
+    /// <summary>Its error; null if the body is no problem that this version knows.</summary>
+    public ApiError? ReadError() =>
         contentType?.StartsWith(Problem.MediaType, StringComparison.Ordinal) == true
-        && JsonSerializer.Deserialize<Problem>(body, BatonJson.Options) is { Limit: { } limit } problem
+        && JsonSerializer.Deserialize<Problem>(body, BatonJson.Options) is { } problem
         && Enum.TryParse<ApiErrorCode>(problem.Code, out var code)
-            ? new ApiError(code, problem.Detail) { LimitName = limit }
+            ? new ApiError(code, problem.Detail) { LimitName = problem.Limit }
             : null;
 
     public async Task ExecuteAsync(HttpContext httpContext)

@@ -52,7 +52,7 @@ internal sealed class MetadataCatchUp(
     }
 
     private static ApiException Unavailable(string reason) =>
-        new(ApiErrorCode.Unavailable, $"this node cannot check users or imports now: {reason}") { RetryAfterSeconds = 1 };
+        new(ApiErrorCode.Unavailable, $"this node cannot check users, imports or transactions now: {reason}") { RetryAfterSeconds = 1 };
 
     private async Task<long> CatchUpAsync()
     {

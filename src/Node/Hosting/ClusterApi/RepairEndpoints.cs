@@ -26,6 +26,7 @@ internal static class RepairEndpoints
         .AddSingleton<OpeningHolds>()
         .AddSingleton<RecordSources>()
         .AddSingleton<LogRepair>()
+        .AddSingleton<Func<TransactionRepair>>(provider => () => ActivatorUtilities.CreateInstance<TransactionRepair>(provider))
         .AddSingleton<RepairJobs>();
 
     public static void MapRepair(this IEndpointRouteBuilder routes)
