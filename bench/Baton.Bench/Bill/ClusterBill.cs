@@ -32,7 +32,7 @@ internal sealed record ClusterBill(Workload Load, int Nodes, int NodeCores, int 
     public int Leaders => Load.BytesPerSecond <= MaxOneLeaderBytes ? 1 : Nodes;
 
     /// <summary>Blob writes a second: journals, flushes, upkeep, and the erasure of each segment.</summary>
-    public double Writes => JournalWrites + (Load.Partitions / AutoCommitSeconds * CommitBytes / JournalBudget.MetadataBytes)
+    public double Writes => JournalWrites + (Load.Partitions / AutoCommitSeconds * CommitBytes / JournalBudget.TailBytes)
         + StorageBill.SteadyFlushes(Leaders, Load.Partitions, LogBytes)
         + (LogBytes * UpkeepWritesPerByte) + (LogBytes / SegmentBytes * CleanupBudget.RunWrites);
 

@@ -31,8 +31,8 @@ public sealed record JournalBudget(long MemoryBytes, long MaxSpilledBytes, long 
     /// <summary>States share the journal's blocks, but capturing them takes the processor. So many are charged as one call.</summary>
     public const int StatesPerCall = 5;
 
-    /// <summary>The metadata log is flushed at this size, because checkpoints carry all its unflushed batches.</summary>
-    public const int MetadataBytes = 128 * 1024;
+    /// <summary>A log with a tail is flushed at this size, because checkpoints carry all its unflushed batches.</summary>
+    public const int TailBytes = 128 * 1024;
 
     /// <summary>How long due work yields to clients. It is still metered afterwards.</summary>
     public static TimeSpan MaxYield { get; } = TimeSpan.FromSeconds(10);

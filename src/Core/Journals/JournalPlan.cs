@@ -33,8 +33,8 @@ public enum JournalMaintenance
     /// <summary>The same in a new segment, so that the present one can be deleted.</summary>
     CheckpointInNewSegment,
 
-    /// <summary>Writes the metadata's tail. It never runs beside a checkpoint, whose state it could otherwise pass for.</summary>
-    MetadataTail,
+    /// <summary>Writes the logs' tails. It never runs beside a checkpoint, whose state it could otherwise pass for.</summary>
+    Tail,
 
     /// <summary>Reads the journal back, and flushes everything if it is damaged.</summary>
     Rescue,

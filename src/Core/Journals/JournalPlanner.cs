@@ -82,7 +82,7 @@ public sealed class JournalPlanner
         }
 
         if (channel.Backlog == BacklogState.Dropped || channel.EarlierTerms >= MaxTerms || channel.SpanBytes >= _dueSpanBytes / 2 * 3
-            || channel is { IsMetadata: true, Bytes: >= JournalBudget.MetadataBytes })
+            || channel is { HasTail: true, Bytes: >= JournalBudget.TailBytes })
         {
             return Urgency.Required;
         }
@@ -121,7 +121,7 @@ public sealed class JournalPlanner
 
     // The flush comes first, so that the tail is small.
     private static bool NeedsTail(WriterView channel) =>
-        channel is { LacksTail: true, State: WriterState.Open, Backlog: BacklogState.None, Bytes: < JournalBudget.MetadataBytes };
+        channel is { LacksTail: true, State: WriterState.Open, Backlog: BacklogState.None, Bytes: < JournalBudget.TailBytes };
 
     private List<PlannedFlush> RequiredFlushes(List<Candidate> candidates)
     {
@@ -203,7 +203,7 @@ public sealed class JournalPlanner
         // Deleted records must not stay in a quiet journal for ever.
         _ when _journal.SegmentAge >= _budget.FlushAfter => JournalMaintenance.CheckpointInNewSegment,
         _ when _journal.Debt.IsDue(_journal.Journals) => JournalMaintenance.Checkpoint,
-        _ when _journal.SinceMaintenance >= MinTailInterval && _journal.Channels.Any(NeedsTail) => JournalMaintenance.MetadataTail,
+        _ when _journal.SinceMaintenance >= MinTailInterval && _journal.Channels.Any(NeedsTail) => JournalMaintenance.Tail,
         { HasUnusedTenures: true } => JournalMaintenance.Trim,
         _ when _journal.Channels.Any(c => c is { ListedTerms: > MaxTerms, EarlierTerms: 0, IsFenced: true }) => JournalMaintenance.Trim,
         _ when _journal.SinceMaintenance >= (hasMeteredWork ? BusyTrimInterval : JournalBudget.Backoff) => JournalMaintenance.Trim,

@@ -74,10 +74,10 @@ public readonly record struct WriterView
     /// <summary>Its owner has offered a state, and the journal has not asked for it yet.</summary>
     public bool OffersState { get; init; }
 
-    /// <summary>It is the metadata log: see <see cref="JournalBudget.MetadataBytes"/>.</summary>
-    public bool IsMetadata { get; init; }
+    /// <summary>Checkpoints carry its unflushed batches, in place of a state: see <see cref="JournalBudget.TailBytes"/>.</summary>
+    public bool HasTail { get; init; }
 
-    /// <summary>It is the metadata log, and a burst has left a gap in the incremental checkpoints. A new tail closes it.</summary>
+    /// <summary>It has a tail, and a burst has left a gap in the incremental checkpoints. A new tail closes it.</summary>
     public bool LacksTail { get; init; }
 }
 

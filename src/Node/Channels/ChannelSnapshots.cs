@@ -26,7 +26,7 @@ internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependenci
         shared.Metrics, shared.Logger)
     {
         TakesEarly = led.Metadata is not null || !led.Log.Storage.Manifest.IsJournalled,
-        Pace = led.Metadata is null ? TimeSpan.Zero : shared.Store.Budget.MetadataPace,
+        Pace = led.Metadata is null ? TimeSpan.Zero : shared.Store.Budget.OwnLogPace,
     };
 
     /// <summary>The content of a snapshot that may be partly written. A retry at the same LSN must have the same bytes.</summary>
@@ -130,7 +130,7 @@ internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependenci
         // Deletes the blobs that unfinished openings and rolls orphaned.
         if (!wasSwept)
         {
-            await shared.Store.SweepAsync(led.Name, ct);
+            await shared.Store.SweepAsync(led.Name, LogProfiles.Of(led.Name), ct);
         }
 
         _isSwept = true;

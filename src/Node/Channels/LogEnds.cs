@@ -17,7 +17,7 @@ internal sealed class LogEnds(ChannelTable channels, WalStore store, IOptions<Cl
         if (channels.Find(channel)?.Log is not { } log)
         {
             var recovery = new ChannelRecovery(cluster.Value.Id, channel, logger);
-            await store.ReplayWholeAsync(channel, recovery.Replay, ct);
+            await store.ReplayAsync(channel, recovery.Replay, ct);
             return (recovery.Machine.LastLsn, recovery.Machine.Voids, recovery.PayloadBytes, recovery.Machine.Gaps);
         }
 

@@ -177,7 +177,7 @@ internal sealed class MirrorRole(
     public MirrorRoleView View()
     {
         var role = Snapshot();
-        return role.View(UptimeFor(role.Check), ServesConsumerProtocol, isPaced: budget.MetadataPace > TimeSpan.Zero);
+        return role.View(UptimeFor(role.Check), ServesConsumerProtocol, isPaced: budget.OwnLogPace > TimeSpan.Zero);
     }
 
     /// <summary>As <see cref="View"/>, but on a node that has just started only when its secondaries have been asked.</summary>

@@ -133,7 +133,7 @@ internal sealed class ChannelRemovals(IWalWriter log, ChannelTimeIndex index, Wa
     {
         if (_mayHaveOrphans)
         {
-            await store.SweepAsync(log.Channel, ct);
+            await store.SweepAsync(log.Channel, LogProfiles.Of(log.Channel), ct);
         }
 
         _mayHaveOrphans = true;

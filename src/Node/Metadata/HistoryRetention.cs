@@ -1,3 +1,4 @@
+using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Restore;
 using Baton.Core.Topics;
@@ -40,7 +41,7 @@ internal sealed class HistoryRetention(
             var manifest = metadata.Log.Storage.Manifest;
             if (mayHaveOrphans || _listedTerm != manifest.Term)
             {
-                (_stored, _listedTerm) = ([.. await store.MetadataArchive.ListAsync(ct)], manifest.Term);
+                (_stored, _listedTerm) = ([.. await store.ArchiveOf(MetadataChannel.Name).ListAsync(ct)], manifest.Term);
             }
 
             var listed = manifest.Snapshots.Select(s => new SnapshotId(s.Lsn, s.Term)).ToList();
@@ -53,7 +54,7 @@ internal sealed class HistoryRetention(
             var kept = HistorySnapshots.Thin(replayable.SkipWhile(s => oldest is not null && s != oldest), node.Value.SnapshotEveryRecords);
             foreach (var id in settled.Except(kept).Except(listed).OrderBy(s => s.Lsn))
             {
-                await store.MetadataArchive.DeleteAsync(id, ct);
+                await store.ArchiveOf(MetadataChannel.Name).DeleteAsync(id, ct);
                 _stored.Remove(id);
             }
 

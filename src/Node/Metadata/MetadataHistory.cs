@@ -73,7 +73,7 @@ internal sealed class MetadataHistory(WalStore store, ReplayStarts starts, TimeP
             ApiErrorCode.Conflict,
             $"The metadata's history does not reach back to {InWords.Time(at)}. The earliest possible time is "
             + $"{InWords.Time(await FindEarliestAsync(ct))}. Wal:RetainRemovedMs sets how long it is kept.");
-        await foreach (var (lsn, record) in store.MetadataArchive.ReadAsync(manifest, state.LastLsn + 1, place, ct))
+        await foreach (var (lsn, record) in store.ArchiveOf(MetadataChannel.Name).ReadAsync(manifest, state.LastLsn + 1, place, ct))
         {
             // An append is atomic. Its ticks are consecutive, and those of a large one run into the next milliseconds.
             if (TimeTicks.ToInstant(record.TimeTick) > at && record.TimeTick > tick + 1)
@@ -120,7 +120,7 @@ internal sealed class MetadataHistory(WalStore store, ReplayStarts starts, TimeP
 
     private async Task<(WalManifest Manifest, List<SnapshotId> Snapshots)> ListAsync(CancellationToken ct)
     {
-        var stored = await store.MetadataArchive.ListAsync(ct);
+        var stored = await store.ArchiveOf(MetadataChannel.Name).ListAsync(ct);
         var manifest = await store.ReadManifestAsync(MetadataChannel.Name, ct)
             ?? throw new ApiException(ApiErrorCode.Unavailable, "The cluster has no metadata yet. Retry.");
         var snapshots = HistorySnapshots.Replayable(stored, manifest.FirstLsn).Where(s => s.Lsn <= manifest.SnapshotLsn).ToList();

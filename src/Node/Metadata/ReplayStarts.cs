@@ -1,3 +1,4 @@
+using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Time;
 using Baton.Storage.Wal;
@@ -31,7 +32,7 @@ internal sealed class ReplayStarts(WalStore store, DecodeReplayStart decode)
             return new ReplayStart(MetadataState.Empty, Tick: 0, Place: default);
         }
 
-        if (await store.MetadataArchive.TryReadAsync(id, ct) is { } snapshot && decode(snapshot) is { } start)
+        if (await store.ArchiveOf(MetadataChannel.Name).TryReadAsync(id, ct) is { } snapshot && decode(snapshot) is { } start)
         {
             return start;
         }
@@ -61,7 +62,7 @@ internal sealed class ReplayStarts(WalStore store, DecodeReplayStart decode)
     {
         try
         {
-            return await store.MetadataArchive.ReadAsync(manifest, id.Lsn + 1, place: default, ct)
+            return await store.ArchiveOf(MetadataChannel.Name).ReadAsync(manifest, id.Lsn + 1, place: default, ct)
                 .Select(next => (long?)next.Record.TimeTick).FirstOrDefaultAsync(tick => tick > 0, ct);
         }
         catch (Exception e) when (e is WalDamagedException or WalTrimmedException)

@@ -5,6 +5,7 @@ using Baton.Core.Topics;
 using Baton.Core.Wal;
 using Baton.Node.Log;
 using Baton.Node.Replication;
+using Baton.Storage.Wal;
 using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Partitions;
@@ -404,7 +405,7 @@ internal sealed partial class PartitionCleanup(
 
         if (!wasSwept)
         {
-            await shared.Store.SweepAsync(log.Name, ct);
+            await shared.Store.SweepAsync(log.Name, LogProfile.Default, ct);
         }
 
         _isSwept = true;

@@ -84,7 +84,7 @@ internal sealed class PartitionCompaction(
             }
         }
 
-        await shared.Store.SweepAsync(log.Name, ct);
+        await shared.Store.SweepAsync(log.Name, LogProfile.Default, ct);
         return hasListed && log.Storage.Manifest.CompactedLsn < throughLsn;
     }
 

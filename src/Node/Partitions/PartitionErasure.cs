@@ -71,7 +71,7 @@ internal sealed class PartitionErasure(ChannelLog log, PartitionCleanup cleanup,
         }
 
         // An earlier leader may have died before it deleted what it had dropped.
-        await shared.Store.SweepAsync(log.Name, ct);
+        await shared.Store.SweepAsync(log.Name, LogProfile.Default, ct);
         var after = await DescribeAsync(ct);
         return after with { ErasedBytes = Math.Max(0, before.ErasableBytes() - after.ErasableBytes()) };
     }

@@ -5,6 +5,7 @@ using Baton.Core.Mirror;
 using Baton.Core.Repair;
 using Baton.Node.Channels.Recovery;
 using Baton.Node.Cluster;
+using Baton.Node.Log;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Repair;
@@ -60,7 +61,7 @@ internal sealed class LogRepair(
             ? null
             : new WalSnapshot(
                 state.LastLsn, (content with { TimeIndex = null, SeekIndex = null, Aborts = null, LastRecord = null }).Encode());
-        await rewrite.CommitAsync(snapshot, firstLsn, ct);
+        await rewrite.CommitAsync(snapshot, firstLsn, LogProfiles.Of(channel), ct);
     }
 
     private (ChannelSnapshot? Content, ChannelMachine Machine) Decode(LogRemains remains, WalSnapshot? snapshot)

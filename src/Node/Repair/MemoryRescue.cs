@@ -1,6 +1,7 @@
 using Baton.Core.Cluster;
 using Baton.Core.Time;
 using Baton.Node.Channels;
+using Baton.Node.Log;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;
@@ -56,7 +57,8 @@ internal sealed partial class MemoryRescue(
 
         try
         {
-            await store.ReplayAsync(led.Name, new WalReplay(_ => ValueTask.CompletedTask, _ => ValueTask.FromResult(true)), ct);
+            var replay = new WalReplay(_ => ValueTask.CompletedTask, _ => ValueTask.FromResult(true)) { Profile = LogProfiles.Metadata };
+            await store.ReplayAsync(led.Name, replay, ct);
             return null;
         }
         catch (WalDamagedException damage)

@@ -8,6 +8,7 @@ using Baton.Edge.Links;
 using Baton.Node.Channels;
 using Baton.Node.Channels.Recovery;
 using Baton.Node.Cluster;
+using Baton.Node.Log;
 using Baton.Node.Log.Feed;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
@@ -258,7 +259,7 @@ internal sealed partial class MetadataFollower(
     private async Task ReadAsync(CancellationToken ct)
     {
         var nextLsn = copy.State.LastLsn + 1;
-        await store.ReplayAsync(MetadataChannel.Name, new WalReplay(ApplyAsync) { Resume = Resume }, ct);
+        await store.ReplayAsync(MetadataChannel.Name, new WalReplay(ApplyAsync) { Profile = LogProfiles.Metadata, Resume = Resume }, ct);
 
         long? Resume(WalManifest manifest)
         {

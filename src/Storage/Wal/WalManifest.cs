@@ -111,7 +111,7 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     /// <summary>The snapshots kept, oldest first; the last is the current one.</summary>
     public IReadOnlyList<WalSnapshotEntry> Snapshots { get; init; } = [];
 
-    /// <summary>Of the metadata log: the places of recent blocks. Versions before 0.4.0 write none, and drop them.</summary>
+    /// <summary>Of a paced log: the places of recent blocks. Versions before 0.4.0 write none, and drop them.</summary>
     public string? RecentPlaces { get; init; }
 
     /// <summary>What readers have asked to be kept for them.</summary>

@@ -6,6 +6,9 @@ namespace Baton.Storage.Wal;
 /// the state had; null to rebuild from records alone.</param>
 public sealed record WalReplay(Func<WalEntry, ValueTask> OnRecord, Func<WalSnapshot, ValueTask<bool>>? OnSnapshot = null)
 {
+    /// <summary>The kind of log.</summary>
+    public LogProfile Profile { get; init; } = LogProfile.Default;
+
     /// <summary>What it rebuilds, for <c>JournalledWriter.Restored</c>.</summary>
     public object? Target { get; init; }
 
@@ -19,7 +22,7 @@ public sealed record WalReplay(Func<WalEntry, ValueTask> OnRecord, Func<WalSnaps
     public Action<long, ReadOnlyMemory<byte>>? OnOutline { get; init; }
 
     /// <summary>
-    /// For the metadata, which a node has in part already: gives the first LSN that it lacks, which the manifest must
+    /// For a state that the caller has in part already: gives the first LSN that it lacks, which the manifest must
     /// retain. Null starts from a snapshot instead. It is called once, before anything is replayed.
     /// </summary>
     public Func<WalManifest, long?>? Resume { get; init; }

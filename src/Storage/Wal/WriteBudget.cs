@@ -29,8 +29,8 @@ public sealed class WriteBudget(WalOptions options, TimeProvider time)
         }
     } = double.PositiveInfinity;
 
-    /// <summary>The pace of the metadata log while it is outside the journal. It is zero only if the node is not paced at all.</summary>
-    public TimeSpan MetadataPace => WritePace.OfMetadata(options);
+    /// <summary>The interval of a paced log outside the journal. It is zero only if the node is not paced at all.</summary>
+    public TimeSpan OwnLogPace => WritePace.OfOwnLog(options);
 
     /// <summary>The pace of this node's journal in blobs.</summary>
     public WritePace JournalPace =>

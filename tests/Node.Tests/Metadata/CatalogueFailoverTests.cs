@@ -4,8 +4,10 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Wal;
 using Baton.Node.Cluster;
+using Baton.Node.Log;
 using Baton.Node.Replicas;
 using Baton.Node.Tests.Harness;
+using Baton.Storage.Wal;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Metadata;
@@ -126,7 +128,8 @@ public sealed class CatalogueFailoverTests(NodeFixture fixture) : IClassFixture<
         var store = fixture.OpenStore(scene.Account);
         await using (var journal = store.NewJournal("later", opensAtOnce: 1))
         {
-            var later = await journal.OpenAsync(MetadataChannel.Name, 100, new(_ => ValueTask.CompletedTask));
+            var replay = new WalReplay(_ => ValueTask.CompletedTask) { Profile = LogProfiles.Metadata };
+            var later = await journal.OpenAsync(MetadataChannel.Name, 100, replay);
             await later.Append([new WalRecord { Type = WalRecordType.Message, TimeTick = long.MaxValue >> 12, Payload = """{"v":1,"type":"PaintTopic","name":"a"}"""u8.ToArray() }]).Durable;
         }
 

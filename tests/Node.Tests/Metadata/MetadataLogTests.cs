@@ -1,5 +1,6 @@
 using Baton.Core.Cluster;
 using Baton.Core.Wal;
+using Baton.Node.Log;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Segments;
 using Baton.Storage.Wal.Store;
@@ -14,6 +15,8 @@ public sealed class MetadataLogTests
     private static readonly WalRecord[] Command = [new() { Type = WalRecordType.Message, TimeTick = 1, Payload = new byte[100] }];
     private static readonly int BlockBytes = WalBatchCodec.Encode(1, Command).Length;
 
+    private static readonly WalReplay Ignore = new(_ => ValueTask.CompletedTask) { Profile = LogProfiles.Metadata };
+
     private readonly ModelWalStorage _model = new();
     private readonly MetadataCalls _calls = new();
 
@@ -21,7 +24,7 @@ public sealed class MetadataLogTests
     public async Task After_a_burst_of_five_writes_100_clients_share_one_write_in_each_interval()
     {
         var pace = TimeSpan.FromMilliseconds(100);
-        await using var writer = await Store(new() { PaceMs = 100 }).OpenAsync(Channel, 1, "test", null, default);
+        await using var writer = await Store(new() { PaceMs = 100 }).OpenAsync(Channel, 1, "test", Ignore, default);
         _calls.Done.Clear();
         for (var i = 0; i < 5; i++)
         {
@@ -97,7 +100,7 @@ public sealed class MetadataLogTests
     private async Task WriteAsync(long term, int blocks)
     {
         var store = Store(new() { MaxSegmentBlocks = 301 });
-        await using var writer = await store.OpenAsync(Channel, term, "test", null, default);
+        await using var writer = await store.OpenAsync(Channel, term, "test", Ignore, default);
         for (var i = 0; i < blocks; i++)
         {
             await writer.Append(Command).Durable;
@@ -110,7 +113,7 @@ public sealed class MetadataLogTests
     {
         var lsns = new List<int>();
         _calls.Done.Clear();
-        await Store(new()).ReplayAsync(Channel, new WalReplay(AddAsync) { Resume = _ => fromLsn }, default);
+        await Store(new()).ReplayAsync(Channel, new WalReplay(AddAsync) { Profile = LogProfiles.Metadata, Resume = _ => fromLsn }, default);
         return lsns;
 
         ValueTask AddAsync(WalEntry entry)

@@ -33,6 +33,9 @@ internal sealed class RemoteStorage(World world, Actor caller, Actor server, IWa
     public Task<VersionedDirectory?> ReadDirectoryAsync(CancellationToken cancellationToken) =>
         CallAsync("read", "directory", () => account.ReadDirectoryAsync(cancellationToken), cancellationToken);
 
+    public Task<ETag?> ReadDirectoryVersionAsync(CancellationToken cancellationToken) =>
+        CallAsync("read", "directory", () => account.ReadDirectoryVersionAsync(cancellationToken), cancellationToken);
+
     public Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken) =>
         CallAsync("write", "directory", () => account.WriteDirectoryAsync(directory, expected, cancellationToken), cancellationToken);
 

@@ -87,6 +87,9 @@ internal sealed class HeldStorage(IWalStorage inner) : IWalStorage, IAppendBlobs
     public Task<VersionedDirectory?> ReadDirectoryAsync(CancellationToken cancellationToken) =>
         inner.ReadDirectoryAsync(cancellationToken);
 
+    public Task<ETag?> ReadDirectoryVersionAsync(CancellationToken cancellationToken) =>
+        inner.ReadDirectoryVersionAsync(cancellationToken);
+
     public Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken) =>
         inner.WriteDirectoryAsync(directory, expected, cancellationToken);
 

@@ -41,7 +41,7 @@ public sealed class PageTests
             Assert.InRange(log.Manifest.Segments.Count, 1, 2);
             Assert.Equal(log.LastDurableLsn - firstLsn + 1, log.Manifest.SegmentCount);
             Assert.Equal((log.Manifest.SegmentCount - 1) * log.OpenSegment.LengthBytes, log.Manifest.SealedBytes);
-            Assert.Equal(0, await _store.SweepAsync(Channel, default));
+            Assert.Equal(0, await _store.SweepAsync(Channel, LogProfile.Default, default));
         }
     }
 
@@ -62,7 +62,7 @@ public sealed class PageTests
 
             Assert.Equal(hasCrashed, failure is not null);
             await using var next = await WriteAsync((2 * call) + 1, 1);
-            await NewStore().SweepAsync(Channel, default);
+            await NewStore().SweepAsync(Channel, LogProfile.Default, default);
             await AssertWholeAsync(next);
             Assert.Equal(next.Manifest.SegmentCount, (await NamesAsync(".seg")).Count);
             Assert.InRange((await NamesAsync(".page")).Count, 3, 2 + (next.LastDurableLsn / PageFormat.LeafEntries));
@@ -100,7 +100,7 @@ public sealed class PageTests
             {
                 "paging" => PageAsync(log),
                 "erase" => EraseBelowAsync(log, log.Manifest.FirstLsn + 1),
-                _ => NewStore().SweepAsync(Channel, default),
+                _ => NewStore().SweepAsync(Channel, LogProfile.Default, default),
             });
         }
     }
@@ -125,7 +125,7 @@ public sealed class PageTests
             await (isDamaged ? Task.CompletedTask : Blobs.DeleteAsync(page, default));
         }
 
-        await NewStore().SweepAsync(Channel, default);
+        await NewStore().SweepAsync(Channel, LogProfile.Default, default);
 
         await AssertWholeAsync(log);
         Assert.Equal(281, (await NamesAsync(".seg")).Count);
@@ -142,7 +142,7 @@ public sealed class PageTests
         await Blobs.DeleteAsync(Assert.Single(await NamesAsync(".page")), default);
         await Blobs.DeleteAsync(new WalSegment(1, 7).BlobName(Channel), default);
 
-        await Assert.ThrowsAsync<WalDamagedException>(() => NewStore().SweepAsync(Channel, default));
+        await Assert.ThrowsAsync<WalDamagedException>(() => NewStore().SweepAsync(Channel, LogProfile.Default, default));
 
         Assert.Equal(19, (await NamesAsync(".seg")).Count);
         Assert.Equal(Texts(20, 20), await NewStore().ReadTextsAsync(Channel, 20));

@@ -82,7 +82,7 @@ public sealed class WalHistoryFaultTests(StorageFixture fixture) : IClassFixture
         await using var next = await store.OpenAsync(channel, 9, "test", state.Replay, CancellationToken.None);
         Assert.Equal("abcd", string.Concat(state.Texts));
         await next.Listed;
-        await store.SweepAsync(channel, CancellationToken.None);
+        await store.SweepAsync(channel, LogProfile.Default, CancellationToken.None);
         var manifest = (await store.ReadManifestAsync(channel, CancellationToken.None))!;
         await CheckAsync(storage, channel, manifest, "abcd"[(int)(manifest.FirstLsn - 1)..]);
         return done;

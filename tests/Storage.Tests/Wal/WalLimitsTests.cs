@@ -164,6 +164,9 @@ public sealed class WalLimitsTests
         public Task<VersionedDirectory?> ReadDirectoryAsync(CancellationToken cancellationToken) =>
             _model.ReadDirectoryAsync(cancellationToken);
 
+        public Task<ETag?> ReadDirectoryVersionAsync(CancellationToken cancellationToken) =>
+            _model.ReadDirectoryVersionAsync(cancellationToken);
+
         public Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken) =>
             _model.WriteDirectoryAsync(directory, expected, cancellationToken);
 

@@ -56,6 +56,7 @@ public sealed class WalStorageContractTests(AzuriteFixture azurite, ModelAccount
         var storage = await OpenAsync(kind);
         var handedOver = JournalDirectory.Empty.HandOver("open", "node", [("a", 1)]);
         Assert.Null(await storage.ReadDirectoryAsync(default));
+        Assert.Null(await storage.ReadDirectoryVersionAsync(default));
         var first = await storage.WriteDirectoryAsync(JournalDirectory.Empty, null, default);
         Assert.Null(await storage.WriteDirectoryAsync(JournalDirectory.Empty, null, default));
 
@@ -64,6 +65,7 @@ public sealed class WalStorageContractTests(AzuriteFixture azurite, ModelAccount
         Assert.Null(await storage.WriteDirectoryAsync(JournalDirectory.Empty, first, default));
         var read = await storage.ReadDirectoryAsync(default);
         Assert.Equal((JsonSerializer.Serialize(handedOver), second), (JsonSerializer.Serialize(read!.Directory), read.ETag));
+        Assert.Equal(second, await storage.ReadDirectoryVersionAsync(default));
     }
 
     [Theory]

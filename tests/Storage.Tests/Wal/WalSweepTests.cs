@@ -70,8 +70,8 @@ public sealed class WalSweepTests(StorageFixture fixture) : IClassFixture<Storag
         var storage = new AzureWalStorage(fixture.Open());
         await storage.Segments.CreateAsync(new WalSegment(0, 1).BlobName(_channel), CancellationToken.None);
 
-        Assert.Equal(4, await store.SweepAsync(_channel, CancellationToken.None));
-        Assert.Equal(0, await store.SweepAsync(_channel, CancellationToken.None));
+        Assert.Equal(4, await store.SweepAsync(_channel, LogProfile.Default, CancellationToken.None));
+        Assert.Equal(0, await store.SweepAsync(_channel, LogProfile.Default, CancellationToken.None));
         var manifest = (await store.ReadManifestAsync(_channel, CancellationToken.None))!;
         Assert.Equal(manifest.Segments.Select(s => s.BlobName(_channel)), await storage.Segments.ListAsync(_channel + "/", CancellationToken.None));
         Assert.Equal(
@@ -85,5 +85,5 @@ public sealed class WalSweepTests(StorageFixture fixture) : IClassFixture<Storag
 
     [Fact]
     public async Task A_channel_that_was_never_opened_has_no_litter() =>
-        Assert.Equal(0, await (await fixture.NewWalAsync()).SweepAsync(_channel, CancellationToken.None));
+        Assert.Equal(0, await (await fixture.NewWalAsync()).SweepAsync(_channel, LogProfile.Default, CancellationToken.None));
 }

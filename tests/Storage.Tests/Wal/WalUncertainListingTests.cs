@@ -67,6 +67,9 @@ public sealed class WalUncertainListingTests
         public Task<VersionedDirectory?> ReadDirectoryAsync(CancellationToken cancellationToken) =>
             inner.ReadDirectoryAsync(cancellationToken);
 
+        public Task<ETag?> ReadDirectoryVersionAsync(CancellationToken cancellationToken) =>
+            inner.ReadDirectoryVersionAsync(cancellationToken);
+
         public Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken) =>
             inner.WriteDirectoryAsync(directory, expected, cancellationToken);
 

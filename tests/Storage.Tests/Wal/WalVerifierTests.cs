@@ -144,7 +144,7 @@ public sealed class WalVerifierTests
         var store = log.NewStore();
         await using (await store.OpenAsync(TamperedLog.Channel, 3))
         {
-            Assert.Equal(1, await store.SweepAsync(TamperedLog.Channel, CancellationToken.None));
+            Assert.Equal(1, await store.SweepAsync(TamperedLog.Channel, LogProfile.Default, CancellationToken.None));
         }
 
         // With the manifest that was read before the takeover.

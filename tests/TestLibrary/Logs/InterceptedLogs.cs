@@ -67,6 +67,9 @@ internal sealed class InterceptedLogs(IWalStorage inner, ILogInterceptor? interc
     public Task<VersionedDirectory?> ReadDirectoryAsync(CancellationToken cancellationToken) =>
         CallAsync(LogCallKind.ReadRow, JournalFormat.Folder, () => inner.ReadDirectoryAsync(cancellationToken), cancellationToken);
 
+    public Task<ETag?> ReadDirectoryVersionAsync(CancellationToken cancellationToken) =>
+        CallAsync(LogCallKind.ReadRow, JournalFormat.Folder, () => inner.ReadDirectoryVersionAsync(cancellationToken), cancellationToken);
+
     public Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken) =>
         CallAsync(
             LogCallKind.WriteRow, JournalFormat.Folder,

@@ -36,6 +36,9 @@ internal class InterceptedStorage(IWalStorage inner) : IWalStorage, IAppendBlobs
     public virtual Task<VersionedDirectory?> ReadDirectoryAsync(CancellationToken cancellationToken) =>
         inner.ReadDirectoryAsync(cancellationToken);
 
+    public Task<ETag?> ReadDirectoryVersionAsync(CancellationToken cancellationToken) =>
+        inner.ReadDirectoryVersionAsync(cancellationToken);
+
     public virtual Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken) =>
         inner.WriteDirectoryAsync(directory, expected, cancellationToken);
 

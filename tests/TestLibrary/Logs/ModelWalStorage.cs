@@ -319,6 +319,9 @@ internal sealed class ModelWalStorage
         public Task<VersionedDirectory?> ReadDirectoryAsync(CancellationToken cancellationToken) =>
             model.Call(actor, "read directory", writes: false, () => model._directory);
 
+        public Task<ETag?> ReadDirectoryVersionAsync(CancellationToken cancellationToken) =>
+            model.Call(actor, "read directory version", writes: false, () => model._directory?.ETag);
+
         public Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken) =>
             model.Call(actor, $"write directory {JsonSerializer.Serialize(directory.Channels)}", writes: true, () =>
                 model._directory?.ETag == expected

@@ -29,6 +29,7 @@ internal sealed partial class ChannelRecovery(string clusterId, string channel, 
     /// <summary>Hands a log on to this.</summary>
     public WalReplay Replay => new(TakeRecordAsync, TakeSnapshotAsync)
     {
+        Profile = LogProfiles.Of(channel),
         Target = this,
         SeekIndex = () => _seekIndex,
         Outline = RecordOutlines.Encode,

@@ -35,7 +35,7 @@ internal sealed partial class LogCleaner(
     private readonly TimeSpan _interval = TimeSpan.FromMilliseconds(node.Value.CleanupIntervalMs);
 
     /// <summary>Pacing says that blob writes cost money.</summary>
-    private readonly CleanupBudget? _budget = WritePace.OfMetadata(wal.Value) > TimeSpan.Zero && node.Value.MaxCleanupDelayMs > 0
+    private readonly CleanupBudget? _budget = WritePace.OfOwnLog(wal.Value) > TimeSpan.Zero && node.Value.MaxCleanupDelayMs > 0
         ? new(TimeSpan.FromMilliseconds(node.Value.MaxCleanupDelayMs))
         : null;
 

@@ -153,6 +153,11 @@ internal sealed partial class AzureWalStorage : IWalStorage
             : null,
         cancellationToken);
 
+    public Task<ETag?> ReadDirectoryVersionAsync(CancellationToken cancellationToken) => CallAsync(
+        "read journal directory",
+        async () => (await ReadRowAsync(DirectoryPartition, DirectoryRow, cancellationToken, ["Timestamp"]).ConfigureAwait(false))?.ETag,
+        cancellationToken);
+
     public Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken)
     {
         var entity = new TableEntity(DirectoryPartition, DirectoryRow);
@@ -165,9 +170,10 @@ internal sealed partial class AzureWalStorage : IWalStorage
         return WriteAsync("write journal directory", entity, expected, cancellationToken);
     }
 
-    private async Task<TableEntity?> ReadRowAsync(string partition, string row, CancellationToken cancellationToken) =>
+    private async Task<TableEntity?> ReadRowAsync(
+        string partition, string row, CancellationToken cancellationToken, string[]? select = null) =>
         await _hedge.RunAsync(
-            ct => _manifests.GetEntityIfExistsAsync<TableEntity>(partition, row, cancellationToken: ct), TimeSpan.Zero, cancellationToken)
+            ct => _manifests.GetEntityIfExistsAsync<TableEntity>(partition, row, select, ct), TimeSpan.Zero, cancellationToken)
             .ConfigureAwait(false) is { HasValue: true } read
             ? read.Value
             : null;

@@ -22,6 +22,15 @@ internal sealed class DirectoryClient(IWalStorage storage, WalRetry retry)
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
     public Task<JournalDirectory> ReadAsync(CancellationToken ct) => retry.RunAsync("read the journal directory", ReadOnceAsync, ct);
 
+    /// <summary>As <see cref="ReadAsync"/>, but asks for the version first. While that is unchanged, the size does not matter.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task<JournalDirectory> RefreshAsync(CancellationToken ct)
+    {
+        var stored = await retry.RunAsync("read the journal directory", storage.ReadDirectoryVersionAsync, ct).ConfigureAwait(false);
+        var known = _known;
+        return stored == known.ETag ? known.Directory : await ReadAsync(ct).ConfigureAwait(false);
+    }
+
     /// <summary>Applies a change by a conditional write, and returns a revision that has it.</summary>
     /// <param name="change">Pure and idempotent. Returns its argument where that needs no change.</param>
     /// <param name="ct">Gives up, as a crash would.</param>

@@ -40,6 +40,9 @@ internal interface IWalStorage
     /// <summary>The directory of the journals with its version, or null before the first journal.</summary>
     public Task<VersionedDirectory?> ReadDirectoryAsync(CancellationToken cancellationToken);
 
+    /// <summary>That version alone.</summary>
+    public Task<ETag?> ReadDirectoryVersionAsync(CancellationToken cancellationToken);
+
     /// <summary>Writes the directory as <see cref="WriteManifestAsync"/> writes a manifest.</summary>
     /// <remarks>After a null, a hedged copy of this call may have written it: read it back.</remarks>
     public Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken);

@@ -60,6 +60,9 @@ internal sealed class SegmentRouter(IWalStorage inner, Func<string, bool> isInTa
 
     public Task<VersionedDirectory?> ReadDirectoryAsync(CancellationToken cancellationToken) => inner.ReadDirectoryAsync(cancellationToken);
 
+    public Task<ETag?> ReadDirectoryVersionAsync(CancellationToken cancellationToken) =>
+        inner.ReadDirectoryVersionAsync(cancellationToken);
+
     public Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken) =>
         inner.WriteDirectoryAsync(directory, expected, cancellationToken);
 

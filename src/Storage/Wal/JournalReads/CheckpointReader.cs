@@ -1,4 +1,3 @@
-using Baton.Core.Cluster;
 using Baton.Core.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
@@ -20,6 +19,9 @@ internal sealed class CheckpointReader(
 
     /// <summary>False for a reader that takes nothing over. The tenures may then go on.</summary>
     public bool Seals { get; init; } = true;
+
+    /// <summary>The channels with an <see cref="UnflushedTail"/>. The budget does not bind them, since a tail must be whole.</summary>
+    public IReadOnlyList<string> WithTails { get; init; } = [];
 
     /// <summary>Reads one tenure of each channel, all journals at once.</summary>
     /// <param name="tenures">The tenures.</param>
@@ -104,8 +106,7 @@ internal sealed class CheckpointReader(
 
         return tails;
 
-        // The metadata's batches are few, and none may become backlog.
-        BatchBudget? BudgetOf(string channel) => MetadataChannel.Is(channel) ? null : budget;
+        BatchBudget? BudgetOf(string channel) => WithTails.Contains(channel, StringComparer.Ordinal) ? null : budget;
 
         Tenure FromStart(Tenure tenure) => tenure with { FirstSegment = Math.Max(tenure.FirstSegment, start?.Segment ?? 0) };
     }

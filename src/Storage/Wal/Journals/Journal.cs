@@ -352,8 +352,7 @@ internal sealed partial class Journal : IAsyncDisposable
     {
         lock (_gate)
         {
-            // Groups and transactions go on while the partitions' flushes hang.
-            if (Budget.Admits(writer.IsMetadata ? 0 : UnflushedBytes, writer.Unflushed.Bytes))
+            if (Budget.Admits(writer.Profile.HasPriority ? 0 : UnflushedBytes, writer.Unflushed.Bytes))
             {
                 return true;
             }

@@ -200,8 +200,8 @@ public sealed partial class JournalledWriter
 
     private async Task WriteOwnLogAsync(long throughLsn, long keepBytes)
     {
-        var own = _own ??= await _shared.Segments.OpenForFlushesAsync(Channel, Term, _log.Owner, _log.OpenId, TermAt, _journal.Stop)
-            .ConfigureAwait(false);
+        var own = _own ??= await _shared.Segments.OpenForFlushesAsync(
+            Channel, Term, _log.Owner, _log.OpenId, Profile, TermAt, _journal.Stop).ConfigureAwait(false);
         Unflushed.Flushed(own.LastLsn);
         while (own.LastLsn < throughLsn && Unflushed.Bytes >= keepBytes)
         {

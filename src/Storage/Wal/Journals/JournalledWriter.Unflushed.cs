@@ -54,9 +54,9 @@ public sealed partial class JournalledWriter : IJournalledReads, IUnflushedLog
             EarlierTerms = flushedLsn < _log.LastLsn ? Math.Max(1, _log.EarlierTenures.Count) : 0,
             ListedTerms = _shared.Directory.Known.Channels.GetValueOrDefault(Channel)?.Count ?? 0,
             IsFenced = _own is not null,
-            OffersState = _offersState && (!IsMetadata || backlog == BacklogState.None),
-            IsMetadata = IsMetadata,
-            LacksTail = IsMetadata && _journal.Checkpoints.HasGap(Channel, Term),
+            OffersState = _offersState && (!Profile.HasTail || backlog == BacklogState.None),
+            HasTail = Profile.HasTail,
+            LacksTail = Profile.HasTail && _journal.Checkpoints.HasGap(Channel, Term),
         };
     }
 

@@ -1,4 +1,3 @@
-using Baton.Core.Cluster;
 using Baton.Core.Journals;
 using Baton.Core.Metadata;
 using Baton.Core.Wal;
@@ -84,8 +83,7 @@ public sealed partial class JournalledWriter : IWalWriter, ICheckpointedLog
 
     internal WriterState State => _state;
 
-    /// <summary>Its state in the journal is a <see cref="MetadataTail"/>, whatever its owner offers.</summary>
-    internal bool IsMetadata => MetadataChannel.Is(Channel);
+    internal LogProfile Profile { get; init; } = LogProfile.Default;
 
     /// <inheritdoc cref="WalReplay.Outline"/>
     internal Func<ReadOnlyMemory<byte>, byte[]>? Outline { get; init; }
@@ -112,7 +110,7 @@ public sealed partial class JournalledWriter : IWalWriter, ICheckpointedLog
     /// <inheritdoc/>
     public async Task<bool> TrySaveStateAsync()
     {
-        if (IsMetadata)
+        if (Profile.HasTail)
         {
             return false;
         }
@@ -178,7 +176,7 @@ public sealed partial class JournalledWriter : IWalWriter, ICheckpointedLog
     {
         try
         {
-            if (IsMetadata)
+            if (Profile.HasTail)
             {
                 return await CaptureTailAsync().ConfigureAwait(false);
             }
@@ -211,7 +209,7 @@ public sealed partial class JournalledWriter : IWalWriter, ICheckpointedLog
             return null;
         }
 
-        var state = new MetadataTail(flushedLsn, batches, _shared.Logs.Index.Capture(_manifest, windows: null)).ToState(Term);
+        var state = new UnflushedTail(flushedLsn, batches, _shared.Logs.Index.Capture(_manifest, windows: null)).ToState(Channel, Term);
         return state.Body.Length <= MaxStateBytes ? state : null;
     }
 

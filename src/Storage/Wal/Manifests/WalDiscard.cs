@@ -155,7 +155,7 @@ internal sealed class WalDiscard(IWalStorage storage, WalSweep sweep, DirectoryC
 
         await retry.RunAsync("delete the removals", ct => storage.Removals.DeleteAsync(channel, ct), cancellationToken)
             .ConfigureAwait(false);
-        await sweep.SweepAsync(channel, cancellationToken).ConfigureAwait(false);
+        await sweep.SweepAsync(channel, LogProfile.Default, cancellationToken).ConfigureAwait(false);
         var ended = read.Manifest with { Owner = Nobody, Revision = read.Manifest.Revision + 1 };
         return await WriteAsync(ended, read.ETag, cancellationToken).ConfigureAwait(false) is not null;
     }

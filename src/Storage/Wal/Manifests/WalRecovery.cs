@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using Baton.Core.Cluster;
 using Baton.Core.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Pages;
@@ -55,22 +54,23 @@ internal sealed class WalRecovery(
             var segments = await SegmentsFromAsync(manifest, likely, cancellationToken).ConfigureAwait(false);
             var ahead = new WalSegmentsAhead(
                 manifest.RecentPlaces is null ? SegmentsAhead : RangesAhead,
-                segments.SelectMany(s => ReadersOf(manifest, s, likely)));
+                segments.SelectMany(s => ReadersOf(manifest, s, likely, replay.Profile)));
             await using var closing = ahead.ConfigureAwait(false);
             restored = restores ? await RestoreAsync(manifest, replay, damaged, cancellationToken).ConfigureAwait(false) : null;
             next = restores ? restored?.Lsn + 1 ?? manifest.FirstLsn : next;
             segments = next == likely ? segments : await SegmentsFromAsync(manifest, next, cancellationToken).ConfigureAwait(false);
             foreach (var segment in segments)
             {
-                var readers = ReadersOf(manifest, segment, next).Select(unstarted => next == likely ? ahead.Next() : unstarted);
+                var readers = ReadersOf(manifest, segment, next, replay.Profile)
+                    .Select(unstarted => next == likely ? ahead.Next() : unstarted);
                 var read = await ReadAsync(manifest, segment, readers, next, replay.OnRecord, cancellationToken).ConfigureAwait(false);
                 tail = segment.Sealed ? tail : read;
             }
         }
         else if (tail is not null)
         {
-            tail = await ReadAsync(manifest, tail, ReadersOf(manifest, tail, long.MaxValue), long.MaxValue, null, cancellationToken)
-                .ConfigureAwait(false);
+            var readers = ReadersOf(manifest, tail, long.MaxValue, LogProfile.Default);
+            tail = await ReadAsync(manifest, tail, readers, long.MaxValue, null, cancellationToken).ConfigureAwait(false);
         }
 
         var end = tail?.LastLsn + 1 ?? manifest.FirstLsnAfterSealed;
@@ -163,7 +163,7 @@ internal sealed class WalRecovery(
     }
 
     /// <summary>From the best place known at or before the LSN: a reader up to each later recent place, and one for the rest.</summary>
-    private IEnumerable<WalSegmentReader> ReadersOf(WalManifest manifest, WalSegment segment, long fromLsn)
+    private IEnumerable<WalSegmentReader> ReadersOf(WalManifest manifest, WalSegment segment, long fromLsn, LogProfile profile)
     {
         var (start, places) = (StartOf(manifest, segment, fromLsn), index.Of(manifest.Channel, segment));
         foreach (var place in RecentPlaces.In(manifest, segment))
@@ -177,8 +177,8 @@ internal sealed class WalRecovery(
             start = place.Offset > start.Offset ? place : start;
         }
 
-        // A failover waits for the metadata. Other logs are opened by the thousand, and mostly have little to read.
-        var isAwaited = manifest.RecentPlaces is not null || MetadataChannel.Is(manifest.Channel);
+        // Other logs are opened by the thousand, and mostly have little to read.
+        var isAwaited = manifest.RecentPlaces is not null || profile.HasPriority;
         yield return ReaderOf(segment, isAwaited ? LastRangeBytes : WalRangeReader.FirstRangeBytes);
 
         WalSegmentReader ReaderOf(WalSegment part, int firstBytes) =>

@@ -1,4 +1,3 @@
-using Baton.Core.Cluster;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Segments;
@@ -30,10 +29,10 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader p
 {
     /// <summary>Sweeps one channel. Returns how many blobs were deleted.</summary>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
-    public async Task<int> SweepAsync(string channel, CancellationToken cancellationToken)
+    public async Task<int> SweepAsync(string channel, LogProfile profile, CancellationToken cancellationToken)
     {
         var segments = await ListAsync(storage.Segments, channel, cancellationToken).ConfigureAwait(false);
-        var snapshots = KeepsHistory(channel) ? [] : await ListAsync(storage.Snapshots, channel, cancellationToken).ConfigureAwait(false);
+        var snapshots = profile.KeepsSnapshots ? [] : await ListAsync(storage.Snapshots, channel, cancellationToken).ConfigureAwait(false);
         var read = await retry.RunAsync("read the manifest", token => storage.ReadManifestAsync(channel, token), cancellationToken)
             .ConfigureAwait(false);
         if (read is null)
@@ -63,7 +62,8 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader p
 
     /// <summary>Deletes what one change of the manifest dropped from it.</summary>
     /// <exception cref="WalFaultedException">The storage did not answer; what is left is litter.</exception>
-    public async Task DeleteDroppedAsync(WalChange change, CancellationToken cancellationToken, OldestPages? paged = null)
+    public async Task DeleteDroppedAsync(
+        WalChange change, LogProfile profile, CancellationToken cancellationToken, OldestPages? paged = null)
     {
         var channel = change.From.Channel;
         var now = change.Now.Manifest;
@@ -75,7 +75,7 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader p
             .Except(change.Now.Manifest.Snapshots.Select(s => s.BlobName(channel)), StringComparer.Ordinal);
         await DeleteUnlessKeptAsync(channel, [.. segments], cancellationToken).ConfigureAwait(false);
         var copies = change.From.FirstLsn > 1 ? snapshots.Select(name => name + WalSnapshots.CopySuffix) : [];
-        await DeleteAsync(storage.Snapshots, KeepsHistory(channel) ? copies : snapshots.Concat(copies), cancellationToken)
+        await DeleteAsync(storage.Snapshots, profile.KeepsSnapshots ? copies : snapshots.Concat(copies), cancellationToken)
             .ConfigureAwait(false);
     }
 
@@ -102,9 +102,6 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry, PageReader p
         bool IsPastPage(string name) => PageName.TryParse(channel, name)?.Revision < manifest.Revision;
         bool IsPast(long term, long lsn, long endLsn) => term < manifest.Term || (term == manifest.Term && lsn < endLsn);
     }
-
-    // The metadata leader deletes these snapshots itself, through MetadataArchive.
-    private static bool KeepsHistory(string channel) => MetadataChannel.Is(channel);
 
     private Task<IReadOnlyList<string>> ListAsync(IAppendBlobs blobs, string channel, CancellationToken cancellationToken) =>
         retry.RunAsync("list blobs", token => blobs.ListAsync(channel + "/", token), cancellationToken);

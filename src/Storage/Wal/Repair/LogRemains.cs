@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Baton.Core.Cluster;
 using Baton.Core.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
@@ -49,7 +48,7 @@ public sealed class LogRemains
     public async Task<WalSnapshot?> ReadStateAsync(CancellationToken ct)
     {
         var snapshots = new WalSnapshots(_wal.Storage, _wal.Retry);
-        var newest = _journalled.State is { } state && state.LastLsn >= Manifest.FirstLsn - 1 && !MetadataChannel.Is(state.Channel)
+        var newest = _journalled.State is { } state && state.LastLsn >= Manifest.FirstLsn - 1 && UnflushedTail.TryDecode(state) is null
             ? new WalSnapshot(state.LastLsn, state.Body)
             : null;
         foreach (var entry in Manifest.Snapshots)

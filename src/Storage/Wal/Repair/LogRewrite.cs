@@ -94,10 +94,11 @@ public sealed class LogRewrite
     /// <summary>Steps 3 and 4.</summary>
     /// <param name="state">Replaces all snapshots, which name byte offsets in the old segments. Null to replay the whole log.</param>
     /// <param name="firstLsn">Segments before it are dropped. The state covers them.</param>
+    /// <param name="profile">The kind of log.</param>
     /// <param name="ct">Gives up, as a crash would.</param>
     /// <exception cref="WalFencedException">A later term came in between.</exception>
     /// <exception cref="WalFaultedException">The storage did not respond: the log is repaired or not.</exception>
-    public async Task CommitAsync(WalSnapshot? state, long firstLsn, CancellationToken ct)
+    public async Task CommitAsync(WalSnapshot? state, long firstLsn, LogProfile profile, CancellationToken ct)
     {
         await FlushAsync(ct).ConfigureAwait(false);
         firstLsn = Math.Max(firstLsn, Manifest.FirstLsn);
@@ -108,7 +109,7 @@ public sealed class LogRewrite
         NotOvertaken(await _directory.ReadAsync(ct).ConfigureAwait(false), Manifest);
         var change = await _fence.ChangeAsync(_held, List, ct, FoldAsync).ConfigureAwait(false);
         _reader.Note(change.Now.Manifest);
-        await _sweep.SweepAsync(Manifest.Channel, ct).ConfigureAwait(false);
+        await _sweep.SweepAsync(Manifest.Channel, profile, ct).ConfigureAwait(false);
 
         async Task<WalManifest> FoldAsync(WalManifest next)
         {

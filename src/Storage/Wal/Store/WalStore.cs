@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Baton.Core.Cluster;
 using Baton.Core.Ids;
 using Baton.Storage.Wal.Cache;
 using Baton.Storage.Wal.Calls;
@@ -28,6 +27,7 @@ public sealed class WalStore
     private readonly AzureWalStorage? _azure;
     private readonly WalFence _fence;
     private readonly WalLogReader _reader;
+    private readonly WalSnapshots _snapshots;
     private readonly WalRecovery _recovery;
     private readonly WalSweep _sweep;
     private readonly SegmentLogs _segments;
@@ -58,13 +58,12 @@ public sealed class WalStore
         PageWriter = new PageWriter(Wal, pages, Compatibility);
         _reader = new WalLogReader(storage, retry, Journals, pages, options, time);
         Pages = new LogPages(_reader, PageWriter, rebuild);
-        var snapshots = new WalSnapshots(storage, retry);
-        MetadataArchive = new MetadataArchive(Wal, snapshots, _reader, new MetadataTailReader(Wal, Journals, Directory));
-        _recovery = new WalRecovery(storage, retry, _reader.Index, snapshots, pages, options.ReadRangeBytes, Wal.Logger);
+        _snapshots = new WalSnapshots(storage, retry);
+        _recovery = new WalRecovery(storage, retry, _reader.Index, _snapshots, pages, options.ReadRangeBytes, Wal.Logger);
         var removals = new RemovalsClient(storage.Removals, retry);
         _sweep = new WalSweep(storage, retry, pages, removals);
         Removed = new RemovedRecords(Wal, removals, _reader, _sweep);
-        var history = new WalHistoryKeeper(storage, retry, _fence, _reader, snapshots, _sweep, PageWriter, removals, options, time);
+        var history = new WalHistoryKeeper(storage, retry, _fence, _reader, _snapshots, _sweep, PageWriter, removals, options, time);
         _segments = new SegmentLogs(Wal, _fence, _reader, _recovery, history);
         _discard = new WalDiscard(storage, _sweep, Directory, retry, time);
     }
@@ -87,9 +86,6 @@ public sealed class WalStore
     /// <summary>Batches of the logs that this process leads.</summary>
     public BlockCache Cache => _reader.Cache;
 
-    /// <summary>The metadata log's earlier snapshots.</summary>
-    public MetadataArchive MetadataArchive { get; }
-
     /// <summary>Reads and rewrites damaged logs.</summary>
     public DamagedLogs Damaged => new(Wal, _fence, _reader, Journals, Directory, _sweep, PageWriter, Ids);
 
@@ -106,6 +102,10 @@ public sealed class WalStore
     internal DirectoryClient Directory { get; }
 
     internal JournalReader Journals { get; }
+
+    /// <summary>The earlier snapshots of a log that <see cref="LogProfile.KeepsSnapshots"/>.</summary>
+    public LogArchive ArchiveOf(string channel) =>
+        new(channel, Wal, _snapshots, _reader, new UnflushedTailReader(Wal, Journals, Directory));
 
     /// <summary>The journal of a node.</summary>
     /// <param name="owner">The node, for people to read.</param>
@@ -241,15 +241,23 @@ public sealed class WalStore
         return own?.CommittedLsn >= lastLsn;
     }
 
-    /// <summary>The term of the channel's last opener; 0 when it was never opened.</summary>
+    /// <summary>The term of the channel's last opener; 0 when it was never opened. For a leader, that is one small read.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
-    public async Task<long> ReadTermAsync(string channel, CancellationToken cancellationToken) =>
-        await ReadManifestAsync(channel, cancellationToken).ConfigureAwait(false) switch
+    public async Task<long> ReadTermAsync(string channel, CancellationToken cancellationToken)
+    {
+        // While the directory lists a channel, nobody can acknowledge a write to it without a later term there.
+        if (Directory.Known.TermOf(channel) > 0 && await ListedTermAsync().ConfigureAwait(false) is > 0 and var term)
         {
-            { IsJournalled: true } manifest =>
-                Math.Max(manifest.Term, (await Directory.ReadAsync(cancellationToken).ConfigureAwait(false)).TermOf(channel)),
-            var manifest => manifest?.Term ?? 0,
-        };
+            return term;
+        }
+
+        var manifest = await ReadManifestAsync(channel, cancellationToken).ConfigureAwait(false);
+        return manifest is { IsJournalled: true }
+            ? Math.Max(manifest.Term, await ListedTermAsync().ConfigureAwait(false))
+            : manifest?.Term ?? 0;
+
+        async Task<long> ListedTermAsync() => (await Directory.RefreshAsync(cancellationToken).ConfigureAwait(false)).TermOf(channel);
+    }
 
     /// <summary>Whether a writer's <see cref="IWalWriter.AppendBlob"/> still accepts appends. It makes one attempt.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
@@ -264,7 +272,7 @@ public sealed class WalStore
 
     /// <summary>
     /// Hands on the newest usable snapshot and every record behind it, as an opening does, and takes nothing over: for those who keep the
-    /// state beside the channel's leader.
+    /// state beside the channel's leader. For a log without a tail, that may take a scan of the journal.
     /// </summary>
     /// <returns>The last LSN handed on; null when the channel was never opened.</returns>
     /// <exception cref="WalDamagedException">
@@ -284,37 +292,19 @@ public sealed class WalStore
             return (await _recovery.ReplayAsync(manifest, replay, before: null, cancellationToken).ConfigureAwait(false)).NextLsn - 1;
         }
 
-        if (!MetadataChannel.Is(channel))
-        {
-            throw new WalJournalledException(channel);
-        }
-
         var fromSnapshot = replay with { Resume = null };
         var nextLsn = replay.Resume?.Invoke(manifest)
             ?? (await _recovery.ReplayAsync(manifest, fromSnapshot, before: null, cancellationToken).ConfigureAwait(false)).NextLsn;
-        await foreach (var batch in MetadataArchive.ReadJournalledAsync(manifest, nextLsn, cancellationToken).ConfigureAwait(false))
+        var batches = replay.Profile.HasTail
+            ? ArchiveOf(channel).ReadJournalledAsync(manifest, nextLsn, cancellationToken)
+            : ReadBatchesAsync(channel, nextLsn, long.MaxValue, cancellationToken);
+        await foreach (var batch in batches.ConfigureAwait(false))
         {
             await ReplayStep.ReplayAsync(replay, batch, nextLsn - 1).ConfigureAwait(false);
             nextLsn = batch.LastLsn + 1;
         }
 
         return nextLsn - 1;
-    }
-
-    /// <summary>As <see cref="ReplayAsync"/>, but for any log whose end is in a journal. That may take a scan of the journal.</summary>
-    public async Task ReplayWholeAsync(string channel, WalReplay replay, CancellationToken ct)
-    {
-        ArgumentNullException.ThrowIfNull(replay);
-        if (await ReadManifestAsync(channel, ct).ConfigureAwait(false) is not { } manifest)
-        {
-            return;
-        }
-
-        var own = await _recovery.ReplayAsync(manifest, replay, before: null, ct).ConfigureAwait(false);
-        await foreach (var entry in ReadAsync(channel, own.NextLsn, long.MaxValue, ct).ConfigureAwait(false))
-        {
-            await replay.OnRecord(entry).ConfigureAwait(false);
-        }
     }
 
     /// <summary>The last LSN that the newest snapshot covers of those that verify, or null when none does.</summary>
@@ -376,14 +366,14 @@ public sealed class WalStore
     /// Deletes what openers, writers and trims that were cut short have left behind. Safe beside all of them. Returns how many blobs went.
     /// </summary>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
-    public Task<int> SweepAsync(string channel, CancellationToken cancellationToken)
+    public Task<int> SweepAsync(string channel, LogProfile profile, CancellationToken cancellationToken)
     {
         ChannelName.Check(channel);
 
         // The names of a huge log do not fit in memory. It keeps the few blobs that crashes orphan.
         return _reader.Led(channel)?.Manifest.SegmentCount > PageReader.MaxUnfolded
             ? Task.FromResult(0)
-            : _sweep.SweepAsync(channel, cancellationToken);
+            : _sweep.SweepAsync(channel, profile, cancellationToken);
     }
 
     /// <summary>

@@ -1,4 +1,3 @@
-using Baton.Core.Cluster;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.JournalReads;
 using Baton.Storage.Wal.Journals;
@@ -37,13 +36,13 @@ internal sealed partial class JournalTakeover(
         }
         catch (Exception failure)
         {
-            foreach (var request in requests.Where(r => r != _metadata.Request))
+            foreach (var request in requests.Except(_tailOpenings.Keys))
             {
                 request.Opened.TrySetException(failure);
             }
         }
 
-        await _metadata.Opened.ConfigureAwait(false);
+        await Task.WhenAll(_tailOpenings.Values).ConfigureAwait(false);
         if (requests.Where(r => r.Opened.Task.IsFaulted).Select(r => (r.Channel, r.Term)).ToList() is [_, ..] failed)
         {
             journal.Trims.AbandonUnused(failed);
@@ -56,7 +55,11 @@ internal sealed partial class JournalTakeover(
     private async Task<List<(OpenRequest Request, WalManifest? Manifest)>> FromCheckpointsAsync(IReadOnlyList<OpenRequest> requests)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(node.Stop);
-        var reader = new CheckpointReader(shared.Wal, shared.Journals, directory, _budget, stop.Token) { Standby = node.Standby };
+        var reader = new CheckpointReader(shared.Wal, shared.Journals, directory, _budget, stop.Token)
+        {
+            Standby = node.Standby,
+            WithTails = [.. requests.Where(r => r.Profile.HasTail).Select(r => r.Channel)],
+        };
         List<Task<Dictionary<string, TenureEnd>>> reads = [ReadAsync(requests, 0)];
         var reading = shared.Wal.Retry.RunAsync(
             "read manifests", ct => shared.Wal.Storage.ReadManifestsAsync([.. requests.Select(r => r.Channel)], ct), node.Stop);
@@ -106,8 +109,8 @@ internal sealed partial class JournalTakeover(
     private async Task<List<OpenRequest>> RestoreAllAsync(
         IReadOnlyList<OpenRequest> requests, Dictionary<string, WalManifest> manifests, Func<OpenRequest, Task<List<TenureEnd>>> endsOf)
     {
-        // The metadata comes first, so that commits do not wait until thousands of states are restored.
-        foreach (var request in requests.OrderByDescending(r => MetadataChannel.Is(r.Channel)))
+        // A log with priority does not wait until thousands of states are restored.
+        foreach (var request in requests.OrderByDescending(r => r.Profile.HasPriority))
         {
             if (manifests.GetValueOrDefault(request.Channel) is { IsJournalled: true, DeletedAt: null } manifest
                 && manifest.Term <= request.Term)
@@ -124,16 +127,16 @@ internal sealed partial class JournalTakeover(
         }
 
         OpenRestored();
-        var unopened = requests.Where(r => !r.Opened.Task.IsCompleted && r != _metadata.Request);
+        var unopened = requests.Where(r => !r.Opened.Task.IsCompleted && !_tailOpenings.ContainsKey(r));
         return [.. unopened.Except(_overBudget.Select(log => log.Request))];
     }
 
     /// <summary>Restores a channel from the state of the first of its last tenures, unless a change after that state is missing.</summary>
     private async Task<bool> RestoreAsync(OpenRequest request, WalManifest manifest, List<TenureEnd> ends)
     {
-        if (MetadataChannel.Is(request.Channel))
+        if (request.Profile.HasTail)
         {
-            return TryOpenMetadata(request, manifest, ends);
+            return TryOpenFromTail(request, manifest, ends);
         }
 
         if (ends is not [{ State: { } state }, ..] || state.Term < manifest.JournalTerm || request.Replay.OnSnapshot is not { } restore)
@@ -234,7 +237,10 @@ internal sealed partial class JournalTakeover(
                 progress = new WalRecovered(entry.Lsn + 1, null, []);
                 return request.Replay.OnRecord(entry);
             },
-            request.Replay.OnSnapshot);
+            request.Replay.OnSnapshot)
+        {
+            Profile = request.Profile,
+        };
         for (var attempt = 1; ; attempt++)
         {
             if (manifest.Term > request.Term)
@@ -326,10 +332,15 @@ internal sealed partial class JournalTakeover(
         var (request, manifest, flushedLsn, lastLsn, windows) = replayed;
         Tenure[] earlier = [.. Earlier(request).Where(t => t.Term >= manifest.JournalTerm)];
         var log = new RecoveredLog(manifest, request.Term, node.Owner, request.OpenId, flushedLsn, lastLsn, earlier, windows);
-        var outline = MetadataChannel.Is(request.Channel) ? MetadataTail.OutlineOf : request.Replay.Outline;
-        var writer = new JournalledWriter(shared, journal, log) { Outline = outline, Restored = request.Replay.Target };
+        var outline = request.Profile.HasTail ? UnflushedTail.OutlineOf : request.Replay.Outline;
+        var writer = new JournalledWriter(shared, journal, log)
+        {
+            Profile = request.Profile,
+            Outline = outline,
+            Restored = request.Replay.Target,
+        };
         journal.Attach(writer);
-        if (writer.IsMetadata || journal.UnflushedBytes < journal.Budget.MemoryBytes)
+        if (request.Profile.HasTail || journal.UnflushedBytes < journal.Budget.MemoryBytes)
         {
             writer.Unflushed.Fill(batches);
         }

@@ -15,6 +15,8 @@ internal sealed class OpenRequest(string channel, long term, string openId, WalR
     /// <summary>The caller's, unless the standby's has taken its place.</summary>
     public WalReplay Replay { get; set; } = replay;
 
+    public LogProfile Profile { get; } = replay.Profile;
+
     public CancellationToken Withdrawn => withdrawn;
 
     /// <summary>Under which the channel's manifest is claimed at this term, now or at the first flush.</summary>

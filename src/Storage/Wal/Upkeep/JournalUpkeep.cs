@@ -218,7 +218,7 @@ internal sealed class JournalUpkeep
         {
             JournalMaintenance.Rescue => Rescue.RunAsync(_journal.Stop),
             JournalMaintenance.Trim => _journal.TrimAsync(checkpoint: null),
-            JournalMaintenance.MetadataTail => Task.WhenAll(_journal.Writers.Where(w => w.IsMetadata).Select(w => w.WriteStateAsync())),
+            JournalMaintenance.Tail => Task.WhenAll(_journal.Writers.Where(w => w.Profile.HasTail).Select(w => w.WriteStateAsync())),
             _ => _journal.CheckpointAsync(rolls: work == JournalMaintenance.CheckpointInNewSegment),
         };
         await running.ConfigureAwait(false);

@@ -39,7 +39,8 @@ internal sealed partial class SegmentLog
             var held = _held;
             if (lsn > held.Manifest.SnapshotLsn)
             {
-                Hold(await _history.SnapshotAsync(held, lsn, _reader.PlaceOf(held.Manifest, lsn + 1), content, ct).ConfigureAwait(false));
+                var next = _reader.PlaceOf(held.Manifest, lsn + 1);
+                Hold(await _history.SnapshotAsync(held, Profile, lsn, next, content, ct).ConfigureAwait(false));
             }
         }
         finally
@@ -57,10 +58,10 @@ internal sealed partial class SegmentLog
             if (!byAgeAndSize)
             {
                 var obsoleteLsn = WalRetention.ObsoleteThroughLsn(Manifest, neededFromLsn, heldFromLsn, _wal.Time.GetUtcNow());
-                Hold(await _history.DropSnapshotsAsync(_held, obsoleteLsn, ct).ConfigureAwait(false));
+                Hold(await _history.DropSnapshotsAsync(_held, Profile, obsoleteLsn, ct).ConfigureAwait(false));
             }
 
-            var (trim, now) = await _history.TrimAsync(_held, neededFromLsn, heldFromLsn, byAgeAndSize, ct).ConfigureAwait(false);
+            var (trim, now) = await _history.TrimAsync(_held, Profile, neededFromLsn, heldFromLsn, byAgeAndSize, ct).ConfigureAwait(false);
             Hold(now);
             return trim;
         }

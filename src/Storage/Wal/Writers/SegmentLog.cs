@@ -35,6 +35,7 @@ internal sealed partial class SegmentLog
         _history = history;
         _stop = stop;
         _held = fenced.Held;
+        Profile = fenced.Profile;
         _appender = fenced.Appender;
         _lastLsn = fenced.Appender.Segment.FirstLsn - 1;
         Listed = ListAsync(fenced);
@@ -43,6 +44,8 @@ internal sealed partial class SegmentLog
     public string Channel => Manifest.Channel;
 
     public long Term => Manifest.Term;
+
+    public LogProfile Profile { get; }
 
     /// <summary>The first segment comes into the manifest beside its first append. Nothing in it counts before.</summary>
     public Task Listed { get; }
@@ -216,4 +219,7 @@ internal sealed partial class SegmentLog
 /// <param name="Appender">The new segment, which the manifest does not list yet.</param>
 /// <param name="DamagedSnapshots">Snapshots that did not verify.</param>
 internal sealed record FencedLog(
-    VersionedManifest Held, WalSegment? SealedTail, WalSegmentAppender Appender, IReadOnlyList<WalSnapshotEntry> DamagedSnapshots);
+    VersionedManifest Held, WalSegment? SealedTail, WalSegmentAppender Appender, IReadOnlyList<WalSnapshotEntry> DamagedSnapshots)
+{
+    public LogProfile Profile { get; init; } = LogProfile.Default;
+}

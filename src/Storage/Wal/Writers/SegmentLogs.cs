@@ -13,15 +13,16 @@ internal sealed class SegmentLogs(WalDependencies wal, WalFence fence, WalLogRea
     public async Task<WalWriter> OpenAsync(string channel, long term, string owner, string openId, WalReplay? replay, CancellationToken ct)
     {
         var fenced = await FenceAsync(channel, term, owner, openId, replay, termAt: null, ct).ConfigureAwait(false);
+        fenced = fenced with { Profile = replay?.Profile ?? LogProfile.Default };
         return new WalWriter(stop => new SegmentLog(fenced, wal, fence, reader, history, stop), wal, reader);
     }
 
     /// <summary>Opens the own log of a journalled channel. <paramref name="termAt"/> gives the term of the record at an LSN.</summary>
     public async Task<SegmentLog> OpenForFlushesAsync(
-        string channel, long term, string owner, string openId, Func<long, long> termAt, CancellationToken stop)
+        string channel, long term, string owner, string openId, LogProfile profile, Func<long, long> termAt, CancellationToken stop)
     {
         var fenced = await FenceAsync(channel, term, owner, openId, replay: null, termAt, stop).ConfigureAwait(false);
-        var log = new SegmentLog(fenced, wal, fence, reader, history, stop);
+        var log = new SegmentLog(fenced with { Profile = profile }, wal, fence, reader, history, stop);
         await log.Listed.ConfigureAwait(false);
         return log;
     }

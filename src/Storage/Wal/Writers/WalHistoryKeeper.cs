@@ -37,6 +37,7 @@ internal sealed class WalHistoryKeeper(
 
     /// <summary>Writes a snapshot, lists it, and deletes those that it puts out.</summary>
     /// <param name="held">The manifest as its holder last knew it.</param>
+    /// <param name="profile">The kind of log.</param>
     /// <param name="lsn">The last LSN that it covers.</param>
     /// <param name="next">A batch at or before the next LSN, from which recovery reads on.</param>
     /// <param name="content">The state.</param>
@@ -44,14 +45,19 @@ internal sealed class WalHistoryKeeper(
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
     public async Task<VersionedManifest> SnapshotAsync(
-        VersionedManifest held, long lsn, WalSegmentPlace next, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
+        VersionedManifest held,
+        LogProfile profile,
+        long lsn,
+        WalSegmentPlace next,
+        ReadOnlyMemory<byte> content,
+        CancellationToken cancellationToken)
     {
         var (channel, term) = (held.Manifest.Channel, held.Manifest.Term);
         var lengthBytes = await snapshots.WriteAsync(channel, term, lsn, content, cancellationToken).ConfigureAwait(false);
         var entry = new WalSnapshotEntry(lsn, term, lengthBytes, next.Lsn, next.Offset);
         await CopyOnlySnapshotAsync(List(held.Manifest, entry), cancellationToken).ConfigureAwait(false);
         var change = await fence.ChangeAsync(held, manifest => List(manifest, entry), cancellationToken).ConfigureAwait(false);
-        await sweep.DeleteDroppedAsync(change, cancellationToken).ConfigureAwait(false);
+        await sweep.DeleteDroppedAsync(change, profile, cancellationToken).ConfigureAwait(false);
         return change.Now;
     }
 
@@ -61,7 +67,12 @@ internal sealed class WalHistoryKeeper(
     /// The storage did not answer; what the manifest has dropped and is not deleted is litter.
     /// </exception>
     public async Task<(WalTrim Trim, VersionedManifest Now)> TrimAsync(
-        VersionedManifest held, long neededFromLsn, long heldFromLsn, bool byAgeAndSize, CancellationToken cancellationToken)
+        VersionedManifest held,
+        LogProfile profile,
+        long neededFromLsn,
+        long heldFromLsn,
+        bool byAgeAndSize,
+        CancellationToken cancellationToken)
     {
         var (now, limits) = (time.GetUtcNow(), byAgeAndSize ? options : null);
 
@@ -77,7 +88,7 @@ internal sealed class WalHistoryKeeper(
         var lastGone = await LastGoneAsync(there.Manifest, trimmed, cancellationToken).ConfigureAwait(false);
         var from = there.Manifest;
         var change = await fence.ChangeAsync(there, Change, cancellationToken, byAgeAndSize ? null : KeepAsync).ConfigureAwait(false);
-        await sweep.DeleteDroppedAsync(change, cancellationToken, paged).ConfigureAwait(false);
+        await sweep.DeleteDroppedAsync(change, profile, cancellationToken, paged).ConfigureAwait(false);
         var gone = Dropped(change.From, change.Now.Manifest);
         return (new WalTrim(gone.Count, gone.Sum(s => s.Bytes), change.Now.Manifest.FirstLsn), change.Now);
 
@@ -106,7 +117,8 @@ internal sealed class WalHistoryKeeper(
     /// <summary>Drops the snapshots below <paramref name="lsn"/>, once the newest, which is not below it, has been read back.</summary>
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer, or the newest cannot be read.</exception>
-    public async Task<VersionedManifest> DropSnapshotsAsync(VersionedManifest held, long lsn, CancellationToken cancellationToken)
+    public async Task<VersionedManifest> DropSnapshotsAsync(
+        VersionedManifest held, LogProfile profile, long lsn, CancellationToken cancellationToken)
     {
         if (held.Manifest.Snapshots is not [var oldest, .., var newest] || oldest.Lsn >= lsn || newest.Lsn < lsn)
         {
@@ -127,7 +139,7 @@ internal sealed class WalHistoryKeeper(
             held,
             m => m.Snapshots[0].Lsn >= lsn ? m : m with { Snapshots = [.. m.Snapshots.SkipWhile(s => s.Lsn < lsn)] },
             cancellationToken).ConfigureAwait(false);
-        await sweep.DeleteDroppedAsync(change, cancellationToken).ConfigureAwait(false);
+        await sweep.DeleteDroppedAsync(change, profile, cancellationToken).ConfigureAwait(false);
         return change.Now;
     }
 

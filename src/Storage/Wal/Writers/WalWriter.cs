@@ -1,4 +1,3 @@
-using Baton.Core.Cluster;
 using Baton.Core.Wal;
 using Baton.Storage.Wal.Cache;
 using Baton.Storage.Wal.Calls;
@@ -29,7 +28,7 @@ public sealed class WalWriter : IWalWriter
     private readonly WalAppendQueue _queue;
     private readonly CachedLog? _cached;
 
-    // For the metadata log. Journals do the same for all others.
+    // For a paced log. A journal does the same for its channels.
     private readonly WritePacer? _pacer;
     private readonly RecentPlaces? _recentPlaces;
     private long _lastDurableLsn;
@@ -49,9 +48,9 @@ public sealed class WalWriter : IWalWriter
             reader.Hold(_cached = reader.NewCachedLog(this, journalled: null));
         }
 
-        if (MetadataChannel.Is(Channel))
+        if (_log.Profile.IsPaced)
         {
-            _pacer = WritePace.OfMetadata(_options) is { Ticks: > 0 } pace ? new WritePacer(pace, _time) : null;
+            _pacer = WritePace.OfOwnLog(_options) is { Ticks: > 0 } pace ? new WritePacer(pace, _time) : null;
             _recentPlaces = new RecentPlaces(Manifest.RecentPlaces, StorePlacesAsync, _time);
         }
 

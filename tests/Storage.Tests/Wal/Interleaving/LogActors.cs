@@ -123,7 +123,7 @@ internal sealed class LogActors(WalOptions options)
         {
             try
             {
-                Swept += await Store(storage).SweepAsync(Channel, CancellationToken.None);
+                Swept += await Store(storage).SweepAsync(Channel, LogProfile.Default, CancellationToken.None);
             }
             catch (WalFaultedException)
             {

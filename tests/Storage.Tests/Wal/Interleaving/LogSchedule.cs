@@ -150,7 +150,7 @@ internal sealed class LogSchedule
         _actors.Check(log);
 
         // With nobody at work, the sweeper leaves what is listed and nothing else.
-        await store.SweepAsync(Channel, CancellationToken.None);
+        await store.SweepAsync(Channel, LogProfile.Default, CancellationToken.None);
         Assert.Equal(
             _manifest.Segments.Select(s => s.BlobName(Channel)).Order(StringComparer.Ordinal), await BlobsAsync(_model.Direct().Segments));
         Assert.Equal(_manifest.Snapshots.Select(s => s.BlobName(Channel)), (await BlobsAsync(_model.Direct().Snapshots)).Snapshots());

@@ -1,4 +1,5 @@
 using System.Text;
+using Baton.Core.Cluster;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
 
@@ -25,6 +26,11 @@ internal sealed class LogState
         Outline = batch => batch.Length <= 64 * 1024 ? batch.ToArray() : [],
         OnOutline = (_, batch) => OnOutline(batch),
     };
+
+    /// <summary>With the profile that a node gives the channel.</summary>
+    public WalReplay ReplayOf(string channel) => MetadataChannel.Is(channel)
+        ? Replay with { Profile = new() { HasTail = true, HasPriority = true, KeepsSnapshots = true, IsPaced = true } }
+        : Replay;
 
     public static IReadOnlyList<string> Decode(WalSnapshot snapshot) => snapshot.Content.IsEmpty ? [] : Encoding.UTF8.GetString(snapshot.Content.Span).Split('\n');
 

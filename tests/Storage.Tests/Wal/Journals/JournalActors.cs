@@ -68,7 +68,7 @@ internal sealed class JournalActors(Func<WalOptions> options, bool switchesKinds
     {
         await using var node = new JournalNode(storage, options());
         var state = new LogState();
-        var writer = await node.Store.OpenAsync(channel, Interlocked.Increment(ref _term), name, state.Replay, CancellationToken.None);
+        var writer = await node.Store.OpenAsync(channel, Interlocked.Increment(ref _term), name, state.ReplayOf(channel), default);
         See(channel, state);
         for (var n = 0; n < 6 && !writer.Ended.IsCompleted; n++)
         {
@@ -183,7 +183,7 @@ internal sealed class JournalActors(Func<WalOptions> options, bool switchesKinds
         var before = await store.ReadManifestAsync(Channel, CancellationToken.None);
         try
         {
-            await store.ReplayAsync(Channel, state.Replay, CancellationToken.None);
+            await store.ReplayAsync(Channel, state.ReplayOf(Channel), CancellationToken.None);
         }
         catch (WalDamagedException)
         {

@@ -37,7 +37,8 @@ internal sealed class JournalNode : IAsyncDisposable
     public async Task<LedLog> OpenAsync(string channel, long term, bool writesState = true, IReadOnlyList<string>? replica = null)
     {
         var state = new LogState();
-        var writer = await Journal.OpenAsync(channel, term, state.Replay with { Resume = manifest => state.Resume(replica, manifest) });
+        var replay = state.ReplayOf(channel) with { Resume = manifest => state.Resume(replica, manifest) };
+        var writer = await Journal.OpenAsync(channel, term, replay);
         var led = new LedLog(writer, (LogState)writer.Restored!);
         if (writesState)
         {

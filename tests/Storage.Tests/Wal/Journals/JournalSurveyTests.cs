@@ -81,7 +81,7 @@ public sealed class JournalSurveyTests : IAsyncLifetime
             await rewrite.AddAsync(rewrite.Remains.Parts[^1], term, batch, default);
         }
 
-        await rewrite.CommitAsync(null, 1, default);
+        await rewrite.CommitAsync(null, 1, LogProfile.Default, default);
         AssertReadAgainOnce();
         Assert.Equal(LongJournal.Batches, (await _reader.ReadTextsAsync("p0")).Count);
     }

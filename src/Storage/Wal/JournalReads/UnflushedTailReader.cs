@@ -1,16 +1,15 @@
-using Baton.Core.Cluster;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
 
 namespace Baton.Storage.Wal.JournalReads;
 
-/// <summary>Finds the whole <see cref="MetadataTail"/> in checkpoints and the few blocks after them.</summary>
-internal sealed class MetadataTailReader(WalDependencies wal, JournalReader journals, DirectoryClient directory)
+/// <summary>Finds the whole <see cref="UnflushedTail"/> in checkpoints and the few blocks after them.</summary>
+internal sealed class UnflushedTailReader(WalDependencies wal, JournalReader journals, DirectoryClient directory)
 {
     /// <summary>The tail in the ends of consecutive tenures, of which the first has a state. Null if a batch is missing.</summary>
-    public static MetadataTail? TailOf(WalManifest manifest, IReadOnlyList<TenureEnd> ends)
+    public static UnflushedTail? TailOf(WalManifest manifest, IReadOnlyList<TenureEnd> ends)
     {
-        if (ends is not [{ State: { } state }, ..] || state.Term < manifest.JournalTerm || MetadataTail.TryDecode(state) is not { } first)
+        if (ends is not [{ State: { } state }, ..] || state.Term < manifest.JournalTerm || UnflushedTail.TryDecode(state) is not { } first)
         {
             return null;
         }
@@ -26,7 +25,7 @@ internal sealed class MetadataTailReader(WalDependencies wal, JournalReader jour
 
             foreach (var outline in outlines)
             {
-                if (MetadataTail.TryReadBatch(end.Tail.Tenures[0].Term, outline.Content) is not { } batch)
+                if (UnflushedTail.TryReadBatch(end.Tail.Tenures[0].Term, outline.Content) is not { } batch)
                 {
                     return null;
                 }
@@ -43,15 +42,15 @@ internal sealed class MetadataTailReader(WalDependencies wal, JournalReader jour
 
     /// <summary>The tail as of now, without fencing its leader. Null if only a scan of the journals can find it.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
-    public async Task<MetadataTail?> ReadAsync(WalManifest manifest, CancellationToken ct)
+    public async Task<UnflushedTail?> ReadAsync(WalManifest manifest, CancellationToken ct)
     {
         var now = await directory.ReadAsync(ct).ConfigureAwait(false);
-        var reader = new CheckpointReader(wal, journals, now, new BatchBudget(0), ct) { Seals = false };
+        var reader = new CheckpointReader(wal, journals, now, new BatchBudget(0), ct) { Seals = false, WithTails = [manifest.Channel] };
         List<TenureEnd> ends = [];
-        foreach (var tenure in now.TenuresOf(MetadataChannel.Name).Where(t => !t.IsEmpty()).Reverse())
+        foreach (var tenure in now.TenuresOf(manifest.Channel).Where(t => !t.IsEmpty()).Reverse())
         {
-            var read = await reader.ReadAsync([(MetadataChannel.Name, tenure)], isIncremental: true).ConfigureAwait(false);
-            ends.Insert(0, read[MetadataChannel.Name]);
+            var read = await reader.ReadAsync([(manifest.Channel, tenure)], isIncremental: true).ConfigureAwait(false);
+            ends.Insert(0, read[manifest.Channel]);
             if (ends[0] is not { State: null, IsWhole: true })
             {
                 break;

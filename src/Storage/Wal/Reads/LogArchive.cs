@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Wal;
 using Baton.Storage.Wal.Calls;
@@ -8,36 +7,41 @@ using Baton.Storage.Wal.Segments;
 
 namespace Baton.Storage.Wal.Reads;
 
-/// <summary>The metadata log's snapshots, whether its manifest lists them or not, and the records after them.</summary>
+/// <summary>A log's snapshots, whether its manifest lists them or not, and the records after them.</summary>
 /// <remarks>Every method throws <see cref="WalFaultedException"/> if the storage does not respond.</remarks>
-public sealed class MetadataArchive
+public sealed class LogArchive
 {
-    private const string Channel = MetadataChannel.Name;
-
+    private readonly string _channel;
     private readonly WalDependencies _wal;
     private readonly WalSnapshots _snapshots;
     private readonly WalLogReader _reader;
-    private readonly MetadataTailReader _tails;
+    private readonly UnflushedTailReader _tails;
 
-    internal MetadataArchive(WalDependencies wal, WalSnapshots snapshots, WalLogReader reader, MetadataTailReader tails) =>
-        (_wal, _snapshots, _reader, _tails) = (wal, snapshots, reader, tails);
+    internal LogArchive(string channel, WalDependencies wal, WalSnapshots snapshots, WalLogReader reader, UnflushedTailReader tails)
+    {
+        _channel = channel;
+        _wal = wal;
+        _snapshots = snapshots;
+        _reader = reader;
+        _tails = tails;
+    }
 
     /// <summary>All snapshots, including any that a crash has left incomplete. Azure bills a listing as a write.</summary>
     public async Task<IReadOnlyList<SnapshotId>> ListAsync(CancellationToken ct)
     {
-        var names = await _wal.Retry.RunAsync("list blobs", token => _wal.Storage.Snapshots.ListAsync(Channel + "/", token), ct)
+        var names = await _wal.Retry.RunAsync("list blobs", token => _wal.Storage.Snapshots.ListAsync(_channel + "/", token), ct)
             .ConfigureAwait(false);
         return [.. names.Select(IdOf).OfType<SnapshotId>().Distinct()];
     }
 
     /// <summary>Null if it is missing, incomplete or damaged.</summary>
     public Task<WalSnapshot?> TryReadAsync(SnapshotId id, CancellationToken ct) =>
-        _snapshots.TryReadUnlistedAsync(Channel, EntryOf(id), ct);
+        _snapshots.TryReadUnlistedAsync(_channel, EntryOf(id), ct);
 
     /// <summary>Deletes a snapshot with its copy.</summary>
     public async Task DeleteAsync(SnapshotId id, CancellationToken ct)
     {
-        var name = EntryOf(id).BlobName(Channel);
+        var name = EntryOf(id).BlobName(_channel);
         foreach (var blob in (string[])[name + WalSnapshots.CopySuffix, name])
         {
             await _wal.Retry.RunAsync("delete a blob", token => _wal.Storage.Snapshots.DeleteAsync(blob, token), ct).ConfigureAwait(false);
@@ -64,7 +68,7 @@ public sealed class MetadataArchive
 
         var batches = manifest.IsJournalled
             ? ReadJournalledAsync(manifest, fromLsn, ct)
-            : _reader.StoredBatchesAsync(WalReadKind.Replay, Channel, fromLsn, long.MaxValue, ct);
+            : _reader.StoredBatchesAsync(WalReadKind.Replay, _channel, fromLsn, long.MaxValue, ct);
         await foreach (var batch in batches.ConfigureAwait(false))
         {
             foreach (var (lsn, record) in WalBatchCodec.RecordsFrom(batch.Bytes, fromLsn))
@@ -74,15 +78,15 @@ public sealed class MetadataArchive
         }
     }
 
-    /// <summary>The batches from the one that holds <paramref name="fromLsn"/>, of a log whose end is in a journal.</summary>
+    /// <summary>The batches from the one that holds <paramref name="fromLsn"/>, of a log whose tail is in a journal.</summary>
     internal async IAsyncEnumerable<WalRawBatch> ReadJournalledAsync(
         WalManifest manifest, long fromLsn, [EnumeratorCancellation] CancellationToken ct)
     {
         // The tail is read first, so the own log has at least what precedes it.
         var tail = await _tails.ReadAsync(manifest, ct).ConfigureAwait(false);
         var before = tail is null
-            ? _reader.BatchesAsync(WalReadKind.Batches, Channel, fromLsn, long.MaxValue, ct)
-            : _reader.StoredBatchesAsync(WalReadKind.Replay, Channel, fromLsn, tail.FlushedLsn, ct);
+            ? _reader.BatchesAsync(WalReadKind.Batches, _channel, fromLsn, long.MaxValue, ct)
+            : _reader.StoredBatchesAsync(WalReadKind.Replay, _channel, fromLsn, tail.FlushedLsn, ct);
         await foreach (var batch in before.ConfigureAwait(false))
         {
             fromLsn = batch.LastLsn + 1;
@@ -91,8 +95,8 @@ public sealed class MetadataArchive
 
         if (fromLsn <= tail?.FlushedLsn)
         {
-            var blob = manifest.Tail?.BlobName(Channel) ?? "none";
-            throw new WalDamagedException(Channel, blob, 0, fromLsn, tail.FlushedLsn, "flushed records are missing");
+            var blob = manifest.Tail?.BlobName(_channel) ?? "none";
+            throw new WalDamagedException(_channel, blob, 0, fromLsn, tail.FlushedLsn, "flushed records are missing");
         }
 
         foreach (var batch in tail?.Batches.Where(batch => batch.LastLsn >= fromLsn) ?? [])
@@ -103,10 +107,10 @@ public sealed class MetadataArchive
 
     private static WalSnapshotEntry EntryOf(SnapshotId id) => new(id.Lsn, id.Term, LengthBytes: 0, NextBatchLsn: 0, NextBatchOffset: 0);
 
-    private static SnapshotId? IdOf(string name)
+    private SnapshotId? IdOf(string name)
     {
-        var numbers = BlobNames.Numbers(Channel, name, BlobNames.SnapshotSuffix)
-            ?? BlobNames.Numbers(Channel, name, BlobNames.SnapshotSuffix + WalSnapshots.CopySuffix);
+        var numbers = BlobNames.Numbers(_channel, name, BlobNames.SnapshotSuffix)
+            ?? BlobNames.Numbers(_channel, name, BlobNames.SnapshotSuffix + WalSnapshots.CopySuffix);
         return numbers is [var lsn, var term] ? new SnapshotId(lsn, term) : null;
     }
 }

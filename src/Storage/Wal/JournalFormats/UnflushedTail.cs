@@ -1,24 +1,23 @@
 using System.Text.Json;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Wal;
 
 namespace Baton.Storage.Wal.JournalFormats;
 
 /// <summary>
-/// The metadata log's unflushed batches, which checkpoints carry in place of its state. The metadata itself can have many megabytes, and
-/// every node has it in memory. See docs/design/formats.md, "Metadata tail".
+/// A log's unflushed batches, which checkpoints carry in place of its state: see <see cref="LogProfile.HasTail"/>, and
+/// docs/design/formats.md, "Metadata tail".
 /// </summary>
-/// <param name="FlushedLsn">The metadata's own log reaches at least this far.</param>
+/// <param name="FlushedLsn">The channel's own log reaches at least this far.</param>
 /// <param name="Batches">All batches after that.</param>
 /// <param name="SeekIndex">The places in the own log's open segment.</param>
-internal sealed record MetadataTail(long FlushedLsn, IReadOnlyList<WalRawBatch> Batches, WalSeekIndex? SeekIndex)
+internal sealed record UnflushedTail(long FlushedLsn, IReadOnlyList<WalRawBatch> Batches, WalSeekIndex? SeekIndex)
 {
     private const uint Magic = 0x3154_4D42;
 
     public long LastLsn => Batches is [.., var last] ? last.LastLsn : FlushedLsn;
 
-    /// <summary>A command has no smaller form, so its outline is the whole batch.</summary>
+    /// <summary>The outline in such a log is the whole batch.</summary>
     public static byte[] OutlineOf(ReadOnlyMemory<byte> batch) => batch.ToArray();
 
     /// <summary>Null if the bytes are not a whole batch, as in an outline of a version that leaves the payloads out.</summary>
@@ -36,7 +35,7 @@ internal sealed record MetadataTail(long FlushedLsn, IReadOnlyList<WalRawBatch> 
     }
 
     /// <summary>Null if the state is of another kind, or does not hold exactly the LSNs that it names.</summary>
-    public static MetadataTail? TryDecode(JournalEntry state)
+    public static UnflushedTail? TryDecode(JournalEntry state)
     {
         using var reader = new BinaryReader(new MemoryStream(state.Body.ToArray()));
         try
@@ -59,7 +58,7 @@ internal sealed record MetadataTail(long FlushedLsn, IReadOnlyList<WalRawBatch> 
                 nextLsn = batch.LastLsn + 1;
             }
 
-            return nextLsn == state.LastLsn + 1 ? new MetadataTail(state.FirstLsn - 1, batches, index) : null;
+            return nextLsn == state.LastLsn + 1 ? new UnflushedTail(state.FirstLsn - 1, batches, index) : null;
         }
         catch (Exception e) when (e is EndOfStreamException or JsonException)
         {
@@ -67,7 +66,7 @@ internal sealed record MetadataTail(long FlushedLsn, IReadOnlyList<WalRawBatch> 
         }
     }
 
-    public JournalEntry ToState(long term)
+    public JournalEntry ToState(string channel, long term)
     {
         var body = new MemoryStream();
         using var writer = new BinaryWriter(body);
@@ -80,6 +79,6 @@ internal sealed record MetadataTail(long FlushedLsn, IReadOnlyList<WalRawBatch> 
             writer.Write(batch.Bytes.Span);
         }
 
-        return new JournalEntry(JournalEntryKind.State, MetadataChannel.Name, term, FlushedLsn + 1, LastLsn, body.ToArray());
+        return new JournalEntry(JournalEntryKind.State, channel, term, FlushedLsn + 1, LastLsn, body.ToArray());
     }
 }

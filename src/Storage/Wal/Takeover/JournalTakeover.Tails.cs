@@ -4,7 +4,7 @@ using Baton.Storage.Wal.JournalReads;
 namespace Baton.Storage.Wal.Takeover;
 
 /// <content>
-/// The metadata log, whose checkpoints carry a <see cref="MetadataTail"/>. Its new leader continues from its replica, and has no backlog.
+/// A log whose checkpoints carry an <see cref="UnflushedTail"/>. Its new leader continues from its replica, and has no backlog.
 /// <code>
 /// the successor finds                                 and reads
 /// a tail, and its replica has all that is flushed     nothing more
@@ -17,21 +17,21 @@ namespace Baton.Storage.Wal.Takeover;
 /// </content>
 internal sealed partial class JournalTakeover
 {
-    // It runs beside the other channels, since it may have to load a large snapshot. It never fails.
-    private (OpenRequest? Request, Task Opened) _metadata = (null, Task.CompletedTask);
+    // They run beside the other channels, since they may have to load large snapshots. They never fail.
+    private readonly Dictionary<OpenRequest, Task> _tailOpenings = [];
 
-    private bool TryOpenMetadata(OpenRequest request, WalManifest manifest, List<TenureEnd> ends)
+    private bool TryOpenFromTail(OpenRequest request, WalManifest manifest, List<TenureEnd> ends)
     {
-        if (MetadataTailReader.TailOf(manifest, ends) is not { } tail)
+        if (UnflushedTailReader.TailOf(manifest, ends) is not { } tail)
         {
             return false;
         }
 
-        _metadata = (request, TryAsync(request, () => OpenMetadataAsync(request, manifest, tail)));
+        _tailOpenings.Add(request, TryAsync(request, () => OpenFromTailAsync(request, manifest, tail)));
         return true;
     }
 
-    private async Task<bool> OpenMetadataAsync(OpenRequest request, WalManifest manifest, MetadataTail tail)
+    private async Task<bool> OpenFromTailAsync(OpenRequest request, WalManifest manifest, UnflushedTail tail)
     {
         shared.Logs.Index.Restore(request.Channel, tail.SeekIndex);
         var resumeLsn = request.Replay.Resume?.Invoke(manifest);

@@ -8,15 +8,15 @@ using Baton.Storage.Wal.JournalFormats;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
-/// <summary>The table of <c>JournalTakeover.Metadata.cs</c>. <see cref="JournalInterleavingTests"/> has the crashes and races.</summary>
-public sealed class MetadataTailTests
+/// <summary>The table of <c>JournalTakeover.Tails.cs</c>. <see cref="JournalInterleavingTests"/> has the crashes and races.</summary>
+public sealed class UnflushedTailTests
 {
     private const string Channel = MetadataChannel.Name;
 
     private readonly ModelWalStorage _model = new();
     private readonly CountedReads _storage;
 
-    public MetadataTailTests() => _storage = new CountedReads(_model.Direct());
+    public UnflushedTailTests() => _storage = new CountedReads(_model.Direct());
 
     [Theory]
     [InlineData(250, false)]
@@ -52,7 +52,7 @@ public sealed class MetadataTailTests
         var started = new LogState();
         _storage.Reads.Clear();
 
-        await second.Store.ReplayAsync(Channel, started.Replay, default);
+        await second.Store.ReplayAsync(Channel, started.ReplayOf(Channel), default);
         await log.Append("the reader has not fenced the leader").Durable;
         var next = await second.OpenAsync(Channel, 2, writesState: false, replica: started.Texts);
 
@@ -127,7 +127,7 @@ public sealed class MetadataTailTests
         _model.Tamper(blob, bytes => bytes[..length]);
         await using var second = new JournalNode(_storage);
 
-        await Assert.ThrowsAsync<WalDamagedException>(() => second.Store.ReplayAsync(Channel, new LogState().Replay, default));
+        await Assert.ThrowsAsync<WalDamagedException>(() => second.Store.ReplayAsync(Channel, new LogState().ReplayOf(Channel), default));
         await Assert.ThrowsAsync<WalDamagedException>(() => second.OpenAsync(Channel, 2));
     }
 
@@ -136,18 +136,18 @@ public sealed class MetadataTailTests
     {
         await using var node = new JournalNode(_storage);
         var log = await node.OpenAsync(Channel, 1);
-        await log.Append(new string('x', JournalBudget.MetadataBytes / 2)).Durable;
+        await log.Append(new string('x', JournalBudget.TailBytes / 2)).Durable;
         await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(5));
         Assert.Equal(0, log.Writer.Unflushed.FlushedLsn);
 
-        await log.Append(new string('x', JournalBudget.MetadataBytes / 2)).Durable;
+        await log.Append(new string('x', JournalBudget.TailBytes / 2)).Durable;
 
         await node.WaitAsync(() => log.Writer.Unflushed.FlushedLsn == 2);
     }
 
     [Fact]
     public void A_state_of_an_older_leader_is_no_tail() =>
-        Assert.Null(MetadataTail.TryDecode(new JournalEntry(JournalEntryKind.State, Channel, 1, 1, 0, """{"version":1}"""u8.ToArray())));
+        Assert.Null(UnflushedTail.TryDecode(new JournalEntry(JournalEntryKind.State, Channel, 1, 1, 0, """{"version":1}"""u8.ToArray())));
 
     private static bool IsJournal(string blob) => blob.StartsWith(JournalFormat.Folder, StringComparison.Ordinal);
 
