@@ -34,6 +34,9 @@ public sealed record JournalBudget(long MemoryBytes, long MaxSpilledBytes, long 
     /// <summary>A log with a tail is flushed at this size, because checkpoints carry all its unflushed batches.</summary>
     public const int TailBytes = 128 * 1024;
 
+    /// <summary>What a journal segment takes beyond <see cref="SegmentBytes"/>, while no table can list the next one.</summary>
+    public const long SegmentReserveBytes = 192L * 1024 * 1024;
+
     /// <summary>How long due work yields to clients. It is still metered afterwards.</summary>
     public static TimeSpan MaxYield { get; } = TimeSpan.FromSeconds(10);
 

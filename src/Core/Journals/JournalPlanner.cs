@@ -40,7 +40,7 @@ public sealed class JournalPlanner
     /// <summary>The memory above the level from which only flushes can free it; negative below that level.</summary>
     private long ExcessBytes => _journal.MemoryBytes - (_journal.HasDiskRoom ? _budget.FlushFromBytes : _budget.SpillFromBytes);
 
-    private bool CanSpill => _journal.HasDiskRoom && _journal.Channels.Any(channel => channel.MemoryBytes > 0);
+    private bool CanSpill => _journal.HasDiskRoom && _journal.Channels.Any(channel => channel is { MemoryBytes: > 0, HasTail: false });
 
     private bool IsShort => ExcessBytes >= 0;
 

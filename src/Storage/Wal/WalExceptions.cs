@@ -47,6 +47,9 @@ public sealed class WalFaultedException : Exception
         : base(message, innerException)
     {
     }
+
+    /// <summary>The claim of a manifest, or the listing of a segment, got no response. Either may be repeated at the same term.</summary>
+    internal bool IsRepeatable { get; set; }
 }
 
 /// <summary>Too many bytes wait for the storage: try again a little later.</summary>

@@ -10,6 +10,10 @@ using Microsoft.Extensions.Logging;
 namespace Baton.Storage.Wal.JournalWrites;
 
 /// <summary>Appends blocks to one journal, one at a time. A seal does not end it: it rolls, and resends what it still holds.</summary>
+/// <remarks>
+/// A successor seals only the last listed segment. So once a listing is sent, no block may go to the segment before, and a listing without
+/// a response ends the journal. A roll that can wait therefore begins only after the directory's table has responded to a read.
+/// </remarks>
 internal sealed class JournalAppender(
     long id, WalDependencies wal, DirectoryClient directory, WriteBudget budget, WalCompatibility compatibility)
 {
@@ -26,9 +30,11 @@ internal sealed class JournalAppender(
     private const int MaxSealsPerBlock = 32;
 
     private readonly SegmentChoice _choice = new(id, wal, budget, compatibility);
+    private readonly TaskCompletionSource _hasChannel = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private WalSegmentAppender? _segment;
     private volatile string? _listedBlob;
     private Task<WalSegmentAppender>? _first;
+    private Task? _tableCheck;
     private bool _isInTable;
     private volatile JournalPlace _end = new(0, 1, 0);
     private long _leastSegment = 1;
@@ -62,22 +68,30 @@ internal sealed class JournalAppender(
     /// <summary>Completes when no call of <see cref="CreateFirstSegment"/> is in flight. Its failure is that of the first block.</summary>
     public Task FirstSegmentCreated => _first ?? Task.CompletedTask;
 
-    /// <summary>Begins to create the first segment, so that the first block has only to list it.</summary>
+    /// <summary>Begins to create the first segment. It is listed after <see cref="ListFirstSegment"/>.</summary>
     public void CreateFirstSegment(CancellationToken ct)
     {
         // In low-latency mode the first block decides between a table and a blob.
         if (!wal.Options.LowLatency)
         {
-            _first = CreateAsync(wal.Storage, 1, wal.Retry, ct);
+            _first = CreateFirstAsync(ct);
         }
     }
+
+    /// <summary>A channel is open, and its first block must need no table. Until now, a crash has left only empty tenures.</summary>
+    public void ListFirstSegment() => _hasChannel.TrySetResult();
 
     /// <summary>The last listed segment, if the journal holds the channel. Null in a roll, which may have listed a later one.</summary>
     /// <remarks>The directory is read second, so it has every hand-over that will not seal that segment.</remarks>
     public string? BlobFor(string channel, long term) => _listedBlob is { } blob && directory.Known.Holds(id, channel, term) ? blob : null;
 
     /// <summary>Has the next block begin a new segment.</summary>
-    public void RollBeforeNextBlock() => Volatile.Write(ref _leastSegment, _end.Segment + 1);
+    /// <exception cref="WalFaultedException">The table did not respond. The present segment stays open.</exception>
+    public async Task RollBeforeNextBlockAsync(CancellationToken ct)
+    {
+        await directory.RefreshAsync(ct).ConfigureAwait(false);
+        Volatile.Write(ref _leastSegment, _end.Segment + 1);
+    }
 
     /// <summary>Writes the entries whose channels this journal holds. The others are in no journal and never will be.</summary>
     /// <returns>The entries that are durable, in order, and their segment.</returns>
@@ -98,10 +112,8 @@ internal sealed class JournalAppender(
 
             try
             {
-                if (_segment?.Length < JournalBudget.SegmentBytes(known.Journals.Count)
-                    && _isInTable == toTable
-                    && _segment.Blocks < (toTable ? MaxTableBlocks : MaxSegmentBlocks)
-                    && _end.Segment >= Volatile.Read(ref _leastSegment))
+                if (_segment is not null && _isInTable == toTable && _end.Segment >= Volatile.Read(ref _leastSegment)
+                    && TakesBlock(_segment, known.Journals.Count, ct))
                 {
                     await WriteAsync(_segment, held, ct).ConfigureAwait(false);
                     return (held, _end.Segment);
@@ -124,6 +136,27 @@ internal sealed class JournalAppender(
         }
 
         throw new WalFaultedException($"Journal {id} was sealed {MaxSealsPerBlock} times while one block was written.");
+    }
+
+    private bool TakesBlock(WalSegmentAppender segment, int journals, CancellationToken ct)
+    {
+        if (segment.Length < JournalBudget.SegmentBytes(journals) && segment.Blocks < (_isInTable ? MaxTableBlocks : MaxSegmentBlocks))
+        {
+            return true;
+        }
+
+        if (_isInTable || segment.IsFull || segment.Length >= JournalBudget.SegmentBytes(journals) + JournalBudget.SegmentReserveBytes)
+        {
+            return false;
+        }
+
+        // No block waits for the read. The checkpoints, which write the same table, report its failures.
+        if (_tableCheck is null or { IsFaulted: true })
+        {
+            _tableCheck = directory.RefreshAsync(ct);
+        }
+
+        return !_tableCheck.IsCompletedSuccessfully;
     }
 
     private async Task WriteAsync(WalSegmentAppender segment, List<JournalEntry> entries, CancellationToken ct)
@@ -158,10 +191,15 @@ internal sealed class JournalAppender(
     {
         _segment = null;
         _listedBlob = null;
+        _tableCheck = null;
         var (number, first) = (_end.Segment + 1, Interlocked.Exchange(ref _first, null));
         var inTable = toTable && first is null ? await TryCreateInTableAsync(number, ct).ConfigureAwait(false) : null;
         var next = inTable ?? await (first ?? CreateAsync(wal.Storage, number, wal.Retry, ct)).ConfigureAwait(false);
-        await directory.ChangeAsync(d => d.WithSegment(id, number, inTable is not null), ct).ConfigureAwait(false);
+        if (directory.Known.Find(id)?.LastSegment != number)
+        {
+            await directory.ChangeAsync(d => d.WithSegment(id, number, inTable is not null), ct).ConfigureAwait(false);
+        }
+
         if (inTable is not null && !_isInTable)
         {
             wal.Logger.LogInformation("Journal {Journal} is in low-latency mode from segment {Segment}", id, number);
@@ -169,6 +207,23 @@ internal sealed class JournalAppender(
 
         (_segment, _isInTable, _end) = (next, inTable is not null, new JournalPlace(number, 1, 0));
         _listedBlob = next.Segment.BlobName(JournalFormat.NameOf(id));
+    }
+
+    private async Task<WalSegmentAppender> CreateFirstAsync(CancellationToken ct)
+    {
+        var first = await CreateAsync(wal.Storage, 1, wal.Retry, ct).ConfigureAwait(false);
+        await _hasChannel.Task.WaitAsync(ct).ConfigureAwait(false);
+        try
+        {
+            await directory.ChangeAsync(d => d.WithSegment(id, 1), ct).ConfigureAwait(false);
+            _listedBlob = first.Segment.BlobName(JournalFormat.NameOf(id));
+        }
+        catch (WalFaultedException failure)
+        {
+            wal.Logger.LogWarning(failure, "Failed to list the first segment of journal {Journal}; its first block retries", id);
+        }
+
+        return first;
     }
 
     // What a failure leaves in the table has no entry and is not listed. It is swept with the blob of the same number.

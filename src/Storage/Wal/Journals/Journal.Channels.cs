@@ -42,6 +42,7 @@ internal sealed partial class Journal
             _writers[writer.Channel] = writer;
         }
 
+        Appender.ListFirstSegment();
         before?.End(before.HandedOver());
     }
 
@@ -77,12 +78,12 @@ internal sealed partial class Journal
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
     public async Task CheckpointAsync(bool rolls)
     {
-        Growth.CheckpointBegan(rolls);
         if (rolls)
         {
-            Appender.RollBeforeNextBlock();
+            await Appender.RollBeforeNextBlockAsync(Stop).ConfigureAwait(false);
         }
 
+        Growth.CheckpointBegan(rolls);
         var place = Appender.End;
         Growth.CheckpointWritten((await Task.WhenAll(Writers.Select(w => w.WriteStateAsync())).ConfigureAwait(false)).Sum());
         Checkpoints.FollowFull(place);

@@ -7,12 +7,20 @@ namespace Baton.Storage.Wal.Journals;
 
 /// <content>
 /// The channel's own log, which is a prefix of the truth. It is opened at the first flush, and a roll or a snapshot flushes first.
+/// <code>
+/// a flush or roll fails at          which leaves                                      and then
+/// the claim, without a response     the manifest at this term or the last             the next one claims it, or finds its own claim
+/// a listing, without a response     an empty segment, listed or not, after a seal     the next one lists that segment
+/// any other step, or by a refusal   a blob whose end is unknown, or a lasting fault   the writer ends, and a new term opens the log
+/// </code>
+/// No batch leaves the journal before its append has succeeded, so a successor has every record in each case.
 /// </content>
 public sealed partial class JournalledWriter
 {
     private readonly RecoveredLog _log;
     private readonly SemaphoreSlim _flushing = new(1, 1);
     private volatile WalManifest _manifest;
+    private FencedLog? _fenced;
     private volatile SegmentLog? _own;
 
     /// <inheritdoc/>
@@ -179,7 +187,7 @@ public sealed partial class JournalledWriter
         {
             // The own log ends in the backlog. Nothing was listed, so the next flush opens it again, under the same claim.
         }
-        catch (Exception failure)
+        catch (Exception failure) when (failure is not WalFaultedException { IsRepeatable: true })
         {
             // The end of the own log is now unknown, and only a new term may open it again.
             var cause = failure switch
@@ -200,8 +208,7 @@ public sealed partial class JournalledWriter
 
     private async Task WriteOwnLogAsync(long throughLsn, long keepBytes)
     {
-        var own = _own ??= await _shared.Segments.OpenForFlushesAsync(
-            Channel, Term, _log.Owner, _log.OpenId, Profile, TermAt, _journal.Stop).ConfigureAwait(false);
+        var own = _own ??= await OpenOwnLogAsync().ConfigureAwait(false);
         Unflushed.Flushed(own.LastLsn);
         while (own.LastLsn < throughLsn && Unflushed.Bytes >= keepBytes)
         {
@@ -216,6 +223,15 @@ public sealed partial class JournalledWriter
             await own.AppendFlushedAsync(batches).ConfigureAwait(false);
             Unflushed.Flushed(own.LastLsn);
         }
+    }
+
+    private async Task<SegmentLog> OpenOwnLogAsync()
+    {
+        _fenced ??= await _shared.Segments.FenceForFlushesAsync(Channel, Term, _log.Owner, _log.OpenId, TermAt, _journal.Stop)
+            .ConfigureAwait(false);
+        var own = await _shared.Segments.ListAsync(_fenced with { Profile = Profile }, _journal.Stop).ConfigureAwait(false);
+        _fenced = null;
+        return own;
     }
 
     /// <summary>The term of the records in a new segment, behind the end of the own log.</summary>

@@ -12,6 +12,8 @@ public sealed partial class JournalledWriter : IJournalledReads, IUnflushedLog
 
     internal CachedLog Cached { get; }
 
+    LogProfile IUnflushedLog.Profile => Profile;
+
     UnflushedBatches IUnflushedLog.Unflushed => Unflushed;
 
     IReadOnlyList<Tenure> IUnflushedLog.EarlierTenures => _log.EarlierTenures;

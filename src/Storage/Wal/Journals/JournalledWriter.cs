@@ -17,7 +17,7 @@ namespace Baton.Storage.Wal.Journals;
 /// Closed                    Released    its own log has everything, at this term
 /// Open, Closed, Released    Kept        it is fenced while the node stops
 /// Kept                      Rescuing    the journal is found damaged
-/// any                       Ended       it is fenced otherwise, or storage fails
+/// any                       Ended       it is fenced otherwise, or a failure leaves the end of a blob unknown
 /// </code>
 /// </remarks>
 public sealed partial class JournalledWriter : IWalWriter, ICheckpointedLog
@@ -204,7 +204,7 @@ public sealed partial class JournalledWriter : IWalWriter, ICheckpointedLog
         }
 
         await (inFlight ?? Task.CompletedTask).ConfigureAwait(false);
-        if (_ended.Task.IsCompleted || Unflushed.AllInMemory() is not var (flushedLsn, batches))
+        if (_ended.Task.IsCompleted || Unflushed.Bytes > MaxStateBytes || Unflushed.AllInMemory() is not var (flushedLsn, batches))
         {
             return null;
         }

@@ -72,7 +72,7 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, WalCompatibi
     public async Task<VersionedManifest> ClaimAsync(
         string channel, long term, string owner, string openId, bool isJournalled, CancellationToken cancellationToken, bool isNew = false)
     {
-        return await retry.RunAsync("claim the manifest", ReadAndClaimAsync, cancellationToken).ConfigureAwait(false);
+        return await RepeatableAsync(retry.RunAsync("claim the manifest", ReadAndClaimAsync, cancellationToken)).ConfigureAwait(false);
 
         async Task<VersionedManifest> ReadAndClaimAsync(CancellationToken token)
         {
@@ -180,15 +180,15 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, WalCompatibi
     {
         WalSegment[] ended = sealedTail is { LastLsn: { } last } && last >= sealedTail.FirstLsn
             ? [sealedTail with { SealedAt = time.GetUtcNow() }] : [];
-        var change = await ChangeAsync(
+        var listing = ChangeAsync(
             held,
             manifest => manifest.Segments.Contains(segment) ? manifest : manifest with
             {
                 Segments = WalSegmentIndex.WithinLimit([.. manifest.Segments.Where(s => s.Sealed), .. ended, segment]),
                 Snapshots = [.. manifest.Snapshots.Except(damagedSnapshots)],
             },
-            cancellationToken).ConfigureAwait(false);
-        return change.Now;
+            cancellationToken);
+        return (await RepeatableAsync(listing).ConfigureAwait(false)).Now;
     }
 
     /// <summary>A change that only the holder may make.</summary>
@@ -274,6 +274,19 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, WalCompatibi
             }
 
             throw lost;
+        }
+    }
+
+    private static async Task<T> RepeatableAsync<T>(Task<T> step)
+    {
+        try
+        {
+            return await step.ConfigureAwait(false);
+        }
+        catch (WalFaultedException failure) when (failure.InnerException is WalStorageUncertainException)
+        {
+            failure.IsRepeatable = true;
+            throw;
         }
     }
 

@@ -9,6 +9,8 @@ internal interface IUnflushedLog
 
     public long Term { get; }
 
+    public LogProfile Profile { get; }
+
     public UnflushedBatches Unflushed { get; }
 
     /// <summary>Where its inherited batches are.</summary>

@@ -46,7 +46,7 @@ internal sealed class JournalSpill(SpillFiles? files, Func<IEnumerable<IUnflushe
     public async Task WriteAsync()
     {
         var roomBytes = budget.StepBytes;
-        var runs = logs().Select(w => w.Unflushed).OrderByDescending(u => u.MemoryBytes)
+        var runs = logs().Where(w => !w.Profile.HasTail).Select(w => w.Unflushed).OrderByDescending(u => u.MemoryBytes)
             .SelectMany(u => u.RunsInMemory(budget.BlockBytes / RunsPerBlock), (u, batches) => (Owner: u, Batches: batches))
             .TakeWhile((run, i) => (roomBytes -= run.Batches.Sum(b => b.MemoryBytes)) >= 0 || i == 0)
             .ToList();

@@ -82,7 +82,7 @@ public interface IWalWriter : ILedLog, IAsyncDisposable
 
     /// <summary>Seals the open segment, unless it is empty, so that it can be compacted or deleted.</summary>
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
-    /// <exception cref="WalFaultedException">Storage did not respond. The writer has ended, since its segment may be sealed.</exception>
+    /// <exception cref="WalFaultedException">Storage did not respond. The writer may have ended.</exception>
     /// <exception cref="ObjectDisposedException">The writer was closed.</exception>
     public Task RollAsync();
 

@@ -10,7 +10,8 @@ namespace Baton.Storage.Wal.Writers;
 
 /// <summary>
 /// A channel's own segments and manifest, held at one term. A <see cref="WalWriter"/> appends its batches here, and a journalled channel
-/// its flushes. After a failed append or roll the log's end is unknown, so it takes no other: only a new term may open it again.
+/// its flushes. After a failed append or roll the log's end is unknown, so it takes no other: only a new term may open it again. A roll
+/// that lacks only its listing is the exception: the next append or roll completes it first.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never asked for holds nothing to dispose.")]
 internal sealed partial class SegmentLog
@@ -22,6 +23,7 @@ internal sealed partial class SegmentLog
     private readonly CancellationToken _stop;
     private readonly SemaphoreSlim _appending = new(1, 1);
     private volatile WalSegmentAppender _appender;
+    private (WalSegment Ended, WalSegmentAppender Next)? _unlistedRoll;
     private Exception? _failure;
     private long _lastLsn;
 
@@ -64,7 +66,8 @@ internal sealed partial class SegmentLog
     }
 
     /// <inheritdoc cref="IWalWriter.AppendBlob"/>
-    public string? AppendBlob => Listed.IsCompletedSuccessfully && _failure is null ? _appender.Segment.BlobName(Channel) : null;
+    public string? AppendBlob =>
+        Listed.IsCompletedSuccessfully && _failure is null && _unlistedRoll is null ? _appender.Segment.BlobName(Channel) : null;
 
     /// <summary>The bytes of all segments, compacted or not.</summary>
     public long SizeBytes => Manifest.SealedBytes + _appender.Length;
@@ -123,9 +126,15 @@ internal sealed partial class SegmentLog
         await _appending.WaitAsync(CancellationToken.None).ConfigureAwait(false);
         try
         {
-            return _failure is null ? await change().ConfigureAwait(false) : throw WalEnd.By(_failure).Refusal(Channel, Term)();
+            if (_failure is not null)
+            {
+                throw WalEnd.By(_failure).Refusal(Channel, Term)();
+            }
+
+            await ListRollAsync().ConfigureAwait(false);
+            return await change().ConfigureAwait(false);
         }
-        catch (Exception failure)
+        catch (Exception failure) when (_unlistedRoll is null || failure is not WalFaultedException { IsRepeatable: true })
         {
             _failure ??= failure;
             throw;
@@ -205,11 +214,23 @@ internal sealed partial class SegmentLog
 
         var next = await _fence.CreateSegmentAsync(_held.Manifest, nextLsn, formatVersion, recordTerm, _stop).ConfigureAwait(false);
         await _fence.WriteHeaderAsync(_held.Manifest, next, _stop).ConfigureAwait(false);
+        _unlistedRoll = (ended, next);
+        await ListRollAsync().ConfigureAwait(false);
+    }
+
+    private async Task ListRollAsync()
+    {
+        if (_unlistedRoll is not var (ended, next))
+        {
+            return;
+        }
+
         Hold(await _fence.ListSegmentAsync(_held, ended, next.Segment, [], _stop).ConfigureAwait(false));
         _appender = next;
+        _unlistedRoll = null;
         _wal.Logger.LogInformation(
             "Channel {Channel}, term {Term}: new segment at LSN {FirstLsn} after {LengthBytes} bytes",
-            Channel, Term, nextLsn, ended.LengthBytes);
+            Channel, Term, next.Segment.FirstLsn, ended.LengthBytes);
     }
 }
 

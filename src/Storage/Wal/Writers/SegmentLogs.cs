@@ -17,12 +17,15 @@ internal sealed class SegmentLogs(WalDependencies wal, WalFence fence, WalLogRea
         return new WalWriter(stop => new SegmentLog(fenced, wal, fence, reader, history, stop), wal, reader);
     }
 
-    /// <summary>Opens the own log of a journalled channel. <paramref name="termAt"/> gives the term of the record at an LSN.</summary>
-    public async Task<SegmentLog> OpenForFlushesAsync(
-        string channel, long term, string owner, string openId, LogProfile profile, Func<long, long> termAt, CancellationToken stop)
+    /// <summary>Fences the own log of a journalled channel. <paramref name="termAt"/> gives the term of the record at an LSN.</summary>
+    public Task<FencedLog> FenceForFlushesAsync(
+        string channel, long term, string owner, string openId, Func<long, long> termAt, CancellationToken stop) =>
+        FenceAsync(channel, term, owner, openId, replay: null, termAt, stop);
+
+    /// <summary>Lists the new segment of such a log, which completes its opening.</summary>
+    public async Task<SegmentLog> ListAsync(FencedLog fenced, CancellationToken stop)
     {
-        var fenced = await FenceAsync(channel, term, owner, openId, replay: null, termAt, stop).ConfigureAwait(false);
-        var log = new SegmentLog(fenced with { Profile = profile }, wal, fence, reader, history, stop);
+        var log = new SegmentLog(fenced, wal, fence, reader, history, stop);
         await log.Listed.ConfigureAwait(false);
         return log;
     }

@@ -70,7 +70,7 @@ internal sealed class LongJournal : InterceptedStorage, ICheckpointRows
         for (var n = 0; n < Batches; n++)
         {
             await CachingLeader.FillAsync(1, BatchBytes, logs);
-            leader.Journal.Current!.Appender.RollBeforeNextBlock();
+            await leader.Journal.Current!.Appender.RollBeforeNextBlockAsync(default);
         }
 
         await leader.Journal.Current!.Checkpoints.Published;

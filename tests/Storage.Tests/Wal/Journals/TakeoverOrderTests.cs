@@ -13,7 +13,7 @@ public sealed class TakeoverOrderTests
     private readonly ModelWalStorage _model = new();
 
     [Fact]
-    public async Task A_new_journal_creates_its_segment_while_the_old_one_is_read_and_lists_it_with_its_first_block()
+    public async Task A_new_journal_creates_its_segment_while_the_old_one_is_read_and_lists_it_once_a_channel_is_open()
     {
         await LeadAndDieAsync(term: 1);
         var reads = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -27,8 +27,10 @@ public sealed class TakeoverOrderTests
         Assert.False(opening.IsCompleted);
         Assert.Equal(0, node.Store.Directory.Known.Journals[^1].LastSegment);
         reads.SetResult();
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(1, node.Store.Directory.Known.Journals[^1].LastSegment);
         await (await opening).Append("first").Durable.AtOnceAsync();
-        Assert.Equal((1, 2), (node.Store.Directory.Known.Journals[^1].LastSegment, storage.Appends));
+        Assert.Equal(2, storage.Appends);
     }
 
     [Theory]
