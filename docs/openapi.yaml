@@ -2400,6 +2400,22 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/RepairView'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /repair/metadata:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: metadataMemory
+      summary: Reads the metadata from the node's memory, for a repair.
+      tags: [between]
+      security: [controlSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/MetadataMemoryRequest'}}}
+      responses:
+        '200':
+          description: A snapshot. It is empty unless the node has commands after `afterLsn`.
+          content: {application/json: {schema: {$ref: '#/components/schemas/MetadataMemory'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /replicas/{channel}/records:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
@@ -3602,9 +3618,21 @@ components:
         aborted: {type: array, items: {$ref: '#/components/schemas/LsnRange'}}
         transactions: {type: array, items: {$ref: '#/components/schemas/TransactionSummary'}}
         unreachable: {type: array, items: {type: string}}
+        notes: {type: array, items: {type: string}}
         term: {type: integer, format: int64}
         at: {type: string, format: date-time}
         error: {type: string}
+    MetadataMemoryRequest:
+      type: object
+      required: [afterLsn]
+      properties:
+        afterLsn: {type: integer, format: int64}
+    MetadataMemory:
+      type: object
+      required: [snapshot, tick]
+      properties:
+        snapshot: {type: string, contentEncoding: base64}
+        tick: {type: integer, format: int64}
     CopiedRecord:
       type: object
       required: [term, batch]

@@ -123,7 +123,7 @@ internal static class RepairCommand
             var effects = repair.Effects(names.IsPartition(repair.Channel)).DefaultIfEmpty("loses no record");
             var unasked = repair.Unreachable.Where(_ => repair.LosesRecords()).Select(source => $"Could not ask {source}");
             var damage = repair.Damage.Select(place => InFolder(place, repair.Channel, names));
-            foreach (var line in damage.Concat(effects.Select(effect => $"The repair {effect}.")).Concat(unasked))
+            foreach (var line in damage.Concat(effects.Select(effect => $"The repair {effect}.")).Concat(repair.Notes).Concat(unasked))
             {
                 asked.Say($"  {names.InText(line)}");
             }

@@ -94,6 +94,10 @@ public sealed partial record MetadataState
     /// <exception cref="InvalidOperationException">As <see cref="Apply"/>.</exception>
     public MetadataState Skip(long lsn) => IsNext(lsn) ? this with { LastLsn = lsn } : this;
 
+    /// <summary>As <see cref="Apply"/>, at any LSN. Only a repair has commands that do not follow each other.</summary>
+    internal MetadataState ApplyAt(long lsn, DateTimeOffset at, MetadataCommand command) =>
+        (this with { LastLsn = lsn - 1 }).Apply(lsn, at, command);
+
     /// <summary>SHA-256, in hexadecimal, of all that commands can change, <see cref="LastLsn"/> included. Nodes whose snapshots have one version compare by it.</summary>
     public string Hash() => Convert.ToHexStringLower(SHA256.HashData(MetadataSnapshot.Encode(this)));
 

@@ -59,12 +59,16 @@ public static class EpochChange
         ];
     }
 
+    /// <summary>The commands that make the members of all groups join again.</summary>
+    internal static IReadOnlyList<MetadataCommand> EndMembers(MetadataState state) =>
+        [.. EndMemberships(state), .. FenceModernGroups(state)];
+
     // A former primary has every record of its own state. Its clients have been at its successor since, and must return to that state.
     private static bool IsOwnCut(MetadataState state) => state.Mirror is { IsCopy: false } && (state.IsRecovered() || state.IsCutting());
 
     // The commits come last: a group that loses its members is dated by writing one of its offsets again.
     private static IEnumerable<MetadataCommand> RewindGroups(MetadataState state) =>
-        [.. EndMemberships(state), .. FenceModernGroups(state), .. FirstCommitSync.Commits(state)];
+        [.. EndMembers(state), .. FirstCommitSync.Commits(state)];
 
     private static IEnumerable<MetadataCommand> FenceModernGroups(MetadataState state) =>
         state.Groups.Values.Where(g => g.Modern is not null)

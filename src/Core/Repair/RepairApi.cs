@@ -67,6 +67,9 @@ public sealed record ChannelRepair(string Channel, RepairStatus Status)
     /// <summary>Nodes and clusters that may have a copy and could not be asked, with the reason.</summary>
     public IReadOnlyList<string> Unreachable { get; init; } = [];
 
+    /// <summary>Sentences for the operator: what the loss means, and what to do about it.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
+
     /// <summary>The channel's term when it began to wait.</summary>
     public long Term { get; init; }
 
@@ -114,3 +117,9 @@ public sealed record MirrorRecordsRequest(string Topic, TopicOrigin Origin, int 
 
 /// <summary>One record, as a batch of the log, and the term at which it was written.</summary>
 public sealed record CopiedRecord(long Term, ReadOnlyMemory<byte> Batch);
+
+/// <summary><c>POST /repair/metadata</c>: asks a node for the metadata in its memory, if that reaches beyond an LSN.</summary>
+public sealed record MetadataMemoryRequest(long AfterLsn) : IRequestBody;
+
+/// <summary>A node's metadata as a <see cref="MetadataSnapshot"/>, and its last time tick. Empty if it has nothing newer.</summary>
+public sealed record MetadataMemory(ReadOnlyMemory<byte> Snapshot, long Tick);

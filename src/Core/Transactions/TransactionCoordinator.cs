@@ -186,7 +186,8 @@ public sealed class TransactionCoordinator(MetadataState state, DateTimeOffset n
     {
         if (Check(who, out var producer) is not TransactionError.None and var error)
         {
-            return TransactionDecision.Of(_clusterEpoch > 0 ? AfterPromotion(error, producer, who, commit) : error);
+            var mayBeLost = _clusterEpoch > 0 || error == TransactionError.UnknownProducerId;
+            return TransactionDecision.Of(mayBeLost ? AfterPromotion(error, producer, who, commit) : error);
         }
 
         if (!commit && IsFrozen(producer!))

@@ -1,10 +1,7 @@
 using Baton.Core.Channels;
 using Baton.Core.Cluster;
-using Baton.Core.Metadata;
-using Baton.Core.Mirror;
 using Baton.Core.Repair;
 using Baton.Node.Channels.Recovery;
-using Baton.Node.Cluster;
 using Baton.Node.Log;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
@@ -16,44 +13,35 @@ namespace Baton.Node.Repair;
 
 /// <summary>Scans and rewrites one log, and chooses the state from which its channel goes on.</summary>
 internal sealed class LogRepair(
-    WalStore store, RecordSources sources, MetadataCopy metadata, IOptions<NodeSettings> node, IOptions<ClusterSettings> cluster)
+    WalStore store, RecordSources sources, MetadataRepair metadata, IOptions<NodeSettings> node, IOptions<ClusterSettings> cluster)
 {
     private const string LastResort = "Undelete the blob and run the repair again, or promote the secondary.";
 
     /// <exception cref="InvalidDataException">It cannot be repaired.</exception>
     public async Task<(RepairPlan Plan, ChannelRepair Report)> ScanAsync(LogRemains remains, CancellationToken ct)
     {
-        var (plan, state) = (new RepairPlan(sources), Decode(remains, await remains.ReadStateAsync(ct)).Machine);
-        var report = await plan.ScanAsync(remains, state, ct);
-        if (!MetadataChannel.Is(report.Channel))
+        var snapshot = await remains.ReadStateAsync(ct);
+        if (MetadataChannel.Is(remains.Manifest.Channel))
         {
-            return (plan, report);
+            return await ScanMetadataAsync(remains, snapshot, ct);
         }
 
-        // Lost commands are harmless only below a state. Without them a topic's log would be deleted, or an id given out twice.
-        var from = "the snapshot";
-        if (report.Skipped is not null || report.Lost.Any(range => range.LastLsn > state.LastLsn))
-        {
-            var inMemory = metadata.State;
-            if (inMemory.LastLsn < Math.Max(1, report.Skipped?.FirstLsn - 1 ?? report.Lost[^1].LastLsn))
-            {
-                throw new InvalidDataException(
-                    $"{report.Damage[0]}. Neither a snapshot nor the memory of node {node.Value.Id} has the lost metadata. "
-                    + $"If another node was running before the damage, move the channel there first. Otherwise: {LastResort}");
-            }
-
-            (plan, from) = (new RepairPlan(sources) { State = SnapshotOf(inMemory) }, $"the memory of node {node.Value.Id}");
-            report = await plan.ScanAsync(remains, Decode(remains, plan.State).Machine, ct);
-        }
-
-        return (plan, report with { Lost = [], Restored = [.. report.Lost.Select(r => new RestoredRange(r.FirstLsn, r.LastLsn, from))] });
+        var plan = new RepairPlan(sources);
+        return (plan, await plan.ScanAsync(remains, Decode(remains, snapshot).Machine, ct));
     }
 
     /// <summary>Carries a plan out, at a term at which nobody leads the channel.</summary>
     public async Task RewriteAsync(string channel, long term, RepairPlan plan, CancellationToken ct)
     {
         var rewrite = await store.Damaged.BeginRewriteAsync(channel, term, node.Value.Id, ct);
-        var (content, state) = Decode(rewrite.Remains, plan.State ?? await rewrite.Remains.ReadStateAsync(ct));
+        if (plan.Rebuilt is { FirstLostLsn: not null } rebuilt)
+        {
+            await metadata.RewriteAsync(rewrite, rebuilt, ct);
+            return;
+        }
+
+        var stored = plan.Rebuilt is null ? await rewrite.Remains.ReadStateAsync(ct) : metadata.SnapshotOf(plan.Rebuilt);
+        var (content, state) = Decode(rewrite.Remains, stored);
         var firstLsn = await plan.WriteAsync(rewrite, state, ct);
 
         // The indexes have byte offsets in the old segments, and the last record may be a gap now.
@@ -62,6 +50,32 @@ internal sealed class LogRepair(
             : new WalSnapshot(
                 state.LastLsn, (content with { TimeIndex = null, SeekIndex = null, Aborts = null, LastRecord = null }).Encode());
         await rewrite.CommitAsync(snapshot, firstLsn, LogProfiles.Of(channel), ct);
+    }
+
+    // Damage that a snapshot or a node's memory covers loses no command, and the log keeps its history after that damage.
+    private async Task<(RepairPlan Plan, ChannelRepair Report)> ScanMetadataAsync(
+        LogRemains remains, WalSnapshot? snapshot, CancellationToken ct)
+    {
+        if (snapshot is not null || remains.Manifest.FirstLsn == 1)
+        {
+            var plan = new RepairPlan(sources);
+            var state = Decode(remains, snapshot).Machine;
+            var report = await plan.ScanAsync(remains, state, ct);
+            if (report.Skipped is null && report.Lost.All(range => range.LastLsn <= state.LastLsn))
+            {
+                var restored = report.Lost.Select(range => new RestoredRange(range.FirstLsn, range.LastLsn, "the snapshot"));
+                return (plan, report with { Lost = [], Restored = [.. restored] });
+            }
+        }
+
+        var (rebuilt, loss) = await metadata.ScanAsync(remains, ct);
+        var rebuilding = new RepairPlan(sources) { Rebuilt = rebuilt };
+        if (rebuilt.FirstLostLsn is null)
+        {
+            await rebuilding.ScanAsync(remains, Decode(remains, metadata.SnapshotOf(rebuilt)).Machine, ct);
+        }
+
+        return (rebuilding, loss);
     }
 
     private (ChannelSnapshot? Content, ChannelMachine Machine) Decode(LogRemains remains, WalSnapshot? snapshot)
@@ -79,13 +93,5 @@ internal sealed class LogRepair(
         }
 
         throw new InvalidDataException($"The channel's state is lost: {problem}. {LastResort}");
-    }
-
-    private WalSnapshot SnapshotOf(MetadataState state)
-    {
-        var machine = new ChannelMachine(cluster.Value.Id, MetadataChannel.Name);
-        machine.Apply(state.LastLsn, new LogGap(0, []).ToRecord(0, state.LastLsn, timeTick: 0));
-        var content = new ChannelSnapshot(ChannelSnapshot.Present, machine.EncodeSnapshot(), [], [], MetadataSnapshot.Encode(state));
-        return new WalSnapshot(state.LastLsn, content.Encode());
     }
 }

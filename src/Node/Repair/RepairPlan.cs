@@ -21,8 +21,8 @@ internal sealed class RepairPlan(RecordSources sources)
     private LsnRange? _skipped;
     private DeletedKeys _deleted = null!;
 
-    /// <summary>The state to go on from, if not the stored one.</summary>
-    public WalSnapshot? State { get; init; }
+    /// <summary>The metadata to go on from, if no listed snapshot will do; null for any other log.</summary>
+    public RebuiltMetadata? Rebuilt { get; init; }
 
     /// <summary>Whether the log gets a gap.</summary>
     public bool HasGaps => _gaps.HasLosses;

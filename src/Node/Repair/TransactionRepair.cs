@@ -38,7 +38,7 @@ internal sealed class TransactionRepair(
     /// <summary>Completes the plan and the report of a log that was just scanned. It changes nothing at the coordinator.</summary>
     public async Task<ChannelRepair> PlanAsync(RepairPlan plan, ChannelRepair report, CancellationToken ct)
     {
-        if (!plan.HasGaps || !PartitionChannels.MayBePartition(report.Channel))
+        if (!PartitionChannels.MayBePartition(report.Channel) || !plan.HasGaps)
         {
             return report;
         }

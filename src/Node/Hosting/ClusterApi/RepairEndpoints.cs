@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Repair;
 using Baton.Core.Wal;
@@ -25,6 +26,7 @@ internal static class RepairEndpoints
         .AddSingleton<MemoryRescue>()
         .AddSingleton<OpeningHolds>()
         .AddSingleton<RecordSources>()
+        .AddSingleton<MetadataRepair>()
         .AddSingleton<LogRepair>()
         .AddSingleton<Func<TransactionRepair>>(provider => () => ActivatorUtilities.CreateInstance<TransactionRepair>(provider))
         .AddSingleton<RepairJobs>();
@@ -32,6 +34,7 @@ internal static class RepairEndpoints
     public static void MapRepair(this IEndpointRouteBuilder routes)
     {
         routes.MapPost("/repair", RepairAsync).Takes(Caller.Control);
+        routes.MapPost("/repair/metadata", FromMemoryAsync).Takes(Caller.Control);
         routes.MapPost("/replicas/{channel}/records", FromReplicaAsync).Takes(Caller.Control);
         routes.MapPost("/mirror/records", FromMirrorAsync).Takes(Caller.Replication);
     }
@@ -50,6 +53,15 @@ internal static class RepairEndpoints
         }
 
         return Results.Json(jobs.Serve(request), BatonJson.Options);
+    }
+
+    private static async Task<IResult> FromMemoryAsync(HttpRequest http, MetadataCopy copy)
+    {
+        var request = await JsonBody.ReadAsync<MetadataMemoryRequest>(http);
+        var memory = copy.Fork() is var (state, machine) && state.LastLsn > request.AfterLsn
+            ? new MetadataMemory(MetadataSnapshot.Encode(state), machine.LastTimeTick)
+            : new MetadataMemory(ReadOnlyMemory<byte>.Empty, Tick: 0);
+        return Results.Json(memory, BatonJson.Options);
     }
 
     private static async Task<IResult> FromReplicaAsync(string channel, HttpRequest http, ReplicaTable replicas, CancellationToken ct)

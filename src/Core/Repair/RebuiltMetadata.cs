@@ -1,0 +1,83 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Replication;
+
+namespace Baton.Core.Repair;
+
+/// <summary>The result of a <see cref="MetadataRebuild"/>.</summary>
+/// <param name="State">The metadata. Its log continues after this state's LSN.</param>
+/// <param name="Tick">The time tick that the next record must exceed.</param>
+public sealed record RebuiltMetadata(MetadataState State, long Tick)
+{
+    private const int TopicsListed = 200;
+
+    /// <summary>The records that are known to be lost.</summary>
+    public IReadOnlyList<LsnRange> Lost { get; init; } = [];
+
+    /// <summary>See <see cref="ChannelRepair.Skipped"/>.</summary>
+    public LsnRange? Skipped { get; init; }
+
+    /// <summary>The time of the last record before the first lost one; null if that is not known.</summary>
+    public DateTimeOffset? LostAfter { get; init; }
+
+    /// <summary>The topics whose creation, restore or deletion is lost.</summary>
+    public IReadOnlyList<LostTopic> Topics { get; init; } = [];
+
+    /// <summary>The transactional ids whose transactions it aborts.</summary>
+    public IReadOnlyList<string> Aborted { get; init; } = [];
+
+    /// <summary>The first LSN that may be lost; null if none is.</summary>
+    public long? FirstLostLsn => Lost.Count > 0 ? Lost[0].FirstLsn : Skipped?.FirstLsn;
+
+    /// <summary>What the loss means for users, and what they should do after the repair.</summary>
+    public IEnumerable<string> Consequences()
+    {
+        if (FirstLostLsn is null)
+        {
+            yield break;
+        }
+
+        var since = LostAfter is { } at ? $"from {InWords.Time(at)} on" : "of any age";
+        if (State.Mirror is { IsCopy: true } mirror)
+        {
+            yield return $"Changes {since} may be lost. Mirrored topics, groups and users are copied again from cluster {mirror.Source}.";
+        }
+        else
+        {
+            yield return $"Offset commits {since} may be lost, so groups may read messages again. Their members rejoin.";
+            yield return $"Changes of users, passwords, ACLs and quotas {since} may be lost: a removed user may be able to log in again. "
+                + "Check them with `baton users list`.";
+            yield return $"Changes of topics {since} may be lost: check their configs, above all retention.";
+            yield return $"Transactions {since} may be incomplete, or lack their offsets. Transactional producers must initialise again.";
+        }
+
+        if (Aborted.Count > 0)
+        {
+            yield return $"The open transactions of {InWords.Few([.. Aborted.Select(id => Names.Shown(id))])} are aborted.";
+        }
+
+        foreach (var topic in Topics.Take(TopicsListed))
+        {
+            yield return Describe(topic);
+        }
+
+        if (Topics.Count > TopicsListed)
+        {
+            yield return $"The commands of {Topics.Count - TopicsListed} more topics are lost. Their logs are kept in the same way.";
+        }
+    }
+
+    private static string Describe(LostTopic topic)
+    {
+        var first = topic.Logs.ChannelOf(0);
+        var logs = topic.Partitions == 1 ? $"log {first}" : $"logs {first} to {topic.Logs.ChannelOf(topic.Partitions - 1)}";
+        return topic.Kind switch
+        {
+            LostTopicKind.Created => $"The creation of topic {topic.Name} is lost. It keeps its {logs}, "
+                + "and gets retention.ms=-1 in place of its configs: set those again.",
+            LostTopicKind.Restored => $"The restore of topic {topic.Name} is lost. It keeps its {logs}: check its configs and offsets.",
+            _ => $"The deletion of topic {topic.Name} is lost, and is repeated. "
+                + $"`baton topics restore` can bring back its {logs} until Wal:RetainDeletedMs has passed since the first deletion.",
+        };
+    }
+}
