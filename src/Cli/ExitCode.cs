@@ -45,7 +45,8 @@ internal static class ExitCode
         }
         catch (WalDamagedException failure)
         {
-            return await CannotLookAsync(failure.Message, "The log has changed while it was read. Run the command again.");
+            return await CannotLookAsync(
+                failure.Message, failure.IsOfRow ? "Run `baton repair`." : "The log has changed while it was read. Run the command again.");
         }
         catch (AuthenticationFailedException failure)
         {

@@ -31,6 +31,41 @@ public sealed class WalCommandTests(ModelAccounts storage) : IClassFixture<Model
     }
 
     [Fact]
+    public async Task Dump_exports_a_log_whose_snapshot_is_lost()
+    {
+        var log = await WrittenLog.CreateAsync(_account, "orders", inSealed: 3, inOpen: 2);
+        await log.SnapshotAsync(term: 3, lsn: 4, [1, 2, 3]);
+        var snapshots = BatonStorage.Open(new StorageOptions { ConnectionString = _account }).Blobs.GetBlobContainerClient("snapshots");
+        await snapshots.DeleteBlobAsync((await log.ManifestAsync()).Snapshots.Single().BlobName("orders"));
+
+        var run = await Baton.RunAsync("wal", "dump", "orders", "--json");
+
+        Assert.Equal(0, run.ExitCode);
+        Assert.Equal(5, run.Lines.Length);
+    }
+
+    [Fact]
+    public async Task Without_the_journal_directory_verify_fails_and_dump_exports_the_flushed_records()
+    {
+        await WrittenLog.CreateAsync(_account, "orders", inSealed: 3, inOpen: 2);
+        var account = BatonStorage.Open(new StorageOptions { ConnectionString = _account });
+        var store = new WalStore(account, new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
+        await using (var journal = store.NewJournal("node-1", opensAtOnce: 1))
+        {
+            var writer = await journal.OpenAsync("orders", term: 3, new WalReplay(_ => ValueTask.CompletedTask, null));
+            await writer.Append([WrittenLog.Message("key", "unflushed") with { TimeTick = 1_800_000_000_000L * 1_024 }]).Durable;
+        }
+
+        await account.Tables.GetTableClient("WalManifests").DeleteEntityAsync("__journals", "directory");
+
+        var dump = await Baton.RunAsync("wal", "dump", "orders", "--json");
+
+        Assert.Equal(1, dump.ExitCode);
+        Assert.Contains("__journals/directory", Assert.Single(dump.Lines.Skip(5)), StringComparison.Ordinal);
+        Assert.Equal(1, (await Baton.RunAsync("wal", "verify")).ExitCode);
+    }
+
+    [Fact]
     public async Task Verify_reports_each_damage_with_its_place_and_what_is_missing()
     {
         var log = await WrittenLog.CreateAsync(_account, "orders", inSealed: 5, inOpen: 3);

@@ -92,6 +92,7 @@ internal sealed class LogRepair(
             return (content, machine);
         }
 
-        throw new InvalidDataException($"The channel's state is lost: {problem}. {LastResort}");
+        throw new InvalidDataException(
+            $"The channel's state is lost: {problem}. {LastResort} Otherwise export its records with `baton wal dump --json`.");
     }
 }

@@ -61,6 +61,11 @@ internal sealed partial class MemoryRescue(
             await store.ReplayAsync(led.Name, replay, ct);
             return null;
         }
+        catch (WalDamagedException damage) when (damage.IsOfRow)
+        {
+            // No snapshot can be listed before the repair, whose scan reports the row.
+            return null;
+        }
         catch (WalDamagedException damage)
         {
             LogMetadataDamaged(log, damage);

@@ -144,7 +144,7 @@ internal sealed partial class RepairJobs(
 
         var term = (await cluster.TopologyAsync(ct)).Channels.FirstOrDefault(c => c.Name == channel && c.Leader == node.Value.Id)?.Term
             ?? throw Moved();
-        if (channels.Find(channel) is { } current)
+        if (channels.Find(channel) is { } current && !await store.Damaged.LacksRowAsync(channel, ct))
         {
             await current.Snapshots.SaveStateAsync(ct);
         }

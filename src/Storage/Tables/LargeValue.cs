@@ -22,8 +22,8 @@ public static class LargeValue
     /// <summary>Longest stored form: leaves room for keys and other properties in the service's 1 MiB an entity.</summary>
     public const int MaxStoredBytes = 16 * ChunkSizeBytes;
 
-    private const string Plain = "json";
-    private const string Compressed = "json+br";
+    internal const string Plain = "json";
+    internal const string Compressed = "json+br";
 
     /// <summary>Puts <paramref name="value"/> into <paramref name="entity"/> as <see cref="BatonJson"/>.</summary>
     /// <exception cref="LargeValueTooLongException">It does not fit an entity.</exception>

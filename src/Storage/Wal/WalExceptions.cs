@@ -79,6 +79,23 @@ public sealed class WalDamagedException : Exception
         Problem = problem;
     }
 
+    /// <summary>A table row is missing, or cannot be decoded. <see cref="Segment"/> has its keys.</summary>
+    internal WalDamagedException(string partition, string row, string problem, Exception? innerException = null)
+        : base($"Row '{partition}/{row}' of table WalManifests is damaged: {problem}.", innerException)
+    {
+        Channel = partition;
+        Segment = $"{partition}/{row}";
+        FirstMissingLsn = 1;
+        Problem = problem;
+        IsOfRow = true;
+    }
+
+    /// <summary>The damage is in a table row, and not in a blob.</summary>
+    public bool IsOfRow { get; }
+
+    /// <summary>Of a row that cannot be decoded, so that a repair replaces only that.</summary>
+    internal Azure.ETag? RowVersion { get; init; }
+
     /// <summary>The channel.</summary>
     public string Channel { get; }
 
@@ -96,6 +113,20 @@ public sealed class WalDamagedException : Exception
 
     /// <summary>What is wrong there.</summary>
     public string Problem { get; }
+
+    /// <summary>The damage that a read meets; null if it meets none.</summary>
+    internal static async Task<WalDamagedException?> OfAsync(Task reading)
+    {
+        try
+        {
+            await reading.ConfigureAwait(false);
+            return null;
+        }
+        catch (WalDamagedException damage)
+        {
+            return damage;
+        }
+    }
 }
 
 /// <summary>Asked for records below the retained history: they are gone for good. Go on from a snapshot, or from <see cref="FirstLsn"/>.</summary>

@@ -4,6 +4,7 @@ using Azure.Core.Pipeline;
 using Baton.Storage.Tests.Wal.Journals;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.Segments;
 
 namespace Baton.Storage.Tests.Wal;
@@ -71,6 +72,9 @@ public sealed class SilentCallTests(ModelAccounts fixture) : IClassFixture<Model
         var options = new StorageOptions { ConnectionString = fixture.NewAccount() };
         var plain = new AzureWalStorage(BatonStorage.Open(options, setup: TestMachine.Connect));
         await Task.WhenAll(plain.PrepareAsync(default), plain.PrepareTableSegmentsAsync(default));
+
+        // A cluster's very first write of the directory lists the journals, and no listing is hedged.
+        await plain.WriteDirectoryAsync(JournalDirectory.Empty with { Revision = 1 }, expected: null, default);
         return new AzureWalStorage(BatonStorage.Open(options, Add, Add, hedgeTime: TestMachine.Time));
 
         void Add(ClientOptions client)

@@ -14,7 +14,7 @@ internal sealed partial class AzureWalStorage : IRemovalRows
     Task<VersionedRemovals?> IRemovalRows.ReadAsync(string channel, CancellationToken ct) => CallAsync(
         "read removals",
         async () => await ReadRowAsync(channel, RemovalsRow, ct).ConfigureAwait(false) is { } row
-            ? new VersionedRemovals(Decode($"The removals of channel '{channel}'", () => LargeValue.Read<WalRemovals>(row)), row.ETag)
+            ? new VersionedRemovals(Decode(row, () => LargeValue.Read<WalRemovals>(row)), row.ETag)
             : null,
         ct);
 

@@ -14,7 +14,7 @@ internal sealed partial class AzureWalStorage : IWalStorage
     internal const string SegmentsContainer = "wal";
     private const string SnapshotsContainer = "snapshots";
     private const string TableName = "WalManifests";
-    private const string ManifestRow = "manifest";
+    internal const string ManifestRow = "manifest";
 
     // An earlier version would rewrite the manifest without the compacted segments. It finds an encoding that it does not know instead.
     private const string CompactedPrefix = "Compacted";
@@ -32,8 +32,8 @@ internal sealed partial class AzureWalStorage : IWalStorage
     private const string TablePrefix = "Table";
     private const string TableEncoding = "journals in a table (upgrade this program)";
 
-    private const string DirectoryPartition = "__journals";
-    private const string DirectoryRow = "directory";
+    internal const string DirectoryPartition = "__journals";
+    internal const string DirectoryRow = "directory";
 
     /// <summary>More manifests than these are read by a range query, which may pass over many others.</summary>
     private const int MaxPointReads = 16;
@@ -250,12 +250,12 @@ internal sealed partial class AzureWalStorage : IWalStorage
     }
 
     private static WalManifest Decode(TableEntity row) => Decode(
-        $"The manifest of channel '{row.PartitionKey}'",
+        row,
         () => LargeValue.Read<WalManifest>(row, JournalledPrefix) ?? LargeValue.Read<WalManifest>(row, CompactedPrefix)
             ?? LargeValue.Read<WalManifest>(row, PagedPrefix) ?? LargeValue.Read<WalManifest>(row));
 
     private static JournalDirectory DecodeDirectory(TableEntity row) => Decode(
-        "The journal directory", () => LargeValue.Read<JournalDirectory>(row, TablePrefix) ?? LargeValue.Read<JournalDirectory>(row));
+        row, () => LargeValue.Read<JournalDirectory>(row, TablePrefix) ?? LargeValue.Read<JournalDirectory>(row));
 
     private static WalManifest? TryDecode(TableEntity row)
     {
@@ -263,14 +263,14 @@ internal sealed partial class AzureWalStorage : IWalStorage
         {
             return Decode(row);
         }
-        catch (WalFaultedException)
+        catch (Exception failure) when (failure is WalFaultedException or WalDamagedException)
         {
             // The caller reads it again by itself, so that the error is this channel's alone.
             return null;
         }
     }
 
-    private static T Decode<T>(string what, Func<T?> read)
+    private static T Decode<T>(TableEntity row, Func<T?> read)
     {
         try
         {
@@ -278,7 +278,11 @@ internal sealed partial class AzureWalStorage : IWalStorage
         }
         catch (Exception failure) when (failure is InvalidDataException or JsonException)
         {
-            throw new WalFaultedException($"{what} cannot be read: {failure.Message}", failure);
+            // The row of a later version is not damaged, and no repair may replace it.
+            throw row.GetString("Encoding") is null or LargeValue.Plain or LargeValue.Compressed
+                or CompactedEncoding or JournalledEncoding or PagedEncoding or TableEncoding
+                ? new WalDamagedException(row.PartitionKey, row.RowKey, "it cannot be decoded", failure) { RowVersion = row.ETag }
+                : new WalFaultedException($"The {row.RowKey} of '{row.PartitionKey}' cannot be read: {failure.Message}", failure);
         }
     }
 }

@@ -18,6 +18,9 @@ internal sealed class DirectoryClient(IWalStorage storage, WalRetry retry)
 
     public JournalDirectory Known => _known.Directory;
 
+    /// <summary>The cluster may write journals to the table, and then has no journal blob.</summary>
+    public bool IsLowLatency { get; init; }
+
     /// <summary>The directory as it is stored now, or later.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
     public Task<JournalDirectory> ReadAsync(CancellationToken ct) => retry.RunAsync("read the journal directory", ReadOnceAsync, ct);
@@ -42,6 +45,31 @@ internal sealed class DirectoryClient(IWalStorage storage, WalRetry retry)
         {
             // After a lost response the same write is sent again. If the first landed, it conflicts, and the change is found to be in.
             return await retry.RunAsync("write the journal directory", token => ChangeOnceAsync(change, token), ct).ConfigureAwait(false);
+        }
+        finally
+        {
+            _changing.Release();
+        }
+    }
+
+    /// <summary>Null unless the row is lost, or cannot be decoded.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public Task<WalDamagedException?> FindDamageAsync(CancellationToken ct) =>
+        WalDamagedException.OfAsync(retry.RunAsync("read the journal directory", ThrowIfLostAsync, ct));
+
+    /// <summary>Replaces a lost directory, unless another process does so first.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task ReplaceIfLostAsync(Func<CancellationToken, Task<JournalDirectory>> rebuild, CancellationToken ct)
+    {
+        await _changing.WaitAsync(ct).ConfigureAwait(false);
+        try
+        {
+            if (await FindDamageAsync(ct).ConfigureAwait(false) is { RowVersion: var version })
+            {
+                var rebuilt = await rebuild(ct).ConfigureAwait(false);
+                await retry.RunAsync("write the journal directory", token => storage.WriteDirectoryAsync(rebuilt, version, token), ct)
+                    .ConfigureAwait(false);
+            }
         }
         finally
         {
@@ -87,6 +115,12 @@ internal sealed class DirectoryClient(IWalStorage storage, WalRetry retry)
                 return from;
             }
 
+            // A new directory would leave out every unflushed batch, and have the journals swept.
+            if (etag is null)
+            {
+                await ThrowIfLostAsync(ct).ConfigureAwait(false);
+            }
+
             next = next with { Revision = from.Revision + 1 };
             if (await storage.WriteDirectoryAsync(next, etag, ct).ConfigureAwait(false) is { } written)
             {
@@ -103,6 +137,24 @@ internal sealed class DirectoryClient(IWalStorage storage, WalRetry retry)
         }
 
         throw new WalStorageUncertainException("write the journal directory");
+    }
+
+    // A journal is listed before it gets a segment, so a segment without a directory shows that the row is lost.
+    private async Task ThrowIfLostAsync(CancellationToken ct)
+    {
+        // The second read finds the row of a first journal that has begun meanwhile.
+        if (await IsAbsentAsync().ConfigureAwait(false)
+            && (await HasJournalAsync(storage.Segments).ConfigureAwait(false)
+                || (IsLowLatency && await HasJournalAsync(storage.TableSegments).ConfigureAwait(false)))
+            && await IsAbsentAsync().ConfigureAwait(false))
+        {
+            throw new WalDamagedException(AzureWalStorage.DirectoryPartition, AzureWalStorage.DirectoryRow, "it is missing");
+        }
+
+        async Task<bool> IsAbsentAsync() => await storage.ReadDirectoryAsync(ct).ConfigureAwait(false) is null;
+
+        async Task<bool> HasJournalAsync(IAppendBlobs segments) =>
+            (await segments.ListAsync(JournalFormat.Folder, ct).ConfigureAwait(false)).Count > 0;
     }
 
     private async Task<JournalDirectory> ReadOnceAsync(CancellationToken ct)

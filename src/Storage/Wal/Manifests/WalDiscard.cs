@@ -77,7 +77,8 @@ internal sealed class WalDiscard(IWalStorage storage, WalSweep sweep, DirectoryC
                 return null;
             }
 
-            lastTerm = changes.Select(c => c?.Now.Manifest.Term ?? 0).Concat(some.Select(journals.TermOf)).Append(lastTerm).Max();
+            // A manifest that is absent may be lost, and an opener of term 1 would not look.
+            lastTerm = changes.Select(c => c?.Now.Manifest.Term ?? 1).Concat(some.Select(journals.TermOf)).Append(lastTerm).Max();
         }
 
         return lastTerm;

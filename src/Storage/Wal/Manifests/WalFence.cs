@@ -57,7 +57,8 @@ namespace Baton.Storage.Wal.Manifests;
 /// <para>No lease, no clock, no time-out takes part. A lost answer of any change is settled by reading the manifest: the same version means that it has not come in, and sent again under that version only one
 /// of the copies can; another version means that a copy which was not in it never will be. The sweeper has a table of its own: <see cref="WalSweep"/>.</para>
 /// </remarks>
-internal sealed class WalFence(IWalStorage storage, WalRetry retry, WalCompatibility compatibility, TimeProvider time)
+internal sealed class WalFence(
+    IWalStorage storage, WalRetry retry, DirectoryClient directory, WalCompatibility compatibility, TimeProvider time)
 {
     /// <summary>Steps 1 and 2: makes <paramref name="openId"/> the only one that may change the log.</summary>
     /// <param name="channel">The channel.</param>
@@ -76,7 +77,9 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, WalCompatibi
 
         async Task<VersionedManifest> ReadAndClaimAsync(CancellationToken token)
         {
-            var read = isNew ? null : await ReadAsync(channel, token).ConfigureAwait(false);
+            // No log precedes term 1.
+            var read = isNew ? null : await (term == 1 ? ReadAsync(channel, token) : ReadUnlessNewAsync(channel, token))
+                .ConfigureAwait(false);
             isNew = false;
             return await ClaimOnceAsync(read).ConfigureAwait(false);
         }
@@ -112,6 +115,32 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, WalCompatibi
                 ? new VersionedManifest(claimed, etag)
                 : throw new WalStorageUncertainException("claim the manifest");
         }
+    }
+
+    /// <summary>The manifest; null if the channel was never opened.</summary>
+    /// <remarks>A manifest precedes its blobs and tenures, and is never deleted. A new one would reuse their LSNs.</remarks>
+    /// <exception cref="WalDamagedException">It is lost, or cannot be decoded.</exception>
+    public async Task<VersionedManifest?> ReadUnlessNewAsync(string channel, CancellationToken ct)
+    {
+        if (await ReadAsync(channel, ct).ConfigureAwait(false) is { } read)
+        {
+            return read;
+        }
+
+        if (await directory.FindDamageAsync(ct).ConfigureAwait(false) is { } lostDirectory)
+        {
+            throw lostDirectory;
+        }
+
+        var blobs = await retry.RunAsync("list blobs", token => storage.Segments.ListAsync(channel + "/", token), ct).ConfigureAwait(false);
+        if (blobs.Count == 0 && (await directory.ReadAsync(ct).ConfigureAwait(false)).TermOf(channel) == 0)
+        {
+            return null;
+        }
+
+        // Its first opener may have come in between.
+        return await ReadAsync(channel, ct).ConfigureAwait(false)
+            ?? throw new WalDamagedException(channel, AzureWalStorage.ManifestRow, "it is missing");
     }
 
     /// <summary>Step 3: settles the end of <paramref name="tail"/> for ever.</summary>

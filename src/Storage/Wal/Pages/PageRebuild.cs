@@ -54,7 +54,8 @@ internal sealed class PageRebuild(WalDependencies wal, bool writes)
         }
     }
 
-    private static WalSegment? SegmentNamed(string channel, string blob, SegmentList list)
+    /// <summary>Null if the blob cannot be a segment of that list.</summary>
+    public static WalSegment? SegmentNamed(string channel, string blob, SegmentList list)
     {
         if (list == SegmentList.Written && BlobNames.Numbers(channel, blob, BlobNames.SegmentSuffix) is [var term, var lsn])
         {
@@ -104,7 +105,12 @@ internal sealed class PageRebuild(WalDependencies wal, bool writes)
             : throw Damaged("the segments do not add up to it");
 
         WalDamagedException Damaged(string problem) => new(
-            channel, page.BlobName(channel), 0, page.FirstLsn, page.LastLsn, $"the page is lost, and {problem}; undelete these blobs");
+            channel,
+            page.BlobName(channel),
+            0,
+            page.FirstLsn,
+            page.LastLsn,
+            $"the page is lost, and {problem}; undelete these blobs, or delete row '{channel}/manifest' of table WalManifests and repair");
     }
 
     private async Task<WalExtent?> FirstPageAsync(string channel, List<PageName> candidates, CancellationToken ct)

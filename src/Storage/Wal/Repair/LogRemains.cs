@@ -151,7 +151,7 @@ public sealed class LogRemains
         Note(offset == 0 ? blob : FormattableString.Invariant($"{blob}, byte {offset}"), problem);
     }
 
-    private void Note(string place, string problem)
+    internal void Note(string place, string problem)
     {
         if (_damage.Count < DamagesListed)
         {

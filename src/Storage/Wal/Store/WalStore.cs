@@ -32,6 +32,8 @@ public sealed class WalStore
     private readonly WalSweep _sweep;
     private readonly SegmentLogs _segments;
     private readonly WalDiscard _discard;
+    private readonly LostRows _lostRows;
+    private readonly Func<IWalStorage, DamagedLogs> _damagedIn;
 
     /// <summary>The logs in <paramref name="storage"/>.</summary>
     /// <exception cref="InvalidOperationException">An option makes no sense.</exception>
@@ -46,13 +48,13 @@ public sealed class WalStore
         options.Validate();
         _azure = storage as AzureWalStorage;
         var retry = new WalRetry(options, time, jitter);
-        Directory = new DirectoryClient(storage, retry);
+        Directory = new DirectoryClient(storage, retry) { IsLowLatency = options.LowLatency };
         Wal = new WalDependencies(SegmentRouter.ByDirectory(storage, Directory), retry, options, time, loggers.CreateLogger<WalStore>());
         Budget = new WriteBudget(options, time);
         Waits = new ClientWaits(time);
         Compatibility = new WalCompatibility(() => Directory.Known.UsesTable);
         Journals = new JournalReader(Wal.Storage, retry, Directory);
-        _fence = new WalFence(storage, retry, Compatibility, time);
+        _fence = new WalFence(storage, retry, Directory, Compatibility, time);
         var rebuild = new PageRebuild(Wal, writes: true);
         var pages = new PageReader(Wal, rebuild);
         PageWriter = new PageWriter(Wal, pages, Compatibility);
@@ -66,6 +68,8 @@ public sealed class WalStore
         var history = new WalHistoryKeeper(storage, retry, _fence, _reader, _snapshots, _sweep, PageWriter, removals, options, time);
         _segments = new SegmentLogs(Wal, _fence, _reader, _recovery, history);
         _discard = new WalDiscard(storage, _sweep, Directory, retry, time);
+        _lostRows = new LostRows(Wal, Directory, _fence, PageWriter, rebuild);
+        _damagedIn = other => new WalStore(other, options, time, loggers, jitter).Damaged;
     }
 
     /// <summary>Makes the id by which an opening of a log or journal recognises its own writes.</summary>
@@ -87,7 +91,7 @@ public sealed class WalStore
     public BlockCache Cache => _reader.Cache;
 
     /// <summary>Reads and rewrites damaged logs.</summary>
-    public DamagedLogs Damaged => new(Wal, _fence, _reader, Journals, Directory, _sweep, PageWriter, Ids);
+    public DamagedLogs Damaged => new(Wal, _fence, _reader, Journals, Directory, _sweep, PageWriter, Ids, _lostRows, _damagedIn);
 
     /// <summary>The pages of led logs.</summary>
     public LogPages Pages { get; }

@@ -21,6 +21,7 @@ public sealed class WalVerifier
     private readonly WalLogReader _logs;
     private readonly SemaphoreSlim _verifying = new(1);
     private JournalSurvey? _survey;
+    private WalDamagedException? _lostDirectory;
 
     /// <summary>The logs in <paramref name="storage"/>.</summary>
     /// <exception cref="InvalidOperationException">An option makes no sense.</exception>
@@ -36,7 +37,7 @@ public sealed class WalVerifier
         _storage = storage;
         _retry = new WalRetry(options, time);
         _snapshots = new WalSnapshots(storage, _retry);
-        _directory = new DirectoryClient(storage, _retry);
+        _directory = new DirectoryClient(storage, _retry) { IsLowLatency = true };
         var journals = new JournalReader(SegmentRouter.ByDirectory(storage, _directory), _retry, _directory);
         var wal = new WalDependencies(storage, _retry, options, time, NullLogger.Instance);
         _logs = new WalLogReader(storage, _retry, journals, new PageReader(wal, new PageRebuild(wal, writes: false)), options, time);
@@ -62,6 +63,12 @@ public sealed class WalVerifier
         IReadOnlyList<WalManifest> manifests, CancellationToken cancellationToken)
     {
         if (!manifests.Any(m => m.IsJournalled))
+        {
+            return manifests;
+        }
+
+        _lostDirectory = await _directory.FindDamageAsync(cancellationToken).ConfigureAwait(false);
+        if (_lostDirectory is not null)
         {
             return manifests;
         }
@@ -151,9 +158,17 @@ public sealed class WalVerifier
         WalManifest manifest, long fromLsn, long throughLsn, SemaphoreSlim? slots, [EnumeratorCancellation] CancellationToken ct)
     {
         var unfolded = await _logs.Pages.UnfoldAsync(manifest, new(fromLsn, throughLsn) { NeedsIndexes = false }, ct).ConfigureAwait(false);
+        var nextLsn = manifest.FirstLsnAfterSealed;
         await foreach (var scanned in ScanUnfoldedAsync(unfolded, fromLsn, throughLsn, slots, ct).ConfigureAwait(false))
         {
+            nextLsn = Math.Max(nextLsn, scanned.Batch?.LastLsn + 1 ?? 0);
             yield return scanned;
+        }
+
+        if (manifest.IsJournalled && nextLsn <= throughLsn && _lostDirectory is { } lost)
+        {
+            var damage = new WalDamage(WalDamageKind.Unreadable, manifest.Channel, lost.Segment, 0, nextLsn, null, lost.Problem);
+            yield return new WalScanned(new WalSegment(0, nextLsn), nextLsn, 0, 0, null, damage);
         }
     }
 

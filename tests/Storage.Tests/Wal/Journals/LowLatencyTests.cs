@@ -21,6 +21,7 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
     [InlineData(true, false)]
     public async Task The_table_gets_no_call_without_the_setting_or_while_a_node_may_be_old(bool isSet, bool isAllowed)
     {
+        await WriteFirstDirectoryAsync();
         await using var node = NewNode(_storage);
         (node.Store.Wal.Options.LowLatency, node.Store.Compatibility.MayHaveOlderNodes) = (isSet, !isAllowed);
 
@@ -202,6 +203,7 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
     [Fact]
     public async Task A_table_that_is_down_at_a_roll_costs_one_call_and_fails_no_write()
     {
+        await WriteFirstDirectoryAsync();
         _storage.Failures = int.MaxValue;
         await using var node = NewNode(_storage);
 
@@ -214,6 +216,7 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
     [Fact]
     public async Task A_table_that_is_down_is_a_problem_until_a_write_returns_to_it()
     {
+        await WriteFirstDirectoryAsync();
         _storage.Failures = int.MaxValue;
         await using var node = NewNode(_storage);
         var log = await node.OpenAsync("ch", 1);
@@ -232,6 +235,10 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
 
     // No journal runs on it, so only the test reads its clock.
     private static SegmentChoice ChoiceOf(WalStore store) => new(1, store.Wal, store.Budget, store.Compatibility);
+
+    // A cluster's very first write of the directory looks for journals in the table, in case the row is lost.
+    private async Task WriteFirstDirectoryAsync() =>
+        await _storage.WriteDirectoryAsync(JournalDirectory.Empty with { Revision = 1 }, expected: null, default);
 
     private WalStore NewIdleStore(WalOptions options) => TestWalStore.On(_storage, options, _idleTime);
 
