@@ -108,10 +108,13 @@ internal sealed class Operator(TestCluster cluster) : IDisposable
         return file;
     }
 
-    public async Task ConnectAsync(Region region)
+    public async Task ConnectAsync(Region region, bool mustBeHealthy = true)
     {
         await InsistAsync($"connect {SaveSecrets(region)} --url {region.ControlPlaneUrl} --gateway http://{region.Address}");
-        await InsistAsync($"status -c {region}");
+        if (mustBeHealthy)
+        {
+            await InsistAsync($"status -c {region}");
+        }
     }
 
     /// <summary>Reads a route of a control plane; null if it does not respond.</summary>

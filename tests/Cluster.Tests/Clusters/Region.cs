@@ -19,6 +19,7 @@ internal sealed class Region
     public const string ClientSecret = "the-client-secret-of-both-test-clusters";
 
     private readonly TestCluster _cluster;
+    private readonly Dictionary<string, ModelReplicaDisk> _disks = new(StringComparer.Ordinal);
     private int _rotations;
     private string? _alternateReplicationSecret;
 
@@ -102,6 +103,23 @@ internal sealed class Region
     /// <summary>Kills every process. They stay down until the result is called.</summary>
     public Action LoseUntilReleased() => Servers.Select(server => server.KillUntilReleased()).Aggregate((all, next) => all + next);
 
+    /// <summary>Kills every process for good, and returns what is left.</summary>
+    public RegionImage Crash()
+    {
+        LoseUntilReleased();
+        return new RegionImage(Storage.Account, _disks, _cluster.Now);
+    }
+
+    /// <summary>Copies an image, before the region starts.</summary>
+    public void Restore(RegionImage image)
+    {
+        Storage.Account.CopyFrom(image.Account);
+        foreach (var (host, disk) in image.Disks)
+        {
+            _disks[host] = disk.Crash(ofHost: false);
+        }
+    }
+
     /// <summary>Gives a new replication secret to the operator's secrets file, and to the processes that start from now on.</summary>
     public void RenewReplicationSecret()
     {
@@ -152,15 +170,15 @@ internal sealed class Region
 
     private Server NewNode(string host, string? id = null)
     {
-        var disk = new ModelReplicaDisk();
+        _disks[host] = new ModelReplicaDisk();
         return new Server(
             _cluster, this, host, server => NodeApplication.Build(NodeSettings(server, id ?? host), builder => Configure(server, builder)));
 
         void Configure(Server server, WebApplicationBuilder builder)
         {
             server.Configure(builder);
-            disk = disk.Crash(ofHost: _cluster.Random.Next(2) == 0);
-            builder.Services.AddSingleton(_cluster.Plan.NewDisk?.Invoke() ?? disk);
+            _disks[host] = _disks[host].Crash(ofHost: _cluster.Random.Next(2) == 0);
+            builder.Services.AddSingleton(_cluster.Plan.NewDisk?.Invoke() ?? _disks[host]);
             builder.Services.AddKeyedSingleton(SpillFiles.FolderName, _cluster.Plan.NewDisk?.Invoke() ?? new ModelReplicaDisk());
         }
     }

@@ -31,6 +31,9 @@ internal sealed record ClusterPlan
     /// <summary>Replaces <see cref="ModelReplicaDisk"/>, which copies a file with each write. Each process gets new ones.</summary>
     public Func<IReplicaDisk>? NewDisk { get; init; }
 
+    /// <summary>Region <c>a</c> starts from it, and need not be healthy then. Use another seed than its cluster had.</summary>
+    public RegionImage? Image { get; init; }
+
     /// <summary>For every program, as in <c>Kafka:HoldMs=5000</c>. They win over the deployed defaults.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
 
@@ -180,10 +183,16 @@ internal sealed class TestCluster
             await WitnessContainer().CreateAsync();
         }
 
+        if (Plan.Image is { } image)
+        {
+            A.Restore(image);
+            await AdvanceAsync(image.TakenAt + TimeSpan.FromSeconds(5));
+        }
+
         await Task.WhenAll(_regions.Select(region => region.StartAsync()));
         foreach (var region in _regions)
         {
-            await Operator.ConnectAsync(region);
+            await Operator.ConnectAsync(region, mustBeHealthy: Plan.Image is null);
         }
 
         if (Plan.HasPairName)

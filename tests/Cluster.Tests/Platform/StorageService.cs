@@ -43,6 +43,9 @@ internal sealed class StorageService
 
     public string Host => _process.Host;
 
+    /// <summary>What is stored, without the network.</summary>
+    public ModelAccount Account => _account;
+
     public Uri BlobEndpoint { get; }
 
     public string ConnectionString { get; }

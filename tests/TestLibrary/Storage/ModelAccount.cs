@@ -42,6 +42,19 @@ internal sealed class ModelAccount(string name, TimeProvider time)
         }
     }
 
+    /// <summary>A container's blobs, to look at or change while no call is served.</summary>
+    public IDictionary<string, ModelBlob> Blobs(string container) => _blobs.Blobs(container);
+
+    /// <summary>The same for a table; null if there is none.</summary>
+    public ModelTable? Table(string table) => _tables.Table(table);
+
+    /// <summary>Fills this new account with a copy of one that serves no call meanwhile.</summary>
+    public void CopyFrom(ModelAccount source)
+    {
+        _blobs.CopyFrom(source._blobs);
+        _tables.CopyFrom(source._tables);
+    }
+
     /// <summary>Serves a request for blobs or tables under <c>/{name}/</c>.</summary>
     /// <param name="request">Its content is not read.</param>
     /// <param name="body">The content. What the account keeps of it is copied.</param>

@@ -29,8 +29,21 @@ internal sealed class ModelBlob(string type, string contentType)
     {
         var bytes = Read(0, Length);
         bytes[at] ^= 1;
+        Overwrite(bytes);
+    }
+
+    /// <summary>Replaces the content, and nothing else.</summary>
+    public void Overwrite(byte[] bytes)
+    {
         _bytes = new SparseBytes();
         _bytes.Append(bytes);
+    }
+
+    public ModelBlob Copy()
+    {
+        var copy = (ModelBlob)MemberwiseClone();
+        copy.Overwrite(Read(0, Length));
+        return copy;
     }
 
     public void Append(ReadOnlySpan<byte> block)

@@ -32,6 +32,18 @@ internal sealed class ModelBlobService
         return With(response, "x-ms-error-code", code);
     }
 
+    public Container Blobs(string container) => _containers[container];
+
+    public void CopyFrom(ModelBlobService source)
+    {
+        _writes = source._writes;
+        foreach (var (name, blobs) in source._containers)
+        {
+            var copies = blobs.ToDictionary(blob => blob.Key, blob => blob.Value.Copy(), StringComparer.Ordinal);
+            _containers[name] = new Container(copies, StringComparer.Ordinal);
+        }
+    }
+
     /// <inheritdoc cref="ModelAccount.Damage"/>
     public string? Damage(string container, string prefix, ReadOnlySpan<byte> bytes)
     {

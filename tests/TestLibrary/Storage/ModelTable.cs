@@ -5,6 +5,15 @@ internal sealed class ModelTable
 {
     private readonly List<ModelRow> _rows = [];
 
+    public IReadOnlyList<ModelRow> Rows => _rows;
+
+    public ModelTable Copy()
+    {
+        var copy = new ModelTable();
+        copy._rows.AddRange(_rows);
+        return copy;
+    }
+
     public ModelRow? Find(ModelRowKey key) => IndexOf(key) is >= 0 and var index ? _rows[index] : null;
 
     /// <summary>Inserts or replaces an entity, or removes it if <paramref name="row"/> is null.</summary>

@@ -21,6 +21,18 @@ internal sealed class ModelTableService
     private readonly Dictionary<string, ModelTable> _tables = new(StringComparer.OrdinalIgnoreCase);
     private long _writes;
 
+    /// <summary>Null if there is no such table.</summary>
+    public ModelTable? Table(string name) => _tables.GetValueOrDefault(name);
+
+    public void CopyFrom(ModelTableService source)
+    {
+        _writes = source._writes;
+        foreach (var (name, table) in source._tables)
+        {
+            _tables[name] = table.Copy();
+        }
+    }
+
     public HttpResponseMessage Serve(StorageRequest request, DateTimeOffset now)
     {
         if (request.Path.Length == 0 || request.Query("comp") is not null)

@@ -1,0 +1,142 @@
+using System.Text.Json;
+using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Repair;
+using Baton.Core.Replication;
+using Baton.Kafka.Messages;
+using static Baton.Cluster.Tests.Repair.DamageScene;
+
+namespace Baton.Cluster.Tests.Repair;
+
+/// <summary>Repairs a scene's cluster, and checks that it has lost only what the repair has named.</summary>
+internal sealed class RepairAudit(TestCluster cluster, DamageScene scene)
+{
+    private readonly KafkaClient _client = new(cluster, "after", new ClientOptions());
+    private readonly Dictionary<string, List<Message>> _read = new(StringComparer.Ordinal);
+    private RepairView _repair = null!;
+    private string _printed = "";
+
+    private bool MayLackCommands => RepairOf(MetadataChannel.Name)?.LosesRecords() == true;
+
+    /// <summary>Returns what the repair has reported.</summary>
+    public async Task<RepairView> RunAsync()
+    {
+        var result = await cluster.Operator.RunAsync("repair --yes --json");
+        Assert.True(result.Succeeded, $"The repair has failed: {result.Output}");
+        _printed = result.Printed;
+        _repair = JsonSerializer.Deserialize<RepairView>(_printed, BatonJson.Options)!;
+
+        var topics = await CheckTopicsAsync();
+        await CheckUsersAsync();
+        await CheckNewTransactionAsync();
+        foreach (var topic in topics)
+        {
+            await CheckMessagesAsync(topic);
+        }
+
+        await CheckCommitsAsync();
+        await CheckNextLeadersAsync();
+        await cluster.ExpectAsync("repair --dry-run", 0, "No channel needs a repair.");
+        return _repair;
+    }
+
+    private ChannelRepair? RepairOf(string channel) => _repair.Channels.SingleOrDefault(repair => repair.Channel == channel);
+
+    /// <summary>Returns the scene's topics that exist.</summary>
+    private async Task<List<string>> CheckTopicsAsync()
+    {
+        await new AdminClient(_client).CreateTopicAsync("new", 1);
+        _client.ForgetMetadata();
+        var topics = (await cluster.A.Client.TopicsAsync()).Select(topic => topic.Name).ToList();
+        foreach (var lost in scene.Readable.Keys.Except(topics, StringComparer.Ordinal))
+        {
+            Assert.True(MayLackCommands, $"Topic {lost} is lost silently.");
+            Assert.True(_printed.Contains(ChannelOf(lost), StringComparison.Ordinal), $"The log of the lost topic {lost} is not named.");
+        }
+
+        Assert.True(MayLackCommands || !topics.Contains(Deleted), "A deleted topic is back silently.");
+        return [.. topics.Intersect(scene.Readable.Keys, StringComparer.Ordinal)];
+    }
+
+    private async Task CheckUsersAsync()
+    {
+        var users = await cluster.ExpectAsync("users");
+        Assert.True(users.Contains(KeptUser, StringComparison.Ordinal), "A user that the snapshots have is lost.");
+        Assert.True(MayLackCommands || !users.Contains(RemovedUser, StringComparison.Ordinal), "A removed user is back silently.");
+    }
+
+    // This also aborts the scene's open transaction.
+    private async Task CheckNewTransactionAsync()
+    {
+        var (producer, id) = await Producer.InitAsync(_client, TransactionalId);
+        Assert.True(scene.ProducerIds.TrueForAll(old => old.Id != id.Id || old.Epoch < id.Epoch), $"{id} is given out again.");
+        var transaction = new TransactionalProducer(_client, TransactionalId, producer, id);
+        await transaction.AddPartitionsAsync(new TopicPartitions("new", [0]));
+        await transaction.SendAsync("new", 0, new Message(-1, "key", "committed"));
+        await transaction.EndAsync(commits: true);
+        Assert.Equal("committed", Assert.Single(await ReadAsync("new", end: 1)).Value);
+    }
+
+    private async Task CheckMessagesAsync(string topic)
+    {
+        var (producer, id) = await Producer.InitAsync(_client);
+        Assert.True(scene.ProducerIds.TrueForAll(old => old.Id != id.Id), $"{id} is given out again.");
+        var next = (await producer.SendAsync(topic, 0, new Message(-1, "next", "next"))).Offset;
+        Assert.True(next > scene.LastOffsets[topic], $"Offset {next} of {topic} is given out again.");
+
+        var read = await ReadAsync(topic, next + 1);
+        _read[topic] = read;
+        Assert.Equal(new Message(next, "next", "next"), read[^1]);
+        var missing = scene.Readable[topic].Except(read).Select(m => m.Offset).Where(offset => !IsNamed(topic, offset + 1)).ToList();
+        Assert.True(missing.Count == 0, $"Offsets {string.Join(", ", missing)} of {topic} are lost silently.");
+        var exposed = read.Where(message => scene.Hidden.Contains(message.Value)).Select(message => message.Offset).ToList();
+        Assert.True(exposed.Count == 0, $"Offsets {string.Join(", ", exposed)} of {topic} were deleted or not committed, and are read.");
+    }
+
+    private async Task CheckCommitsAsync()
+    {
+        foreach (var (group, offset) in scene.Commits)
+        {
+            var member = new GroupMember(_client, group, Orders);
+            var found = (await member.FetchCommitsAsync([0]))[0].Offset;
+            Assert.True(found == offset || (MayLackCommands && found < offset), $"Group {group} has offset {found}, not {offset}.");
+            await _client.InsistAsync(() => member.CommitAsync(0, offset + 1));
+            Assert.Equal(offset + 1, (await member.FetchCommitsAsync([0]))[0].Offset);
+        }
+    }
+
+    private async Task CheckNextLeadersAsync()
+    {
+        foreach (var node in cluster.A.Nodes)
+        {
+            node.Kill(TimeSpan.FromSeconds(1));
+        }
+
+        foreach (var (topic, before) in _read)
+        {
+            // Compaction may have gone on.
+            var latest = before.Where(m => topic != Compacted || m == before.FindLast(later => later.Key == m.Key));
+            var read = await ReadAsync(topic, before[^1].Offset + 1);
+            Assert.Empty(latest.Except(read));
+            Assert.Empty(read.Except(before));
+        }
+
+        await cluster.ExpectEventuallyAsync("status");
+    }
+
+    private bool IsNamed(string topic, long lsn)
+    {
+        var repair = RepairOf(ChannelOf(topic));
+        LsnRange?[] named = [.. repair?.Lost ?? [], .. repair?.Aborted ?? [], repair?.Skipped];
+        return Array.Exists(named, range => lsn >= range?.FirstLsn && lsn <= range.LastLsn);
+    }
+
+    private async Task<List<Message>> ReadAsync(string topic, long end)
+    {
+        var partition = Partition.Of(await _client.RetryAsync(() => _client.TopicAsync(topic))).Single();
+        return (await Consumer.ReadAllAsync(_client, partition, _ => end)).Messages;
+    }
+}
