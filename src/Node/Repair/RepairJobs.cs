@@ -110,13 +110,15 @@ internal sealed partial class RepairJobs(
                 var (plan, report) = await logs.ScanAsync(remains, ct);
                 report = await job.Transactions.PlanAsync(plan, report, ct);
                 scanned.Note(channel, report.Damage is [var first, ..] ? first : null);
+                if (report.Damage.Count == 0 && await WhyNewTermAsync(remains, ct) is { } reason)
+                {
+                    report = report with { Damage = [reason] };
+                }
 
-                // A closed channel needs a new term, even if its blob is back.
-                var closed = channels.Failures().FirstOrDefault(f => f.Channel == channel && f.Failure.IsDamage).Failure;
-                if (report.Damage.Count > 0 || closed is not null)
+                if (report.Damage.Count > 0)
                 {
                     job.Plans[channel] = plan;
-                    Report(job, report.Damage.Count > 0 ? report : report with { Damage = [$"it did not open: {closed!.Cause.Message}"] });
+                    Report(job, report);
                 }
                 else
                 {
@@ -132,6 +134,22 @@ internal sealed partial class RepairJobs(
             job.Rescued = await rescue.RunAsync(ct);
             return await store.Damaged.ReadRemainsAsync(names, job.Slots, ct);
         }
+    }
+
+    /// <summary>Why a channel whose log is whole needs a new term; null if it needs none.</summary>
+    private async Task<string?> WhyNewTermAsync(LogRemains remains, CancellationToken ct)
+    {
+        var channel = remains.Manifest.Channel;
+        var failure = channels.Failures().FirstOrDefault(f => f.Channel == channel).Failure;
+        if (failure is { IsDamage: true })
+        {
+            return $"it did not open: {failure.Cause.Message}";
+        }
+
+        var wasOpened = channels.Find(channel) is not null || failure is { IsFence: true };
+        return wasOpened && await store.Damaged.LacksTenureAsync(remains.Manifest, ct)
+            ? "the journal directory no longer lists its leader"
+            : null;
     }
 
     private async Task RepairAsync(Job job, string channel, CancellationToken ct)

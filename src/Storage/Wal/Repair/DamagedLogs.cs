@@ -1,5 +1,6 @@
 using Baton.Core.Ids;
 using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.JournalReads;
 using Baton.Storage.Wal.Manifests;
 using Baton.Storage.Wal.Pages;
@@ -78,6 +79,16 @@ public sealed class DamagedLogs
     public async Task<bool> LacksRowAsync(string channel, CancellationToken ct) =>
         await _directory.FindDamageAsync(ct).ConfigureAwait(false) is not null
         || await _rows.CheckManifestAsync(channel, ct).ConfigureAwait(false) is not null;
+
+    /// <summary>Whether no journal may write a log that needs one, as after the directory was rebuilt.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task<bool> LacksTenureAsync(WalManifest manifest, CancellationToken ct)
+    {
+        ArgumentNullException.ThrowIfNull(manifest);
+        return manifest.IsJournalled && Lacks(_directory.Known) && Lacks(await _directory.ReadAsync(ct).ConfigureAwait(false));
+
+        bool Lacks(JournalDirectory directory) => directory.Channels.GetValueOrDefault(manifest.Channel) is not [.., { LastSegment: null }];
+    }
 
     /// <summary>Step 1 of a <see cref="LogRewrite"/>.</summary>
     /// <exception cref="WalTermRefusedException">The log has seen this term.</exception>

@@ -35,6 +35,9 @@ internal sealed class RebuiltRows(IWalStorage inner) : IWalStorage
         ? inner.ReadDirectoryAsync(cancellationToken)
         : Task.FromResult<VersionedDirectory?>(new VersionedDirectory(Directory, ETag: null));
 
+    public Task<ETag?> ReadDirectoryVersionAsync(CancellationToken cancellationToken) =>
+        throw new NotSupportedException("A scan checks no term.");
+
     public Task<IReadOnlyList<string>> ListChannelsAsync(CancellationToken cancellationToken) => inner.ListChannelsAsync(cancellationToken);
 
     public Task<ETag?> WriteManifestAsync(WalManifest manifest, ETag? expected, CancellationToken cancellationToken) =>
