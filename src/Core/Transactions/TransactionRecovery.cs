@@ -69,6 +69,14 @@ public sealed class TransactionRecovery
     public static long SinceTxnId(MetadataState state) =>
         state.Transactions.ById.Values.Select(t => t.FirstTxnId).Append(state.Transactions.KnownId + 1).Min();
 
+    /// <summary>Keeps a lossless promotion from continuing a transaction: it times out at once. Empty in any other state.</summary>
+    public static IReadOnlyList<MetadataCommand> Expire(MetadataState state, string transactionalId, long txnId) =>
+        state.Mirror is { IsCopy: false, Promotion.Mode: PromotionMode.Lossless } && !state.IsRecovered()
+        && state.Transactions.ById.GetValueOrDefault(txnId) is { Phase: TransactionPhase.Ongoing } open
+        && open.TransactionalId == transactionalId
+            ? [new PutTransaction(open.Header() with { ExpiresAt = DateTimeOffset.UnixEpoch })]
+            : [];
+
     /// <summary>What to write, in order.</summary>
     /// <param name="now">Continuing transactions count their timeout from here: their producers could not commit during the outage.</param>
     public IReadOnlyList<MetadataCommand> Commands(DateTimeOffset now)

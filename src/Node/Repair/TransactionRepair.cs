@@ -53,12 +53,9 @@ internal sealed class TransactionRepair(
 
         var metadata = copy.State;
         List<TransactionSummary> incomplete = [.. plan.Consult(metadata).Select(NameOf)];
-        if (!metadata.IsRecovered())
+        if (!metadata.IsRecovered() && metadata.Mirror?.Promotion is not { Mode: PromotionMode.Lossless })
         {
-            // The coordinator aborts nothing until this partition is open. It then aborts all, unless the promotion was lossless.
-            var continuing = metadata.Mirror?.Promotion is { Mode: PromotionMode.Lossless } ? incomplete : [];
-            unreachable.AddRange(continuing.Select(t =>
-                $"the transaction coordinator to abort {t.Describe()}, which may lack records: the promotion waits for this partition"));
+            // The promotion ends them all, once this partition is open.
             incomplete = [];
         }
 

@@ -206,6 +206,25 @@ public sealed class RepairedTransactionTests
         }
     });
 
+    [Fact]
+    public Task A_lossless_promotion_does_not_continue_a_transaction_that_a_repair_cuts_short() => Pair.RunAsync(PairPlan, async pair =>
+    {
+        var c = pair.Cluster;
+        await c.ExpectAsync("rpo 0 --yes -c a");
+        var producer = await BeginAsync(c, replicas: 1);
+        await PlaceAsync(c.B);
+        await SendAsync(producer, 0, "second");
+        await pair.UntilEqualAsync();
+        c.A.LoseUntilReleased();
+        await LoseJournalAsync(c, c.B.Nodes[1], restarts: true);
+        await pair.PromoteAsync();
+
+        await c.ExpectAsync("repair --yes -c b", 0, Aborts);
+
+        await Assert.ThrowsAsync<KafkaException>(() => producer.EndAsync(commits: true));
+        Assert.Equal("", await c.B.Client.TextsAsync("t-1"));
+    });
+
     private static Task RunOnOneNodeAsync(Func<TestCluster, Task> test) =>
         TestCluster.RunAsync(Plan with { Nodes = 1, Settings = LogDamage.Settings }, test);
 

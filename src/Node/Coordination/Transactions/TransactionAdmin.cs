@@ -17,8 +17,14 @@ internal sealed class TransactionAdmin(MetadataStore store, TransactionDecisions
     public async Task<AbortTransactionResponse> AbortAsync(AbortTransactionRequest request, Author author, CancellationToken ct)
     {
         var (id, txnId) = request;
-        var (wasOpen, before) = await FenceAsync(request, ct);
         var subject = $"{txnId} of '{Names.Shown(id)}'";
+        if (await TryExpireInPromotionAsync(request, ct))
+        {
+            audit.Record([new MetadataChange("Aborted", "transaction", subject)], author);
+            return new(true, false);
+        }
+
+        var (wasOpen, before) = await FenceAsync(request, ct);
         var producer = before.Producers.GetValueOrDefault(id);
         var committed = producer?.TxnId == txnId ? producer.Committed : null;
         if (wasOpen)
@@ -51,5 +57,17 @@ internal sealed class TransactionAdmin(MetadataStore store, TransactionDecisions
             table.ById.GetValueOrDefault(txnId) is { Phase: TransactionPhase.Ongoing } open && open.TransactionalId == id
                 ? rules.Init(new(id, ProducerId: -1, Epoch: -1), table.Producers[id].TimeoutMs, spareId, rules.VersionOf(id))
                 : TransactionDecision.Of(TransactionError.None);
+    }
+
+    // The recovery may be waiting for a damaged partition, whose repair waits for this abort.
+    private async Task<bool> TryExpireInPromotionAsync(AbortTransactionRequest request, CancellationToken ct)
+    {
+        if (store.Cached.IsRecovered() || store.CheckRole() is not null)
+        {
+            return false;
+        }
+
+        var expiry = MetadataWrite.Decided(head => TransactionRecovery.Expire(head, request.TransactionalId, request.TxnId));
+        return (await store.WriteAsync(expiry with { Level = WriteLevel.Durable }, ct)).Commands > 0;
     }
 }
