@@ -5,7 +5,6 @@ using Baton.Core.Mirror;
 using Baton.Core.Repair;
 using Baton.Core.Replication;
 using Baton.Core.Transactions;
-using Baton.Storage.Wal;
 using Baton.Storage.Wal.Repair;
 
 namespace Baton.Node.Repair;

@@ -1,6 +1,5 @@
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Kafka.Transactions;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;

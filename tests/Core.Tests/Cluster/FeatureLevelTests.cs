@@ -49,7 +49,7 @@ public sealed class FeatureLevelTests
 
     [Fact]
     public void The_highest_level_is_the_minor_number_of_the_version() =>
-        Assert.Equal(Version.Parse(ProgramVersion.Number).Minor, (int)Feature.LatestLevel);
+        Assert.Equal((int)Feature.LatestLevel, Version.Parse(ProgramVersion.Number).Minor);
 
     [Fact]
     public void A_cluster_without_nodes_has_the_initial_level() => Assert.Equal(FeatureLevel.Initial, ClusterState.Empty("a").FeatureLevel);
