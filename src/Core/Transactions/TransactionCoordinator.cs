@@ -150,7 +150,7 @@ public sealed class TransactionCoordinator(MetadataState state, DateTimeOffset n
         }
 
         var producer = _table.Producers[who.TransactionalId];
-        var next = producer with { Version = _nextId, CommitsOffsets = state.Mirror?.Sync is null ? null : true };
+        var next = producer with { Version = _nextId, CommitsOffsets = true };
         var changed = open!.Header() with { Offsets = [.. offsets.Except(open.Offsets)] };
         return !open.Groups.Contains(groupId, StringComparer.Ordinal) ? TransactionDecision.Of(TransactionError.InvalidTxnState)
             : changed.Offsets.Count == 0 ? Done

@@ -37,7 +37,7 @@ public sealed record TransactionalProducer(string TransactionalId, long Producer
     /// <summary>The <see cref="Mirror.SyncState.FenceId"/> under which it was initialised, if any.</summary>
     public long? FenceId { get; init; }
 
-    /// <summary>Its latest transaction has offsets. Noted only on clusters that mirror.</summary>
+    /// <summary>Its latest transaction has offsets. Up to 0.9.0 only clusters that mirror noted it.</summary>
     public bool? CommitsOffsets { get; init; }
 }
 

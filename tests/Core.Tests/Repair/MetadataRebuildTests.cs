@@ -75,11 +75,7 @@ public sealed class MetadataRebuildTests
         var log = new Log();
         var app = new ProducerIdentity("app", 7, 0);
         log.Add(new PutTransactionalProducer(new("app", 7, 0, 3_600_000)));
-        foreach (var command in new TransactionCoordinator(log.State, Now).Add(app, [], ["g"], seenVersion: 0).Commands)
-        {
-            log.Add(command);
-        }
-
+        log.Decide((rules, version) => rules.Add(app, [], ["g"], version));
         var lostTxnId = TransactionIds.Next(log.State.Transactions.LastId, Now);
 
         var rebuilt = log.Rebuild(_ => true, hasUnknownEnd: true);
@@ -91,6 +87,22 @@ public sealed class MetadataRebuildTests
         var init = rules.Init(app, 60_000, newProducerId: 8, rules.VersionOf("app"));
         Assert.Equal(8, Assert.IsType<PutTransactionalProducer>(Assert.Single(init.Commands)).Producer.ProducerId);
         Assert.True(rebuilt.State.IsOver(lostTxnId, isMirrored: false));
+    }
+
+    [Fact]
+    public void A_producer_that_commits_offsets_can_abort_a_transaction_of_which_everything_is_lost()
+    {
+        var log = new Log();
+        var app = new ProducerIdentity("app", 7, 0);
+        log.Add(new CreateTopic("t", 1, 1));
+        log.Add(new PutTransactionalProducer(new("app", 7, 0, 3_600_000)));
+        log.Decide((rules, version) => rules.Add(app, [], ["g"], version));
+        log.Decide((rules, version) => rules.CommitOffsets(app, "g", [new("g", "t", 0, 2)], version));
+        log.Decide((rules, version) => rules.End(app, commit: true, version));
+
+        var rules = new TransactionCoordinator(log.Rebuild(_ => true, hasUnknownEnd: true).State, Now);
+
+        Assert.Equal(TransactionError.UnknownProducerId, rules.End(app, commit: true, rules.VersionOf("app")).Error);
     }
 
     [Theory]
@@ -153,6 +165,12 @@ public sealed class MetadataRebuildTests
                 Stored.Add(topic.ChannelOf(partition));
                 Add(new AssignPartition(topic.Name, partition, topic.ChannelOf(partition), ["n"], "n", 1, topic.TopicId));
             }
+        }
+
+        public void Decide(Func<TransactionCoordinator, long, TransactionDecision> request)
+        {
+            var rules = new TransactionCoordinator(State, Now);
+            request(rules, rules.VersionOf("app")).Commands.ToList().ForEach(Add);
         }
 
         public RebuiltMetadata Rebuild(Func<int, bool> isReadable, bool hasUnknownEnd = false, DateTimeOffset? now = null)
