@@ -45,10 +45,12 @@ public sealed record RebuiltMetadata(MetadataState State, long Tick)
         else
         {
             yield return $"Offset commits {since} may be lost, so groups may read messages again. Their members rejoin.";
-            yield return $"Changes of users, passwords, ACLs and quotas {since} may be lost: a removed user may be able to log in again. "
-                + "Check them with `baton users list`.";
+            yield return "A group that loses all its offsets starts by its auto.offset.reset, and with 'latest' SKIPS messages. "
+                + $"Stop such consumers first if their first commit is {since}. After the repair, run `baton groups reset` for them.";
+            yield return $"Changes of users, passwords, ACLs and quotas {since} may be lost: a removed user may be able to log in again, "
+                + "and a new one not. Check them with `baton users list`.";
             yield return $"Changes of topics {since} may be lost: check their configs, above all retention.";
-            yield return $"Transactions {since} may be incomplete, or lack their offsets. Transactional producers must initialise again.";
+            yield return $"Transactions {since} may be incomplete, or lack their offsets. Restart transactional producers that fail.";
         }
 
         if (Aborted.Count > 0)

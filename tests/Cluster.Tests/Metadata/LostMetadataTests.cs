@@ -30,6 +30,7 @@ public sealed class LostMetadataTests
 
         Assert.Matches("topic orders .* orders-0 to orders-1.*retention.ms=-1", refused);
         Assert.Contains("baton users", refused, StringComparison.Ordinal);
+        Assert.Contains("auto.offset.reset", refused, StringComparison.Ordinal);
         await a.AppendAsync("orders-1", "second");
         Assert.Equal("first second", await a.TextsAsync("orders-1"));
         Assert.Equal(2, (await UntilEqualAsync(cluster, cluster.A)).Groups["g"].OffsetOf("orders", 1)?.Offset);
