@@ -181,17 +181,20 @@ internal static class RepairCommand
 
     private static async Task<RepairView> FollowAsync(ClusterApi cluster, string node, RepairRequest request, CancellationToken ct)
     {
+        var next = request;
         for (var failures = 0; ; await Task.Delay(PollInterval, Machine.Time, ct))
         {
             try
             {
-                var view = await cluster.AdminAsync<RepairView>(HttpMethod.Post, $"api/nodes/{node}/repair", request, ct);
-                if (!view.Running)
+                var view = await cluster.AdminAsync<RepairView>(HttpMethod.Post, $"api/nodes/{node}/repair", next, ct);
+                if (!view.Running && (request.Scan is null || next.Scan is not null))
                 {
                     return view;
                 }
 
-                (request, failures) = (new RepairRequest(request.Id), 0);
+                // The last request names the scanned channels again, so that the control plane learns which are whole.
+                next = view.Running ? new RepairRequest(request.Id) : request;
+                failures = 0;
             }
             catch (NoAnswerException) when (failures < PollAttempts)
             {

@@ -37,6 +37,18 @@ public sealed class RepairCommandTests
             Assert.Equal("first second third fourth", await a.TextsAsync(Channel));
         });
 
+    [Fact]
+    public Task A_scan_that_finds_a_log_whole_clears_the_damage_from_the_status() => TestCluster.RunAsync(Plan, async cluster =>
+    {
+        await DamagedAsync(cluster);
+        await cluster.ExpectAsync("repair --dry-run", 1);
+        cluster.DamageMessage(Channel, "recond");
+
+        await cluster.ExpectAsync("repair", 0, "No channel needs a repair.");
+
+        await cluster.ExpectAsync("status");
+    });
+
     // A node of 0.4.0 does not report that its job has died.
     [Fact]
     public Task A_job_that_ends_before_its_channels_do_is_a_failure() => TestCluster.RunAsync(Plan, async cluster =>
