@@ -1,3 +1,4 @@
+using Baton.Core.Cluster;
 using Baton.Core.Status;
 using Baton.Edge.Naming;
 using Baton.Edge.Status;
@@ -43,7 +44,7 @@ internal sealed class ChannelProblems(
             else if (scanned.Of(led) is { } damage)
             {
                 var cause = $"A scan has found damage in the log of channel {led.Name}: {damage.TrimEnd('.')}.";
-                yield return new ServiceProblem(ServiceProblem.Channel, led.Name, cause, $"Run `baton repair {names.NameOf(led.Name)}`.");
+                yield return new ServiceProblem(ServiceProblem.Channel, led.Name, cause, RepairAdvice(led.Name));
             }
         }
     }
@@ -51,11 +52,15 @@ internal sealed class ChannelProblems(
     private bool IsOursOrOffline(string channel) => cluster.Known is not { } state
         || (state.Channels.TryGetValue(channel, out var known) && (known.Offline || known.Leader == node.Value.Id));
 
+    // What has damaged the metadata has usually damaged the partitions of its journal too.
+    private string RepairAdvice(string channel) =>
+        MetadataChannel.Is(channel) ? "Run `baton repair`." : $"Run `baton repair {names.NameOf(channel)}`.";
+
     private ServiceProblem Problem(string channel, string what, ChannelFailure failure) => new(
         ServiceProblem.Channel,
         channel,
         $"Channel {channel} cannot be {what}{(failure.IsDamage ? ": its log is damaged" : "")}. {failure.Cause.Message}",
-        failure.IsDamage ? $"Run `baton repair {names.NameOf(channel)}`."
+        failure.IsDamage ? RepairAdvice(channel)
             : failure.IsFence ? $"Give it a new term: move it with `baton move`, or restart node {node.Value.Id}."
             : $"Check that node {node.Value.Id} can reach the storage account. It retries by itself.");
 }

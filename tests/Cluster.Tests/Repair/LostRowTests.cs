@@ -29,6 +29,19 @@ public sealed class LostRowTests
             Assert.DoesNotContain(repair.Channels, channel => channel.LosesRecords());
         });
 
+    [Fact]
+    public Task A_partition_that_cannot_open_without_the_directory_asks_for_a_repair() =>
+        RunAsync(hasTableJournal: false, async (cluster, _) =>
+        {
+            new StorageDamage(Manifests, Directory, Harm.Delete).ApplyTo(cluster.A.Storage.Account);
+
+            await cluster.A.Client.TryAsync(new Core.Metadata.CreateTopic("new", 1, 1));
+
+            await cluster.ExpectEventuallyAsync("status", 1, "Run `baton repair");
+            await cluster.ExpectAsync("repair");
+            await cluster.A.Client.AppendAsync("new-0", "first");
+        });
+
     [Theory]
     [InlineData(Directory)]
     [InlineData("orders-0/manifest")]

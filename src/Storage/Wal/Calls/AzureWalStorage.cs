@@ -220,6 +220,10 @@ internal sealed partial class AzureWalStorage : IWalStorage
                     // A manifest's writer that is fenced meanwhile cannot, and must not report that nothing was written.
                     return attempts == 1 || entity.RowKey != ManifestRow ? null : throw new WalStorageUncertainException(call, e);
                 }
+                catch (RequestFailedException e) when (entity.RowKey == DirectoryRow && e.ErrorCode == TableErrorCode.ResourceNotFound)
+                {
+                    throw new WalDamagedException(DirectoryPartition, DirectoryRow, "it is missing", e);
+                }
             },
             cancellationToken);
 
