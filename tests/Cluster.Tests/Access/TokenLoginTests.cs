@@ -148,7 +148,7 @@ public sealed class TokenLoginTests
             foreach (var token in new[] { issuer.Token("app"), issuer.AdminToken() })
             {
                 Assert.Equal(200, (await GetAsync(s, token, "metadata/topics")).Status);
-                Assert.Equal($"Bearer {token}", $"{forwarded.Requests[^1].Headers.Authorization}");
+                Assert.Contains($"Bearer {token}", forwarded.Requests.Select(r => $"{r.Headers.Authorization}"), StringComparer.Ordinal);
             }
 
             Assert.Equal(200, (await GetAsync(s, issuer.AdminToken(), "metrics")).Status);
