@@ -4976,7 +4976,7 @@ components:
         partitions: {type: array, items: {$ref: '#/components/schemas/PartitionHistory'}}
         contents: {$ref: '#/components/schemas/ClusterContents'}
         problem: {type: string}
-        isOutdated: {type: boolean}
+        isOutdated: {type: boolean, description: The problem is that it has nodes of 0.8.0 or older.}
     ClusterContents:
       description: Which topics have records. Absent before 0.5.0.
       type: object
@@ -5068,6 +5068,7 @@ components:
         topics: {type: array, items: {$ref: '#/components/schemas/TopicPositions'}}
         waitMs: {type: integer, format: int32}
         hasCut: {type: boolean}
+        programVersion: {type: string, description: The version of the sending node. Absent up to 0.9.0.}
         wantsStream: {type: boolean, description: The response goes on with further frames for up to a minute.}
         ack: {$ref: '#/components/schemas/StreamAck'}
     StreamAck:
@@ -5136,6 +5137,7 @@ components:
         topics: {$ref: '#/components/schemas/TopicFilter'}
         sinceLsn: {type: integer, format: int64}
         waitMs: {type: integer, format: int32}
+        programVersion: {type: string, description: The version of the sending node. Absent up to 0.9.0.}
         readsLargeGroups: {type: boolean, description: The secondary reads partial groups and compressed members.}
         readsSyncTopics: {type: boolean, description: The secondary can store which topics have RPO 0.}
         readsConvertedGroups: {type: boolean, description: The secondary reads the fields of groups that change their protocol.}
@@ -5184,6 +5186,7 @@ components:
       required: [nodes, metadataLeader, topics]
       properties:
         nodes: {type: array, items: {type: string, format: uri}}
+        programVersion: {type: string, description: The version of the sending node. Absent up to 0.9.0.}
         metadataLeader: {type: integer, format: int32}
         topics: {type: object, additionalProperties: {type: array, items: {type: integer, format: int32}}}
     StoredRole:

@@ -43,7 +43,7 @@ public static class AttachRules
             return Superseded(from, to);
         }
 
-        if (target is { Problem: { } problem, IsOutdated: false })
+        if (target.Problem is { } problem)
         {
             return new ApiError(ApiErrorCode.Unavailable, $"Could not check which records of {to} would be retired: {problem}.");
         }

@@ -28,17 +28,14 @@ public sealed record ClusterHistory(string ClusterId)
     /// <summary>Those partitions. One node lists only those that it leads.</summary>
     public IReadOnlyList<PartitionHistory> Partitions { get; init; } = [];
 
-    /// <summary>Which of its topics have records, mirrored or not; null if that was not read, or a node is older than 0.5.0.</summary>
+    /// <summary>Which of its topics have records, mirrored or not; null if that was not read.</summary>
     public ClusterContents? Contents { get; init; }
 
     /// <summary>Why the state and the partitions could not be read; null if they were.</summary>
     public string? Problem { get; init; }
 
-    /// <summary>The problem is a node older than 0.4.0.</summary>
+    /// <summary>The problem is that its release is too old to mirror with.</summary>
     public bool IsOutdated { get; init; }
-
-    /// <summary>The history of a cluster with a node that cannot report one.</summary>
-    public static ClusterHistory Outdated(string clusterId) => new(clusterId) { Problem = "a node is older than 0.4.0", IsOutdated = true };
 
     /// <summary>This history with the role that <paramref name="standing"/> gives the cluster.</summary>
     public ClusterHistory WithRole(ReplicateStanding standing)

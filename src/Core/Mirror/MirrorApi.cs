@@ -15,6 +15,9 @@ namespace Baton.Core.Mirror;
 /// <param name="WaitMs">How long a single frame waits while there is nothing new.</param>
 public sealed record MirrorFetchRequest(string ClusterId, long Epoch, IReadOnlyList<TopicPositions> Topics, int WaitMs = 0) : IRequestBody
 {
+    /// <summary>The version of the node that sends it; null up to 0.9.0.</summary>
+    public string? ProgramVersion { get; init; }
+
     /// <summary>The secondary has a cut, or waits for its first. No partition's start may overtake either.</summary>
     public bool HasCut { get; init; }
 
@@ -139,6 +142,9 @@ public enum MirrorOutcome
 /// <param name="WaitMs">How long to wait while there is nothing new.</param>
 public sealed record MirrorMetadataRequest(string ClusterId, TopicFilter Topics, long SinceLsn, int WaitMs = 0) : IRequestBody
 {
+    /// <summary>The version of the node that sends it; null up to 0.9.0.</summary>
+    public string? ProgramVersion { get; init; }
+
     /// <summary>It reads <see cref="PortableGroup.IsPartial"/> and compressed members, as versions from 0.4.0 on do.</summary>
     public bool ReadsLargeGroups { get; init; }
 
@@ -213,6 +219,9 @@ public sealed record VoidsResponse(IReadOnlyList<Replication.LsnRange> Voids);
 /// <param name="Topics">For each topic and partition the index of its leader, or −1.</param>
 public sealed record MirrorRoute(IReadOnlyList<Uri> Nodes, int MetadataLeader, IReadOnlyDictionary<string, IReadOnlyList<int>> Topics)
 {
+    /// <summary>The version of the node that sends it; null up to 0.9.0, and before it has joined.</summary>
+    public string? ProgramVersion { get; init; }
+
     /// <summary>The node at <paramref name="index"/>, or null.</summary>
     public Uri? NodeAt(int index) => Nodes.ElementAtOrDefault(index);
 

@@ -22,7 +22,7 @@ internal sealed class AttachGuard(
     public async Task<ApiError?> CheckAsync(UpdateReplicateConfigurationRequest update, StoredConfiguration stored, CancellationToken ct)
     {
         var wanted = update.Configuration!;
-        if (update.ReadOnly && await CheckReadOnlyAsync(update, stored, ct) is { } unsupported)
+        if (update.ReadOnly && CheckReadOnly(update, stored) is { } unsupported)
         {
             return unsupported;
         }
@@ -33,9 +33,12 @@ internal sealed class AttachGuard(
         }
 
         return ReplicateAdmission.CheckConfiguration(wanted, cluster.Id, stored.Superseded)
-            ?? stored.Admission(cluster.Id).ToCompare(update) switch
+            ?? stored.Admission(cluster.Id).ToCompare(update with { Discard = false }) switch
             {
+                ({ } source, _) when update.Discard => CheckReleases(await ReadAsync(PeerOf(source), findsMessages: false, ct)),
                 ({ } source, _) => await CheckSourceAsync(PeerOf(source), topics, ct),
+                (_, { Count: > 0 } added) when update.Discard =>
+                    CheckReleases(await Task.WhenAll(added.Select(id => ReadAsync(PeerOf(id), findsMessages: false, ct)))),
                 (_, { Count: > 0 } added) => await CheckTargetsAsync([.. added.Select(PeerOf)], topics, ct),
                 _ => null,
             };
@@ -59,7 +62,7 @@ internal sealed class AttachGuard(
     private async Task<ApiError?> CheckSourceAsync(MirrorPeer source, TopicFilter topics, CancellationToken ct)
     {
         var both = await Task.WhenAll(ReadAsync(null, findsMessages: true, ct), ReadAsync(source, findsMessages: false, ct));
-        return AttachRules.Check(both[0].WithRole(await configurations.ReadStandingAsync(ct)), both[1], topics);
+        return CheckReleases(both) ?? AttachRules.Check(both[0].WithRole(await configurations.ReadStandingAsync(ct)), both[1], topics);
     }
 
     private async Task<ApiError?> CheckTargetsAsync(List<MirrorPeer> added, TopicFilter topics, CancellationToken ct)
@@ -68,30 +71,24 @@ internal sealed class AttachGuard(
         var own = (await ReadAsync(null, findsMessages: false, ct)).WithRole(await configurations.ReadStandingAsync(ct));
 
         // The update ends a supersession.
-        return targets.Where(t => own.Problem is null || t.Role is not PairRole.Secondary)
+        return CheckReleases(targets) ?? targets.Where(t => own.Problem is null || t.Role is not PairRole.Secondary)
             .Select(t => AttachRules.Check(t, own with { SupersededBy = null }, topics))
             .FirstOrDefault(e => e is not null);
     }
 
-    private async Task<ApiError?> CheckReadOnlyAsync(
-        UpdateReplicateConfigurationRequest update, StoredConfiguration stored, CancellationToken ct)
+    private static ApiError? CheckReleases(params ClusterHistory[] histories) =>
+        Array.Find(histories, h => h.IsOutdated) is { Problem: { } refusal } ? ApiError.Conflict(refusal) : null;
+
+    private static ApiError? CheckReadOnly(UpdateReplicateConfigurationRequest update, StoredConfiguration stored)
     {
         if (stored.Superseded is { By: var successor })
         {
             return ApiError.Conflict($"Cluster {successor} was promoted in place of this one, which cannot make it read-only.");
         }
 
-        List<MirrorPeer?> removed = [.. (stored.Role?.Secondaries ?? []).Where(p => update.Configuration!.Find(p.ClusterId) is null)];
-        if (removed.Count == 0)
-        {
-            return ApiError.InvalidArgument("'readOnly' applies to secondaries that mirror topics, and this update detaches none.");
-        }
-
-        // An older node would drop the flag.
-        var histories = await Task.WhenAll(removed.Append(null).Select(p => ReadAsync(p, findsMessages: false, ct)));
-        return Array.Find(histories, h => h.IsOutdated) is { } outdated
-            ? ApiError.Conflict($"'readOnly' needs version 0.4.0 on both clusters: upgrade cluster {outdated.ClusterId} first.")
-            : null;
+        return (stored.Role?.Secondaries ?? []).Any(p => update.Configuration!.Find(p.ClusterId) is null)
+            ? null
+            : ApiError.InvalidArgument("'readOnly' applies to secondaries that mirror topics, and this update detaches none.");
     }
 
     private async Task<ClusterHistory> ReadAsync(MirrorPeer? peer, bool findsMessages, CancellationToken ct)
@@ -105,9 +102,7 @@ internal sealed class AttachGuard(
         }
         catch (NodeCallException e)
         {
-            return e.Status == StatusCodes.Status404NotFound && peer is null
-                ? ClusterHistory.Outdated(cluster.Id)
-                : unread with { Problem = $"the call to the metadata leader of cluster {cluster.Id} failed ({e.Failure})" };
+            return unread with { Problem = $"the call to the metadata leader of cluster {cluster.Id} failed ({e.Failure})" };
         }
     }
 }

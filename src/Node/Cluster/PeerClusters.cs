@@ -18,6 +18,9 @@ internal sealed class PeerException(string message, Exception? inner = null) : E
     /// <summary>The response was 404, as from a version without that route.</summary>
     public bool IsNotFound { get; init; }
 
+    /// <summary>The response was 405.</summary>
+    public bool IsWrongMethod { get; init; }
+
     /// <summary>The response was 401.</summary>
     public bool IsUnauthorized { get; init; }
 
@@ -246,6 +249,7 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IDi
         return new PeerException($"{address.Authority} responded {status}: {problem.Detail}")
         {
             IsNotFound = isNotFound,
+            IsWrongMethod = status == StatusCodes.Status405MethodNotAllowed,
             IsPermanent = status is < 500 and not (StatusCodes.Status421MisdirectedRequest or StatusCodes.Status429TooManyRequests)
                 && problem.Code != nameof(ApiErrorCode.ReplicateViolation),
         };

@@ -177,6 +177,7 @@ internal sealed class Fetcher(Uri node, MirrorSource source, PeerClusters peers,
             .Any(p => p.First.Cut is not null && (Role.Mirror?.MaxLagMs > 0 || Role.HasRpoZero(p.Second.Led.Name)));
         var request = new MirrorFetchRequest(Role.ClusterId, assigned.Epoch, topics, isWriting ? 0 : isUrgent ? CutWaitMs : WaitMs)
         {
+            ProgramVersion = ProgramVersion.Number,
             HasCut = Role.Sync is not null,
             WantsStream = true,
         };

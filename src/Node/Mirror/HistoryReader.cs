@@ -67,6 +67,7 @@ internal sealed class HistoryReader(
         // A client of its own: the address is not configured yet, and must not replace the one that mirroring uses.
         using var client = new PeerClusters(time, connector);
         using var limit = new Deadline(ReadTimeout, time, ct);
+        var releases = new PeerReleases(client, role, time);
         var peer = request.Peer ?? new MirrorPeer(role.ClusterId, "", cluster.Value.Secret, null);
         var version = request.Peer is null ? role.Standing?.Version ?? 0 : 0;
         var path = $"mirror/history?version={version}&messages={(request.FindsMessages ? "true" : "false")}";
@@ -78,8 +79,14 @@ internal sealed class HistoryReader(
                 var routing = request.Peer is null
                     ? metadata.RouteAsync(look: true, limit.Token)
                     : client.RouteAsync(peer, look: true, limit.Token);
-                history = await CollectAsync(client, peer, await routing, path, limit.Token);
-                if (history is { Problem: null } or { IsOutdated: true })
+                var route = await routing;
+                if (request.Peer is not null && await releases.CheckAsync(peer, route, limit.Token) is { } refusal)
+                {
+                    return history with { Problem = refusal, IsOutdated = true };
+                }
+
+                history = await CollectAsync(client, peer, route, path, limit.Token);
+                if (history.Problem is null)
                 {
                     return history;
                 }
@@ -119,7 +126,7 @@ internal sealed class HistoryReader(
         }
         catch (PeerException e)
         {
-            return e.IsNotFound ? ClusterHistory.Outdated(peer.ClusterId) : new ClusterHistory(peer.ClusterId) { Problem = e.Message };
+            return new ClusterHistory(peer.ClusterId) { Problem = e.Message };
         }
     }
 }

@@ -27,6 +27,7 @@ internal sealed class MetadataMirror(
     MetadataCopy copy,
     MirrorRole role,
     PeerClusters peers,
+    PeerReleases releases,
     SourceGuard guard,
     MirrorSurveyor surveyor,
     SyncKeeper syncKeeper,
@@ -149,9 +150,10 @@ internal sealed class MetadataMirror(
     {
         var secondary = (PairRole.Secondary)standing.Role!;
         var primary = secondary.Source;
-        var leader = await peers.MetadataLeaderAsync(primary, ct);
+        var route = await peers.RouteAsync(primary, look: true, ct);
         var request = new MirrorMetadataRequest(role.ClusterId, secondary.Topics!, 0, WaitMs)
         {
+            ProgramVersion = ProgramVersion.Number,
             ReadsLargeGroups = true,
             WitnessUri = secondary.Witness?.Uri,
             HighestEpoch = copy.State.Mirror?.HighestEpoch ?? 0,
@@ -202,6 +204,7 @@ internal sealed class MetadataMirror(
             request = request with { ReadsSyncTopics = features.Supports(Feature.SyncTopics), IncompleteTopics = own.IncompleteTopics() };
             request = request with { SinceTxnId = request.IncompleteTopics is null ? null : TransactionRecovery.SinceTxnId(own) };
             retired = own.Retired;
+            var leader = await LeaderAsync(primary, route, ct);
             var askedAt = time.GetUtcNow();
             var isLarge = request.SinceLsn == 0 || (request.CutLsn == 0 && own.Mirror?.Sync is not null);
             var timeout = isLarge ? PeerClusters.LongTimeout : ChangesTimeout;
@@ -228,6 +231,17 @@ internal sealed class MetadataMirror(
             succeeded();
             await DropOldAsync(coordinator);
         }
+    }
+
+    /// <exception cref="PeerException">The primary has no metadata leader, or its release is too old.</exception>
+    private async Task<Uri> LeaderAsync(MirrorPeer primary, MirrorRoute route, CancellationToken ct)
+    {
+        if (await releases.CheckAsync(primary, route, ct) is { } refusal)
+        {
+            throw new PeerException(refusal);
+        }
+
+        return route.NodeAt(route.MetadataLeader) ?? throw new PeerException($"the metadata of cluster {primary.ClusterId} has no leader");
     }
 
     private void NoteProgress(CopyProgress progress, string primary, PortableMetadata news, DateTimeOffset askedAt)

@@ -82,7 +82,10 @@ internal sealed class MirrorMetadataHandler(
             copy.State.Topics.Values.Where(t => filter?.Matches(t) == true).ToDictionary(
                 t => t.Name,
                 IReadOnlyList<int> (t) => [.. Enumerable.Range(0, t.PartitionCount).Select(p => LeaderOf(t.ChannelOf(p)))],
-                StringComparer.Ordinal));
+                StringComparer.Ordinal))
+        {
+            ProgramVersion = role.Snapshot().HasJoined ? ProgramVersion.Number : null,
+        };
 
         int LeaderOf(string channel) => route.Channels.TryGetValue(channel, out var entry) ? nodes.IndexOf(entry.Endpoint) : -1;
     }

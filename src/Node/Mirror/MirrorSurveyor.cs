@@ -19,6 +19,7 @@ internal sealed class MirrorSurveyor(
     MirrorRole role,
     OwnNodes nodes,
     PeerClusters peers,
+    PeerReleases releases,
     SecondaryTokens tokens,
     MirrorMetadataHandler secondaries,
     PromotionProblems promotionProblems,
@@ -60,7 +61,8 @@ internal sealed class MirrorSurveyor(
         };
         var status = survey.Status(withPartitions, time.GetUtcNow());
         status = await tokens.CheckAsync(status, role.ClusterId, standing, ct);
-        status = status with { Problems = [.. status.Problems, .. promotionProblems.Find()] };
+        var paused = status.Links.Select(link => releases.ProblemOf(link.ClusterId)).OfType<string>();
+        status = status with { Problems = [.. paused, .. status.Problems, .. promotionProblems.Find()] };
         return withPartitions || status.Problems.Count > 0 || standing.Role is not PairRole.Secondary { Source: var primary }
             ? status
             : await WithPrimaryAsync(status, primary, ct);

@@ -28,6 +28,7 @@ internal sealed class PartitionMirrors(
     MirrorRole role,
     ICluster cluster,
     PeerClusters peers,
+    PeerReleases releases,
     NodeJournal journal,
     DivergedTopics diverged,
     AuditTrail audit,
@@ -93,14 +94,16 @@ internal sealed class PartitionMirrors(
                     (route, routeAt) = (await peers.RouteAsync(primary, isWrong, run.Token), time.GetTimestamp());
                 }
 
-                var byNode = partitions.ToLookup(p => route?.LeaderOf(p.Topic.Name, p.Partition));
+                var refusal = route is null || partitions.Count == 0 ? null : await releases.CheckAsync(primary, route, run.Token);
+                var byNode = partitions.ToLookup(p => refusal is null ? route?.LeaderOf(p.Topic.Name, p.Partition) : null);
                 await AssignAsync(fetchers, byNode, node => new Fetcher(node, source, peers, time, random, log), state);
                 foreach (var partition in byNode[null])
                 {
-                    partition.Led.Mirror.Copy.Failed("it has no leader on the primary");
+                    partition.Led.Mirror.Copy.Failed(refusal ?? "it has no leader on the primary");
                 }
 
-                isWrong = fetchers.Values.Aggregate(byNode.Contains(null), (wrong, fetcher) => fetcher.TakeFailure() || wrong);
+                var lacksLeader = refusal is null && byNode.Contains(null);
+                isWrong = fetchers.Values.Aggregate(lacksLeader, (wrong, fetcher) => fetcher.TakeFailure() || wrong);
             }
             catch (PeerException e)
             {

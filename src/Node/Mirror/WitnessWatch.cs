@@ -33,6 +33,7 @@ internal sealed class WitnessWatch(
     MirrorRole role,
     ChannelTable channels,
     PeerClusters peers,
+    PeerReleases releases,
     MirrorFetchHandler fetches,
     FailureMessages messages,
     IOptions<NodeSettings> self,
@@ -148,7 +149,8 @@ internal sealed class WitnessWatch(
         }
 
         // A primary that rejects the token is not degraded, and cannot say whether it has gone on without this cluster.
-        if (unserved >= delay + PeerSilence.DegradedGrace && !peers.RejectsToken(mirror.Source))
+        // Nor is one that this cluster does not ask, because of its release.
+        if (unserved >= delay + PeerSilence.DegradedGrace && !peers.RejectsToken(mirror.Source) && releases.ProblemOf(primary) is null)
         {
             return (Need.Urgent, $"cluster {primary} has not served its metadata for {unserved.TotalSeconds:0} s");
         }

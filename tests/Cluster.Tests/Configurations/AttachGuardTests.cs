@@ -7,7 +7,6 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Functions.Topology;
-using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cluster.Tests.Configurations;
 
@@ -56,16 +55,6 @@ public sealed class AttachGuardTests
     {
         var a = pair.Cluster.A;
 
-        // As a node before 0.4.0. The response must have the node's own headers.
-        Tap.Intercept(pair.Cluster.B.Nodes[0], "GET /mirror/history", (http, next) =>
-        {
-            http.Response.OnStarting(() => Task.FromResult(http.Response.StatusCode = StatusCodes.Status404NotFound));
-            return next(http);
-        });
-
-        var outdated = await a.UpdateAsync(await a.PromotionAsync() with { ForceUpdate = false, ReadOnly = true });
-
-        Assert.Contains("upgrade cluster b", outdated.Problem!.Detail, StringComparison.Ordinal);
         Assert.Equal(400, (await a.UpdateAsync(new(await a.ConfigurationAsync()) { ReadOnly = true })).Status);
     });
 

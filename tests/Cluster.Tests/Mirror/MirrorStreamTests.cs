@@ -145,21 +145,6 @@ public sealed class MirrorStreamTests(ITestOutputHelper output)
         Assert.True(Assert.Single((await cluster.B.Client.MirrorAsync()).Links).IsEqual);
     });
 
-    // The primary then sees a secondary of 0.7.0, and the secondary a primary of 0.7.0.
-    [Fact]
-    public Task Without_streams_each_request_acknowledges_the_one_before() => RunAsync(async cluster =>
-    {
-        await cluster.ExpectAsync(RpoZero);
-        var tap = await MirrorTap.InterceptAsync(cluster.A.Nodes[0], MirrorTap.Change(request => request with { WantsStream = false }));
-        tap.Requests.Clear();
-
-        var writer = await WriteAsync(cluster, "writer");
-
-        Assert.InRange(writer.LatencyMs(0.9), 0, 250);
-        Assert.Equal(tap.Count, Streams(tap));
-        await cluster.ExpectEventuallyAsync("verify a b", 0, "are equal");
-    });
-
     private static int Streams(Tap tap) => tap.Requests.Count(request => request.BodyAs<MirrorFetchRequest>().Ack is null);
 
     private static Task<SteadyWriter> WriteAsync(TestCluster cluster, string name) =>

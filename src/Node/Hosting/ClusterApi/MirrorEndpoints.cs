@@ -52,7 +52,7 @@ internal static class MirrorEndpoints
 
     private static long VersionIn(HttpContext context) => QueryNumber.Read(context.Request.Query, "version", 0, 0, long.MaxValue);
 
-    private static async Task<IResult> FetchAsync(HttpContext context, MirrorFetchHandler fetches, Drain drain)
+    private static async Task<IResult> FetchAsync(HttpContext context, MirrorFetchHandler fetches, PeerReleases releases, Drain drain)
     {
         var request = await JsonBody.ReadAsync<MirrorFetchRequest>(context.Request, MaxObjects);
         CheckWait(request.WaitMs);
@@ -63,6 +63,7 @@ internal static class MirrorEndpoints
             return new FetchAnswer(new MirrorFetchHead([]) { IsIncremental = true }, []);
         }
 
+        await releases.AdmitAsync(request, context.RequestAborted);
         return await drain.AnswerAsync(context, request.WantsStream ? StreamAsync : SingleFrameAsync);
 
         async Task<IResult> SingleFrameAsync(CancellationToken ct)
@@ -94,11 +95,12 @@ internal static class MirrorEndpoints
         return Json(await handler.CompareAsync(compare, request.HttpContext.RequestAborted));
     }
 
-    private static async Task<IResult> MetadataAsync(HttpContext context, MirrorMetadataHandler metadata, Drain drain)
+    private static async Task<IResult> MetadataAsync(HttpContext context, MirrorMetadataHandler metadata, PeerReleases releases, Drain drain)
     {
         var request = await JsonBody.ReadAsync<MirrorMetadataRequest>(context.Request);
         CheckEpoch(request.HighestEpoch);
         CheckWait(request.WaitMs);
+        await releases.AdmitAsync(request, context.RequestAborted);
         return await drain.AnswerAsync(context, async ct => Json(await metadata.FetchAsync(request, ct)));
     }
 
