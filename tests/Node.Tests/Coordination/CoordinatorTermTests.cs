@@ -26,14 +26,7 @@ public sealed class CoordinatorTermTests(NodeFixture fixture) : IClassFixture<No
 
     public async Task InitializeAsync()
     {
-        var calls = new MetadataCalls
-        {
-            Before = call =>
-            {
-                _ownCalls.Value?.Add(call.Kind);
-                return Task.CompletedTask;
-            },
-        };
+        var calls = new CallRecorder(_ownCalls);
         _scene = await CatalogueScene.StartAsync(fixture, nodes: 0);
         await _scene.AddConfiguredAsync("n1", b => b.Services.AddSingleton<ILogInterceptor>(calls), ("Metadata:GroupDelayMs", "0"));
         await _scene.KnownByAllAsync();
@@ -89,5 +82,14 @@ public sealed class CoordinatorTermTests(NodeFixture fixture) : IClassFixture<No
         var sync = new SyncGroupRequest(Group, member.Generation, member.MemberId, null, null, null, [new(member.MemberId, default)]);
         Assert.Equal(KafkaError.None, ((SyncGroupResponse)await Node.HandleAsync(sync)).Error);
         return new HeartbeatRequest(Group, member.Generation, member.MemberId, null);
+    }
+
+    private sealed class CallRecorder(AsyncLocal<List<LogCallKind>> calls) : ILogInterceptor
+    {
+        public Task<T> CallAsync<T>(LogCall call, Func<Task<T>> send, CancellationToken ct)
+        {
+            calls.Value?.Add(call.Kind);
+            return send();
+        }
     }
 }
