@@ -16,7 +16,6 @@ using Baton.Edge.StatusPage;
 using Baton.Edge.Telemetry;
 using Baton.Edge.Tls;
 using Baton.Gateway.Access;
-using Baton.Gateway.Compat;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Http;
 using Baton.Gateway.Kafka.Listener;
@@ -133,6 +132,7 @@ internal static partial class GatewayApplication
         services.AddJobProblems("gateway", s => Settings(s).Id);
         services.AddSingleton<GatewayMetrics>();
         services.AddSingleton<RouteClient>();
+        services.AddSingleton<OldNodeCheck>();
         services.AddSingleton<RouteDemand>();
         services.AddSingleton<RouteDoubt>();
         services.AddSingleton<RouteTable>();
@@ -140,7 +140,7 @@ internal static partial class GatewayApplication
         services.AddSingleton<Stopping>();
         services.AddSingleton(s => new AnswerMemory(Settings(s).MaxAnswerBytesInFlight, s.GetRequiredService<TimeProvider>()));
         services.AddSingleton<NodeConnections>();
-        services.AddSingleton<ILinks, ReleasedNodeLinks>();
+        services.AddSingleton<ILinks>(s => s.GetRequiredService<NodeConnections>().Links);
         services.AddSingleton<Attempts>();
         services.AddSingleton<Forwarder>();
         services.AddSingleton<Outages>();

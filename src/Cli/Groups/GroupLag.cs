@@ -43,7 +43,7 @@ internal sealed class GroupLag(IReadOnlyList<TopicLag> topics, string? note)
         }
         catch (Exception e) when (e is CannotLookException or RefusedException)
         {
-            return new([], $"The lag is unknown. {(ClusterApi.IsUnknownRoute(e) ? "It needs gateways and nodes of 0.4.0." : e.Message)}");
+            return new([], $"The lag is unknown. {e.Message}");
         }
     }
 

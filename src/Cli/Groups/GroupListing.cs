@@ -6,7 +6,7 @@ using Baton.Core.Metadata;
 
 namespace Baton.Cli.Groups;
 
-/// <summary>Reads groups as their coordinator has them. One before 0.6.0 returns what it has stored.</summary>
+/// <summary>Reads groups as their coordinator has them.</summary>
 internal static class GroupListing
 {
     /// <summary>What Kafka clients call the group.</summary>

@@ -24,11 +24,7 @@ internal sealed class OffsetShift(ClusterApi cluster)
         SelectedPartition partition, long committed, long count, FoundOffset start, long endLsn, CancellationToken ct)
     {
         var (lsn, remaining) = (committed + 1, Math.Clamp(count, -MaxCount, MaxCount));
-        if (start.Gaps is not { } gaps)
-        {
-            return (committed + remaining, "counted in offsets: the leader is older than 0.8.0");
-        }
-
+        var gaps = start.Gaps ?? [];
         if (remaining < 0)
         {
             // After a promotion a group may be beyond the end, until the first new message.

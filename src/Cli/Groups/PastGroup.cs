@@ -92,15 +92,6 @@ internal sealed class PastGroup(DateTimeOffset at, IReadOnlyList<PastTopicOffset
         return new(reset with { Offset = offset, Metadata = past.Metadata }, end, note);
     }
 
-    private static async Task<PastOffsetsResponse> SendAsync(ClusterApi cluster, PastOffsetsRequest request, CancellationToken ct)
-    {
-        try
-        {
-            return await MetadataClient.PostAsync<PastOffsetsResponse>(cluster, "past-offsets", request, ct);
-        }
-        catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
-        {
-            throw new RefusedException("--as-of needs nodes of 0.8.0. Upgrade them, or use --to-datetime.");
-        }
-    }
+    private static Task<PastOffsetsResponse> SendAsync(ClusterApi cluster, PastOffsetsRequest request, CancellationToken ct) =>
+        MetadataClient.PostAsync<PastOffsetsResponse>(cluster, "past-offsets", request, ct);
 }

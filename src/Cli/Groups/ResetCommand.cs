@@ -186,10 +186,6 @@ internal static class ResetCommand
         {
             return await MetadataClient.PostAsync<OffsetResetResponse>(cluster, "reset-offsets", request, ct);
         }
-        catch (Exception e) when (request.DryRun && ClusterApi.IsUnknownRoute(e))
-        {
-            throw new RefusedException("a reset needs nodes of 0.5.0. Upgrade them, or use kafka-consumer-groups.sh --reset-offsets.");
-        }
         catch (NoAnswerException e) when (!request.DryRun)
         {
             throw new CannotLookException(e.Message, "The change may have been made: check with `baton groups` before you retry.");

@@ -168,7 +168,7 @@ internal sealed class Copier(ImportSession session) : IAsyncDisposable
             return Validate(write, body);
         }
 
-        write = write with { End = session.Target.TakesSourceEnd ? Math.Min(partition.Source.End, ImportWrite.MaxOffset) : 0 };
+        write = write with { End = Math.Min(partition.Source.End, ImportWrite.MaxOffset) };
         try
         {
             return await session.Target.WriteAsync(partition.Target!, partition.Id.Index, write, body, _stop.Token);

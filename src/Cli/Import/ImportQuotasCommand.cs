@@ -23,7 +23,7 @@ internal static class ImportQuotasCommand
         var asked = session.Asked;
         await session.Target.CheckAsync(ct);
         var imported = ImportedQuotas.Of(await session.ReadAsync((cluster, end) => cluster.Admin.QuotasAsync(end), ct));
-        var added = imported.Quotas.Except(await session.Target.QuotasAsync(ct) ?? throw QuotaCommands.Unsupported()).ToList();
+        var added = imported.Quotas.Except(await session.Target.QuotasAsync(ct)).ToList();
         added.ForEach(quota => asked.Say($"+ {QuotaCommands.TextOf(quota)}"));
         imported.Problems.ForEach(problem => asked.Say($"! {problem}."));
         var what = Lines.Count(added.Count, "quota");

@@ -18,14 +18,10 @@ internal sealed class ImportTarget(ClusterApi cluster, CallRetries retries)
 {
     private const int MessagesPerRead = 1_000;
 
-    private static readonly Version FirstVersion = new(0, 5, 0), FirstVersionWithEnd = new(0, 9, 0);
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(500);
 
     private TimeSpan _nextProgress;
-
-    /// <summary>Whether all nodes are known to take <see cref="ImportWrite.End"/>.</summary>
-    public bool TakesSourceEnd { get; private set; }
 
     /// <summary>Fails at once if the gateway is unreachable or rejects the secret.</summary>
     public static async Task<ImportTarget> ConnectAsync(ClusterApi cluster, CallRetries retries, CancellationToken ct)
@@ -34,7 +30,7 @@ internal sealed class ImportTarget(ClusterApi cluster, CallRetries retries)
         return new ImportTarget(cluster, retries);
     }
 
-    /// <summary>Refuses a secondary, and a cluster of an earlier version, which would take the import's mark for a config.</summary>
+    /// <summary>Refuses a secondary.</summary>
     public async Task CheckAsync(CancellationToken ct)
     {
         TopologyView topology;
@@ -45,20 +41,13 @@ internal sealed class ImportTarget(ClusterApi cluster, CallRetries retries)
         catch (CannotLookException e)
         {
             // The copy needs no control plane, so it resumes during an outage of it.
-            await ExitCode.SayAsync($"The cluster's role and version were not checked. {e.Message}");
+            await ExitCode.SayAsync($"The cluster's role was not checked. {e.Message}");
             return;
         }
 
         if (topology.Role == ClusterRole.Secondary)
         {
             throw new RefusedException($"{topology.ClusterId} is a secondary. Import into its primary, which it mirrors.");
-        }
-
-        var nodes = topology.Nodes.Where(n => n.LastHeartbeat is not null).ToList();
-        TakesSourceEnd = !nodes.Exists(n => IsBefore(n.ProgramVersion, FirstVersionWithEnd));
-        if (nodes.Find(n => !n.Failed && IsBefore(n.ProgramVersion, FirstVersion)) is { } old)
-        {
-            throw new RefusedException($"node {old.NodeId} runs a version before {FirstVersion}, which cannot import. Upgrade it first.");
         }
     }
 
@@ -70,7 +59,7 @@ internal sealed class ImportTarget(ClusterApi cluster, CallRetries retries)
     public Task<UsersView> UsersAsync(CancellationToken ct) =>
         retries.RunAsync(end => MetadataClient.AskAsync<UsersView>(cluster, "users", end), ct);
 
-    public Task<IReadOnlyList<Quota>?> QuotasAsync(CancellationToken ct) =>
+    public Task<IReadOnlyList<Quota>> QuotasAsync(CancellationToken ct) =>
         retries.RunAsync(end => QuotaCommands.ReadAsync(cluster, end), ct);
 
     public Task SetQuotasAsync(IReadOnlyList<Quota> quotas, CancellationToken ct) =>
@@ -140,9 +129,6 @@ internal sealed class ImportTarget(ClusterApi cluster, CallRetries retries)
         var page = await ReadAsync(topic, partition, "latest", 1, ct);
         return (page.StartOffset, page.EndOffset);
     }
-
-    private static bool IsBefore(string? version, Version first) =>
-        version is null || (Version.TryParse(version, out var number) && number < first);
 
     private async Task<bool> TryFinishAsync(TopicView[] topics, long began, CancellationToken ct)
     {

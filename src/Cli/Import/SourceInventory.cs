@@ -115,7 +115,7 @@ internal sealed class SourceInventory(ImportSession session)
     private async Task ReadQuotasAsync(CancellationToken ct)
     {
         var imported = ImportedQuotas.Of(await Admin.QuotasAsync(ct));
-        if (imported.Quotas.Except(await session.Target.QuotasAsync(ct) ?? []).Count() is > 0 and var missing)
+        if (imported.Quotas.Except(await session.Target.QuotasAsync(ct)).Count() is > 0 and var missing)
         {
             Warnings.Add($"Baton lacks {Lines.Count(missing, "quota")} of the source, which `baton import quotas` copies");
         }

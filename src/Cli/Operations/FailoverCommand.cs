@@ -81,19 +81,8 @@ internal static class FailoverCommand
     }
 
     // Directly, since the queue or its trigger may be the reason why the cluster has not done it by itself.
-    private static async Task ReportAsync(ClusterApi cluster, string id, NodeFailedRequest report, CancellationToken cancellationToken)
-    {
-        var path = $"api/nodes/{Uri.EscapeDataString(id)}/failed";
-        try
-        {
-            await cluster.SendAsync<object>(HttpMethod.Post, $"{path}?direct=true", report, cancellationToken);
-        }
-        catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.InvalidArgument))
-        {
-            // A control plane up to 0.6.0 does not know the parameter.
-            await cluster.SendAsync<object>(HttpMethod.Post, path, report, cancellationToken);
-        }
-    }
+    private static async Task ReportAsync(ClusterApi cluster, string id, NodeFailedRequest report, CancellationToken ct) =>
+        await cluster.SendAsync<object>(HttpMethod.Post, $"api/nodes/{Uri.EscapeDataString(id)}/failed?direct=true", report, ct);
 
     // A queued report is handled a moment later.
     private static async Task<TopologyView> MovedAsync(

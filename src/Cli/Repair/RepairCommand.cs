@@ -143,7 +143,7 @@ internal static class RepairCommand
             {
                 var node = led.Key ?? throw new RefusedException("It has no leader. Start a node.");
                 var request = requestOf([.. led]);
-                return WithUnfinishedFailed(await FollowAsync(cluster, node, request, ct), node, request);
+                return await FollowAsync(cluster, node, request, ct);
             }
             catch (Exception e) when (e is RefusedException or NoAnswerException)
             {
@@ -159,25 +159,6 @@ internal static class RepairCommand
         views.Sum(v => v.Scanned),
         [.. views.SelectMany(v => v.Rescued).Distinct(StringComparer.Ordinal)],
         [.. views.SelectMany(v => v.Channels)]);
-
-    // A node of 0.4.0 does not report that its job has died. It counts the channels that it has scanned, and does not name them.
-    private static RepairView WithUnfinishedFailed(RepairView view, string node, RepairRequest request)
-    {
-        var reports = view.Channels.ToDictionary(r => r.Channel, StringComparer.Ordinal);
-        var unfinished = request.Scan is { } scan && view.Scanned + view.Channels.Count(r => r.Status == RepairStatus.Failed) < scan.Count
-            ? scan.Where(c => !reports.ContainsKey(c))
-            : (request.Apply ?? []).Where(c => reports.GetValueOrDefault(c)?.Status is not (RepairStatus.Repaired or RepairStatus.Failed));
-        foreach (var channel in unfinished)
-        {
-            reports[channel] = (reports.GetValueOrDefault(channel) ?? new ChannelRepair(channel, RepairStatus.Failed)) with
-            {
-                Status = RepairStatus.Failed,
-                Error = $"The job on node {node} ended early. See the node's log, and run the repair again.",
-            };
-        }
-
-        return view with { Channels = [.. reports.Values] };
-    }
 
     private static async Task<RepairView> FollowAsync(ClusterApi cluster, string node, RepairRequest request, CancellationToken ct)
     {

@@ -25,6 +25,7 @@ internal sealed record Problem(string What, string Fix)
     private static IEnumerable<Problem> All(ClusterSight sight) =>
     [
         .. OfPause(sight),
+        .. VersionMix.Problems(sight.Topology, sight.Gateway),
         .. sight.Service.Problems.Select(p => new Problem(p.Cause, p.Fix)),
         .. sight.Service.IsStorageDown ? OfStorageOutage(sight) : OfChannels(sight.Topology, sight.Names),
         .. OfRole(sight),

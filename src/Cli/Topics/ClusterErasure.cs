@@ -74,9 +74,7 @@ internal sealed record ClusterErasure(string Cluster, IReadOnlyList<ErasedPartit
         }
         catch (Exception e) when (e is RefusedException or CannotLookException)
         {
-            var advice = ClusterApi.IsUnknownRoute(e)
-                ? "Nodes and gateways before 0.8.0 cannot erase on request."
-                : (e as CannotLookException)?.Advice;
+            var advice = (e as CannotLookException)?.Advice;
             return new ErasedPartition(partition.Partition, null, $"{e.Message.TrimEnd('.')}. {advice}".TrimEnd());
         }
     }

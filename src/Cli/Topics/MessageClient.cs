@@ -7,8 +7,6 @@ namespace Baton.Cli.Topics;
 /// <summary>Produces to a topic and reads it, through the gateway. A call is retried for about a minute.</summary>
 internal sealed class MessageClient(ClusterApi cluster, string topic)
 {
-    private const string NeedsUpgrade = "A search needs gateways and nodes of version 0.8.0 or later.";
-
     private readonly CallRetries _retries = new(TimeSpan.FromMinutes(1));
     private readonly string _producerId = $"baton-cli-{Machine.Ids.NewGuid():N}";
     private long _sequence;
@@ -22,26 +20,14 @@ internal sealed class MessageClient(ClusterApi cluster, string topic)
     public async Task<MessagePage> ReadAsync(int partition, string offset, int max, CancellationToken ct)
     {
         var path = string.Create(CultureInfo.InvariantCulture, $"{PathOf(partition)}?offset={offset}&max={max}&decode=true{Filter}");
-        var page = await _retries.RunAsync(end => cluster.GatewayAsync<MessagePage>(HttpMethod.Get, path, null, end), ct);
-        return Filter.Length > 0 && page.Messages is [{ Text: null }, ..]
-            ? throw new RefusedException($"the gateway has ignored the filter. {NeedsUpgrade}")
-            : page;
+        return await _retries.RunAsync(end => cluster.GatewayAsync<MessagePage>(HttpMethod.Get, path, null, end), ct);
     }
 
     public async Task<SearchPage> SearchAsync(string query, long maxBytes, CancellationToken ct)
     {
         var path = string.Create(
             CultureInfo.InvariantCulture, $"topics/{Uri.EscapeDataString(topic)}/search?max=1000&maxBytes={maxBytes}{query}{Filter}");
-        try
-        {
-            return await _retries.RunAsync(end => cluster.GatewayAsync<SearchPage>(HttpMethod.Get, path, null, end), ct);
-        }
-        catch (Exception e) when (e is RefusedException { Code: nameof(ApiErrorCode.NotFound) } or CannotLookException { HttpStatus: 404 })
-        {
-            // This fails if the topic is what is missing. Otherwise it is the route.
-            await DescribeAsync(ct);
-            throw new RefusedException($"{e.Message.TrimEnd('.')}. {NeedsUpgrade}");
-        }
+        return await _retries.RunAsync(end => cluster.GatewayAsync<SearchPage>(HttpMethod.Get, path, null, end), ct);
     }
 
     /// <summary>Appends the messages once, however often they are sent. One call at a time.</summary>

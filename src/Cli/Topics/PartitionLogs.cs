@@ -25,7 +25,7 @@ internal sealed class PartitionLogs
         ClusterApi cluster, IEnumerable<PartitionView> partitions, long timestamp, CancellationToken ct) =>
         ReadAsync(cluster, partitions, timestamp, byAppendTime: false, ct);
 
-    /// <summary>Where the appends since a time begin, and their size. A leader up to 0.6.0 reports no size.</summary>
+    /// <summary>Where the appends since a time begin, and their size.</summary>
     public static Task<PartitionLogs> ReadSinceAsync(
         ClusterApi cluster, IEnumerable<TopicView> topics, DateTimeOffset since, CancellationToken ct) =>
         ReadAsync(cluster, topics.SelectMany(t => t.Partitions), Math.Max(0, since.ToUnixTimeMilliseconds()), byAppendTime: true, ct);

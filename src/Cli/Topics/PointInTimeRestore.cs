@@ -17,9 +17,7 @@ internal sealed class PointInTimeRestore(Asked asked, TopicRestoreRequest reques
     {
         var (chosen, response) = (request, await SendAsync<RestorePreview>(request with { DryRun = true }, ct));
         var runs = request.ToRuns();
-
-        // A cluster of 0.8.0 names no topic, and always copies the groups' offsets.
-        if (!withGroups && runs[0].Target != runs[0].Topic && response.Topic is not null)
+        if (!withGroups && runs[0].Target != runs[0].Topic)
         {
             chosen = request with { WithoutGroups = true };
             response = await SendAsync<RestorePreview>(chosen with { DryRun = true }, ct);
@@ -106,20 +104,6 @@ internal sealed class PointInTimeRestore(Asked asked, TopicRestoreRequest reques
         return await Confirmation.AskAsync(asked, replacing[0].Run.Target, string.Join(Environment.NewLine, questions), ct);
     }
 
-    private Task<T> SendAsync<T>(TopicRestoreRequest body, CancellationToken ct)
-    {
-        return _retries.RunAsync(OnceAsync, ct);
-
-        async Task<T> OnceAsync(CancellationToken end)
-        {
-            try
-            {
-                return await asked.Cluster.AdminAsync<T>(HttpMethod.Post, "api/topics/restore", body, end);
-            }
-            catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
-            {
-                throw new RefusedException($"The control plane runs a version without {Feature.PointInTimeRestores.Name}. Upgrade it.");
-            }
-        }
-    }
+    private Task<T> SendAsync<T>(TopicRestoreRequest body, CancellationToken ct) =>
+        _retries.RunAsync(end => asked.Cluster.AdminAsync<T>(HttpMethod.Post, "api/topics/restore", body, end), ct);
 }

@@ -43,12 +43,6 @@ internal sealed record RemnantErasure(RemnantReport? Result, string? Error = nul
                 await Task.Delay(PollInterval, Machine.Time, ct);
             }
         }
-        catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
-        {
-            var left = (await DeletedAsync(cluster, request.Topic, ct))
-                .ConvertAll(t => new TopicRemnant(t.KafkaName, t.TopicId, t.DeletedAt, "now, since nodes before 0.9.0 cannot erase it"));
-            return new(new RemnantReport([], left, 0, left.Count > 0));
-        }
         catch (Exception e) when (e is RefusedException or CannotLookException)
         {
             return new(null, e.Message);

@@ -22,15 +22,8 @@ internal static class TransactionsCommand
     /// <summary>Those with this number or transactional id, or all for null.</summary>
     public static async Task<TransactionList> ReadAsync(ClusterApi cluster, string? id, CancellationToken ct)
     {
-        try
-        {
-            var path = id is null ? "status/transactions" : $"status/transactions?id={Uri.EscapeDataString(id)}";
-            return (await MetadataClient.FirstResponseAsync<TransactionList>(cluster, path, ct)).Response;
-        }
-        catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
-        {
-            throw new RefusedException("this needs gateways and nodes of 0.6.0. Upgrade them, or use kafka-transactions.sh.");
-        }
+        var path = id is null ? "status/transactions" : $"status/transactions?id={Uri.EscapeDataString(id)}";
+        return (await MetadataClient.FirstResponseAsync<TransactionList>(cluster, path, ct)).Response;
     }
 
     /// <summary>What the list may lack, as a sentence; null if every node has responded.</summary>

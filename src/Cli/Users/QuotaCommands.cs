@@ -45,33 +45,13 @@ internal static class QuotaCommands
     public static Command List() =>
         ClusterCommand.Create("quotas", "List the quotas of users and client ids, and who is throttled.", ListAsync);
 
-    /// <summary>All quotas; null from a version without them.</summary>
-    public static async Task<IReadOnlyList<Quota>?> ReadAsync(ClusterApi cluster, CancellationToken ct)
-    {
-        try
-        {
-            return (await MetadataClient.AskAsync<QuotasView>(cluster, "quotas", ct)).Quotas;
-        }
-        catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
-        {
-            return null;
-        }
-    }
+    /// <summary>All quotas.</summary>
+    public static async Task<IReadOnlyList<Quota>> ReadAsync(ClusterApi cluster, CancellationToken ct) =>
+        (await MetadataClient.AskAsync<QuotasView>(cluster, "quotas", ct)).Quotas;
 
     /// <summary>Sets or removes quotas, all or none.</summary>
-    public static async Task<MetadataCommandsResponse> WriteAsync(ClusterApi cluster, IReadOnlyList<Quota> quotas, CancellationToken ct)
-    {
-        try
-        {
-            return await MetadataClient.PostAsync<MetadataCommandsResponse>(cluster, "quotas", new AlterQuotasRequest(quotas), ct);
-        }
-        catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
-        {
-            throw Unsupported();
-        }
-    }
-
-    public static RefusedException Unsupported() => new("this cluster runs a version without quotas. Upgrade its nodes and gateways.");
+    public static Task<MetadataCommandsResponse> WriteAsync(ClusterApi cluster, IReadOnlyList<Quota> quotas, CancellationToken ct) =>
+        MetadataClient.PostAsync<MetadataCommandsResponse>(cluster, "quotas", new AlterQuotasRequest(quotas), ct);
 
     /// <summary>Such as <c>producer_byte_rate=1024 for user ann</c>.</summary>
     public static string TextOf(Quota quota) => $"{quota.Key}{(quota.BytesPerSecond is { } rate ? $"={rate}" : "")} for {quota.Entity()}";
@@ -105,7 +85,7 @@ internal static class QuotaCommands
 
     private static async Task<int> ListAsync(Asked asked, CancellationToken ct)
     {
-        var quotas = await ReadAsync(asked.Cluster, ct) ?? throw Unsupported();
+        var quotas = await ReadAsync(asked.Cluster, ct);
         var throttled = await ThrottleReport.ReadAsync(asked.Cluster, ct);
         var json = quotas.Select(q => ThrottleReport.Add(JsonSerializer.SerializeToNode(q, BatonJson.Options)!, throttled.By(q)));
         asked.Print(json, () =>

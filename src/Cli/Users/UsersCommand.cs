@@ -41,17 +41,8 @@ internal static class UsersCommand
     }
 
     /// <summary>The current users and ACLs.</summary>
-    public static async Task<UsersView> ReadAsync(Asked asked, CancellationToken ct)
-    {
-        try
-        {
-            return await MetadataClient.AskAsync<UsersView>(asked.Cluster, "users", ct);
-        }
-        catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.NotFound))
-        {
-            throw new RefusedException("this cluster runs a version without users. Upgrade its nodes and gateways first.");
-        }
-    }
+    public static Task<UsersView> ReadAsync(Asked asked, CancellationToken ct) =>
+        MetadataClient.AskAsync<UsersView>(asked.Cluster, "users", ct);
 
     /// <summary>Writes commands, all or none.</summary>
     /// <param name="asked">The command line.</param>
@@ -92,7 +83,7 @@ internal static class UsersCommand
     private static async Task<int> ListAsync(Asked asked, CancellationToken ct)
     {
         var view = await ReadAsync(asked, ct);
-        var quotas = await QuotaCommands.ReadAsync(asked.Cluster, ct) ?? [];
+        var quotas = await QuotaCommands.ReadAsync(asked.Cluster, ct);
         var acls = view.Acls.ToLookup(a => a.User, StringComparer.Ordinal);
         var users = view.Users.ToDictionary(u => u.Name, StringComparer.Ordinal);
         List<Shown> rows =
@@ -118,7 +109,7 @@ internal static class UsersCommand
     {
         var (name, view) = (asked.Parsed.GetRequiredValue(Name), await ReadAsync(asked, ct));
         var user = view.Users.FirstOrDefault(u => u.Name == name);
-        var quotas = await QuotaCommands.ReadAsync(asked.Cluster, ct) ?? [];
+        var quotas = await QuotaCommands.ReadAsync(asked.Cluster, ct);
         if (user is null && name != Acl.Wildcard && view.Acls.All(a => a.User != name) && quotas.All(q => q.User != name))
         {
             throw NoUser(name);

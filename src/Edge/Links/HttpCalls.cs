@@ -20,9 +20,9 @@ public sealed class HttpCalls(RequestDelegate routes, HttpContext connection) : 
     private readonly IServiceProvider _services = connection.RequestServices;
     private readonly IPAddress? _remote = connection.Connection.RemoteIpAddress;
 
-    /// <summary>Sends a request whose response is small enough to be held in memory. Null if the node has declined the link.</summary>
+    /// <summary>Sends a request whose response is small enough to be held in memory.</summary>
     /// <exception cref="HttpRequestException">The link has ended; the inner exception says why.</exception>
-    public static async Task<HttpResponseMessage?> SendAsync(ILinks links, LinkPeer node, HttpRequestMessage request, CancellationToken ct)
+    public static async Task<HttpResponseMessage> SendAsync(ILinks links, LinkPeer node, HttpRequestMessage request, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(links);
         ArgumentNullException.ThrowIfNull(node);
@@ -50,7 +50,7 @@ public sealed class HttpCalls(RequestDelegate routes, HttpContext connection) : 
         }
         catch (LinkException e)
         {
-            return e.Fault == LinkFault.Declined ? null : throw new HttpRequestException(e.Message, e);
+            throw new HttpRequestException(e.Message, e);
         }
     }
 

@@ -27,9 +27,6 @@ public enum LinkApi : byte
 /// <summary>Calls to one node. The node sends only responses, so a caller bounds what it receives by what it asks for.</summary>
 public interface ILink
 {
-    /// <summary>The node has said that it reads a batch's sender, as versions from 0.8.0 on do. False while the link connects.</summary>
-    public bool ReadsSenders => false;
-
     /// <summary>Queues a request before it returns. The requests of one API and flow reach their handler in that order.</summary>
     /// <param name="api">Selects the handler.</param>
     /// <param name="request">Its bytes, in pieces, or a <see cref="FlowRequest"/>. They are not read after the task has ended.</param>

@@ -32,9 +32,6 @@ public sealed class LinkClient(TimeSpan pingInterval, TimeSpan silence, TimeProv
     public bool IsOpen => _hasConnected && _end is null;
 
     /// <inheritdoc/>
-    public bool ReadsSenders { get; internal set; }
-
-    /// <inheritdoc/>
     /// <remarks>Not async: a link that ends fails thousands of calls, and each would throw its failure once more here.</remarks>
     public Task<ReadOnlyMemory<byte>> CallAsync(LinkApi api, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
     {

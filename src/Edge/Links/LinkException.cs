@@ -9,7 +9,7 @@ public enum LinkFault
     /// <summary>Another server has the node's address.</summary>
     Stranger,
 
-    /// <summary>The node did not accept the upgrade, as versions before 0.4.0 do not. Nothing was sent.</summary>
+    /// <summary>The node did not accept the upgrade, as when it rejects the secret. Nothing was sent.</summary>
     Declined,
 
     /// <summary>The peer or the network closed the connection.</summary>

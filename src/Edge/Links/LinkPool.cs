@@ -1,6 +1,4 @@
 using System.Net;
-using System.Net.Http.Headers;
-using Baton.Core.Api;
 using Baton.Edge.Peers;
 using Microsoft.Extensions.Logging;
 
@@ -24,11 +22,8 @@ public sealed partial class LinkPool(OwnNodes nodes, LinkPoolOptions options, Ti
     /// <summary>The value of the <c>Upgrade</c> header.</summary>
     public const string Protocol = "baton-link/1";
 
-    /// <summary>The same for gateways, whose batches name their topic. A node before 0.5.0 cannot read those, and declines it.</summary>
+    /// <summary>The same for gateways, whose batches name their topic.</summary>
     public const string GatewayProtocol = "baton-link/2";
-
-    /// <summary>How long a node that has declined is not asked again, unless it restarts.</summary>
-    private static readonly TimeSpan DeclinedFor = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<(string NodeId, Uri Endpoint), (LinkClient Link, long? Incarnation)> _links = [];
@@ -41,7 +36,7 @@ public sealed partial class LinkPool(OwnNodes nodes, LinkPoolOptions options, Ti
         lock (_gate)
         {
             var (link, incarnation) = _links.GetValueOrDefault((node.NodeId, node.Endpoint));
-            if (link is not { Fault: null or LinkFault.Declined } || node.Incarnation > incarnation)
+            if (link is not { Fault: null } || node.Incarnation > incarnation)
             {
                 link?.End(new LinkException(LinkFault.Abandoned, "the node has restarted"));
                 (link, incarnation) = (Start(node), node.Incarnation);
@@ -52,48 +47,13 @@ public sealed partial class LinkPool(OwnNodes nodes, LinkPoolOptions options, Ti
         }
     }
 
-    /// <summary>Whether the node has an open link, or has just declined one. It opens none.</summary>
+    /// <summary>Whether the node has an open link. It opens none.</summary>
     public bool Reaches(LinkPeer node)
     {
         ArgumentNullException.ThrowIfNull(node);
         lock (_gate)
         {
-            return _links.GetValueOrDefault((node.NodeId, node.Endpoint)).Link is { IsOpen: true } or { Fault: LinkFault.Declined };
-        }
-    }
-
-    /// <summary>Switches a new connection to <paramref name="protocol"/>. The caller closes it.</summary>
-    /// <exception cref="LinkException">There is none.</exception>
-    public async Task<Stream> UpgradeAsync(LinkPeer node, string path, string protocol, Action<HttpResponseHeaders>? onUpgraded = null)
-    {
-        ArgumentNullException.ThrowIfNull(node);
-        using var limit = new CancellationTokenSource(options.Silence, time);
-        var peer = nodes.Node(node.NodeId, node.Endpoint);
-        using var request = peer.CreateRequest(HttpMethod.Get, path);
-        request.Headers.TryAddWithoutValidation("Connection", "Upgrade");
-        request.Headers.TryAddWithoutValidation("Upgrade", protocol);
-        HttpResponseMessage? response = null;
-        try
-        {
-            response = await peer.SendAsync(request, limit.Token);
-            if (response.StatusCode != HttpStatusCode.SwitchingProtocols)
-            {
-                throw new LinkException(LinkFault.Declined, $"it responded {(int)response.StatusCode} to GET {path}");
-            }
-
-            onUpgraded?.Invoke(response.Headers);
-            return await response.Content.ReadAsStreamAsync(limit.Token);
-        }
-        catch (StrangerException e)
-        {
-            throw new LinkException(LinkFault.Stranger, e.Message);
-        }
-        catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException or ObjectDisposedException)
-        {
-            response?.Dispose();
-            throw e as LinkException ?? (limit.IsCancellationRequested || _stop.IsCancellationRequested
-                ? new LinkException(LinkFault.Abandoned, $"it has not responded to GET {path}")
-                : new LinkException(LinkFault.NotConnected, e.Message, e));
+            return _links.GetValueOrDefault((node.NodeId, node.Endpoint)).Link is { IsOpen: true };
         }
     }
 
@@ -126,8 +86,7 @@ public sealed partial class LinkPool(OwnNodes nodes, LinkPoolOptions options, Ti
     {
         try
         {
-            await using var stream = await UpgradeAsync(
-                node, Path, options.Protocol, headers => link.ReadsSenders = headers.Contains(BatonHeaders.ReadsSenders));
+            await using var stream = await UpgradeAsync(node);
             var end = await link.RunAsync(stream, _stop.Token);
             LogEnded(log, _stop.IsCancellationRequested ? LogLevel.Debug : LogLevel.Information, null, node.Endpoint, end.Message);
         }
@@ -137,14 +96,45 @@ public sealed partial class LinkPool(OwnNodes nodes, LinkPoolOptions options, Ti
             LogEnded(log, e is LinkException ? LogLevel.Debug : LogLevel.Error, e, node.Endpoint, e.Message);
         }
 
-        await Task.Delay(link.Fault == LinkFault.Declined ? DeclinedFor : TimeSpan.Zero, time, _stop.Token)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate)
         {
             if (_links.GetValueOrDefault((node.NodeId, node.Endpoint)).Link == link)
             {
                 _links.Remove((node.NodeId, node.Endpoint));
             }
+        }
+    }
+
+    /// <summary>Switches a new connection to the link's protocol. The caller closes it.</summary>
+    /// <exception cref="LinkException">There is none.</exception>
+    private async Task<Stream> UpgradeAsync(LinkPeer node)
+    {
+        using var limit = new CancellationTokenSource(options.Silence, time);
+        var peer = nodes.Node(node.NodeId, node.Endpoint);
+        using var request = peer.CreateRequest(HttpMethod.Get, Path);
+        request.Headers.TryAddWithoutValidation("Connection", "Upgrade");
+        request.Headers.TryAddWithoutValidation("Upgrade", options.Protocol);
+        HttpResponseMessage? response = null;
+        try
+        {
+            response = await peer.SendAsync(request, limit.Token);
+            if (response.StatusCode != HttpStatusCode.SwitchingProtocols)
+            {
+                throw new LinkException(LinkFault.Declined, $"it responded {(int)response.StatusCode} to GET {Path}");
+            }
+
+            return await response.Content.ReadAsStreamAsync(limit.Token);
+        }
+        catch (StrangerException e)
+        {
+            throw new LinkException(LinkFault.Stranger, e.Message);
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException or ObjectDisposedException)
+        {
+            response?.Dispose();
+            throw e as LinkException ?? (limit.IsCancellationRequested || _stop.IsCancellationRequested
+                ? new LinkException(LinkFault.Abandoned, $"it has not responded to GET {Path}")
+                : new LinkException(LinkFault.NotConnected, e.Message, e));
         }
     }
 

@@ -62,8 +62,9 @@ public sealed record Peer
 
         try
         {
-            var linked = request.OverLink is null ? null : await request.OverLink(message, deadline.Token);
-            using var response = linked ?? await SendAsync(message, deadline.Token);
+            using var response = request.OverLink is { } overLink
+                ? await overLink(message, deadline.Token)
+                : await SendAsync(message, deadline.Token);
             if (request.ReadStream is { } readAsync && response.IsSuccessStatusCode)
             {
                 var (head, stream) = (new PeerResponse(Name, response, []), await response.Content.ReadAsStreamAsync(deadline.Token));

@@ -7,8 +7,8 @@ namespace Baton.Edge.Peers;
 /// <param name="Timeout">From connecting to the last byte of the response, unless <see cref="TimesOnlySilence"/>.</param>
 public sealed record PeerRequest(HttpMethod Method, string Path, object? Body, TimeSpan Timeout)
 {
-    /// <summary>Is tried first. It returns null if the peer has no link, and the request then goes over HTTP.</summary>
-    public Func<HttpRequestMessage, CancellationToken, Task<HttpResponseMessage?>>? OverLink { get; init; }
+    /// <summary>Sends the request on a link instead of an HTTP connection.</summary>
+    public Func<HttpRequestMessage, CancellationToken, Task<HttpResponseMessage>>? OverLink { get; init; }
 
     /// <summary>The timeout restarts whenever a part of the response arrives, so a thin link only slows the call.</summary>
     public bool TimesOnlySilence { get; init; }

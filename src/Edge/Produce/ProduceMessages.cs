@@ -16,7 +16,7 @@ public sealed record BatchHeader(string Channel, long Term, KafkaStamp? Stamp, b
     /// <summary>The topic that the channel must carry; 0 for any. It needs <see cref="Links.LinkPool.GatewayProtocol"/>.</summary>
     public long TopicId { get; init; }
 
-    /// <summary>Only for a link that <see cref="Links.ILink.ReadsSenders"/>.</summary>
+    /// <summary>The client that sent the batch.</summary>
     public BatchSource? Sender { get; init; }
 }
 

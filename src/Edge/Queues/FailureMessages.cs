@@ -17,7 +17,7 @@ namespace Baton.Edge.Queues;
 /// </summary>
 public sealed class FailureMessages : IDisposable
 {
-    /// <summary>The query parameter of a direct report. A control plane up to 0.6.0 rejects it with 400.</summary>
+    /// <summary>The query parameter of a direct report.</summary>
     public const string Direct = "direct";
 
     private const int MaxReason = 1_000;

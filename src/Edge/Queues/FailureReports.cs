@@ -124,7 +124,7 @@ public sealed partial class FailureReports(
         }
         catch (ApiException e)
         {
-            // Status shows a control plane that is down, and one of an earlier release is no fault.
+            // Status shows a control plane that is down.
             run.BackOff(e.Message);
         }
         finally

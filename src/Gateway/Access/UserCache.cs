@@ -101,13 +101,8 @@ internal sealed partial class UserCache(
         var request = new ForwardedRequest(
             HttpMethod.Get, null, "/metadata/users", QueryString.Empty, new RepeatableBody(ReadOnlyMemory<byte>.Empty, null));
         using var response = await forwarder.AnswerAsync(request, TimeSpan.FromMilliseconds(settings.Value.HoldMs), CancellationToken.None);
-
-        // A node of an earlier release has no such route, and no users.
-        if (response.Status != HttpStatusCode.NotFound)
-        {
-            response.ThrowIfRefused();
-            Take(JsonSerializer.Deserialize<UsersView>((await response.BodyAsync(CancellationToken.None)).Span, BatonJson.Options));
-        }
+        response.ThrowIfRefused();
+        Take(JsonSerializer.Deserialize<UsersView>((await response.BodyAsync(CancellationToken.None)).Span, BatonJson.Options));
     }
 
     private bool Take(UsersView? view)

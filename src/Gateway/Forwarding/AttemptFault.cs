@@ -20,7 +20,9 @@ internal static class AttemptFault
         StrangerException or LinkException { Fault: LinkFault.Stranger } => AttemptResult.Of(RetryReason.Stranger, fault.Message),
         LinkException { Fault: LinkFault.Abandoned } =>
             AttemptResult.Of(RetryReason.AttemptTimeout, $"the request to node {nodeId} timed out: {fault.Message}"),
-        LinkException { Fault: LinkFault.Invalid or LinkFault.Declined } => Unreadable(nodeId),
+        LinkException { Fault: LinkFault.Declined } =>
+            AttemptResult.Of(RetryReason.Unreadable, $"node {nodeId} declined the link: {fault.Message}"),
+        LinkException { Fault: LinkFault.Invalid } => Unreadable(nodeId),
         _ => OfConnection(fault, nodeId),
     };
 

@@ -104,16 +104,17 @@ internal sealed class Attempts(
             var http = nodes.Http(peer);
             using var message = Message(request, http, stamp, leader, waitLeft, isFirst);
             using var tracked = monitor.Track(leader.NodeId);
-            response = request.IsOfHttpClient ? null : await HttpCalls.SendAsync(nodes.Links, peer, message, attempt.Token);
 
             // A link ends by itself when its node goes silent. An HTTP connection does not.
-            if (response is null && waitLeft + _timeout + request.Slack is var limit && limit <= mostLeft)
+            if (request.IsOfHttpClient && waitLeft + _timeout + request.Slack is var limit && limit <= mostLeft)
             {
                 silenceReason = RetryReason.AttemptTimeout;
                 timer.CheckAfter(limit);
             }
 
-            response ??= await http.SendAsync(message, attempt.Token);
+            response = request.IsOfHttpClient
+                ? await http.SendAsync(message, attempt.Token)
+                : await HttpCalls.SendAsync(nodes.Links, peer, message, attempt.Token);
             tracked.Responded();
             var answer = await NodeAnswer.ReadAsync(response, memory, attempt, _timeout, time);
             if (answer.Status is not (HttpStatusCode.MisdirectedRequest or HttpStatusCode.ServiceUnavailable))

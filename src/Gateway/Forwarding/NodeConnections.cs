@@ -29,18 +29,14 @@ internal sealed class NodeConnections : IDisposable
             Forwards = true,
         });
         _nodes = new OwnNodes(new PeerClient(connections, time), cluster.Value.SecretForNodes, () => routes.ClusterId);
-        Time = time;
-        Silence = TimeSpan.FromMilliseconds(Math.Max(4_000, settings.Value.ConnectTimeoutMs + settings.Value.AttemptTimeoutMs));
-        var options = new LinkPoolOptions(TimeSpan.FromSeconds(1), Silence) { Protocol = LinkPool.GatewayProtocol };
+
+        // A silent link is replaced: its connection may be dead while the node lives.
+        var silence = TimeSpan.FromMilliseconds(Math.Max(4_000, settings.Value.ConnectTimeoutMs + settings.Value.AttemptTimeoutMs));
+        var options = new LinkPoolOptions(TimeSpan.FromSeconds(1), silence) { Protocol = LinkPool.GatewayProtocol };
         Links = new LinkPool(_nodes, options, time, log);
     }
 
     public LinkPool Links { get; }
-
-    public TimeProvider Time { get; }
-
-    /// <summary>After this a link is replaced: its connection may be dead while the node lives.</summary>
-    public TimeSpan Silence { get; }
 
     public static LinkPeer PeerOf(RouteEntry node) => new(node.NodeId, node.Endpoint, node.Incarnation);
 

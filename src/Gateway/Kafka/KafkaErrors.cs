@@ -30,7 +30,7 @@ internal static class KafkaErrors
             KafkaError.InvalidTimestamp,
         ApiErrorCode.InvalidArgument => KafkaError.InvalidRecord,
 
-        // Clients take DUPLICATE_SEQUENCE_NUMBER for an acknowledgement, and a leader before 0.6.0 has compared only the sequence.
+        // Clients take DUPLICATE_SEQUENCE_NUMBER for an acknowledgement.
         ApiErrorCode.OutOfOrderSequence or ApiErrorCode.DuplicateSequence => KafkaError.OutOfOrderSequenceNumber,
         ApiErrorCode.InvalidProducerEpoch => KafkaError.InvalidProducerEpoch,
         ApiErrorCode.InvalidTransactionState => KafkaError.InvalidTxnState,

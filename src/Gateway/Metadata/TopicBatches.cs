@@ -21,43 +21,32 @@ internal sealed class TopicBatches(Catalogue catalogue)
         var found = new ConcurrentDictionary<string, TopicView>(StringComparer.Ordinal);
         await Parallel.ForEachAsync(names.Chunk(NamesPerCall), EightAtOnce, async (batch, ct) =>
         {
-            if (batch.Length == 1 || !await TryListAsync(batch, found, ct))
+            foreach (var topic in await ReadBatchAsync(batch, ct))
             {
-                await ReadEachAsync(batch, found, ct);
+                found[topic.Name] = topic;
             }
         });
         return found;
     }
 
-    // A node before 0.5.0 ignores the names. Then its list has another topic, or else is right all the same.
-    private async Task<bool> TryListAsync(string[] names, ConcurrentDictionary<string, TopicView> found, CancellationToken ct)
+    private async Task<List<TopicView>> ReadBatchAsync(string[] names, CancellationToken ct)
     {
+        if (names is [var name])
+        {
+            return await catalogue.ReadAsync($"{Path}/{name}", QueryString.Empty, ct) is { Topic: { } topic } ? [topic] : [];
+        }
+
         var query = QueryString.Create("names", string.Join(',', names)).Add("max", names.Length.ToString(CultureInfo.InvariantCulture));
         var listed = new List<TopicView>();
         string? after = null;
         do
         {
             var page = await catalogue.ReadAsync(Path, after is null ? query : query.Add("after", after), ct);
-            if (page?.Topics is not { } topics || topics.Any(topic => !names.Contains(topic.Name, StringComparer.Ordinal)))
-            {
-                return false;
-            }
-
-            listed.AddRange(topics);
-            after = page.Next;
+            listed.AddRange(page?.Topics ?? []);
+            after = page?.Next;
         }
         while (after is not null);
 
-        listed.ForEach(topic => found[topic.Name] = topic);
-        return true;
+        return listed;
     }
-
-    private Task ReadEachAsync(string[] names, ConcurrentDictionary<string, TopicView> found, CancellationToken ct) =>
-        Parallel.ForEachAsync(names, EightAtOnce, async (name, _) =>
-        {
-            if (await catalogue.ReadAsync($"{Path}/{name}", QueryString.Empty, ct) is { Topic: { } topic })
-            {
-                found[name] = topic;
-            }
-        });
 }

@@ -61,10 +61,7 @@ internal sealed class RouteClient : IDisposable
             : throw new PeerCallException(PeerFault.InvalidResponse, $"node {node.NodeId} returned the route of another cluster");
     }
 
-    /// <summary>
-    /// A node's users and ACLs once their LSN is above <paramref name="since"/>. Null if that is not so within <paramref name="wait"/>, or
-    /// if the node is of a release without users.
-    /// </summary>
+    /// <summary>A node's users and ACLs once their LSN is above <paramref name="since"/>; null if the wait ends first.</summary>
     /// <exception cref="PeerCallException">The call has failed.</exception>
     public Task<UsersView?> UsersAsync(RouteEntry node, long since, TimeSpan wait, CancellationToken ct) =>
         GetAsync<UsersView>(node, $"metadata/users?{Above(since, wait)}", wait + CallTimeout, ct);
@@ -73,20 +70,34 @@ internal sealed class RouteClient : IDisposable
     public Task<QuotasView?> QuotasAsync(RouteEntry node, long since, TimeSpan wait, CancellationToken ct) =>
         GetAsync<QuotasView>(node, $"metadata/quotas?{Above(since, wait)}", wait + CallTimeout, ct);
 
-    /// <summary>One GET at a node; null for 304 and 404.</summary>
+    /// <summary>One GET at a node; null for 304.</summary>
     /// <exception cref="PeerCallException">The call has failed.</exception>
     public async Task<T?> GetAsync<T>(RouteEntry node, string path, TimeSpan timeout, CancellationToken ct)
         where T : class
     {
         var peer = _nodes.Node(node.NodeId, node.Endpoint).CheckingOriginOf(HttpStatusCode.OK);
         var response = await peer.CallAsync(PeerRequest.Get(path, timeout), ct);
-        return response.Status is HttpStatusCode.NotModified or HttpStatusCode.NotFound ? null : response.Read<T>();
+        return response.Status is HttpStatusCode.NotModified ? null : response.Read<T>();
+    }
+
+    /// <summary>Whether the node responds that it has no such path, for any method. One that does not respond has said nothing.</summary>
+    public async Task<bool> LacksPathAsync(RouteEntry node, string path, CancellationToken ct)
+    {
+        try
+        {
+            var response = await _nodes.Node(node.NodeId, node.Endpoint).CallAsync(PeerRequest.Get(path, CallTimeout), ct);
+            return response.Status == HttpStatusCode.NotFound;
+        }
+        catch (PeerCallException)
+        {
+            return false;
+        }
     }
 
     /// <inheritdoc cref="OwnNodes.PingAsync"/>
     public Task<ProbeResult> PingAsync(RouteEntry node, CancellationToken ct) => _nodes.PingAsync(node.Endpoint, ct);
 
-    /// <summary>Asks a witness to ping a silent node. One that does not respond, or is of an earlier release, gives no result.</summary>
+    /// <summary>Asks a witness to ping a silent node. One that does not respond gives no result.</summary>
     public async Task<ProbeResult> ProbeAsync(RouteEntry witness, RouteEntry silent, TimeSpan timeout, CancellationToken ct)
     {
         var query = string.Create(

@@ -24,11 +24,11 @@ namespace Baton.Gateway.Status;
 /// <param name="Channels">How many channels that has.</param>
 /// <param name="Held">How many requests it holds.</param>
 /// <param name="Kafka">The <c>host:port</c> that it advertises to Kafka clients; absent where it has no listener for them.</param>
-/// <param name="ProgramVersion">Its version; absent before 0.4.0.</param>
+/// <param name="ProgramVersion">Its version.</param>
 internal sealed record GatewayHealth(
     string Status, string GatewayId, long RouteVersion, int Channels, int Held, string? Kafka = null, string? ProgramVersion = null)
 {
-    /// <summary>Which access tokens it accepts; absent before 0.5.0.</summary>
+    /// <summary>Which access tokens it accepts.</summary>
     public OidcSummary? Oidc { get; init; }
 
     /// <inheritdoc cref="AdvertisedBroker.MaxAutomaticIds"/>
@@ -89,6 +89,7 @@ internal static class StatusEndpoints
     private static IResult Health(
         IOptions<GatewaySettings> settings,
         RouteTable routes,
+        OldNodeCheck oldNodes,
         HeldRequests held,
         AdvertisedBroker broker,
         TokenAuthenticator tokens,
@@ -100,6 +101,11 @@ internal static class StatusEndpoints
         List<ServiceProblem> problems =
             [.. limits.Problems(), .. overload.Problems(), .. jobs.PublicProblems(), .. outages.PublicProblems()];
         var known = routes.Version >= 0;
+        if (!known && oldNodes.Problem is { } oldNode)
+        {
+            problems.Insert(0, oldNode);
+        }
+
         var kafka = broker.Door is null ? null : $"{broker.Host}:{broker.Port}";
         return Results.Json(
             new GatewayHealth(

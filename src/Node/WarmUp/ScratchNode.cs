@@ -58,7 +58,7 @@ internal sealed class ScratchNode : ILinks, IAsyncDisposable
     {
         using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, new Uri(Peer.Endpoint, target));
         (request.Content, request.Headers.Authorization) = (body, new("Bearer", _secret));
-        using var response = (await HttpCalls.SendAsync(this, Peer, request, ct))!;
+        using var response = await HttpCalls.SendAsync(this, Peer, request, ct);
         if (!response.IsSuccessStatusCode)
         {
             throw new HttpRequestException($"{target} responded {await response.Content.ReadAsStringAsync(ct)}");

@@ -133,16 +133,14 @@ public sealed class UserLoginTests
     });
 
     [Fact]
-    public Task An_older_view_and_a_node_without_users_do_not_replace_the_view() => RunAsync(async s =>
+    public Task An_older_view_does_not_replace_the_view() => RunAsync(async s =>
     {
         var view = CacheOf(s).Current;
 
         var older = Tap.Rewrite<UsersView>(s.Node, Users, (_, current) => new UsersView(current.Lsn - 1, [], []));
         Assert.Same(view, await CacheOf(s).ReadAsync(default));
-        var released = Tap.Reject(s.Node, Users, StatusCodes.Status404NotFound);
-        Assert.Same(view, await CacheOf(s).ReadAsync(default));
 
-        Assert.Equal((1, 1), (CurrentReads(older), CurrentReads(released)));
+        Assert.Equal(1, CurrentReads(older));
     });
 
     [Fact]

@@ -99,8 +99,6 @@ public sealed class GroupAsOfTests
         await cluster.ExpectAsync(reset.Replace(Group, "Biling", StringComparison.Ordinal), 1, "had no committed offsets");
         await new GroupMember(new KafkaClient(cluster, "member", new()), Group, Topic).JoinAsync();
         await cluster.ExpectAsync(reset, 1, "has 1 active member");
-        Tap.Reject(cluster.A.Nodes[0], Reads, new ApiError(ApiErrorCode.NotFound, "there is no such path"));
-        await cluster.ExpectAsync(reset, 1, "needs nodes of 0.8.0");
     });
 
     [Fact]

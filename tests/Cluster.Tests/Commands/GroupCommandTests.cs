@@ -187,8 +187,6 @@ public sealed class GroupCommandTests
             Assert.Equal(400, (await cluster.A.Client.SendAsync<OffsetResetResponse>("metadata/reset-offsets", request)).Status);
         }
 
-        Tap.Reject(cluster.A.Gateways[0], Resets, new ApiError(ApiErrorCode.NotFound, "there is no such path"));
-        await cluster.ExpectAsync("groups reset Billing --to-latest --yes", 1, "needs nodes of 0.5.0");
         Assert.Equal(4, await OffsetAsync(cluster));
     });
 

@@ -119,16 +119,6 @@ public sealed class OffsetGapTests
     });
 
     [Fact]
-    public Task With_an_older_leader_a_shift_counts_offsets_and_says_so() => KafkaScenario.RunAsync(async s =>
-    {
-        await s.Cluster.ExpectAsync("topics produce t 0 1 2");
-        Tap.Rewrite<OffsetsAnswer>(
-            s.Node, "POST /channels/offsets", (_, found) => new([.. found.Channels.Select(c => new FoundOffset(c.Channel, null, c.Lsn))]));
-
-        Assert.Equal((2, "counted in offsets: the leader is older than 0.8.0"), await ShiftAsync(s.Cluster, s.Cluster.A, 1, 1));
-    });
-
-    [Fact]
     public Task A_shift_passes_damage_and_says_so() => KafkaScenario.RunAsync(LogDamage.Settings, async s =>
     {
         await s.Cluster.ExpectAsync("topics produce t broken");

@@ -49,27 +49,6 @@ public sealed class RepairCommandTests
         await cluster.ExpectAsync("status");
     });
 
-    // A node of 0.4.0 does not report that its job has died.
-    [Fact]
-    public Task A_job_that_ends_before_its_channels_do_is_a_failure() => TestCluster.RunAsync(Plan, async cluster =>
-    {
-        await cluster.A.Client.CreateChannelAsync(Channel, copies: 1);
-        (RepairView, string)[] endings =
-        [
-            (new(Running: false, Scanned: 0, [], []), "The scan failed for 1 channel"),
-            (new(Running: false, Scanned: 1, [], [new(Channel, RepairStatus.Damaged)]), "0 channels of 1 repaired"),
-        ];
-
-        foreach (var (view, summary) in endings)
-        {
-            Tap.Rewrite<RepairView>(cluster.A.Nodes[0], "POST /repair", (_, real) => real.Running ? real : view);
-
-            var output = await cluster.ExpectAsync($"repair {Channel}", 1, summary);
-
-            Assert.Matches("t-0 failed: .*a-node1 ended early", output);
-        }
-    });
-
     /// <summary>Writes three blocks to a partition with a replica on each node, and flips a bit in the second.</summary>
     private static async Task<RegionClient> DamagedAsync(TestCluster cluster)
     {

@@ -146,16 +146,6 @@ public sealed class UserCommandTests
     });
 
     [Fact]
-    public Task A_cluster_of_an_earlier_version_is_named_as_such() => RunAsync(async () =>
-    {
-        var problem = Problem.From(new ApiError(ApiErrorCode.NotFound, "no such path"));
-        var notFound = Results.Json(problem, BatonJson.Options, Problem.MediaType, problem.Status);
-        Tap.Intercept(Gateway, "GET /metadata/users", (http, _) => notFound.ExecuteAsync(http));
-
-        await _cluster.ExpectAsync("users add ann", 1, "a version without users");
-    });
-
-    [Fact]
     public Task List_and_show_print_the_ACLs_and_no_part_of_a_verifier() => RunAsync(async () =>
     {
         var verifier = Ann().Verifiers[0].RotatedTo("new"u8);

@@ -100,21 +100,6 @@ public sealed class ConnectionStormTests
     });
 
     [Fact]
-    public Task A_node_that_ignores_the_names_is_asked_for_each() => RunAsync(async s =>
-    {
-        var lists = Tap.Intercept(s.Node, "GET /metadata/topics", (http, next) =>
-        {
-            http.Request.QueryString = QueryString.Create(http.Request.Query.Where(parameter => parameter.Key != "names"));
-            return next(http);
-        });
-
-        var response = await s.Client.CallAsync<MetadataResponse>(Describe("b", "missing"));
-
-        Assert.Equal([KafkaError.None, Unknown], response.Topics.Select(topic => topic.Error));
-        Assert.Single(lists.Requests);
-    });
-
-    [Fact]
     public Task A_list_of_named_topics_has_pages_and_takes_kafkas_names() => RunAsync(async s =>
     {
         const string Path = "metadata/topics?names=b,missing,Has.Dots,b&max=1";

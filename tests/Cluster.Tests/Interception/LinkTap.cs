@@ -1,5 +1,4 @@
 using Baton.Cluster.Tests.Clusters;
-using Baton.Edge.Compat;
 using Baton.Edge.Fetch;
 using Baton.Edge.Links;
 using Baton.Edge.Produce;
@@ -26,18 +25,6 @@ internal static class LinkTap
     public static LinkTap<SessionRequest> Fetches(Server node, LinkInterceptor<SessionRequest, SessionResponse>? handle = null) =>
         new(node, LinkApi.Fetch, FetchMessages.ReadRequest, handle is null ? null : async (fetch, next) => FetchMessages.Write(
             await handle(fetch, async () => FetchMessages.ReadResponse(LinkMessages.Join(await next())))));
-
-    /// <summary>Ends the gateways' links, and declines new ones as a node before 0.5.0 does.</summary>
-    public static Tap DeclineLinks(Server node)
-    {
-        node.Links.Reset();
-        return Tap.Intercept(node, $"GET {LinkPool.Path}", (http, next) =>
-            http.Request.Headers.Upgrade == LinkPool.GatewayProtocol ? Results.NotFound().ExecuteAsync(http) : next(http));
-    }
-
-    /// <summary>Declines the produce stream, as a still older node does.</summary>
-    public static Tap DeclineProduceStreams(Server node) =>
-        Tap.Reject(node, $"GET {ProduceStreamFrames.Path}", StatusCodes.Status404NotFound);
 
     // A probe has no batch, and passes untapped.
     private static TappedBatch? ReadBatch(ReadOnlyMemory<byte> request)

@@ -23,41 +23,6 @@ public sealed class ConsumerProtocolTests
     private static readonly OffsetCommitRequest Commit = new("classic", -1, "", null, -1, [new("t", [new(0, 1)])]);
 
     [Fact]
-    public Task A_released_node_gets_the_bodies_that_it_knows_and_the_protocol_is_advertised_after_its_upgrade() =>
-        KafkaScenario.RunAsync(async s =>
-        {
-            await s.CreateTopicAsync("t");
-            var notFound = new ApiError(ApiErrorCode.NotFound, "no such path");
-            Tap[] released =
-            [
-                Tap.Intercept(s.Cluster.A.ControlPlane, $"PUT /nodes/{s.Node.Host}", JoinAsReleasedAsync),
-                Tap.Reject(s.Node, Heartbeat, notFound),
-                Tap.Reject(s.Node, "POST /groups/consumer-describe", notFound),
-            ];
-            await RestartNodeAsync(s);
-            await s.Gateway.RestartAsync();
-            using var client = await s.ConnectAsync();
-            string[] calls = ["commit", "offsets", "list"];
-            Tap[] known = [.. calls.Select(call => Tap.Watch(s.Node, $"POST /groups/{call}"))];
-
-            Assert.Equal("8:8 9:8", await AdvertisedAsync(client));
-            Assert.Null((await client.CallAsync<ApiVersionsResponse>(new ApiVersionsRequest("test", "1"))).FinalizedFeatures);
-            Assert.Empty(await client.ErrorsAsync(Commit));
-            Assert.Empty(await client.ErrorsAsync(new OffsetFetchRequest("", null, [new("classic", [new("t", [0])])], false)));
-            Assert.Equal([("classic", "classic")], await ListAsync(client));
-            Assert.Empty(await ListAsync(client, "consumer"));
-            Assert.Equal(["", "?clientId", ""], known.Select(tap => tap.Requests.Single().Query.Split('=')[0]));
-            Assert.Equal([KafkaError.UnsupportedVersion], await client.ErrorsAsync(Join));
-            Assert.Equal([KafkaError.UnsupportedVersion], await client.ErrorsAsync(new ConsumerGroupDescribeRequest(["g"])));
-
-            Array.ForEach(released, tap => tap.Remove());
-            await RestartNodeAsync(s);
-
-            await s.Cluster.EventuallyAsync("the protocol is advertised", async () => await AdvertisedAsync(client) != "8:8 9:8");
-            Assert.Equal("8:9 9:9 68:1 69:1", await AdvertisedAsync(client));
-        });
-
-    [Fact]
     public Task Only_the_consumer_protocol_is_a_finalized_feature_and_old_clients_get_no_level_0() => KafkaScenario.RunAsync(async s =>
     {
         var current = await s.Client.CallAsync<ApiVersionsResponse>(new ApiVersionsRequest("test", "1"), version: 4);
@@ -144,27 +109,6 @@ public sealed class ConsumerProtocolTests
             static string TargetTopics(DescribedConsumerGroup group) => string.Join(
                 ' ', group.Members.Single().TargetAssignment.TopicPartitions.Select(t => t.TopicName).Order(StringComparer.Ordinal));
         });
-
-    private static async Task JoinAsReleasedAsync(HttpContext http, RequestDelegate next)
-    {
-        var join = await JsonSerializer.DeserializeAsync<JoinNodeRequest>(http.Request.Body, BatonJson.Options, http.RequestAborted);
-        using var body = new MemoryStream(
-            JsonSerializer.SerializeToUtf8Bytes(join! with { KnowsConsumerProtocol = false, Level = null }, BatonJson.Options));
-        (http.Request.Body, http.Request.ContentLength) = (body, body.Length);
-        await next(http);
-    }
-
-    private static async Task RestartNodeAsync(KafkaScenario s)
-    {
-        s.Node.Kill(downtime: TimeSpan.FromSeconds(1));
-        await s.Node.UntilStartedAsync();
-        await s.Http.TopicsAsync();
-    }
-
-    private static async Task<string> AdvertisedAsync(KafkaConnection client) => string.Join(
-        ' ',
-        (await client.CallAsync<ApiVersionsResponse>(new ApiVersionsRequest("test", "1"))).ApiKeys
-            .Where(api => api.ApiKey is 8 or 9 or 68 or 69).Select(api => $"{api.ApiKey}:{api.MaxVersion}"));
 
     private static async Task<IEnumerable<(string, string)>> ListAsync(KafkaConnection client, params string[] types) =>
         (await client.CallAsync<ListGroupsResponse>(new ListGroupsRequest([], types))).Groups.Select(g => (g.GroupId, g.Type));

@@ -69,23 +69,6 @@ public sealed class GroupConfigTests
         });
 
     [Fact]
-    public Task Beside_a_released_node_the_defaults_are_described_and_nothing_is_written() => KafkaScenario.RunAsync(async s =>
-    {
-        var change = Change(new ConfigChange(Session, Set, "50000"));
-        await SetLevelAsync(s.Http, level: null);
-        Assert.Equal([KafkaError.PolicyViolation], await s.Client.ErrorsAsync(change));
-
-        await SetLevelAsync(s.Http, (int)FeatureLevel.Version05);
-        var released = Tap.Reject(s.Node, $"GET /group-configs/{KafkaNames.GroupOf(Name)}", new ApiError(ApiErrorCode.NotFound, "no path"));
-        Assert.Equal([KafkaError.PolicyViolation], await s.Client.ErrorsAsync(change));
-        Assert.Equal("5000 from 5, 45000 from 5", await DescribeAsync(s.Client));
-
-        released.Remove();
-        Assert.Empty(await ListAsync(s.Client, Group));
-        Assert.Empty(await s.Client.ErrorsAsync(change));
-    });
-
-    [Fact]
     public Task A_secondary_gets_the_configs_when_all_its_nodes_can_read_them_and_applies_them_after_a_promotion() =>
         Pair.RunAsync(Pair.Plan, async pair =>
         {

@@ -92,18 +92,6 @@ public sealed class QuotaAdminTests
     });
 
     [Fact]
-    public Task Beside_a_released_node_no_quota_is_set() => KafkaScenario.RunAsync(async s =>
-    {
-        await GroupConfigTests.SetLevelAsync(s.Http, (int)FeatureLevel.Version07);
-        await s.Cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
-        Assert.Equal([KafkaError.PolicyViolation], await s.Client.ErrorsAsync(Alter(Set(1, Ann))));
-
-        Tap.Reject(s.Node, "GET /metadata/quotas", new ApiError(ApiErrorCode.NotFound, "no path"));
-        Assert.Equal("", await RatesAsync(s.Client));
-        await s.Cluster.ExpectAsync("users -c a");
-    });
-
-    [Fact]
     public Task Quotas_survive_a_promotion_and_a_failback() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;

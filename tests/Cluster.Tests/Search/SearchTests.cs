@@ -246,19 +246,13 @@ public sealed class SearchTests
     });
 
     [Fact]
-    public Task Mistakes_and_older_servers_are_explained() => KafkaScenario.RunAsync(async s =>
+    public Task Mistakes_are_explained() => KafkaScenario.RunAsync(async s =>
     {
         await s.Cluster.ExpectAsync("topics produce t a");
         await s.Cluster.ExpectAsync("topics tail t --since soon", 2, "give a time");
         await s.Cluster.ExpectAsync("topics tail t --since 1h --from 0", 2, "Give one of them.");
         await s.Cluster.ExpectAsync("topics tail t --key k -p 1", 1, "from 0 to 0");
         await s.Cluster.ExpectAsync("topics tail t --key k --continue x", 1, "malformed");
-
-        Tap.Reject(s.Node, Scan, 404);
-        await s.Cluster.ExpectAsync("topics tail t --key k", 1, "upgrade the nodes");
-        Tap.Reject(s.Gateway, "GET /topics/t/search", 404);
-        await s.Cluster.ExpectAsync("topics tail t --key k", 1, "0.8.0 or later");
-        await s.Cluster.ExpectAsync("topics tail t");
     });
 
     internal static async Task ProduceAsync(Server gateway, params NewMessage[] messages) => Assert.True(

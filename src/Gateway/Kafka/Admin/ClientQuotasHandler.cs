@@ -82,9 +82,7 @@ internal sealed class ClientQuotasHandler(LeaderCalls leader)
         }
         catch (ApiException e)
         {
-            return e.Error.Code == ApiErrorCode.NotFound
-                ? new(KafkaError.PolicyViolation, "The metadata leader runs a version without quotas: upgrade the nodes first.")
-                : AdminResult.Of(e);
+            return AdminResult.Of(e);
         }
     }
 }

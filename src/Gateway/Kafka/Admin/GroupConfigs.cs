@@ -9,7 +9,7 @@ using Baton.Kafka.Messages;
 
 namespace Baton.Gateway.Kafka.Admin;
 
-/// <summary>Reads and changes the configs of groups at the metadata leader. A leader before 0.5.0 has neither them nor the route.</summary>
+/// <summary>Reads and changes the configs of groups at the metadata leader.</summary>
 internal sealed class GroupConfigs(Catalogue catalogue, SecondaryConfirmation secondaries)
 {
     private const string Path = "/metadata/group-configs";
@@ -22,7 +22,7 @@ internal sealed class GroupConfigs(Catalogue catalogue, SecondaryConfirmation se
     public async Task<IEnumerable<DescribedConfig>> DescribeAsync(string name, CancellationToken ct)
     {
         var standard = BrokerSettings.Standard;
-        var (own, broker) = await ReadAsync(name, ct) ?? (new GroupConfig(name), (await catalogue.SettingsAsync(ct)).Broker ?? standard);
+        var (own, broker) = await ReadAsync(name, ct);
         var inForce = new GroupTimeouts(broker.ConsumerSessionTimeoutMs, broker.ConsumerHeartbeatIntervalMs).With(own);
         return
         [
@@ -61,13 +61,7 @@ internal sealed class GroupConfigs(Catalogue catalogue, SecondaryConfirmation se
     /// <exception cref="ApiException">As <see cref="Catalogue.ReadAsync"/>.</exception>
     public async Task<AdminResult> AlterAsync(string name, Dictionary<string, string?> changes, bool validateOnly, CancellationToken ct)
     {
-        if (await ReadAsync(name, ct) is not var (own, broker))
-        {
-            return new(
-                KafkaError.PolicyViolation,
-                "The metadata leader runs a version without group configs. Upgrade every node of this cluster first.");
-        }
-
+        var (own, broker) = await ReadAsync(name, ct);
         if (GroupConfigRules.Check(own, changes, broker) is { } problem)
         {
             return new(KafkaError.InvalidConfig, problem);
@@ -108,9 +102,11 @@ internal sealed class GroupConfigs(Catalogue catalogue, SecondaryConfirmation se
 
     private static string Text(int value) => value.ToString(CultureInfo.InvariantCulture);
 
-    private async Task<(GroupConfig Own, BrokerSettings Broker)?> ReadAsync(string name, CancellationToken ct)
+    private async Task<(GroupConfig Own, BrokerSettings Broker)> ReadAsync(string name, CancellationToken ct)
     {
         var response = await catalogue.ReadAsync($"{Path}/{KafkaNames.GroupOf(name)}", QueryString.Empty, ct);
-        return response is { GroupConfigs: { } found, Broker: { } broker } ? (found is [var own] ? own : new(name), broker) : null;
+        return response is { GroupConfigs: { } found, Broker: { } broker }
+            ? (found is [var own] ? own : new(name), broker)
+            : throw new ApiException(ApiErrorCode.Unavailable, "the metadata leader returned no group configs");
     }
 }

@@ -21,8 +21,6 @@ internal sealed partial class GroupRequests(
     Forwarder forwarder, Brokers brokers, PairRouter router, FrozenGroups frozen, IOptions<GatewaySettings> settings, IdSource ids,
     ILogger<GroupRequests> log)
 {
-    private const string NeedsUpgrade = "group.protocol=consumer needs version 0.4.0 on all nodes. Upgrade them, or use classic.";
-
     /// <summary>What a member may wait for others beside its own rebalance timeout.</summary>
     private static readonly TimeSpan WaitForOthers = TimeSpan.FromMinutes(1);
 
@@ -64,14 +62,9 @@ internal sealed partial class GroupRequests(
         }
 
         var (api, query) = (KafkaApi.Find(call.Header.ApiKey)!, QueryOf(request, call));
-        if (await NeedsLatestBodyAsync(request, call.Aborted))
+        if (NeedsLatestBody(request))
         {
             (api, query) = (api with { BodyVersion = api.Highest }, query.Add("version", Text(api.Highest)));
-        }
-        else if (request is ListGroupsRequest { Types.Count: > 0 } list
-            && !list.Types.Contains(ListedGroup.Classic, StringComparer.OrdinalIgnoreCase))
-        {
-            return new ListGroupsResponse(0, KafkaError.None, []);
         }
 
         var body = new RepeatableBody(MessageCodec.WriteBody(api, request), "application/octet-stream");
@@ -108,12 +101,6 @@ internal sealed partial class GroupRequests(
             LogRejected(log, api.Name, Names.Shown(call.Header.ClientId), error, e.Message);
             return InVersion(call.Header.Version, Failed(request, error, e.Message));
         }
-        catch (ApiException e) when (e.Error.Code == ApiErrorCode.NotFound
-            && request is ConsumerGroupHeartbeatRequest or ConsumerGroupDescribeRequest
-            && brokers.Last is { Role.ServesConsumerProtocol: false })
-        {
-            return Failed(request, KafkaError.UnsupportedVersion, NeedsUpgrade);
-        }
         catch (ApiException e)
         {
             var isElsewhere = e.Error.Primary is not null || brokers.Known is { IsPrimary: false };
@@ -142,7 +129,6 @@ internal sealed partial class GroupRequests(
     {
         if (request is OffsetFetchRequest)
         {
-            // Every release accepts this name on every route.
             return QueryString.Create("clientId", StartReports.ClientOf(call));
         }
 
@@ -201,11 +187,11 @@ internal sealed partial class GroupRequests(
         }
     }
 
-    /// <summary>Whether the node needs fields that <see cref="KafkaApi.BodyVersion"/> lacks, and that earlier releases reject.</summary>
-    private async ValueTask<bool> NeedsLatestBodyAsync(object request, CancellationToken ct) => request switch
+    /// <summary>Whether the node needs fields that <see cref="KafkaApi.BodyVersion"/> lacks.</summary>
+    private static bool NeedsLatestBody(object request) => request switch
     {
         OffsetFetchRequest r => r.Groups.Any(g => g is { MemberId.Length: > 0, MemberEpoch: >= 0 }),
-        ListGroupsRequest => await brokers.ServesConsumerProtocolAsync(ct) == true,
+        ListGroupsRequest => true,
         _ => false,
     };
 

@@ -84,7 +84,7 @@ internal sealed partial class StartReports(LeaderCalls leader, TopicDirectory to
         }
         catch (ApiException e)
         {
-            // The call was retried for the whole hold, or the coordinator is of 0.6.0 and lacks the route.
+            // The call was retried for the whole hold.
             LogDropped(log, e.Message);
         }
     }

@@ -5,10 +5,7 @@ using Baton.Kafka.Messages;
 
 namespace Baton.Gateway.Kafka.Listener;
 
-/// <summary>
-/// ApiVersions, versions 0 to 4. The requests and versions of KIP-848 are advertised only when all nodes know them, since some clients
-/// choose that protocol by themselves when they see it.
-/// </summary>
+/// <summary>ApiVersions, versions 0 to 4.</summary>
 internal static class ApiVersionsHandler
 {
     private const string GroupVersion = "group.version";
@@ -27,38 +24,19 @@ internal static class ApiVersionsHandler
     private static readonly ApiVersionsResponse All = new(
         KafkaError.None, [.. KafkaApi.All.Select(RangeOf)], FinalizedFeaturesEpoch: 1, FinalizedFeatures: [new(GroupVersion, 1, 1)]);
 
-    private static readonly ApiVersionsResponse Classic = new(
-        KafkaError.None,
-        [
-            .. from api in KafkaApi.All
-               where api.Request != typeof(ConsumerGroupHeartbeatRequest) && api.Request != typeof(ConsumerGroupDescribeRequest)
-               let isAboutOffsets = api.Request == typeof(OffsetCommitRequest) || api.Request == typeof(OffsetFetchRequest)
-               select isAboutOffsets ? RangeOf(api) with { MaxVersion = api.BodyVersion } : RangeOf(api),
-        ],
-        FinalizedFeaturesEpoch: 0);
-
     /// <summary>The response to a version above the highest.</summary>
     public static ApiVersionsResponse TooNew { get; } = new(KafkaError.UnsupportedVersion, [RangeOf(KafkaApi.Of<ApiVersionsRequest>())]);
 
-    /// <exception cref="ApiException">
-    /// No node has responded yet. That closes the connection, and the client retries. A guess would last as long as the connection.
-    /// </exception>
+    /// <exception cref="ApiException">No node has responded yet. That closes the connection, and the client tries another.</exception>
     public static async Task<ApiVersionsResponse> HandleAsync(Brokers brokers, short version, CancellationToken ct)
     {
-        var response = await brokers.ServesConsumerProtocolAsync(ct) switch
+        if (!await brokers.HasReachedNodeAsync(ct))
         {
-            true => All,
-            false => Classic,
-            null => throw new ApiException(ApiErrorCode.Unavailable, "no node has told this gateway which requests it serves yet"),
-        };
-        if (version >= LevelZeroSince)
-        {
-            return response with { SupportedFeatures = Features };
+            throw new ApiException(ApiErrorCode.Unavailable, "no node has responded to this gateway yet");
         }
 
         // An older client gets the features that are in force.
-        var inForce = response.FinalizedFeatures?.Select(f => new SupportedFeature(f.Name, f.MinVersionLevel, f.MaxVersionLevel));
-        return response with { SupportedFeatures = inForce?.ToList() };
+        return All with { SupportedFeatures = version >= LevelZeroSince ? Features : [new(GroupVersion, 1, 1)] };
     }
 
     private static ApiVersionRange RangeOf(KafkaApi api) => new(api.Key, api.LowestTold, api.Highest);

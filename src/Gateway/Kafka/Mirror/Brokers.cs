@@ -103,17 +103,15 @@ internal sealed class Brokers(
         return view.IsAutomatic && call.Client.Producer is { SeesMoreIds: true } ? view with { IsGrown = true } : view;
     }
 
-    /// <summary>
-    /// Whether all nodes know KIP-848; null while no node has responded. A no is read afresh, since it ends a consumer for good.
-    /// </summary>
-    public async ValueTask<bool?> ServesConsumerProtocolAsync(CancellationToken ct)
+    /// <summary>Whether a node has ever responded. If none has, it asks first.</summary>
+    public async ValueTask<bool> HasReachedNodeAsync(CancellationToken ct)
     {
-        if (_known is not { Role.ServesConsumerProtocol: true })
+        if (_known is null)
         {
             await ReadAsync(ct);
         }
 
-        return _known?.Role.ServesConsumerProtocol;
+        return _known is not null;
     }
 
     /// <summary>Takes the role from any node, unless the metadata leader has just given one.</summary>

@@ -10,7 +10,7 @@ namespace Baton.Gateway.Kafka.Produce;
 /// usual     no               the producer connects
 /// offered   yes              a connection is one period short of being held back           after a few seconds
 /// grown     yes, redirects   a connection is held back, or the producer uses further ids   with its last connection
-/// paused    no               redirects do not last, as beside a gateway of 0.7.0           at the same time on all gateways
+/// paused    no               redirects do not last                                         at the same time on all gateways
 /// </code>
 /// The offer comes first, so that the other gateways show the ids by the time that one redirects.
 /// </summary>

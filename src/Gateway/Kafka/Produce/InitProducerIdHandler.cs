@@ -25,10 +25,8 @@ internal sealed class InitProducerIdHandler(LeaderCalls leaders, IdSource ids, I
         }
         catch (ApiException e)
         {
-            // A node before 0.5.0 has no such route.
             var id = KafkaStamp.NewProducerId(ids);
-            log.Log(
-                e.Error.Code == ApiErrorCode.NotFound ? LogLevel.Debug : LogLevel.Warning,
+            log.LogWarning(
                 "Failed to get a producer id from the metadata leader: {Reason}. The producer gets the random id {ProducerId}, "
                     + "whose first sequence partitions cannot check",
                 e.Message,

@@ -46,7 +46,7 @@ internal sealed class Pipeline : IDisposable
         var header = new BatchHeader(_partition.Channel, Leader.Term, stamp, isPipelined, txnId)
         {
             TopicId = _partition.TopicId,
-            Sender = _link.ReadsSenders ? sender : null,
+            Sender = sender,
         };
         return _link.CallAsync(LinkApi.Produce, new FlowRequest(TopicId, ProduceMessages.Write(header, bytes)), _withdrawn.Token);
     }

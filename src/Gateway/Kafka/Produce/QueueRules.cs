@@ -94,7 +94,7 @@ internal static class QueueRules
         ApiErrorCode.NotFound => NextStep.AwaitTopic,
         ApiErrorCode.OutOfOrderSequence when ownStamp?.FirstSequence > 0 => NextStep.Renumber,
 
-        // The gateway gives each of its sequences to one batch. An older leader remembers the offsets of fewer than were in flight.
+        // The gateway gives each of its sequences to one batch.
         ApiErrorCode.DuplicateSequence when ownStamp is not null => NextStep.Acknowledge,
 
         ApiErrorCode.Overloaded when error.Error.LimitName is null => NextStep.AwaitRoom,

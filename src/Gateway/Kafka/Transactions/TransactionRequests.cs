@@ -36,17 +36,8 @@ internal sealed class TransactionRequests(
     public static string? TransactionalIdOf(object request) => RouteOf(request).TransactionalId;
 
     /// <exception cref="ApiException">The coordinator is on another cluster, or has not responded.</exception>
-    public async Task<TransactionFound> LookUpAsync(TransactionLookup lookup, CancellationToken ct)
-    {
-        try
-        {
-            return await leaders.Within(Hold, TimeSpan.Zero).PostAsync<TransactionFound>(null, "/transactions/lookup", lookup, false, ct);
-        }
-        catch (ApiException e) when (e.Error.Code == ApiErrorCode.NotFound)
-        {
-            throw new ApiException(ApiErrorCode.Unavailable, "the metadata leader runs a version without Kafka transactions");
-        }
-    }
+    public Task<TransactionFound> LookUpAsync(TransactionLookup lookup, CancellationToken ct) =>
+        leaders.Within(Hold, TimeSpan.Zero).PostAsync<TransactionFound>(null, "/transactions/lookup", lookup, false, ct);
 
     public LostTransactionErrors ErrorsFor(KafkaCall call) => new(settings.Value.LostTransactionError, call.Client.Quirks);
 

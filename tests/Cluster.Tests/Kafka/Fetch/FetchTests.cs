@@ -52,31 +52,21 @@ public sealed class FetchTests
     });
 
     [Fact]
-    public Task A_fetch_collects_its_minimum_from_several_leaders_with_or_without_a_link() => WithTwoLeadersAsync(async (s, other) =>
+    public Task A_fetch_collects_its_minimum_from_several_leaders() => WithTwoLeadersAsync(async (s, _) =>
     {
         using var consumer = await s.ConnectAsync();
-        var (size, overHttp) = (Plain().Length, Tap.Watch(other, "POST /channels/fetch"));
-        await CollectAsync(round: 0);
-        Assert.Empty(overHttp.Requests);
+        var size = Plain().Length;
+        await s.Client.WriteAsync(Plain(1), 1);
+        var fetching = consumer.ReadAsync(FetchOf(LongMs, At(0, 0), At(1, 0)) with { MinBytes = 3 * size });
+        await s.Cluster.UntilAsync("the first batch is read", () => TakenBytes(s) == size);
+        await s.Client.WriteAsync(Plain(2), 1);
+        await s.Cluster.UntilAsync("the second batch is read", () => TakenBytes(s) == 2 * size);
+        await s.Client.WriteAsync(Plain(3), 0);
 
-        LinkTap.DeclineLinks(other);
-        await CollectAsync(round: 1);
-        Assert.NotEmpty(overHttp.Requests);
+        var fetched = await fetching;
 
-        async Task CollectAsync(int round)
-        {
-            await s.Client.WriteAsync(Plain(1), 1);
-            var fetching = consumer.ReadAsync(FetchOf(LongMs, At(0, round), At(1, 2 * round)) with { MinBytes = 3 * size });
-            await s.Cluster.UntilAsync("the first batch is read", () => TakenBytes(s) == size);
-            await s.Client.WriteAsync(Plain(2), 1);
-            await s.Cluster.UntilAsync("the second batch is read", () => TakenBytes(s) == 2 * size);
-            await s.Client.WriteAsync(Plain(3), 0);
-
-            var fetched = await fetching;
-
-            Assert.Equal([3, 1, 2], fetched.SelectMany(BatchesOf).Select(NumberOf));
-            Assert.Equal([round + 1, 2 * (round + 1)], fetched.Select(partition => partition.HighWatermark));
-        }
+        Assert.Equal([3, 1, 2], fetched.SelectMany(BatchesOf).Select(NumberOf));
+        Assert.Equal([1, 2], fetched.Select(partition => partition.HighWatermark));
     });
 
     [Fact]

@@ -3,20 +3,16 @@ using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
-using Baton.Edge.Compat;
 using Baton.Edge.Links;
 using Baton.Kafka;
-using Baton.Node.Hosting.Requests;
 using Microsoft.AspNetCore.Http;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;
 
 namespace Baton.Cluster.Tests.Kafka.Produce;
 
-/// <summary>Batches without idempotence on their way to a node that is slow, fails or is old.</summary>
+/// <summary>Batches without idempotence on their way to a node that is slow or fails.</summary>
 public sealed class PipelineTests
 {
-    private const string Appends = "POST /channels/t-0/messages";
-
     /// <summary>No timeout of the gateway's own ends an attempt.</summary>
     private static readonly ClusterPlan Patient =
         KafkaScenario.Smallest with { Settings = ["Kafka:HoldMs=120000", "Gateway:AttemptTimeoutMs=60000"] };
@@ -95,71 +91,6 @@ public sealed class PipelineTests
     });
 
     [Fact]
-    public Task The_silent_produce_stream_of_an_old_node_is_replaced() => KafkaScenario.RunAsync(async s =>
-    {
-        await s.CreateTopicAsync("t");
-        await DeclineLinksAsync(s);
-        var (queue, streams) = (new UrgentQueue(s.Cluster.A), 0);
-        Tap.Intercept(s.Node, $"GET {ProduceStreamFrames.Path}", (http, next) => ++streams == 1 ? StaySilentAsync(http) : next(http));
-
-        await AssertWrittenOnceAsync(s, 30, SendAsync(s, 30));
-
-        Assert.Equal(2, streams);
-        Assert.Empty(queue.ReportsOf(s.Gateway));
-
-        static async Task StaySilentAsync(HttpContext http)
-        {
-            await LinkEndpoint.UpgradeAsync(http, ProduceStreamFrames.Protocol);
-            await Task.Delay(Timeout.InfiniteTimeSpan, http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    });
-
-    [Fact]
-    public Task An_old_node_gets_single_batches_over_http_and_the_link_after_its_restart() => KafkaScenario.RunAsync(Patient, async s =>
-    {
-        await s.CreateTopicAsync("t");
-        var (old, types) = (await DeclineLinksAsync(s), new List<string?>());
-        LinkTap.DeclineProduceStreams(s.Node);
-        Tap.Intercept(s.Node, Appends, (http, next) =>
-        {
-            types.Add(http.Request.ContentType);
-            return next(http);
-        });
-        await AssertWrittenOnceAsync(s, 20, SendAsync(s, 20));
-        Assert.Equal(Enumerable.Repeat(KafkaBatch.MediaType, 20), types);
-
-        old.Remove();
-        var linked = LinkTap.Batches(s.Node);
-        s.Node.KillForNow();
-        await s.Http.StartNodeAsync(s.Node);
-
-        Assert.Equal([20], await SendAsync(s, 1));
-        Assert.NotEmpty(linked.Requests);
-    });
-
-    [Fact]
-    public Task An_old_successor_that_remembers_fewer_batches_costs_their_offsets_but_no_error_and_no_duplicate() =>
-        KafkaScenario.RunAsync(Patient, async s =>
-        {
-            await s.CreateTopicAsync("t");
-            _ = new UrgentQueue(s.Cluster.A);
-            s.Node.HoldResponses(Never);
-            var offsets = SendAsync(s, KafkaBatch.MostUnderWay + 2);
-            await UntilWrittenAsync(s, KafkaBatch.MostUnderWay + 2);
-
-            var forgotten = Problem.From(new ApiError(ApiErrorCode.DuplicateSequence, "written, and not among the 10 batches remembered"));
-            Tap.Intercept(s.Node, Appends, (http, next) =>
-                KafkaStamp.TryRead($"{http.Request.Headers[BatonHeaders.Producer]}", out var stamp) && stamp.FirstSequence < 2
-                    ? Results.Json(forgotten, BatonJson.Options, Problem.MediaType, forgotten.Status).ExecuteAsync(http)
-                    : next(http));
-            LinkTap.DeclineProduceStreams(s.Node);
-            LinkTap.DeclineLinks(s.Node);
-
-            Assert.Equal([-1, -1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11], await offsets);
-            Assert.Equal(Enumerable.Range(0, 12), await s.WrittenAsync());
-        });
-
-    [Fact]
     public Task Another_node_at_the_leaders_address_gets_no_batch_and_the_leader_is_reported() => KafkaScenario.RunAsync(Patient, async s =>
     {
         await s.CreateTopicAsync("t");
@@ -192,13 +123,6 @@ public sealed class PipelineTests
 
     private static Task UntilWrittenAsync(KafkaScenario s, int batches) =>
         s.Cluster.EventuallyAsync($"{batches} batches are written", async () => (await s.WrittenAsync()).Count >= batches);
-
-    private static async Task<Tap> DeclineLinksAsync(KafkaScenario s)
-    {
-        var tap = LinkTap.DeclineLinks(s.Node);
-        await s.Cluster.AdvanceAsync(Moment);
-        return tap;
-    }
 
     private static async Task AssertWrittenOnceAsync(KafkaScenario s, int batches, Task<List<long>> offsets)
     {

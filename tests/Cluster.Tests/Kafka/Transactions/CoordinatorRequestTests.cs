@@ -91,18 +91,6 @@ public sealed class CoordinatorRequestTests
         });
 
     [Fact]
-    public Task Clients_retry_while_the_metadata_leader_runs_an_earlier_version() => KafkaScenario.RunAsync(async s =>
-    {
-        var app = new TransactionSteps("app", new(7, 0));
-        Tap.Reject(s.Node, Lookups, StatusCodes.Status404NotFound);
-
-        foreach (var request in new object[] { app.Init, app.Add(0), app.AddOffsets, app.CommitOffset(1), app.Commit })
-        {
-            Assert.Equal([KafkaError.CoordinatorLoadInProgress], await s.Client.ErrorsAsync(request));
-        }
-    });
-
-    [Fact]
     public Task DescribeProducers_has_offsets_for_lsns_and_an_error_for_an_unknown_partition() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t", 2);
