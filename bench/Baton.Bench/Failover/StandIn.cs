@@ -83,7 +83,7 @@ internal sealed class StandIn : IAsyncDisposable
         var answer = await _cluster.Client.ControlPlaneAsync<JoinNodeResponse>(
             HttpMethod.Put,
             $"api/nodes/{NodeId}",
-            ClusterClient.Json(new JoinNodeRequest(endpoint, Instance: _instance)),
+            ClusterClient.Json(new JoinNodeRequest(endpoint, Instance: _instance) { Level = (int)Core.Cluster.Releases.Current }),
             _cluster.Secrets.FunctionKey,
             cancellationToken);
         Volatile.Write(ref _incarnation, answer.Value.Incarnation);

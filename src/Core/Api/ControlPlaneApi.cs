@@ -255,6 +255,10 @@ public sealed record JoinNodeRequest(
     /// The number of its <see cref="FeatureLevel"/>; null before 0.5.0. An older program would reject a later name of the enum.
     /// </summary>
     public int? Level { get; init; }
+
+    /// <summary>The level that the state records for this join.</summary>
+    [JsonIgnore]
+    public FeatureLevel FeatureLevel => NodeState.LevelOf(Level, KnowsConsumerProtocol, KnowsJournal);
 }
 
 /// <summary>A join: the node's incarnation, what it owns now, and how its cluster replicates.</summary>
@@ -275,7 +279,7 @@ public sealed record JoinNodeResponse(string NodeId, long Incarnation, IReadOnly
     /// <summary>See <see cref="ClusterState.UsesJournal"/>.</summary>
     public bool UsesJournal { get; init; }
 
-    /// <summary>The cluster has reached the level of <see cref="Feature.ConsumerProtocol"/>.</summary>
+    /// <summary>All members know Kafka's consumer protocol. Only nodes of 0.4.0 read it.</summary>
     public bool ServesConsumerProtocol { get; init; }
 
     /// <summary>The number of <see cref="ClusterState.FeatureLevel"/>; null from a control plane before 0.5.0.</summary>

@@ -88,6 +88,10 @@ public static class Admission
             + $"({before?.Endpoint}: {rivals.Saw}). It counts as failed after Failover:HeartbeatTimeoutMs without a heartbeat.");
     }
 
+    /// <summary>Whether <paramref name="who"/> is the process that last joined as <paramref name="node"/>.</summary>
+    internal static bool IsProcessOf(NodeState node, ProcessIdentity who) =>
+        who.Instance is { } instance ? Is(instance, node.Instance) : who.Incarnation == node.Incarnation;
+
     private static bool IsOfNode(Applicant applicant, ProcessIdentity? who) =>
         Is(who?.NodeId, applicant.NodeId) && Is(who?.ClusterId, applicant.ClusterId);
 
@@ -97,8 +101,7 @@ public static class Admission
         && (who!.Instance is { } instance ? !Is(instance, applicant.Instance) : incarnation is not null && who.Incarnation == incarnation);
 
     private static bool Ends(NodeState? before, ProcessIdentity who) =>
-        before is { Left: true } or { RemovedAt: not null }
-        && (who.Instance is { } instance ? Is(instance, before.Instance) : who.Incarnation == before.Incarnation);
+        before is { Left: true } or { RemovedAt: not null } && IsProcessOf(before, who);
 
     private static bool Is(string? one, string? other) => string.Equals(one, other, StringComparison.Ordinal);
 

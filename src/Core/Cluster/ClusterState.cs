@@ -99,18 +99,12 @@ public sealed record NodeState(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool KnowsConsumerProtocol { get; init; }
 
-    /// <summary>The <see cref="JoinNodeRequest.Level"/> of its last join. A control plane before 0.5.0 drops it.</summary>
+    /// <summary>The <see cref="JoinNodeRequest.Level"/> of its last join, unless <see cref="Releases.Raise"/> has set it.</summary>
     public int? Level { get; init; }
 
-    /// <summary>Without a <see cref="Level"/>, each flag stands for all features of the release that added it.</summary>
+    /// <summary>What it can read and lead.</summary>
     [JsonIgnore]
-    public FeatureLevel FeatureLevel => this switch
-    {
-        { Level: { } level } => (FeatureLevel)level,
-        { KnowsConsumerProtocol: true } => FeatureLevel.Version04,
-        { KnowsJournal: true } => FeatureLevel.Version03,
-        _ => FeatureLevel.Initial,
-    };
+    public FeatureLevel FeatureLevel => LevelOf(Level, KnowsConsumerProtocol, KnowsJournal);
 
     /// <summary>Its failover, while a pause holds that back (<see cref="HeldFailovers"/>).</summary>
     public HeldFailover? HeldBack { get; init; }
@@ -129,6 +123,15 @@ public sealed record NodeState(
     /// <summary>It is a member and not marked failed: what it leads, it serves.</summary>
     [JsonIgnore]
     public bool IsLive => !Failed && RemovedAt is null;
+
+    /// <summary>Without a level, each flag stands for the release that added it.</summary>
+    internal static FeatureLevel LevelOf(int? level, bool knowsConsumerProtocol, bool knowsJournal) => level switch
+    {
+        { } number => (FeatureLevel)number,
+        _ when knowsConsumerProtocol => FeatureLevel.Version04,
+        _ when knowsJournal => FeatureLevel.Version03,
+        _ => FeatureLevel.Initial,
+    };
 }
 
 /// <summary>A channel's leadership.</summary>

@@ -152,7 +152,7 @@ public static class FailoverPlanner
     }
 
     // The entry stays: how far the node had got is evidence for whoever rebuilds it.
-    private static ChannelState WithoutSync(ChannelState channel, string failed) =>
+    internal static ChannelState WithoutSync(ChannelState channel, string failed) =>
         channel.Replicas.Any(r => IsOn(r.NodeId, failed))
             ? channel with { Replicas = [.. channel.Replicas.Select(r => IsOn(r.NodeId, failed) ? r with { Mode = ReplicaMode.Async, State = ReplicaProgress.Disconnected } : r)] }
             : channel;

@@ -57,9 +57,6 @@ public sealed record Feature(string Name, FeatureLevel Level)
     /// <summary>Importing topics. An older leader would let producers write to one.</summary>
     public static Feature Imports { get; } = new("imports", FeatureLevel.Version05);
 
-    /// <summary>Topic names in columns of their own in the state's row. An older node would show hashed names.</summary>
-    public static Feature SeparateTopicNames { get; } = new("separate topic names", FeatureLevel.Version06);
-
     /// <summary>The metadata command <c>SetReplicationFactor</c>.</summary>
     public static Feature ReplicationFactorChanges { get; } = new("changes of the replication factor", FeatureLevel.Version06);
 

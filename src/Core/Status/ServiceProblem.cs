@@ -27,7 +27,7 @@ public sealed record ServiceProblem(string Kind, string Subject, string Cause, s
     /// <summary>The storage account throttles or fails.</summary>
     public const string Storage = "storage";
 
-    /// <summary>A node that has not been failed over does not respond.</summary>
+    /// <summary>A node that has not been failed over does not respond, or a node's version is too old.</summary>
     public const string Node = "node";
 
     /// <summary>A queue of the control plane takes no messages, or they are not consumed.</summary>

@@ -48,6 +48,24 @@ internal sealed class NodeAdmission(
         throw refusal.ToException();
     }
 
+    /// <summary>Returns if <see cref="Releases"/> lets the process join. It calls the old members that must have stopped.</summary>
+    /// <exception cref="ApiException">The join is refused.</exception>
+    public async Task CheckReleaseAsync(JoinNodeRequest join, string nodeId, ClusterState state, CancellationToken cancellationToken)
+    {
+        var blockers = await Task.WhenAll(Releases.FindBlockers(state, nodeId, join.FeatureLevel).Select(CheckStoppedAsync));
+        if ((Releases.CheckJoin(state, nodeId, join.FeatureLevel) ?? blockers.OfType<ApiError>().FirstOrDefault()) is { } refusal)
+        {
+            logger.LogWarning("Rejected the join of node {NodeId}: {Reason}", nodeId, refusal.Detail);
+            throw refusal.ToException();
+        }
+
+        async Task<ApiError?> CheckStoppedAsync(string oldId)
+        {
+            var call = await CallAsync(state.Nodes[oldId].Endpoint, cancellationToken);
+            return Releases.CheckStopped(state, oldId, call, await HasRecentHeartbeatAsync(oldId, cancellationToken));
+        }
+    }
+
     // A node that restarts with a certificate keeps its port and changes its scheme.
     private static bool IsSameListener(Uri one, Uri other) =>
         one.IdnHost == other.IdnHost && one.Port == other.Port && one.PathAndQuery == other.PathAndQuery;

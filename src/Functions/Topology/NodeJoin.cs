@@ -11,7 +11,7 @@ namespace Baton.Functions.Topology;
 /// <summary>
 /// <c>PUT /api/nodes/{nodeId}</c>: a node joins or rejoins with a new incarnation. It leads its former channels at the next term or not at
 /// all. The first join of a cluster creates the metadata channel in the same write. A removed node gets 409 until its process restarts;
-/// <see cref="Admission"/> has the other rules. A crash before the state is written leaves only a heartbeat.
+/// <see cref="Admission"/> and <see cref="Releases"/> have the other rules. A crash before the state is written leaves only a heartbeat.
 /// </summary>
 internal sealed class NodeJoin(
     ClusterAccess access,
@@ -50,8 +50,8 @@ internal sealed class NodeJoin(
             throw removed.ToException();
         }
 
-        var before = known.Nodes.GetValueOrDefault(nodeId);
-        await admission.CheckAsync(join, nodeId, before, cancellationToken);
+        await admission.CheckReleaseAsync(join, nodeId, known, cancellationToken);
+        await admission.CheckAsync(join, nodeId, known.Nodes.GetValueOrDefault(nodeId), cancellationToken);
 
         var live = (await heartbeats.ReadAllAsync(cancellationToken))
             .Where(h => time.GetUtcNow() - h.Value < failover.HeartbeatTimeout)
@@ -60,33 +60,7 @@ internal sealed class NodeJoin(
 
         // The heartbeat comes first, so that no monitor sees the new incarnation with a stale heartbeat.
         await heartbeats.WriteAsync(nodeId, [], cancellationToken);
-        var state = await states.UpdateAsync(
-            s =>
-            {
-                var now = s.Nodes.GetValueOrDefault(nodeId);
-                if (now is not null && now.Incarnation != before?.Incarnation && !Admission.IsSameProcess(now, join.Instance))
-                {
-                    throw new ApiException(
-                        ApiErrorCode.Unavailable, $"Another process joined as node '{nodeId}' concurrently.");
-                }
-
-                var result = ClusterMembership.Join(
-                    s,
-                    nodeId,
-                    join.Endpoint,
-                    join.Zone,
-                    join.Capacity,
-                    join.Instance,
-                    placement.LeaderPolicy,
-                    join.KnowsJournal,
-                    join.KnowsConsumerProtocol,
-                    join.Level);
-                var joined = result.Error is { } error
-                    ? throw error.ToException()
-                    : ClusterRestart.Apply(s, result.State, nodeId, live, time.GetUtcNow(), placement.LeaderPolicy);
-                return PartitionInitializer.InitializeMetadata(joined, placement.LeaderPolicy).State with { Version = s.Version + 1 };
-            },
-            cancellationToken);
+        var state = await states.UpdateAsync(s => Join(s, known, nodeId, join, live), cancellationToken);
         var incarnation = state.Nodes[nodeId].Incarnation;
 
         await AskForReconciliationAsync(nodeId, incarnation, cancellationToken);
@@ -95,7 +69,7 @@ internal sealed class NodeJoin(
         {
             Metadata = MetadataChannel.LeaderIn(state),
             UsesJournal = state.UsesJournal,
-            ServesConsumerProtocol = state.FeatureLevel >= Feature.ConsumerProtocol.Level,
+            ServesConsumerProtocol = state.FeatureLevel >= FeatureLevel.Version04,
             Level = (int)state.FeatureLevel,
             TopicNames = state.TopicNames,
             WaitsForPeer = replication.RefuseWritesWhenSuperseded,
@@ -103,6 +77,46 @@ internal sealed class NodeJoin(
             Watch = watch,
         };
         return Results.Json(response, BatonJson.Options);
+    }
+
+    // The calls of the admission hold only for the incarnations in the state that was known then.
+    private ClusterState Join(ClusterState state, ClusterState known, string nodeId, JoinNodeRequest join, IReadOnlySet<string> live)
+    {
+        if (HasJoinedSince(nodeId) && !Admission.IsSameProcess(state.Nodes[nodeId], join.Instance))
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, $"Another process joined as node '{nodeId}' concurrently.");
+        }
+
+        if (Releases.CheckJoin(state, nodeId, join.FeatureLevel) is { } tooOld)
+        {
+            throw tooOld.ToException();
+        }
+
+        var stopped = Releases.FindBlockers(state, nodeId, join.FeatureLevel);
+        if (stopped.FirstOrDefault(HasJoinedSince) is { } oldId)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, $"Node '{oldId}' joined concurrently, with an older version.");
+        }
+
+        var raised = Releases.Raise(state, stopped);
+        var result = ClusterMembership.Join(
+            raised,
+            nodeId,
+            join.Endpoint,
+            join.Zone,
+            join.Capacity,
+            join.Instance,
+            placement.LeaderPolicy,
+            join.KnowsJournal,
+            join.KnowsConsumerProtocol,
+            join.Level);
+        var joined = result.Error is { } error
+            ? throw error.ToException()
+            : ClusterRestart.Apply(raised, result.State, nodeId, live, time.GetUtcNow(), placement.LeaderPolicy);
+        return PartitionInitializer.InitializeMetadata(joined, placement.LeaderPolicy).State with { Version = state.Version + 1 };
+
+        bool HasJoinedSince(string id) =>
+            state.Nodes.TryGetValue(id, out var node) && node.Incarnation != known.Nodes.GetValueOrDefault(id)?.Incarnation;
     }
 
     // A new live node allows more replicas. They can wait, but the node may lead channels, so a failed send must not fail the join: each

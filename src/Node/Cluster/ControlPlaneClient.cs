@@ -40,6 +40,13 @@ internal sealed class ControlPlaneClient(
         return answer;
     }
 
+    /// <summary>The control plane's version; null before 0.4.0. Only the topology has it in every later release.</summary>
+    public async Task<string?> VersionAsync(CancellationToken ct)
+    {
+        var call = SendAsync<TopologyView>(HttpMethod.Get, "api/topology", null, JoinTimeout, t => t.ClusterId is not null, ct);
+        return (await CountedAsync("version", call)).ProgramVersion;
+    }
+
     /// <summary>Says that this node leaves and what it still serves, and hears what others have taken over.</summary>
     public Task<HeartbeatResponse> LeaveAsync(HeartbeatRequest request, CancellationToken ct) => CountedAsync(
         "leave",

@@ -78,6 +78,7 @@ internal sealed partial class Membership(
     // When the last heartbeat began. A join counts as one: the control plane writes the node's row for it.
     private long _heartbeatBeganAt;
     private volatile bool _isMember;
+    private bool _hasJoined;
 
     /// <summary>
     /// Drawn once: the control plane tells by it this process from another with the same node id, before it or beside it.
@@ -224,11 +225,12 @@ internal sealed partial class Membership(
             try
             {
                 await PrepareStorageAsync(ct);
+                await CheckControlPlaneAsync(ct);
                 var endpoint = settings.Value.Endpoint ?? BoundAddress();
                 var join = new JoinNodeRequest(endpoint, settings.Value.Zone, settings.Value.Capacity, Instance, settings.Value.UseJournal)
                 {
                     KnowsConsumerProtocol = true,
-                    Level = (int)Feature.LatestLevel,
+                    Level = (int)Releases.Current,
                 };
                 _heartbeatBeganAt = time.GetTimestamp();
                 var joined = await channels.JoinAsync(async () =>
@@ -238,6 +240,7 @@ internal sealed partial class Membership(
                     return response;
                 });
                 Incarnation = joined.Incarnation;
+                _hasJoined = true;
                 Watch = joined.Watch ?? WatchRules.Default;
                 _standing.Heard();
                 LogJoined(log, settings.Value.Id, joined.Incarnation, joined.Assignments.Count);
@@ -265,6 +268,21 @@ internal sealed partial class Membership(
                 await EndIfLostAsync(e.Message, ct);
                 throw;
             }
+        }
+    }
+
+    // An older control plane admits any node. Only the first join asks: clients may be waiting for a later one.
+    private async Task CheckControlPlaneAsync(CancellationToken ct)
+    {
+        if (_hasJoined)
+        {
+            return;
+        }
+
+        var version = await controlPlane.VersionAsync(ct);
+        if (version != ProgramVersion.Number && Releases.CheckControlPlane(version, await cluster.StateAsync(ct)) is { } refusal)
+        {
+            throw refusal.ToException();
         }
     }
 

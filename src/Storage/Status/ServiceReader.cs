@@ -1,4 +1,5 @@
 using Azure;
+using Baton.Core.Cluster;
 using Baton.Core.Status;
 using Baton.Core.Time;
 using Baton.Storage.Cluster;
@@ -32,9 +33,13 @@ public sealed class ServiceReader(BatonStorage storage, string clusterId, TimePr
             .Select(n => askAsync(n.Key, n.Value.Endpoint));
         var nodes = await Task.WhenAll(calls ?? []).ConfigureAwait(false);
         var (_, blobs) = await probing.ConfigureAwait(false);
-        return check is null
-            ? new ServiceReport(blobs is null ? [tables!] : [tables!, blobs], IsStorageDown: true)
-            : (check with { Nodes = nodes, Storage = blobs }).Report();
+        if (check is null)
+        {
+            return new ServiceReport(blobs is null ? [tables!] : [tables!, blobs], IsStorageDown: true);
+        }
+
+        var report = (check with { Nodes = nodes, Storage = blobs }).Report();
+        return Releases.FindProblem(check.State) is { } tooOld ? report with { Problems = [tooOld, .. report.Problems] } : report;
     }
 
     // In this order, so that no heartbeat is older than it need be for the state.

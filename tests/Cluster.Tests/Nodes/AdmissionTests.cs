@@ -28,8 +28,8 @@ public sealed class AdmissionTests
             {
                 var tap = Tap.Rewrite<ProcessIdentity>(node, Health, (_, real) => identity ?? real);
 
-                var response = await cluster.A.Client.ControlAsync<JoinNodeResponse>(
-                    HttpMethod.Put, "api/nodes/new", new JoinNodeRequest(new Uri($"http://{node}"), Instance: "first"));
+                var join = new JoinNodeRequest(new Uri($"http://{node}"), Instance: "first") { Level = (int)Releases.Current };
+                var response = await cluster.A.Client.ControlAsync<JoinNodeResponse>(HttpMethod.Put, "api/nodes/new", join);
 
                 var problem = response.AssertProblem(ApiErrorCode.Unavailable);
                 Assert.Contains(detail, problem.Detail, StringComparison.Ordinal);

@@ -4,58 +4,24 @@ using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.DevHost.Tests.Kafka;
-using Baton.Kafka.Messages;
 
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 
-[Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
-public sealed class PacedRollingUpgradeTestsFrom030() : PacedRollingUpgradeTests("bea6c7c", "unknown", hasConsumerProtocol: false);
-
-[Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
-public sealed class PacedRollingUpgradeTestsFrom040() : PacedRollingUpgradeTests("799176bb", "0.4.0", hasConsumerProtocol: true);
-
-[Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
-public sealed class PacedRollingUpgradeTestsFrom050() : BudgetedRollingUpgradeTests("28618c5a", "0.5.0");
-
-[Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
-public sealed class PacedRollingUpgradeTestsFrom060() : BudgetedRollingUpgradeTests("8e89aab5", "0.6.0");
-
-[Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
-public sealed class PacedRollingUpgradeTestsFrom070() : BudgetedRollingUpgradeTests("ef99eb71", "0.7.0");
-
-[Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
-public sealed class PacedRollingUpgradeTestsFrom080() : BudgetedRollingUpgradeTests("54813cd6", "0.8.0");
-
-[Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
-public sealed class PacedRollingUpgradeTestsFrom090() : BudgetedRollingUpgradeTests("a4d97aa0", "0.9.0");
-
-/// <summary>From 0.5.0 on, the templates give a cluster a budget of writes and one preferred leader.</summary>
-public abstract class BudgetedRollingUpgradeTests(string release, string old)
-    : PacedRollingUpgradeTests(release, old, hasConsumerProtocol: true)
-{
-    protected override (string Name, string Value) ReleasedPacing => ("Wal__WritesPerSecond", "30");
-
-    protected override LocalClusterOptions Options(LocalClusterOptions options) =>
-        base.Options(options) with { LeaderPolicy = Core.Cluster.LeaderPolicy.PreferCoordinator };
-}
-
 /// <summary>
-/// A paced cluster of a release is upgraded in the documented order: control plane, nodes, gateway. Kafka applications run through its
-/// gateway and through one of today's, so each version of the gateway meets each version of the node. Today's programs
+/// A paced cluster of the previous release is upgraded in the documented order: control plane, nodes, gateway. Kafka applications run
+/// through its gateway and through one of today's, so each version of the gateway meets each version of the node. Today's programs
 /// get today's deployed settings, and the released ones those of their templates.
 /// </summary>
-/// <param name="release">The released commit.</param>
-/// <param name="old">Its version as <c>baton status</c> shows it.</param>
-/// <param name="hasConsumerProtocol">Whether it has KIP-848. A group of that protocol reads from the moment that it is advertised.</param>
-public abstract class PacedRollingUpgradeTests(string release, string old, bool hasConsumerProtocol) : OneCluster("paced-upgrade")
+[Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
+public sealed class PacedRollingUpgradeTests() : OneCluster("paced-upgrade")
 {
+    private const string Release = "a4d97aa0";
+    private const string Old = "0.9.0";
+
     private static readonly string[] Channels = ["old-0", "old-1", "new-0", "new-1"];
 
-    private readonly Dictionary<string, string> _released = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _appSettings = new(Settings(NoFalseFailovers), StringComparer.Ordinal);
-
-    /// <summary>The setting by which the release's templates pace its nodes.</summary>
-    protected virtual (string Name, string Value) ReleasedPacing => ("Wal__PaceMs", "100");
+    private Dictionary<string, string> _released = [];
 
     [Fact]
     public async Task Applications_lose_and_repeat_nothing_and_status_shows_each_step()
@@ -72,12 +38,9 @@ public abstract class PacedRollingUpgradeTests(string release, string old, bool 
         await StartApplicationsAsync(viaNew, $"{newGateway}");
         var someone = await ConnectAsync();
         await using var group = new ConsumerProtocolGroup("kip-848", new() { BootstrapServers = $"{newGateway}" }, viaNew.Topic);
-        if (hasConsumerProtocol)
-        {
-            await JoinGroupAsync();
-        }
-
-        await ContinuesAsync($"control plane {old}; nodes {old} (2); gateway {old}");
+        group.Join();
+        await group.UntilAsync("a member of the consumer protocol reads", () => !group.Consumed.IsEmpty);
+        await ContinuesAsync($"control plane {Old}; nodes {Old} (2); gateway {Old}");
 
         await Cluster.KillControlPlaneAsync();
         await Cluster.StartControlPlaneAsync(null, default);
@@ -86,16 +49,10 @@ public abstract class PacedRollingUpgradeTests(string release, string old, bool 
         // Each version now leads a partition of each topic, and follows the other version.
         await MoveAsync("old-0", Cluster.NodeId(0));
         await MoveAsync("new-0", Cluster.NodeId(0));
-        var mixed = old == "unknown" ? $"{today} (1), {old} (1)" : $"{old} (1), {today} (1)";
-        await ContinuesAsync($"control plane {today}; nodes {mixed}; gateway {old}");
-        Assert.Equal(hasConsumerProtocol, await AdvertisesConsumerProtocolAsync());
+        await ContinuesAsync($"control plane {today}; nodes {Old} (1), {today} (1); gateway {Old}");
 
         await UpgradeNodeAsync(1);
-        await ContinuesAsync($"control plane {today}; nodes {today} (2); gateway {old}");
-        if (!hasConsumerProtocol)
-        {
-            await JoinGroupAsync();
-        }
+        await ContinuesAsync($"control plane {today}; nodes {today} (2); gateway {Old}");
 
         viaOld.AllowDisconnects();
         await Cluster.KillGatewayAsync();
@@ -117,20 +74,6 @@ public abstract class PacedRollingUpgradeTests(string release, string old, bool 
         await AssertVersionIsLoggedAsync(Cluster.NodeId(0), "node");
         await AssertVersionIsLoggedAsync("a-gateway", "gateway");
 
-        async Task JoinGroupAsync()
-        {
-            await ClusterClient.UntilAsync("KIP-848 is advertised", AdvertisesConsumerProtocolAsync, Patience, default);
-            group.Join();
-            await group.UntilAsync("a member of the consumer protocol reads", () => !group.Consumed.IsEmpty);
-        }
-
-        async Task<bool> AdvertisesConsumerProtocolAsync()
-        {
-            using var client = await RawClient.ConnectAsync(newGateway.Port);
-            var versions = (ApiVersionsResponse)(await client.CallAsync(new ApiVersionsRequest("test", "1")))!;
-            return versions.ApiKeys.Any(a => a.ApiKey == KafkaApi.Of<ConsumerGroupHeartbeatRequest>().Key);
-        }
-
         async Task ContinuesAsync(string versions)
         {
             await Task.WhenAll(viaOld.MoreAsync(), viaNew.MoreAsync(), Topics.InSyncAsync(Cluster, Channels, 1, Patience, default));
@@ -144,12 +87,7 @@ public abstract class PacedRollingUpgradeTests(string release, string old, bool 
 
     public override async Task InitializeAsync()
     {
-        foreach (var program in new[] { BuiltApps.FunctionApp, BuiltApps.Node, BuiltApps.Gateway })
-        {
-            var folder = Path.Combine(Folder, Path.GetFileNameWithoutExtension(program));
-            _released[program] = (await ReleasedProgram.PutTogetherAsync(program, folder, release)).AssemblyPath;
-        }
-
+        _released = await ReleasedProgram.PutAllTogetherAsync(Folder, Release);
         await base.InitializeAsync();
     }
 
@@ -158,8 +96,9 @@ public abstract class PacedRollingUpgradeTests(string release, string old, bool 
         Nodes = 2,
         Channels = 0,
         KafkaPort = 0,
+        LeaderPolicy = Core.Cluster.LeaderPolicy.PreferCoordinator,
         NodeSettingsOf = _ => _released.Count > 0
-            ? Settings(ReleasedPacing)
+            ? Settings(("Wal__WritesPerSecond", "30"))
             : Settings(("Wal__WritesPerSecond", $"{Conditions.Deployed.WritesPerSecond}")),
         ProgramOf = built => _released.GetValueOrDefault(built, built),
         AppSettings = _appSettings,

@@ -15,49 +15,15 @@ namespace Baton.DevHost.Tests.ReleasedPrograms;
 [Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
 public sealed class PairRollbackTests(ITestOutputHelper output)
 {
-    /// <summary>Twice what makes a partition due to be paged.</summary>
-    private const int ManyBlobs = 24;
+    private const string Release = "a4d97aa0";
 
     private static readonly TimeSpan Timeout = TwoClusters.Patience;
 
     private UpgradablePair _pair = null!;
 
     [Fact]
-    public Task An_old_pair_rolls_back_while_a_node_is_held_back_and_after_its_upgrade_loses_each_region() =>
-        RunAsync(new("8e89aab5", "0.6.0", hasManyBlobs: true), async bank =>
-        {
-            await UpgradeAsync(bank, nodes: 1);
-            var channel = await _pair.Primary.ChannelAsync(bank.Entries);
-            await UntilBlobsAsync($"{ManyBlobs} blobs", names => names.Count(name => IsSegmentOf(channel, name)) >= ManyBlobs);
-
-            // The held node restarts. So the upgraded one leads, and must keep to the formats of a node that is down.
-            _pair.StartsReleased = true;
-            await ReplaceNodeAsync(bank, _pair.Secondary, node: 1);
-            await ReplaceNodeAsync(bank, _pair.Primary, node: 1);
-
-            await RollBackAsync(bank, nodes: 1);
-            Assert.DoesNotContain(await UpgradablePair.BlobsAsync(_pair.Primary), IsPage);
-            Assert.DoesNotContain(await UpgradablePair.BlobsAsync(_pair.Secondary), IsPage);
-
-            await UpgradeAsync(bank, nodes: 2);
-            await UntilBlobsAsync("a page", names => names.Exists(IsPage));
-
-            await KillLeaderAsync(bank);
-            await LosePrimaryAsync(bank);
-            await _pair.ReattachAsync();
-            await _pair.GatewaysOf(_pair.Secondary).StartSecondAsync(_pair.Secondary);
-            await _pair.SetMaxLagAsync(0);
-            await bank.ProgressAsync($"the return of cluster {_pair.Secondary.ClusterId}");
-            await KillLeaderAsync(bank);
-            await LosePrimaryAsync(bank);
-        });
-
-    [Theory]
-    [InlineData("ef99eb71", "0.7.0")]
-    [InlineData("54813cd6", "0.8.0")]
-    [InlineData("a4d97aa0", "0.9.0")]
-    public Task A_pair_with_pages_rolls_back_while_a_node_is_held_back_and_loses_a_region(string commit, string version) =>
-        RunAsync(new(commit, version, hasManyBlobs: true), async bank =>
+    public Task A_pair_with_pages_rolls_back_while_a_node_is_held_back_and_loses_a_region() =>
+        RunAsync(new(Release, "0.9.0", hasManyBlobs: true), async bank =>
         {
             await UntilBlobsAsync("a page", names => names.Exists(IsPage));
             await UpgradeAsync(bank, nodes: 1);
@@ -73,11 +39,9 @@ public sealed class PairRollbackTests(ITestOutputHelper output)
             await LosePrimaryAsync(bank);
         });
 
-    [Theory]
-    [InlineData("54813cd6", "0.8.0")]
-    [InlineData("a4d97aa0", "0.9.0")]
-    public Task A_pair_is_upgraded_wholly_and_then_loses_a_leader_and_a_region(string commit, string version) =>
-        RunAsync(new(commit, version, hasManyBlobs: false), async bank =>
+    [Fact]
+    public Task A_pair_is_upgraded_wholly_and_then_loses_a_leader_and_a_region() =>
+        RunAsync(new(Release, "0.9.0", hasManyBlobs: false), async bank =>
         {
             await UpgradeAsync(bank, nodes: 2);
             await KillLeaderAsync(bank);
@@ -85,9 +49,6 @@ public sealed class PairRollbackTests(ITestOutputHelper output)
         });
 
     private static bool IsPage(string blob) => blob.EndsWith(".page", StringComparison.Ordinal);
-
-    private static bool IsSegmentOf(string channel, string blob) =>
-        blob.StartsWith($"{channel}/", StringComparison.Ordinal) && blob.EndsWith(".seg", StringComparison.Ordinal);
 
     private static async Task ReplaceControlPlaneAsync(LocalCluster cluster)
     {

@@ -6,16 +6,13 @@ using Baton.DevHost.Tests.EndToEnd;
 
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 
-/// <summary>
-/// A cluster with today's control plane, two nodes and a gateway of a released version, and one channel. A node of today's can be started
-/// beside them.
-/// </summary>
-public class ReleasedCluster() : OneCluster("released-programs")
+/// <summary>A cluster with today's control plane, two nodes and a gateway of 0.1.0, and one channel.</summary>
+public sealed class ReleasedCluster() : OneCluster("released-programs")
 {
     /// <summary>The channel, with a copy on two nodes.</summary>
     public const string Channel = "a-ch0";
 
-    private const int Today = 0;
+    private const string Release = "b6cc148";
     private static readonly string[] Released = ["a-released1", "a-released2"];
 
     private readonly Dictionary<string, ChildProcess> _nodes = new(StringComparer.Ordinal);
@@ -26,14 +23,11 @@ public class ReleasedCluster() : OneCluster("released-programs")
 
     public ClusterClient Client => Cluster.Client;
 
-    /// <summary>The id that today's node has.</summary>
-    public string TodaysNode => Cluster.NodeId(Today);
-
     public override async Task InitializeAsync()
     {
         await base.InitializeAsync();
-        _node = await ReleasedProgram.PutTogetherAsync(BuiltApps.Node, Path.Combine(Folder, "node"));
-        var gateway = await ReleasedProgram.PutTogetherAsync(BuiltApps.Gateway, Path.Combine(Folder, "gateway"));
+        _node = await ReleasedProgram.PutTogetherAsync(BuiltApps.Node, Path.Combine(Folder, "node"), Release);
+        var gateway = await ReleasedProgram.PutTogetherAsync(BuiltApps.Gateway, Path.Combine(Folder, "gateway"), Release);
         var settings = OwnSettings(("Gateway__Id", "a-gateway"), ("Gateway__ListenPort", "0"), ("Gateway__HoldMs", "60000"));
         var starting = gateway.StartAsync("gateway", settings, Keep);
         await WholeAsync();
@@ -60,15 +54,8 @@ public class ReleasedCluster() : OneCluster("released-programs")
         await BeatAsync(Released);
     }
 
-    /// <summary>Starts today's node, and waits until it has joined.</summary>
-    public async Task StartTodaysNodeAsync()
-    {
-        await Cluster.StartNodeAsync(Today, CancellationToken.None);
-        await BeatAsync(TodaysNode);
-    }
-
-    /// <summary>SIGKILL to a node, whichever version it is of.</summary>
-    public Task KillAsync(string nodeId) => nodeId == TodaysNode ? Cluster.KillNodeAsync(Today) : _nodes[nodeId].KillAsync();
+    /// <summary>SIGKILL to a node.</summary>
+    public Task KillAsync(string nodeId) => _nodes[nodeId].KillAsync();
 
     /// <summary>SIGSTOP to a released node.</summary>
     public Task FreezeAsync(string nodeId) => _nodes[nodeId].FreezeAsync(CancellationToken.None);

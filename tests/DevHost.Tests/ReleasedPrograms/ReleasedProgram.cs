@@ -22,7 +22,7 @@ internal sealed class ReleasedProgram
     /// <param name="today">Today's assembly of the program.</param>
     /// <param name="folder">Where to; it is made.</param>
     /// <param name="release">The released commit.</param>
-    public static async Task<ReleasedProgram> PutTogetherAsync(string today, string folder, string release = "b6cc148")
+    public static async Task<ReleasedProgram> PutTogetherAsync(string today, string folder, string release)
     {
         // Without Baton.*.deps.json the runtime takes what lies there, whatever its version is.
         Directory.CreateDirectory(folder);
@@ -47,6 +47,19 @@ internal sealed class ReleasedProgram
         }
 
         return new ReleasedProgram(Path.Combine(folder, Path.GetFileName(today)));
+    }
+
+    /// <summary>Puts all three together. Returns each one's assembly, by today's assembly of the same program.</summary>
+    public static async Task<Dictionary<string, string>> PutAllTogetherAsync(string folder, string release)
+    {
+        var programs = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var today in new[] { BuiltApps.FunctionApp, BuiltApps.Node, BuiltApps.Gateway })
+        {
+            programs[today] = (await PutTogetherAsync(today, Path.Combine(folder, Path.GetFileNameWithoutExtension(today)), release))
+                .AssemblyPath;
+        }
+
+        return programs;
     }
 
     /// <summary>Starts it, and waits until it listens.</summary>

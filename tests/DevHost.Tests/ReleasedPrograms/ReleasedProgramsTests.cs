@@ -4,8 +4,8 @@ using Baton.DevHost.Tests.EndToEnd;
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 
 /// <summary>
-/// Nodes that beat over HTTP and a gateway that polls the control plane, in a cluster whose control plane is today's. A client sends each
-/// write once, through that gateway.
+/// Nodes that beat over HTTP and a gateway that polls the control plane, in a cluster whose control plane was upgraded too far. A client
+/// sends each write once, through that gateway.
 /// </summary>
 [Collection(nameof(ReleasedCluster))]
 public sealed class ReleasedProgramsTests(ReleasedCluster cluster) : IClassFixture<ReleasedCluster>

@@ -10,9 +10,8 @@ namespace Baton.DevHost.Tests.ReleasedPrograms;
 /// <param name="hasManyBlobs">Each partition closes a blob every few seconds, and so is soon due to be paged, as an old one is.</param>
 internal sealed class UpgradablePair(string release, string releasedVersion, bool hasManyBlobs) : MirroredPair
 {
-    private readonly Dictionary<string, string> _released = new(StringComparer.Ordinal);
-
     private readonly Dictionary<string, BalancedGateways> _gateways = new(StringComparer.Ordinal) { ["a"] = new(), ["b"] = new() };
+    private Dictionary<string, string> _released = [];
 
     /// <summary>The balancers of both clusters.</summary>
     public string BootstrapServers => string.Join(',', _gateways.Values.Select(gateways => gateways.Address.Authority));
@@ -29,12 +28,7 @@ internal sealed class UpgradablePair(string release, string releasedVersion, boo
 
     public override async Task InitializeAsync()
     {
-        foreach (var program in new[] { BuiltApps.FunctionApp, BuiltApps.Node, BuiltApps.Gateway })
-        {
-            var folder = Path.Combine(Folder, Path.GetFileNameWithoutExtension(program));
-            _released[program] = (await ReleasedProgram.PutTogetherAsync(program, folder, release)).AssemblyPath;
-        }
-
+        _released = await ReleasedProgram.PutAllTogetherAsync(Folder, release);
         await base.InitializeAsync();
         await Task.WhenAll(GatewaysOf(Primary).StartSecondAsync(Primary), GatewaysOf(Secondary).StartSecondAsync(Secondary));
     }

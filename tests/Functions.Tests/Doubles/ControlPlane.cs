@@ -161,22 +161,22 @@ internal sealed class ControlPlane : IAsyncDisposable
     public Task<IReadOnlyList<HeldLock>> LocksAsync() => Get<LockStore>().ListAsync(CancellationToken.None);
 
     /// <summary>The join of a process that responds at its address while it joins, whatever is there before and after.</summary>
-    public async Task<Answer> JoinAsync(string nodeId, Uri endpoint, string? instance = null)
+    public async Task<Answer> JoinAsync(string nodeId, Uri endpoint, string? instance = null, FeatureLevel level = Releases.Current)
     {
         using (JoiningNodes.Answer(endpoint, new ProcessIdentity(nodeId, ClusterId, instance, 0)))
         {
-            return await ApplyAsync(nodeId, endpoint, instance);
+            return await ApplyAsync(nodeId, endpoint, instance, level);
         }
     }
 
     /// <summary><c>PUT /api/nodes/{nodeId}</c>.</summary>
-    public Task<Answer> ApplyAsync(string nodeId, Uri endpoint, string? instance = null) =>
+    public Task<Answer> ApplyAsync(string nodeId, Uri endpoint, string? instance = null, FeatureLevel level = Releases.Current) =>
         CallAsync<Functions.Topology.NodeJoin>(
             (f, r) => f.RunAsync(r, default),
             new JoinNodeRequest(endpoint, Instance: instance, KnowsJournal: true)
             {
                 KnowsConsumerProtocol = true,
-                Level = (int)Feature.LatestLevel,
+                Level = (int)level,
             },
             ("nodeId", nodeId));
 

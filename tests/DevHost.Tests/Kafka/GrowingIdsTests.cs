@@ -8,9 +8,9 @@ using Baton.DevHost.Tests.EndToEnd;
 using Baton.DevHost.Tests.Mirror;
 using Confluent.Kafka;
 
-namespace Baton.DevHost.Tests.ReleasedPrograms;
+namespace Baton.DevHost.Tests.Kafka;
 
-/// <summary>A producer that its window holds back, behind a TCP balancer. A gateway of 0.7.0 never shows it more than 16 ids.</summary>
+/// <summary>A producer that its window holds back, behind a TCP balancer.</summary>
 [Collection(nameof(RunsAlone))]
 [SuppressMessage("Design", "CA1001", Justification = "xUnit calls DisposeAsync of IAsyncLifetime.")]
 public sealed class GrowingIdsTests() : OneCluster("growing-ids")
@@ -24,13 +24,12 @@ public sealed class GrowingIdsTests() : OneCluster("growing-ids")
     private readonly TcpRelay _balancer = new();
     private readonly List<ChildProcess> _gateways = [];
     private volatile Uri[] _targets = [];
-    private string _program = BuiltApps.Gateway;
     private int _turn;
 
     protected override Conditions Conditions => new(Storage: null, PaceMs: 150);
 
     [Fact, Tier(Tier.Gate)]
-    public async Task Librdkafka_gets_64_ids_from_both_gateways_and_keeps_its_order_when_one_is_rolled_back()
+    public async Task Librdkafka_gets_64_ids_from_both_gateways_and_keeps_its_order()
     {
         _targets = [await StartGatewayAsync(), await StartGatewayAsync()];
         _balancer.Aim(_ => _targets[Interlocked.Increment(ref _turn) % _targets.Length]);
@@ -44,12 +43,6 @@ public sealed class GrowingIdsTests() : OneCluster("growing-ids")
         try
         {
             await UntilBrokersAsync(64, timesInARow: 20);
-
-            var released = await ReleasedProgram.PutTogetherAsync(BuiltApps.Gateway, Path.Combine(Folder, "gateway"), "ef99eb71");
-            _program = released.AssemblyPath;
-            _targets = [_targets[0], await StartGatewayAsync()];
-            await _gateways[1].TerminateAsync(default);
-            await UntilBrokersAsync(16, timesInARow: 20);
         }
         finally
         {
@@ -113,7 +106,6 @@ public sealed class GrowingIdsTests() : OneCluster("growing-ids")
         Nodes = 1,
         Channels = 0,
         KafkaPort = 0,
-        ProgramOf = built => built == BuiltApps.Gateway ? _program : built,
         AppSettings = Settings(NoFalseFailovers),
         GatewaySettings = Settings(("Kafka__AdvertisedPort", $"{_balancer.Address.Port}")),
     };
