@@ -56,7 +56,8 @@ internal static class NodeServices
     {
         services.AddKeyedSingleton(MachineTime.Key, TimeProvider.System);
         services.PerNode<TimeProvider>((_, node) => node.Actor);
-        services.PerNode((world, node) => new WalStore(StorageOf(world, node), world.WalOptions, node.Actor, new NodeLog(world, node.Id)));
+        services.PerNode((world, node) => new WalStore(
+            StorageOf(world, node), world.WalOptions, node.Actor, new NodeLog(world, node.Id), new Random(node.Id.Sum(letter => letter))));
         services.PerNode((world, node) => new ReplicaStore(node.Real!.Disk, StoreOptions(world), node.Actor, new NodeLog(world, node.Id))
         {
             Spill = new SpillFiles(node.Real.SpillDisk, node.Actor, new NodeLog(world, node.Id)),
