@@ -35,6 +35,7 @@ hooks:
   preprovision:
     - { shell: sh, run: bash deploy/hooks/unpack.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/values.sh, interactive: true }
+    - { shell: sh, run: bash deploy/hooks/release.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/kube-config.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/settings.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/existing.sh, interactive: true }
@@ -50,6 +51,7 @@ hooks:
   predeploy:
     - { shell: sh, run: bash deploy/hooks/unpack.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/values.sh, interactive: true }
+    - { shell: sh, run: bash deploy/hooks/release.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/text.sh infra/*.parameters.json deploy/aks/*.tmpl.yaml, interactive: true }
     - { shell: sh, run: bash deploy/hooks/private-network.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/settings.sh, interactive: true }
