@@ -2,7 +2,6 @@ using System.Text.Json;
 using Baton.Cli.Clusters;
 using Baton.Cli.Operations;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Restore;
 

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Users;

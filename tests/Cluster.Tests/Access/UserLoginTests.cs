@@ -9,7 +9,6 @@ using Baton.Core.Metadata;
 using Baton.Gateway.Access;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using static Baton.Cluster.Tests.Access.KafkaUsers;
 

@@ -1,8 +1,6 @@
 using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Metadata;
-using Baton.Core.Repair;
 
 namespace Baton.Cluster.Tests.Commands;
 

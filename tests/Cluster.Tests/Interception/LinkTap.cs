@@ -3,7 +3,6 @@ using Baton.Edge.Fetch;
 using Baton.Edge.Links;
 using Baton.Edge.Produce;
 using Baton.Kafka.Records;
-using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cluster.Tests.Interception;
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Baton.Cluster.Tests.Access;
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Gateways;
@@ -8,7 +7,6 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Microsoft.AspNetCore.Http;
 using static Baton.Cluster.Tests.Access.KafkaUsers;
 using static Baton.Core.Users.AclOperation;
 

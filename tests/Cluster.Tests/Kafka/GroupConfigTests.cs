@@ -1,6 +1,5 @@
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
