@@ -1615,7 +1615,7 @@ paths:
     get:
       operationId: getPrimaryTopics
       summary: Has a cluster that is not the primary ask that for its topics.
-      description: 404 on a primary, and while the primary is unreachable or older than 0.8.0.
+      description: 404 on a primary, and while the primary is unreachable.
       tags: [catalogue]
       security: [clientSecret: []]
       parameters:
@@ -2966,7 +2966,7 @@ paths:
     post:
       operationId: mirrorFetch
       summary: Fetches all partitions that this node leads. For a node of a secondary.
-      description: 503 if this cluster is not that secondary's primary in that epoch.
+      description: 503 if this cluster is not that secondary's primary in that epoch, or the secondary runs 0.8.0 or older.
       tags: [replication]
       security: [replicationSecret: []]
       requestBody:
@@ -5016,7 +5016,7 @@ components:
       required: [nodeId]
       properties:
         nodeId: {type: string}
-        isOutdated: {type: boolean, description: 'The node is older than 0.5.0, and has checked nothing.'}
+        isOutdated: {type: boolean, description: Always false.}
         failure: {type: string, description: Why the control plane got no result from it.}
         peerProblem: {type: string, description: 'Why it cannot call the control plane of the other cluster, or one of its nodes.'}
         isTokenRejected: {type: boolean, description: That problem is a 401 for the token in the configuration.}
@@ -5069,7 +5069,7 @@ components:
         waitMs: {type: integer, format: int32}
         hasCut: {type: boolean}
         programVersion: {type: string, description: The version of the sending node. Absent up to 0.9.0.}
-        wantsStream: {type: boolean, description: The response goes on with further frames for up to a minute.}
+        wantsStream: {type: boolean, description: Must be true. The response goes on with further frames for up to a minute.}
         ack: {$ref: '#/components/schemas/StreamAck'}
     StreamAck:
       type: object

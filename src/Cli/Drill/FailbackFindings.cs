@@ -43,7 +43,7 @@ internal static class FailbackFindings
                 $"Update its secrets file, and run `{pair.AttachCommand} --rotate-tokens`.");
         }
 
-        if (cluster.Probe?.Nodes.FirstOrDefault(n => n.Failure is not null) is { } silent)
+        if (cluster.Probe.Nodes.FirstOrDefault(n => n.Failure is not null) is { } silent)
         {
             return new(what, Verdict.Wrong, $"node {silent.NodeId} did not run the probe: {silent.Failure}.", cluster.Cluster.SeeStatus);
         }
@@ -82,7 +82,6 @@ internal static class FailbackFindings
         var what = pair.NameOf("failback", cluster.Cluster);
         return cluster.Probe switch
         {
-            null => new(what, Verdict.Note, $"not checked: {cluster.NotChecked}."),
             { FailbackProblem: { } problem } => new(
                 what,
                 Verdict.Wrong,

@@ -22,7 +22,6 @@ internal static class OidcFindings
             servers.AddRange(gateways.Where(g => g.Oidc is not null).Select(g => new Server($"{cluster.Id}/{g.GatewayId}", g.Oidc!)));
             servers.AddRange(cluster.Nodes.Where(n => n.Oidc is not null).Select(n => new Server($"{cluster.Id}/{n.NodeId}", n.Oidc!)));
             notChecked.Add(gateways.Count == 0 ? $"no gateway of {cluster.Id} has responded" : null);
-            notChecked.Add(gateways.Exists(g => g.Oidc is null) ? $"a gateway of {cluster.Id} is older than 0.5.0" : null);
             notChecked.Add(cluster.NotChecked);
         }
 

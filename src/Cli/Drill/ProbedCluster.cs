@@ -1,4 +1,3 @@
-using Baton.Cli.Clusters;
 using Baton.Core.Drill;
 
 namespace Baton.Cli.Drill;
@@ -6,25 +5,25 @@ namespace Baton.Cli.Drill;
 /// <summary>A cluster that was asked to probe the other one of its pair.</summary>
 /// <param name="Cluster">The cluster.</param>
 /// <param name="Peer">The other one.</param>
-/// <param name="Probe">Null if the control plane is older than 0.5.0.</param>
-internal sealed record ProbedCluster(DrilledCluster Cluster, string Peer, PairProbeView? Probe)
+/// <param name="Probe">What its nodes have found.</param>
+internal sealed record ProbedCluster(DrilledCluster Cluster, string Peer, PairProbeView Probe)
 {
     /// <summary>Its id.</summary>
     public string Id => Cluster.Id;
 
     /// <summary>The nodes that have run the probe.</summary>
-    public IReadOnlyList<NodeProbeResult> Nodes => [.. (Probe?.Nodes ?? []).Where(n => n is { IsOutdated: false, Failure: null })];
+    public IReadOnlyList<NodeProbeResult> Nodes => [.. Probe.Nodes.Where(n => n.Failure is null)];
 
     /// <summary>Whether the other cluster has rejected the token of one of them.</summary>
     public bool IsTokenRejected => Nodes.Any(n => n.IsTokenRejected);
 
     /// <summary>Why the results do not cover every node; null if they do.</summary>
-    public string? NotChecked =>
-        Probe is null ? $"the control plane of {Id} is older than 0.5.0"
-        : Probe.Nodes.Count == 0 ? $"{Id} has no live node"
-        : Probe.Nodes.FirstOrDefault(n => n.IsOutdated) is { } outdated ? $"node {outdated.NodeId} of {Id} is older than 0.5.0"
-        : Nodes.Count < Probe.Nodes.Count ? $"a node of {Id} did not respond"
-        : null;
+    public string? NotChecked => Probe.Nodes.Count switch
+    {
+        0 => $"{Id} has no live node",
+        var count when Nodes.Count < count => $"a node of {Id} did not respond",
+        _ => null,
+    };
 
     /// <summary>Runs the probe on each cluster that responds.</summary>
     public static Task<ProbedCluster[]> ProbeAsync(DrilledPair pair, CancellationToken ct) => Task.WhenAll(
@@ -32,14 +31,7 @@ internal sealed record ProbedCluster(DrilledCluster Cluster, string Peer, PairPr
 
     private static async Task<ProbedCluster> ProbeAsync(DrilledCluster cluster, string peer, CancellationToken ct)
     {
-        try
-        {
-            var path = $"api/mirror/probe?peer={Uri.EscapeDataString(peer)}";
-            return new(cluster, peer, await cluster.Api.SendAsync<PairProbeView>(HttpMethod.Post, path, body: null, ct));
-        }
-        catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
-        {
-            return new(cluster, peer, Probe: null);
-        }
+        var path = $"api/mirror/probe?peer={Uri.EscapeDataString(peer)}";
+        return new(cluster, peer, await cluster.Api.SendAsync<PairProbeView>(HttpMethod.Post, path, body: null, ct));
     }
 }

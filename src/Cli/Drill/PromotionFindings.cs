@@ -42,7 +42,7 @@ internal static class PromotionFindings
                 { Cut: not null } when secondary.View.Configuration!.MaxLagMs == 0 => new(
                     Mode, Verdict.Wrong, "a promotion would not be lossless, although the pair has RPO 0.", secondary.SeeStatus),
                 { Cut: { } cut } => new(Mode, Verdict.Ok, $"consistent cut{(cut.AgeMs is { } age ? $", {Lines.Span(age)} old" : "")}"),
-                _ => new(Mode, Verdict.Note, "unknown: the pair mirrors no topics, or runs a version before 0.4.0."),
+                _ => new(Mode, Verdict.Note, "unknown: the pair mirrors no topics."),
             },
         ];
     }

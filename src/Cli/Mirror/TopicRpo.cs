@@ -3,7 +3,6 @@ using Baton.Cli.Operations;
 using Baton.Cli.Promotion;
 using Baton.Cli.Text;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 
@@ -87,15 +86,6 @@ internal static class TopicRpo
         }
     }
 
-    private static async Task<SyncTopicsChanged> SendAsync(ClusterApi cluster, SyncTopicsChange change, CancellationToken ct)
-    {
-        try
-        {
-            return await cluster.AdminAsync<SyncTopicsChanged>(HttpMethod.Post, "api/mirror/sync-topics", change, ct);
-        }
-        catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
-        {
-            throw new RefusedException($"The control plane runs a version without {Feature.SyncTopics.Name}. Upgrade it first.");
-        }
-    }
+    private static Task<SyncTopicsChanged> SendAsync(ClusterApi cluster, SyncTopicsChange change, CancellationToken ct) =>
+        cluster.AdminAsync<SyncTopicsChanged>(HttpMethod.Post, "api/mirror/sync-topics", change, ct);
 }

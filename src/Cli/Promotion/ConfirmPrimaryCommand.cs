@@ -38,15 +38,6 @@ internal static class ConfirmPrimaryCommand
         return status.AwaitsPeer ? ExitCode.Wrong : ExitCode.Clean;
     }
 
-    private static async Task<MirrorStatus> SendAsync(ClusterApi cluster, CancellationToken ct)
-    {
-        try
-        {
-            return await cluster.AdminAsync<MirrorStatus>(HttpMethod.Post, "api/mirror/confirm-primary", null, ct);
-        }
-        catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
-        {
-            throw new RefusedException("The control plane is older than 0.8.0. Nodes that join it need no confirmation.");
-        }
-    }
+    private static Task<MirrorStatus> SendAsync(ClusterApi cluster, CancellationToken ct) =>
+        cluster.AdminAsync<MirrorStatus>(HttpMethod.Post, "api/mirror/confirm-primary", null, ct);
 }

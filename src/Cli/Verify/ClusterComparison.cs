@@ -48,7 +48,7 @@ internal static class ClusterComparison
                 [.. partitions.Where(p => p.IsPartial).Select(p => $"{p.Key.Topic}-{p.Key.Partition}")]),
             Note("Topics that were deleted during the comparison", deleted),
             Note(
-                "Compacted records, for which a node gave no checksums (that needs version 0.4.0)",
+                "Compacted records, for which a node gave no checksums",
                 [.. partitions.Where(p => p.SkipsCompacted).Select(p => $"{p.Key.Topic}-{p.Key.Partition}")]),
             users.NotCompared,
             .. cuts.Select(c => c.NotCompared),

@@ -6,7 +6,7 @@ namespace Baton.Cli.Verify;
 /// <summary>Checks that a secondary's consistent cut includes the compared records, so that a promotion would set none aside.</summary>
 internal sealed class CutComparison(VerifyRun run, VerifiedCluster secondary, IReadOnlyList<PartitionComparison> partitions)
 {
-    /// <summary>A secondary that has caught up gets its first cut at once, but never from a primary before version 0.4.0.</summary>
+    /// <summary>A secondary that has caught up gets its first cut at once.</summary>
     private const int MaxReadsWithoutCut = 20;
 
     private readonly Dictionary<(string Topic, int Partition), long> _endOffsets = partitions.ToDictionary(p => p.Key, p => p.EndOffset);

@@ -34,7 +34,7 @@ internal sealed class UserComparison(VerifyRun run)
         .Except(other.Quotas)
         .Select(quota => Of(DifferenceKind.Quota, quota.User, $"only {cluster.Name} has the quota {QuotaCommands.TextOf(quota)}"));
 
-    // A cluster before 0.6.0 stores no session ids.
+    // A user that a cluster before 0.6.0 has stored lacks its session ids.
     private static ScramVerifier Passwords(ScramVerifier verifier) => verifier.WithoutSessionIds();
 
     private static string Shown(Acl acl) =>

@@ -57,18 +57,9 @@ internal sealed class VerifiedCluster(ClusterApi api, ReplicateConfigurationView
     public Task<ChannelChecksum?> ChecksumAsync(string channel, long fromLsn, long throughLsn, CancellationToken ct) =>
         UnlessMissingAsync(_channels.GetAsync<ChannelChecksum>(channel, $"checksum?from={fromLsn}&through={throughLsn}", ct));
 
-    /// <summary>The same with a checksum of each message. Null also from a node before version 0.4.0, which rejects the query.</summary>
-    public async Task<ChannelChecksum?> KeysAsync(string channel, long fromLsn, long throughLsn, CancellationToken ct)
-    {
-        try
-        {
-            return await _channels.GetAsync<ChannelChecksum>(channel, $"checksum?from={fromLsn}&through={throughLsn}&keys=true", ct);
-        }
-        catch (RefusedException e) when (e.Code is nameof(ApiErrorCode.NotFound) or nameof(ApiErrorCode.InvalidArgument))
-        {
-            return null;
-        }
-    }
+    /// <summary>The same with a checksum of each message.</summary>
+    public Task<ChannelChecksum?> KeysAsync(string channel, long fromLsn, long throughLsn, CancellationToken ct) =>
+        UnlessMissingAsync(_channels.GetAsync<ChannelChecksum>(channel, $"checksum?from={fromLsn}&through={throughLsn}&keys=true", ct));
 
     /// <summary>Its users and ACLs. A version without the route has none.</summary>
     public async Task<UsersView> UsersAsync(CancellationToken ct) =>

@@ -20,7 +20,7 @@ public sealed record NodeProbeRequest(MirrorPeer Peer, bool HasWitness = false) 
 /// <param name="NodeId">The node.</param>
 public sealed record NodeProbeResult(string NodeId)
 {
-    /// <summary>The node is older than 0.5.0, and has checked nothing.</summary>
+    /// <summary>Always false. It is a released field.</summary>
     public bool IsOutdated { get; init; }
 
     /// <summary>Why the control plane got no result from it; null if it got one.</summary>

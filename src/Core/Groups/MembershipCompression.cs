@@ -63,10 +63,6 @@ public static class MembershipCompression
         return membership.Filled(parts.Dequeue) with { Compressed = null };
     }
 
-    /// <summary>What a version before 0.4.0 can store. If it is compressed, that is its generation only, and the members rejoin.</summary>
-    public static GroupMembership ForEarlierVersion(this GroupMembership membership) =>
-        membership.Compressed is null ? membership : new(membership.Generation, membership.ProtocolType, null, null, []);
-
     private static GroupMembership Filled(this GroupMembership membership, Func<byte[]> next) => membership with
     {
         Members =

@@ -12,7 +12,7 @@ namespace Baton.Core.Mirror;
 public sealed record BarrierRequest(
     string ClusterId, IReadOnlyDictionary<string, long?> Channels, long MetadataLsn = 0, bool NeedsNewAcks = false) : IRequestBody
 {
-    /// <summary>Null for none. A node up to 0.8.0 ignores it, and waits for those channels too.</summary>
+    /// <summary>Null for none.</summary>
     public UnmarkedChannels? UnlessUnmarked { get; init; }
 
     /// <summary>The metadata counts as reached even if the secondary's cut has <see cref="HeldCommits"/>.</summary>

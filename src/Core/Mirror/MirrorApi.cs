@@ -6,13 +6,13 @@ namespace Baton.Core.Mirror;
 
 /// <summary>
 /// <c>POST /mirror/fetch</c>: one node of a secondary asks one node of the primary for all partitions between the two. The request says
-/// where each log ends, so neither side stores a position. The response is a stream of frames, or a single one. A frame is the length of
-/// a JSON <see cref="MirrorFetchHead"/>, that JSON, and the batches of all its parts.
+/// where each log ends, so neither side stores a position. The response is a stream of frames. A frame is the length of a JSON
+/// <see cref="MirrorFetchHead"/>, that JSON, and the batches of all its parts.
 /// </summary>
 /// <param name="ClusterId">The secondary.</param>
 /// <param name="Epoch">The epoch that its metadata has. It gets no records before that is the primary's.</param>
 /// <param name="Topics">The partitions.</param>
-/// <param name="WaitMs">How long a single frame waits while there is nothing new.</param>
+/// <param name="WaitMs">Accepted, and has no effect on a stream.</param>
 public sealed record MirrorFetchRequest(string ClusterId, long Epoch, IReadOnlyList<TopicPositions> Topics, int WaitMs = 0) : IRequestBody
 {
     /// <summary>The version of the node that sends it; null up to 0.9.0.</summary>
@@ -21,7 +21,7 @@ public sealed record MirrorFetchRequest(string ClusterId, long Epoch, IReadOnlyL
     /// <summary>The secondary has a cut, or waits for its first. No partition's start may overtake either.</summary>
     public bool HasCut { get; init; }
 
-    /// <summary>The secondary reads a stream. A primary before 0.8.0 ignores this, and sends a single frame.</summary>
+    /// <summary>Always set: a primary of 0.9.0 sends no stream otherwise.</summary>
     public bool WantsStream { get; init; }
 
     /// <summary>Set if the request only reports positions to an open stream. Its own response has no parts.</summary>
@@ -87,7 +87,7 @@ public sealed record PartitionPosition(
 /// <summary>The partitions for which a frame has something.</summary>
 public sealed record MirrorFetchHead(IReadOnlyList<MirrorPart> Parts)
 {
-    /// <summary>Null in a single frame.</summary>
+    /// <summary>Null in the response to an acknowledgement.</summary>
     public long? StreamId { get; init; }
 
     /// <summary>The frame says nothing of other partitions. Otherwise all their records were sent.</summary>
@@ -109,13 +109,13 @@ public sealed record MirrorFetchHead(IReadOnlyList<MirrorPart> Parts)
 public sealed record MirrorPart(
     int Index, MirrorOutcome Outcome, long StartLsn = 0, int Bytes = 0, long Behind = 0, long RemovedTombstoneLsn = 0)
 {
-    /// <summary>The start with its last deleted messages, where the secondary's differs. Earlier versions send none.</summary>
+    /// <summary>The start with its last deleted messages, where the secondary's differs.</summary>
     public Topics.LogStart? Start { get; init; }
 
-    /// <summary>With a start: the last DeleteRecords that the leader knows of. Versions before 0.8.0 send none.</summary>
+    /// <summary>With a start: the last DeleteRecords that the leader knows of.</summary>
     public Topics.DeletionNote? Deletion { get; init; }
 
-    /// <summary>See <see cref="LogEnd.BaseLsnFor"/>. Versions before 0.8.0 send none.</summary>
+    /// <summary>See <see cref="LogEnd.BaseLsnFor"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long BaseLsn { get; init; }
 }
@@ -145,22 +145,22 @@ public sealed record MirrorMetadataRequest(string ClusterId, TopicFilter Topics,
     /// <summary>The version of the node that sends it; null up to 0.9.0.</summary>
     public string? ProgramVersion { get; init; }
 
-    /// <summary>It reads <see cref="PortableGroup.IsPartial"/> and compressed members, as versions from 0.4.0 on do.</summary>
+    /// <summary>Always set, like the next two: a primary of 0.9.0 leaves things out otherwise.</summary>
     public bool ReadsLargeGroups { get; init; }
 
-    /// <summary>All its nodes can store groups that change their protocol: see <see cref="ConvertedGroups"/>.</summary>
+    /// <summary>All its nodes can store groups that change their protocol.</summary>
     public bool ReadsConvertedGroups { get; init; }
 
     /// <summary>All its nodes can store <see cref="MirrorState.SyncTopics"/>.</summary>
     public bool ReadsSyncTopics { get; init; }
 
-    /// <summary>As <see cref="SinceLsn"/>, for <see cref="PortableMetadata.Cut"/>. Null while it has a node before 0.4.0.</summary>
+    /// <summary>As <see cref="SinceLsn"/>, for <see cref="PortableMetadata.Cut"/>.</summary>
     public long? CutLsn { get; init; }
 
     /// <summary>The witness that its configuration names.</summary>
     public string? WitnessUri { get; init; }
 
-    /// <summary>Its <see cref="MirrorState.HighestEpoch"/>, from which its promotion would count. Versions up to 0.5.0 send none.</summary>
+    /// <summary>Its <see cref="MirrorState.HighestEpoch"/>, from which its promotion would count.</summary>
     public long HighestEpoch { get; init; }
 
     /// <summary>The cut that it has.</summary>
@@ -169,10 +169,7 @@ public sealed record MirrorMetadataRequest(string ClusterId, TopicFilter Topics,
     /// <summary>See <see cref="CutStatus.IncompleteTopics"/>.</summary>
     public IReadOnlyList<string>? IncompleteTopics { get; init; }
 
-    /// <summary>
-    /// With incomplete topics: its cut is done with the transactions before this one. Versions up to 0.8.0 send none, and get no partial
-    /// cuts.
-    /// </summary>
+    /// <summary>With incomplete topics: its cut is done with the transactions before this one.</summary>
     public long? SinceTxnId { get; init; }
 
     /// <summary>The <see cref="PortableCut.PartialId"/> that goes with <see cref="CutLsn"/>.</summary>
@@ -248,12 +245,12 @@ public sealed record MirrorRoleView(
     /// <summary>The primary was promoted in this cluster's place, so reads here would show a tail that the primary lacks.</summary>
     public bool IsSuperseded { get; init; }
 
-    /// <summary>The primary has detached this cluster as read-only, so its copies no longer change. Nodes up to 0.5.0 do not say.</summary>
+    /// <summary>The primary has detached this cluster as read-only, so its copies no longer change.</summary>
     public bool IsReadOnlyCopy { get; init; }
 
     /// <summary>
     /// The clusters that <see cref="Brokers"/> leaves out because they are probably down: the primary that this one has replaced, or a
-    /// secondary that the witness lets it do without. Nodes up to 0.5.0 send none.
+    /// secondary that the witness lets it do without.
     /// </summary>
     public IReadOnlyList<MirrorBroker>? LostBrokers { get; init; }
 
@@ -287,10 +284,10 @@ public sealed record MirrorRoleView(
     /// <summary>The patterns of the <see cref="SyncTopics"/>, while other topics wait for no secondary; else null.</summary>
     public IReadOnlyList<string>? SyncPatterns { get; init; }
 
-    /// <summary>The node paces its writes, so producers need more requests in flight. Versions before 0.5.0 do not say.</summary>
+    /// <summary>The node paces its writes, so producers need more requests in flight.</summary>
     public bool IsPaced { get; init; }
 
-    /// <summary>A secondary's <see cref="Cluster.ReadLease"/> for its primary. Versions up to 0.8.0 give none.</summary>
+    /// <summary>A secondary's <see cref="Cluster.ReadLease"/> for its primary.</summary>
     public int? LeaseMs { get; init; }
 
     /// <summary>
@@ -352,7 +349,7 @@ public sealed record MirrorRoleView(
 /// <param name="Version">The configuration version under which it saw that.</param>
 /// <param name="By">The promoted cluster.</param>
 /// <param name="BroadcastId">The broadcast that forced it.</param>
-/// <param name="Epoch">Its epoch. Versions up to 0.5.0 send none.</param>
+/// <param name="Epoch">Its epoch.</param>
 public sealed record SupersessionReport(long Version, string By, long BroadcastId, long Epoch = 0) : IRequestBody;
 
 /// <summary>Another cluster as a Kafka broker.</summary>

@@ -76,8 +76,8 @@ public static class MirrorConfiguration
             : null);
     }
 
-    /// <summary>Null if the cluster of <paramref name="state"/> can apply every <see cref="ReplicateEdge.Since"/>.</summary>
-    public static ApiError? CheckSince(ReplicateConfiguration incoming, ClusterState state, DateTimeOffset now)
+    /// <summary>Null if every <see cref="ReplicateEdge.Since"/> is valid.</summary>
+    public static ApiError? CheckSince(ReplicateConfiguration incoming, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(incoming);
         return incoming.Edges.Max(e => e?.Since) switch
@@ -85,7 +85,7 @@ public static class MirrorConfiguration
             null => null,
             _ when incoming.Topics is null => ApiError.InvalidArgument("since needs topics: add \"topics\": \"all\""),
             { } since when since > now => ApiError.InvalidArgument($"since is {InWords.Time(since)}: give a time in the past"),
-            _ => Feature.PartialHistory.Check(state),
+            _ => null,
         };
     }
 

@@ -24,7 +24,7 @@ public enum PromotionMode
 /// <param name="IsOnlySecondary">No other cluster can be promoted from the same logs.</param>
 public sealed record MirrorCut(DateTimeOffset At, bool IsSynchronous, bool IsOnlySecondary)
 {
-    /// <summary>Null if it holds for every mirrored topic. Versions before 0.8.0 ignore it.</summary>
+    /// <summary>Null if it holds for every mirrored topic.</summary>
     public CutScope? Scope { get; init; }
 }
 

@@ -13,7 +13,7 @@ public sealed record MirrorHealth(MirrorRoleView Role, bool LeadsAny, bool Leads
     /// <summary>On a secondary, the partitions whose older records it was attached without; null if there is none.</summary>
     public IReadOnlyList<string>? PartialChannels { get; init; }
 
-    /// <summary>On a primary, its secondaries. Null if it has none, and before 0.8.0.</summary>
+    /// <summary>On a primary, its secondaries. Null if it has none.</summary>
     public IReadOnlyList<ReadReplica>? ReadReplicas { get; init; }
 }
 

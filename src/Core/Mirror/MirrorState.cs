@@ -51,7 +51,7 @@ public sealed record MirrorState(Guid Lineage, string KafkaClusterId, IReadOnlyL
     /// <summary>With a source, the configuration version when it was written. Else <see cref="RoleBasis.PrimarySince"/>.</summary>
     public long Version { get; init; }
 
-    /// <summary>The state of RPO 0. Null until every node of both clusters supports cuts, which came with 0.4.0.</summary>
+    /// <summary>The state of RPO 0. Null until a primary has a secondary, and in a state that 0.3.0 has stored.</summary>
     public SyncState? Sync { get; init; }
 
     /// <summary>The topics that have RPO 0 by themselves; null for none.</summary>

@@ -27,7 +27,7 @@ public sealed record MirrorStatus(
     /// <summary>See <see cref="Replication.ReplicateConfiguration.MaxLagMs"/>.</summary>
     public long? MaxLagMs { get; init; }
 
-    /// <summary>What the primary has promised about RPO 0; null before all of its nodes run 0.4.0.</summary>
+    /// <summary>What the primary has promised about RPO 0; null until it has a secondary.</summary>
     public SyncPhase? Sync { get; init; }
 
     /// <summary>The topics that have RPO 0 by themselves; null if none is chosen.</summary>

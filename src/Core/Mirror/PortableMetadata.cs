@@ -22,7 +22,7 @@ public sealed record PortableTopic(
     int ReplicationFactor,
     IReadOnlyDictionary<string, string> Config)
 {
-    /// <summary>See <see cref="TopicRestore.From"/>. A secondary of an earlier version ignores it, and copies the topic again.</summary>
+    /// <summary>See <see cref="TopicRestore.From"/>.</summary>
     public TopicOrigin? RestoredFrom { get; init; }
 }
 
@@ -59,7 +59,7 @@ public sealed record PortableCut(PortableMetadata Changes, long TakenAfterMs)
 {
     /// <summary>
     /// The Kafka names of the topics that it does not cover; null if it covers all. Such a <i>partial</i> cut may lack
-    /// <see cref="HeldCommits"/>, and goes only to a secondary that sends <see cref="MirrorMetadataRequest.SinceTxnId"/>.
+    /// <see cref="HeldCommits"/>.
     /// </summary>
     public IReadOnlyList<string>? IncompleteTopics { get; init; }
 
@@ -90,19 +90,16 @@ public sealed record PortableMetadata(
     /// </summary>
     public UsersView? Users { get; init; }
 
-    /// <summary>
-    /// The group configs that are new or changed, and an empty one for each that is gone. Null if there is none. A secondary before 0.5.0
-    /// ignores them.
-    /// </summary>
+    /// <summary>The group configs that are new or changed, and an empty one for each that is gone. Null if there is none.</summary>
     public IReadOnlyList<GroupConfig>? GroupConfigs { get; init; }
 
     /// <summary>Kafka transactions. Null if they have not changed, and from a primary that never had any.</summary>
     public PortableTransactions? Transactions { get; init; }
 
-    /// <summary>Null while the next cut waits for records, and between clusters of which one does not support cuts.</summary>
+    /// <summary>Null while the next cut waits for records.</summary>
     public PortableCut? Cut { get; init; }
 
-    /// <summary>Null if there is no news. A secondary up to 0.7.0 ignores them, and 0.8.0 knows them by this name.</summary>
+    /// <summary>Null if there is no news. The JSON name is a released one.</summary>
     [System.Text.Json.Serialization.JsonPropertyName("starts")]
     public FirstCommits? FirstCommits { get; init; }
 
@@ -115,8 +112,7 @@ public sealed record PortableMetadata(
     /// <param name="before">The state that it has; null where that is not known.</param>
     /// <param name="now">The primary's metadata, which has a mirror state.</param>
     /// <param name="clusterId">The primary.</param>
-    /// <param name="readsLargeGroups">See <see cref="MirrorMetadataRequest.ReadsLargeGroups"/>.</param>
-    public static PortableMetadata Between(MetadataState? before, MetadataState now, string clusterId, bool readsLargeGroups = true)
+    public static PortableMetadata Between(MetadataState? before, MetadataState now, string clusterId)
     {
         ArgumentNullException.ThrowIfNull(now);
         var mirror = now.Mirror ?? throw new ArgumentException("The metadata has no mirror state.", nameof(now));
@@ -131,7 +127,7 @@ public sealed record PortableMetadata(
             mirror,
             isComplete,
             [.. topics.Where(mirror.Topics.Matches).Select(t => Of(t, clusterId))],
-            [.. groups.Changed.Select(g => Of(g, before, now, readsLargeGroups))],
+            [.. groups.Changed.Select(g => Of(g, before, now))],
             ReferenceEquals(before.Topics, now.Topics) ? []
                 : [.. before.Topics.Values.Where(t => !now.Topics.ContainsKey(t.Name) && mirror.Topics.Matches(t)).Select(t => t.Name)],
             groups.Deleted)
@@ -146,18 +142,6 @@ public sealed record PortableMetadata(
     public static PortableMetadata AheadOfCut(MetadataState? before, MetadataState now, string clusterId) =>
         Between(before is null ? null : before with { Groups = now.Groups, Transactions = now.Transactions }, now, clusterId);
 
-    /// <summary>Without what a node before 0.4.0 would drop, so that its state would differ from its leader's.</summary>
-    public PortableMetadata ForEarlierVersion() => this with
-    {
-        State = State with { Sync = null, Promotion = null },
-        Groups = [.. Groups.Select(g => g with { Modern = null, IsModernPartial = false })],
-        Transactions = Transactions is null ? null : Transactions with
-        {
-            Producers = [.. Transactions.Producers.Select(p => p with { CommitsOffsets = null, FenceId = null })],
-            Recovery = Transactions.Recovery with { Continued = null, ProducersSince = null },
-        },
-    };
-
     /// <summary>The offsets of <paramref name="group"/> on mirrored topics.</summary>
     internal static PortableOffset[] OffsetsOf(ConsumerGroup group, MetadataState state, TopicFilter topics) =>
     [
@@ -166,16 +150,16 @@ public sealed record PortableMetadata(
     ];
 
     // One member's commit must not send all members and offsets of its group across regions.
-    private static PortableGroup Of(ConsumerGroup group, MetadataState before, MetadataState now, bool readsLargeGroups)
+    private static PortableGroup Of(ConsumerGroup group, MetadataState before, MetadataState now)
     {
         var known = before.Groups.GetValueOrDefault(group.GroupId);
         var membership = ReferenceEquals(known?.Membership, group.Membership) ? null : group.Membership;
-        var isPartial = readsLargeGroups && known is not null && known.Offsets.All(
+        var isPartial = known is not null && known.Offsets.All(
             t => group.Offsets.TryGetValue(t.Key, out var partitions) && before.Topics[t.Key].TopicId == now.Topics[t.Key].TopicId
                 && TableChanges.Between(t.Value, partitions).Deleted.Count == 0);
         var offsets = OffsetsOf(group, now, now.Mirror!.Topics)
             .Where(o => !isPartial || known!.OffsetOf(o.Topic, o.Partition) is not { } had || (had.Offset, had.Note) != (o.Offset, o.Note));
-        return new(group.GroupId, group.Protocol, group.Name, readsLargeGroups ? membership : membership?.ForEarlierVersion(), [.. offsets])
+        return new(group.GroupId, group.Protocol, group.Name, membership, [.. offsets])
         {
             IsPartial = isPartial,
             Modern = ReferenceEquals(known?.Modern, group.Modern) || group.Modern is null

@@ -19,7 +19,7 @@ public sealed record TopicLoss(IReadOnlyList<PartitionMirror> Partitions, long? 
     /// <summary>What the promotion did with Kafka transactions; null before it.</summary>
     public Transactions.TransactionReport? Transactions { get; init; }
 
-    /// <summary>The promotion's mode and cut. Null where the cluster did not report them, as before version 0.4.0.</summary>
+    /// <summary>The promotion's mode and cut. Null where the cluster did not report them.</summary>
     public CutStatus? Cut { get; init; }
 
     /// <summary>See <see cref="MirrorLink.PartialPartitions"/>. 0 after the promotion.</summary>

@@ -30,8 +30,6 @@ public static class UnmarkedCommits
         ArgumentNullException.ThrowIfNull(next);
         ArgumentNullException.ThrowIfNull(own);
         long[] txnIds = [.. In(own, isReplaced: next.Epoch != own.Mirror?.Epoch).TakeLast(MaxKept)];
-
-        // A node before 0.4.0 would drop them, and its state would differ from its leader's.
-        return next with { UnmarkedTxnIds = txnIds.Length > 0 && (next.Sync ?? own.Mirror?.Sync) is not null ? txnIds : null };
+        return next with { UnmarkedTxnIds = txnIds.Length > 0 ? txnIds : null };
     }
 }

@@ -41,7 +41,7 @@ internal sealed class MirrorProbe(
         }
         catch (NodeCallException e)
         {
-            return e.Status == StatusCodes.Status404NotFound ? new(nodeId) { IsOutdated = true } : new(nodeId) { Failure = e.Message };
+            return new(nodeId) { Failure = e.Message };
         }
     }
 }

@@ -54,7 +54,6 @@ internal sealed class RpoWithdrawal(
         }
     }
 
-    // Nodes before 0.4.0 report no phase.
     private static bool HasEnded(MirrorStatus status) =>
         (status.TakesWrites || status.AwaitsPeer) && status.Sync is not (SyncPhase.On or SyncPhase.Ending);
 }

@@ -33,7 +33,13 @@ internal sealed class SyncTopicsUpdate(ClusterStateStore states, NodeClient node
 
     private async Task<SyncTopicsChanged> CallAsync(SyncTopicsChange change, CancellationToken ct)
     {
-        var leader = MetadataChannel.LeaderIn((await states.ReadAsync(ct)).State)
+        var state = (await states.ReadAsync(ct)).State;
+        if (change.IsChosen && Releases.CheckNodes(state) is { } refusal)
+        {
+            throw refusal.ToException();
+        }
+
+        var leader = MetadataChannel.LeaderIn(state)
             ?? throw new ApiException(ApiErrorCode.Unavailable, "The metadata has no leader. `baton status` says why.");
         try
         {
@@ -43,8 +49,6 @@ internal sealed class SyncTopicsUpdate(ClusterStateStore states, NodeClient node
         {
             throw e switch
             {
-                { Status: 404 } => new ApiException(
-                    ApiErrorCode.Conflict, $"Node {leader.NodeId} runs a version without {Feature.SyncTopics.Name}. Upgrade it first."),
                 { Status: 400, Problem: { } problem } => new ApiException(ApiErrorCode.InvalidArgument, problem.Detail),
                 { Status: 409, Problem: { } problem } => new ApiException(ApiErrorCode.Conflict, problem.Detail),
                 _ => new ApiException(ApiErrorCode.Unavailable, $"Node {leader.NodeId} did not confirm the change, so retry: {e.Message}"),

@@ -198,9 +198,8 @@ internal sealed class WitnessGuard(
 
         if (isNew && await mirror.WaitAsync(IsReady, withPartitions: false, TimeSpan.FromSeconds(5), ct) is var status && !IsReady(status))
         {
-            throw ApiError.Conflict(
-                "A witness needs a secondary that is connected under RPO 0, and version 0.4.0 on every node: run `baton attach` and "
-                + $"`baton rpo 0` first. {status.Problems.ElementAtOrDefault(0)}".TrimEnd()).ToException();
+            const string Need = "A witness needs a secondary that is connected under RPO 0: run `baton attach` and `baton rpo 0` first.";
+            throw ApiError.Conflict($"{Need} {status.Problems.ElementAtOrDefault(0)}".TrimEnd()).ToException();
         }
 
         var snapshot = await store.ReadAsync(stored, witness, mayBeMissing: isNew, ct);

@@ -24,12 +24,6 @@ internal sealed record MirrorSource(
 internal sealed class Fetcher(Uri node, MirrorSource source, PeerClusters peers, TimeProvider time, Random random, ILogger log)
     : IAsyncDisposable
 {
-    /// <summary>How long a primary without streams may hold a request. A partition that is assigned meanwhile joins the next one.</summary>
-    private const int WaitMs = 500;
-
-    /// <summary>A lag limit and RPO 0 count from the cut, so such a primary must soon hear that it has moved.</summary>
-    private const int CutWaitMs = 50;
-
     private static readonly ExponentialBackoff Backoff = new(FirstMs: 50, MaxMs: 500);
 
     /// <summary>How long a partition that failed is left out, so that it does not end every stream at once.</summary>
@@ -119,26 +113,18 @@ internal sealed class Fetcher(Uri node, MirrorSource source, PeerClusters peers,
 
         var acks = _acks = new StreamAcks(request, asked, Role);
         var appender = new FrameAppender(source, asked, (askedAt, request.Epoch), acks, Fail);
-        var first = new TaskCompletionSource<MirrorFetchHead>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var first = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var response = peers.FetchAsync(source.Primary, node, request, TakeAsync, abort.Token);
         try
         {
             await Task.WhenAny(first.Task, response);
-            var head = first.Task.IsCompleted ? await first.Task : null;
-            if (head?.StreamId is { } streamId)
+            if (first.Task.IsCompleted)
             {
-                await acks.RunAsync(streamId, AcknowledgeAsync, () => IsOutdated(assigned, request), response);
+                await acks.RunAsync(await first.Task, AcknowledgeAsync, () => IsOutdated(assigned, request), response);
             }
 
             await response;
-
-            // Without a backlog, a primary without streams would hold the next request before it has the acknowledgement of this one.
-            if (head is { StreamId: null } && head.Parts.All(part => part.Behind == 0))
-            {
-                await _written.WaitAsync(ct);
-            }
-
             _failures = (0, "");
         }
         finally
@@ -149,10 +135,11 @@ internal sealed class Fetcher(Uri node, MirrorSource source, PeerClusters peers,
 
         async Task TakeAsync(MirrorFetchHead head, byte[] batches)
         {
+            var streamId = head.StreamId ?? throw new PeerException($"{node.Authority} has not opened a stream");
             await (_written.IsFaulted ? _written : Task.CompletedTask);
             var written = Task.WhenAll(_written, await appender.AppendAsync(head, batches, ct));
             _written = head.IsIncremental ? written : ReportAllAsync(written, acks);
-            if (!first.TrySetResult(head) && !head.IsIncremental)
+            if (!first.TrySetResult(streamId) && !head.IsIncremental)
             {
                 _failures = (0, "");
             }
@@ -172,10 +159,7 @@ internal sealed class Fetcher(Uri node, MirrorSource source, PeerClusters peers,
         await Task.WhenAll(assigned.Partitions.Select(partition => StartBehindGapAsync(partition, ct)));
         var due = assigned.Partitions.Where(p => !_failedAt.ContainsKey(p.Led.Name));
         var (asked, topics) = await Positions.OfAsync(due, p => p.Describe(Role.ClusterId));
-        var isWriting = topics.Any(t => t.Partitions.Any(p => p.DurableLsn < p.End.Lsn));
-        var isUrgent = topics.SelectMany(t => t.Partitions).Zip(asked)
-            .Any(p => p.First.Cut is not null && (Role.Mirror?.MaxLagMs > 0 || Role.HasRpoZero(p.Second.Led.Name)));
-        var request = new MirrorFetchRequest(Role.ClusterId, assigned.Epoch, topics, isWriting ? 0 : isUrgent ? CutWaitMs : WaitMs)
+        var request = new MirrorFetchRequest(Role.ClusterId, assigned.Epoch, topics)
         {
             ProgramVersion = ProgramVersion.Number,
             HasCut = Role.Sync is not null,

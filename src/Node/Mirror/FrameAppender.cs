@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Audit;
 using Baton.Core.Mirror;
-using Baton.Core.Topics;
 using Baton.Core.Wal;
 using Baton.Kafka.Records;
 
@@ -129,8 +128,7 @@ internal sealed class FrameAppender(
                 led.Mirror.Copy.Matched(asked.Epoch);
             }
 
-            // Early versions send only the start's LSN. In a stream that would be an echo, which may be out of date.
-            if ((part.Start ?? (head.StreamId is null && !led.Kafka.Start.IsPartial ? LogStart.At(part.StartLsn) : null)) is { } start)
+            if (part.Start is { } start)
             {
                 var fromLsn = led.Log.StartLsn;
                 await led.Mirror.BeginAtAsync(start, source.Version);

@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Groups;
 using Baton.Core.Ids;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
@@ -32,7 +31,6 @@ internal sealed class MetadataMirror(
     MirrorSurveyor surveyor,
     SyncKeeper syncKeeper,
     RoleLeases leases,
-    ClusterFeatures features,
     IOptions<MirrorSettings> settings,
     TimeProvider time,
     IdSource ids,
@@ -44,8 +42,6 @@ internal sealed class MetadataMirror(
 
     /// <summary>Longer than the wait, and short enough to leave a primary's node that has frozen.</summary>
     private static readonly TimeSpan ChangesTimeout = TimeSpan.FromSeconds(5);
-
-    private static readonly TimeSpan UpgradePollEvery = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan SweepEvery = TimeSpan.FromMinutes(1);
 
@@ -155,82 +151,53 @@ internal sealed class MetadataMirror(
         {
             ProgramVersion = ProgramVersion.Number,
             ReadsLargeGroups = true,
+            ReadsConvertedGroups = true,
+            ReadsSyncTopics = true,
+            CutLsn = 0,
             WitnessUri = secondary.Witness?.Uri,
             HighestEpoch = copy.State.Mirror?.HighestEpoch ?? 0,
         };
-        var (retired, deferred) = (copy.State.Retired, (IReadOnlyList<string>)[]);
-        Task<bool>? upgraded = null;
-        var (lacksGroupConfigs, lacksFactors) = (false, false);
+        var retired = copy.State.Retired;
+        IReadOnlyList<string> deferred = [];
         while (true)
         {
-            // Only the first check holds up the sync.
-            upgraded ??= Task.FromResult(await SupportsCutsAsync(TimeSpan.Zero, ct));
-            if (request.CutLsn is null && upgraded.IsCompleted)
-            {
-                if (await upgraded)
-                {
-                    request = request with { SinceLsn = 0, CutLsn = 0 };
-                }
-                else
-                {
-                    upgraded = SupportsCutsAsync(UpgradePollEvery, ct);
-                }
-            }
-
-            if (lacksGroupConfigs && features.Supports(Feature.GroupConfigs))
-            {
-                (request, lacksGroupConfigs) = (request with { SinceLsn = 0 }, false);
-            }
-
-            if (lacksFactors && features.Supports(Feature.ReplicationFactorChanges))
-            {
-                (request, lacksFactors) = (request with { SinceLsn = 0 }, false);
-            }
-
-            // What was mirrored before this cluster's upgrade lacks the details of classic members.
-            if (features.Supports(Feature.GroupConversion) != request.ReadsConvertedGroups)
-            {
-                request = request with
-                {
-                    ReadsConvertedGroups = !request.ReadsConvertedGroups,
-                    SinceLsn = 0,
-                    CutLsn = request.CutLsn is null ? null : 0,
-                };
-            }
-
-            // A topic that has diverged was retired meanwhile. Only the complete metadata has it again.
-            var own = copy.State;
-            request = request with { SinceLsn = ReferenceEquals(retired, own.Retired) ? request.SinceLsn : 0, Cut = own.Cut };
-            request = request with { ReadsSyncTopics = features.Supports(Feature.SyncTopics), IncompleteTopics = own.IncompleteTopics() };
-            request = request with { SinceTxnId = request.IncompleteTopics is null ? null : TransactionRecovery.SinceTxnId(own) };
-            retired = own.Retired;
             var leader = await LeaderAsync(primary, route, ct);
+            var own = copy.State;
+            var incomplete = own.IncompleteTopics();
+            request = request with
+            {
+                // A topic that has diverged was retired meanwhile. Only the complete metadata has it again.
+                SinceLsn = ReferenceEquals(retired, own.Retired) ? request.SinceLsn : 0,
+                Cut = own.Cut,
+                IncompleteTopics = incomplete,
+                SinceTxnId = incomplete is null ? null : TransactionRecovery.SinceTxnId(own),
+            };
+            retired = own.Retired;
             var askedAt = time.GetUtcNow();
-            var isLarge = request.SinceLsn == 0 || (request.CutLsn == 0 && own.Mirror?.Sync is not null);
-            var timeout = isLarge ? PeerClusters.LongTimeout : ChangesTimeout;
+            var timeout = request.SinceLsn == 0 || request.CutLsn == 0 ? PeerClusters.LongTimeout : ChangesTimeout;
             var news = await peers.CallMetadataLeaderAsync<PortableMetadata>(primary, leader, "mirror/metadata", request, timeout, ct);
             await guard.CheckAsync(coordinator.Log.Mirror.Copy, secondary, news.State, ct);
             news = news with { DeletedTopics = [.. deferred, .. news.DeletedTopics] };
-
-            // After one is left out all are, until the complete metadata brings them.
-            if (news.GroupConfigs is not null && (lacksGroupConfigs || !await SupportsGroupConfigsAsync(ct)))
-            {
-                (news, lacksGroupConfigs) = (news with { GroupConfigs = null }, true);
-            }
-
-            (deferred, var skippedFactors) =
-                news.IsEmpty ? ([], false) : await ApplyAsync(coordinator, news, standing, (askedAt, retired.Count), ct);
-            lacksFactors |= skippedFactors;
-            var cutLsn = news.IsComplete || copy.State.Cut is null ? 0 : news.Cut?.Changes.Lsn ?? request.CutLsn;
+            deferred = news.IsEmpty ? [] : await ApplyAsync(coordinator, news, standing, (askedAt, retired.Count), ct);
 
             // The cut that the primary is preparing may be older than a restored topic. A complete sync begins another.
             var startsOver = !news.IsComplete && news.Topics.Any(t => t.RestoredFrom is not null && IsNew(t.Name, own));
-            request = request with { SinceLsn = startsOver ? 0 : news.Lsn, CutLsn = request.CutLsn is null ? null : cutLsn };
-            request = request with { PartialCutId = cutLsn == 0 ? null : news.Cut is { } cut ? cut.PartialId : request.PartialCutId };
+            request = WithCutOf(news, request) with { SinceLsn = startsOver ? 0 : news.Lsn };
             NoteProgress(coordinator.Log.Mirror.Copy, primary.ClusterId, startsOver ? news with { Cut = null } : news, askedAt);
             succeeded();
             await DropOldAsync(coordinator);
         }
+    }
+
+    /// <summary>The request that names the cut which this cluster has after <paramref name="news"/>.</summary>
+    private MirrorMetadataRequest WithCutOf(PortableMetadata news, MirrorMetadataRequest request)
+    {
+        if (news.IsComplete || copy.State.Cut is null)
+        {
+            return request with { CutLsn = 0, PartialCutId = null };
+        }
+
+        return news.Cut is { } cut ? request with { CutLsn = cut.Changes.Lsn, PartialCutId = cut.PartialId } : request;
     }
 
     /// <exception cref="PeerException">The primary has no metadata leader, or its release is too old.</exception>
@@ -253,7 +220,7 @@ internal sealed class MetadataMirror(
             return;
         }
 
-        var isWaiting = news is { State.Sync: not null, Cut: null } || copy.State.Cut?.Scope is not null;
+        var isWaiting = news.Cut is null || copy.State.Cut?.Scope is not null;
         progress.Heard(primary, at, behind: isWaiting ? 1 : 0);
     }
 
@@ -265,17 +232,8 @@ internal sealed class MetadataMirror(
             ? new MirrorCut(TimeTicks.ToInstant(lastTimeTick), IsSynchronous: false, secondary.Peers.Count == 1)
             : own.Cut;
 
-    private async Task<bool> SupportsCutsAsync(TimeSpan after, CancellationToken ct)
-    {
-        await Task.Delay(after, time, ct);
-        return copy.State.Mirror?.Sync is not null || await features.CheckAsync(Feature.ConsistentCuts, ct) is null;
-    }
-
-    private async Task<bool> SupportsGroupConfigsAsync(CancellationToken ct) =>
-        !copy.State.GroupConfigs.IsEmpty || await features.CheckAsync(Feature.GroupConfigs, ct) is null;
-
-    /// <returns><see cref="MetadataSync.Deferred"/>, and whether changed replication factors wait for this cluster's upgrade.</returns>
-    private async Task<(IReadOnlyList<string> Deferred, bool SkippedFactors)> ApplyAsync(
+    /// <returns><see cref="MetadataSync.Deferred"/>.</returns>
+    private async Task<IReadOnlyList<string>> ApplyAsync(
         Coordinator coordinator,
         PortableMetadata news,
         ReplicateStanding standing,
@@ -299,17 +257,13 @@ internal sealed class MetadataMirror(
             await coordinator.Finisher.FinishUnmirroredAsync(own, ct);
         }
 
-        var sync = new MetadataSync(own, await ReadableAsync(coordinator, news, ct), role.ClusterId)
+        var sync = new MetadataSync(own, news, role.ClusterId)
         {
             AskedAt = asked.At,
             IsOnlySecondary = secondary.Peers.Count == 1,
-            CutToKeep = features.Supports(Feature.ScopedCuts) ? CutOf(own, secondary, coordinator.Log.Log.Machine.LastTimeTick) : null,
+            CutToKeep = CutOf(own, secondary, coordinator.Log.Log.Machine.LastTimeTick),
         };
         var commands = sync.Commands(primary, version, await EmptyAsync([.. sync.Namesakes], version, ct));
-        var skipsFactors = commands.Any(c => c is SetReplicationFactor)
-            && await features.CheckAsync(Feature.ReplicationFactorChanges, ct) is not null;
-        commands = skipsFactors ? [.. commands.Where(c => c is not SetReplicationFactor)] : commands;
-        commands = features.Supports(Feature.SessionIds) ? commands : PutUser.WithoutSessionIds(commands);
         await coordinator.Mirrored.CopyAsync(own, commands, version, primary, ct);
         foreach (var retired in commands.OfType<RetireTopic>())
         {
@@ -317,18 +271,7 @@ internal sealed class MetadataMirror(
                 "Retired topic {Topic}, which differs from cluster {Primary}. `baton salvage` lists it", retired.Name, primary);
         }
 
-        return (sync.Deferred, skipsFactors);
-    }
-
-    // While this cluster is being upgraded, large groups are mirrored without their members.
-    private static async Task<PortableMetadata> ReadableAsync(Coordinator coordinator, PortableMetadata news, CancellationToken ct)
-    {
-        if (news.Groups.All(g => g.Membership?.Compressed is null) || await coordinator.ClassicGroups.CheckCompressionAsync(ct) is null)
-        {
-            return news;
-        }
-
-        return news with { Groups = [.. news.Groups.Select(g => g with { Membership = g.Membership?.ForEarlierVersion() })] };
+        return sync.Deferred;
     }
 
     // Their leaders are asked, not the storage: a leader that has not heard the configuration yet could still append.

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Baton.Core.Api;
-using Baton.Core.Fairness;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
@@ -101,43 +100,6 @@ internal sealed class MirrorFetchHandler(
     {
         var standing = Accept(request, copy.State);
         _streams.GetValueOrDefault(request.Ack!.StreamId)?.Acknowledge(request, standing.Version);
-    }
-
-    /// <summary>The single frame for a secondary before 0.8.0, whose next request is its acknowledgement.</summary>
-    /// <exception cref="ApiException">As of <see cref="StreamAsync"/>.</exception>
-    public async Task<MirrorFrame> FetchAsync(MirrorFetchRequest request, CancellationToken ct)
-    {
-        var (began, changed) = (time.GetTimestamp(), role.Changed);
-        await using var onDisconnect = ct.Register(role.Disconnected.Pulse);
-        var (_, parts) = await PlanAsync(request, ct);
-        var news = role.News.Moved;
-        while (!Array.Exists(parts, HasNews) && !changed.IsCompleted
-            && TimeSpan.FromMilliseconds(request.WaitMs) - time.GetElapsedTime(began) is { Ticks: > 0 } left)
-        {
-            await Waits.ForAnyAsync([news, changed], left, time, ct);
-            news = role.News.Moved;
-        }
-
-        // Where not all fit, each has the same chance.
-        var moved = Array.FindAll(parts, HasNews);
-        random.Shuffle(moved);
-        long room = settings.Value.FetchBytes;
-        var share = (int)Math.Max(room / Math.Max(1, moved.Length), Math.Min(room, StreamWindow.LeastReadBytes));
-        await ForEachAsync(moved.Where(p => p.Outcome == MirrorOutcome.Shipped), ReadAsync, ct);
-        var served = parts.Where(part => part.Outcome == MirrorOutcome.Shipped);
-        Backlog.Shipped(request.ClusterId, [.. served.Select(p => (p.Led!.Log, p.Position.End.Lsn, p.Batches.Sum(b => b.LongLength)))]);
-        NoteVerified(request.ClusterId, moved);
-        List<byte[]> batches = [];
-        return new MirrorFrame(new MirrorFetchHead([.. moved.Select(p => p.Send(batches))]), batches);
-
-        bool HasNews(FetchedPartition part) => part.Outcome != MirrorOutcome.Shipped || part.Led!.Log.Ended
-            || (part.Start = starts.Of(part.Led, request, part.Position)) is not null || part.HasUnsentRecords;
-
-        async Task ReadAsync(FetchedPartition part, CancellationToken token)
-        {
-            await part.ReadAsync(Interlocked.Read(ref room) > 0 ? share : 0, token);
-            Interlocked.Add(ref room, -part.Batches.Sum(b => b.Length));
-        }
     }
 
     /// <summary>How far the logs here are the same as those of the request.</summary>

@@ -65,7 +65,7 @@ internal sealed class MirrorMetadataHandler(
 
         var news = await WaitForNewsAsync(coordinator, request, ct);
         trips.Responding(request.ClusterId, time.GetElapsedTime(0));
-        return request.ReadsConvertedGroups ? news : news.WithoutConvertedGroups();
+        return news;
     }
 
     /// <summary>Who leads what.</summary>
@@ -128,17 +128,12 @@ internal sealed class MirrorMetadataHandler(
                 throw new ApiException(ApiErrorCode.Unavailable, "it mirrors other topics: its configuration has not arrived here yet");
             }
 
-            // It would drop the choice, and then lack it as the primary.
-            if (now.Mirror.SyncTopics is not null && !request.ReadsSyncTopics)
+            if (now.Mirror.Sync is null)
             {
-                var why = $"it has topics with RPO 0: upgrade cluster {request.ClusterId}, or run `baton rpo off --topic '*'`";
-                throw new ApiException(ApiErrorCode.Unavailable, why);
+                throw new ApiException(ApiErrorCode.Unavailable, "it has not stored its RPO yet");
             }
 
-            var usesCuts = request.CutLsn is not null && now.Mirror.Sync is not null;
-            var news = usesCuts
-                ? PortableMetadata.AheadOfCut(before, now, role.ClusterId)
-                : PortableMetadata.Between(before, now, role.ClusterId, request.ReadsLargeGroups).ForEarlierVersion();
+            var news = PortableMetadata.AheadOfCut(before, now, role.ClusterId);
             var source = _sources.GetOrCreateValue(led).GetOrAdd(request.ClusterId, _ => new(barriers, copy, role.ClusterId, time));
             if (news.IsComplete)
             {
@@ -151,13 +146,9 @@ internal sealed class MirrorMetadataHandler(
 
             led.Log.ThrowIfEnded();
             (source.Request, source.Known) = (request, now.Mirror);
-            var (cut, cutState, round, held) = usesCuts ? source.Next(request, now, began) : new(null, null, null, HeldCommits.None);
-            news = news with
-            {
-                Cut = cut,
-                FirstCommits = usesCuts ? FirstCommits.Between(before!, cutState, now) : null,
-            };
-            var ackedLsn = news.IsEmpty && round is null ? now.LastLsn : usesCuts ? request.CutLsn!.Value : before!.LastLsn;
+            var (cut, cutState, round, held) = source.Next(request, now, began);
+            news = news with { Cut = cut, FirstCommits = FirstCommits.Between(before!, cutState, now) };
+            var ackedLsn = news.IsEmpty && round is null ? now.LastLsn : request.CutLsn ?? 0;
             Acknowledge(led, request, source, held is null ? 0 : ackedLsn, held, standing);
             if (!news.IsEmpty || changed.IsCompleted || led.RoundTrips.Trips.IsWanted(request.ClusterId)
                 || TimeSpan.FromMilliseconds(request.WaitMs) - time.GetElapsedTime(began) is not { Ticks: > 0 } left)
@@ -183,8 +174,8 @@ internal sealed class MirrorMetadataHandler(
             version = 0;
         }
 
-        // Metadata that has arrived without a cut may rest on records that have not. Only a pair with a node before 0.4.0 never has one.
-        var awaitsCut = request is { CutLsn: not null, Cut: null } && source.Known is not { Sync: null, SyncTopics: null };
+        // Metadata that has arrived without a cut may rest on records that have not.
+        var awaitsCut = request.Cut is null;
 
         // The RPO of the pair covers plain commits, so one that is held counts as lag. A held transaction waits by itself.
         var kept = standing.Role!.MaxLagMs is null || held is null ? CutBounds.All : CutBounds.All with { KeptLsn = held.PlainAfterLsn };

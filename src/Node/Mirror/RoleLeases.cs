@@ -10,7 +10,7 @@ namespace Baton.Node.Mirror;
 /// which also begins a promotion's epoch, and no partition accepts a write before that. A dead primary holds no lease, so its promotion
 /// does not wait.
 /// </summary>
-internal sealed class RoleLeases(MirrorRole role, ClusterFeatures features, TimeProvider time)
+internal sealed class RoleLeases(MirrorRole role, TimeProvider time)
 {
     private readonly Lock _gate = new();
     private long _grantedAt = long.MinValue;
@@ -21,7 +21,7 @@ internal sealed class RoleLeases(MirrorRole role, ClusterFeatures features, Time
         lock (_gate)
         {
             var view = role.View();
-            if (role.Mirror is not PairRole.Secondary || !features.Supports(Feature.ReadLeases))
+            if (role.Mirror is not PairRole.Secondary)
             {
                 return view;
             }

@@ -1,4 +1,3 @@
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Transactions;
@@ -9,14 +8,12 @@ using Baton.Node.Coordination.Store;
 namespace Baton.Node.Mirror;
 
 /// <summary>Makes the <see cref="SyncState"/> of a primary follow its configuration. Only <see cref="MetadataMirror"/> calls it.</summary>
-internal sealed class SyncKeeper(
-    MetadataCopy copy, MirrorMetadataHandler secondaries, ClusterFeatures features, TimeProvider time, ILogger<SyncKeeper> log)
+internal sealed class SyncKeeper(MetadataCopy copy, MirrorMetadataHandler secondaries, TimeProvider time, ILogger<SyncKeeper> log)
 {
     /// <summary>Writes wait this much longer after <c>baton rpo off</c>, so that a live secondary costs no producer an error.</summary>
     private static readonly TimeSpan TellWithin = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan UpgradePollEvery = TimeSpan.FromSeconds(1);
 
     private (SyncState? State, long Since) _seen;
 
@@ -33,11 +30,6 @@ internal sealed class SyncKeeper(
         if (mirror.Sync is { Phase: SyncPhase.Unconfirmed } && standing.Peers.Count == 0)
         {
             return null;
-        }
-
-        if (mirror.Sync is null && await features.CheckAsync(Feature.ConsistentCuts, ct) is not null)
-        {
-            return UpgradePollEvery;
         }
 
         if (!ReferenceEquals(_seen.State, mirror.Sync))

@@ -26,7 +26,6 @@ internal sealed class SyncTopicsKeeper(
     MirrorSurveyor surveyor,
     MirrorMetadataHandler secondaries,
     Barriers barriers,
-    ClusterFeatures features,
     TimeProvider time) : IJobSource
 {
     /// <summary>How long a request waits for the secondaries to have the mirror state, before its change and after it.</summary>
@@ -56,8 +55,7 @@ internal sealed class SyncTopicsKeeper(
         }
 
         var current = role.Metadata.Mirror!.SyncTopics;
-        if (change.IsChosen && change.ApplyTo(current) != current
-            && (await features.CheckAsync(Feature.SyncTopics, ct) ?? await CheckSecondariesAsync(coordinator, ct)) is { } unready)
+        if (change.IsChosen && change.ApplyTo(current) != current && await CheckSecondariesAsync(coordinator, ct) is { } unready)
         {
             throw unready.ToException();
         }
@@ -165,16 +163,11 @@ internal sealed class SyncTopicsKeeper(
         await TellAsync(coordinator, ct);
         foreach (var id in role.Mirror!.Secondaries.Select(s => s.ClusterId))
         {
-            if (secondaries.RequestUnder(coordinator.Log, id, role.Metadata.Mirror!) is not { } request
+            if (secondaries.RequestUnder(coordinator.Log, id, role.Metadata.Mirror!) is null
                 || coordinator.Log.Mirror.Secondaries.ProblemOf(id) is not null)
             {
                 return ApiError.Conflict(
                     $"Nothing was changed, since writes would stop at once: cluster {id} is not fetching. `baton status` says why.");
-            }
-
-            if (!request.ReadsSyncTopics)
-            {
-                return ApiError.Conflict($"Cluster {id} runs a version without {Feature.SyncTopics.Name}. Upgrade it first.");
             }
         }
 

@@ -32,7 +32,7 @@ internal sealed class TopicRelay(MirrorRole role, Coordinators coordinators, Pee
         return new PrimaryTopics([.. asked.Select(OutlineOf)]);
     }
 
-    /// <summary>At any other cluster: the primary's topics. Null if that does not respond, or is older than 0.8.0.</summary>
+    /// <summary>At any other cluster: the primary's topics. Null if that does not respond.</summary>
     public async Task<PrimaryTopics?> FetchAsync(string names, CancellationToken ct)
     {
         if ((role.Mirror?.CopiedPrimary ?? role.Mirror?.Candidate(role.View().Primary)) is not { Token: not null } primary)

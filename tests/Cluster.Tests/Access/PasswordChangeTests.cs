@@ -1,10 +1,7 @@
 using System.Text;
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Kafka;
 using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Users;
 using Baton.Kafka.Messages;
 
@@ -58,23 +55,6 @@ public sealed class PasswordChangeTests
 
         Assert.All(errors, Assert.Empty);
         Assert.Empty(await session.ErrorsAsync(new MetadataRequest(null)));
-    });
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public Task A_cluster_with_an_older_node_stores_no_session_ids(bool isPrimary) => Pair.RunAsync(Pair.Plan, async pair =>
-    {
-        var (cluster, older) = (pair.Cluster, isPrimary ? pair.Primary : pair.Secondary);
-        using var admin = await cluster.ConnectAsync(cluster.A);
-        await GroupConfigTests.SetLevelAsync(older, (int)FeatureLevel.Version05);
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(3));
-
-        Assert.Empty(await admin.ErrorsAsync(Set("first", "a")));
-        Assert.Empty(await admin.ErrorsAsync(Set("second", "a")));
-
-        await cluster.ExpectAsync($"verify {cluster.B} -c {cluster.A}");
-        Assert.Null((await older.SendAsync<UsersView>("metadata/users")).Value.Users[0].Verifiers[0].Current.SessionIds);
     });
 
     private static ClientOptions Login(string password) => new() { Software = "test", User = "app", Password = password };

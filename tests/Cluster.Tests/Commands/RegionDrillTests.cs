@@ -134,28 +134,11 @@ public sealed class RegionDrillTests
     });
 
     [Fact]
-    public Task What_an_older_version_cannot_check_is_a_note() => RunAsync(async () =>
-    {
-        Assert.Matches(@"\boff .* 4 servers", (await AssertPassesAsync()).Row("ok access tokens:"));
-
-        Tap.Rewrite<JsonObject>(B.Gateways[0], "GET /health", (_, health) =>
-        {
-            health.Remove("oidc");
-            return health;
-        });
-        Assert.Matches(@"gateway of b .*older than 0\.5\.0", (await AssertPassesAsync()).Row("note access tokens: not checked"));
-
-        Tap.Reject(A.ControlPlane, NodeProbe, 404);
-        Tap.Reject(B.Nodes[0], NodeProbe, 404);
-        var run = await AssertPassesAsync();
-        Assert.Matches(@"node b-node1 of b .*older than 0\.5\.0", run.Row("note replication token: not checked"));
-        Assert.Matches(@"control plane of a .*older than 0\.5\.0", run.Row("note replication token on a: not checked"));
-    });
-
-    [Fact]
     public Task One_of_several_gateways_or_a_node_with_other_token_settings_fails_it() => RunAsync(
         async () =>
         {
+            Assert.Matches(@"\boff .* 6 servers", (await AssertPassesAsync()).Row("ok access tokens:"));
+
             string[] issuer = ["Oidc:Issuer=https://issuer.test", "Oidc:Audience=baton"];
             await RestartAsync(B.Gateways[1], issuer);
             Assert.Matches(@"\w{16} on b/b-gateway2[;.]", (await AssertFailsAsync("access tokens")).Row("WRONG"));
@@ -167,7 +150,7 @@ public sealed class RegionDrillTests
         },
         Pair.Plan with { Gateways = 2 });
 
-    // A primary before 0.4.0 takes no cuts. That a secondary is slow cannot be brought about reliably.
+    // That a secondary has no cut or is slow cannot be brought about reliably.
     [Fact]
     public Task A_secondary_without_a_cut_fails_it_and_so_does_a_problem_that_only_the_primary_reports() => RunAsync(async () =>
     {

@@ -1,8 +1,5 @@
 using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Kafka;
 using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using static Baton.Cluster.Tests.Mirror.SyncTopicsTests;
 
@@ -46,35 +43,6 @@ public sealed class TopicRpoTests
         await cluster.ExpectAsync("rpo 0 --topic logs --yes -c a", 1, "writes would stop at once");
 
         Assert.Equal(["pay*"], (await a.MirrorAsync()).SyncTopics!.Patterns);
-    });
-
-    [Fact]
-    public Task It_names_the_part_that_runs_an_older_version() => RunAsync(async (cluster, a, b) =>
-    {
-        foreach (var (older, text) in new[] { (b, "Cluster b runs a version without"), (a, "Upgrade every node of this cluster") })
-        {
-            await GroupConfigTests.SetLevelAsync(older, (int)FeatureLevel.Version06);
-            await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
-            await cluster.ExpectAsync(Choose, 1, text);
-        }
-
-        Tap.Reject(cluster.A.Nodes[0], "POST /mirror/sync-topics", 404);
-        await cluster.ExpectAsync(Choose, 1, "chosen topics. Upgrade it first");
-        Tap.Reject(cluster.A.ControlPlane, "POST /api/mirror/sync-topics", 404);
-        await cluster.ExpectAsync(Choose, 1, "The control plane runs a version without");
-        Assert.Null((await a.MirrorAsync()).SyncTopics);
-    });
-
-    [Fact]
-    public Task An_older_secondary_gets_no_metadata_until_the_choice_ends() => RunAsync(async (cluster, _, b) =>
-    {
-        await cluster.ExpectAsync(Choose);
-
-        await GroupConfigTests.SetLevelAsync(b, (int)FeatureLevel.Version06);
-
-        await cluster.ExpectEventuallyAsync("status -c b", 1, "upgrade cluster b");
-        await cluster.ExpectAsync("rpo off --topic pay* -c a");
-        await cluster.Pair.UntilEqualAsync();
     });
 
     [Fact]

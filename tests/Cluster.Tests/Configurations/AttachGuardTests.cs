@@ -76,7 +76,7 @@ public sealed class AttachGuardTests
             var response = await a.UpdateAsync(new(TwoChannels.FromA with { Topics = TopicFilter.All }));
 
             Assert.Equal(409, response.Status);
-            Assert.Contains("mirrored yet: a-node2 did not confirm", response.Problem!.Detail, StringComparison.Ordinal);
+            Assert.Contains("Node a-node2", response.Problem!.Detail, StringComparison.Ordinal);
             Assert.Null((await a.StoredAsync()).Meta.Configuration);
         });
 }

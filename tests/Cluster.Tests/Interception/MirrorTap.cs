@@ -40,6 +40,17 @@ internal static class MirrorTap
         await next(http);
     };
 
+    /// <summary>Changes the requests for the metadata.</summary>
+    public static Tap ChangeMetadata(Server node, Func<MirrorMetadataRequest, MirrorMetadataRequest> map) =>
+        Tap.Intercept(node, "POST /mirror/metadata", async (http, next) =>
+        {
+            var request = await http.Request.ReadFromJsonAsync<MirrorMetadataRequest>(BatonJson.Options, http.RequestAborted);
+            using var body = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(map(request!), BatonJson.Options));
+            http.Request.Body = body;
+            http.Request.ContentLength = body.Length;
+            await next(http);
+        });
+
     public static MirrorFetchRequest RequestOf(HttpContext http) =>
         JsonSerializer.Deserialize<MirrorFetchRequest>(((MemoryStream)http.Request.Body).ToArray(), BatonJson.Options)!;
 }

@@ -68,20 +68,15 @@ public sealed class GroupConfigTests
         });
 
     [Fact]
-    public Task A_secondary_gets_the_configs_when_all_its_nodes_can_read_them_and_applies_them_after_a_promotion() =>
+    public Task A_secondary_gets_the_configs_and_applies_them_after_a_promotion() =>
         Pair.RunAsync(Pair.Plan, async pair =>
         {
             var (cluster, a, b) = (pair.Cluster, pair.Primary, pair.Secondary);
             using var atA = await cluster.ConnectAsync(a.Region);
             using var atB = await cluster.ConnectAsync(b.Region);
-            await SetLevelAsync(b, level: null);
 
             Assert.Empty(await atA.ErrorsAsync(Change(new ConfigChange(Interval, Set, "7000"))));
-            await a.RunAsync(new CreateTopic("t", 1));
-            await cluster.EventuallyAsync("the later topic is mirrored", async () => (await b.TopicsAsync()).Count == 1);
-            Assert.Empty(await ListAsync(atB, Group));
 
-            await SetLevelAsync(b, (int)FeatureLevel.Version05);
             await cluster.EventuallyAsync("the config is mirrored", async () => (await ListAsync(atB, Group)).Count == 1);
             Assert.Equal([KafkaError.NotController], await atB.ErrorsAsync(Change(new ConfigChange(Interval, Set, "8000"))));
             await pair.UntilEqualAsync();

@@ -1,12 +1,8 @@
-using System.Text.Json;
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;
@@ -66,25 +62,6 @@ public sealed class ProtocolChangeTests
         await application.UntilBalancedAsync();
         Assert.Null(Stored(pair.Cluster.B).Modern);
         Assert.Empty(application.Errors);
-    });
-
-    [Fact]
-    public Task A_secondary_that_does_not_know_classic_members_gets_them_as_plain_ones() => Pair.RunAsync(Pair.Plan, async pair =>
-    {
-        Tap.Intercept(pair.Cluster.A.Nodes[0], "POST /mirror/metadata", async (http, next) =>
-        {
-            var request = await JsonSerializer.DeserializeAsync<MirrorMetadataRequest>(
-                http.Request.Body, BatonJson.Options, http.RequestAborted);
-            using var body = new MemoryStream(
-                JsonSerializer.SerializeToUtf8Bytes(request! with { ReadsConvertedGroups = false }, BatonJson.Options));
-            (http.Request.Body, http.Request.ContentLength) = (body, body.Length);
-            await next(http);
-        });
-
-        await StartMixedAsync(pair);
-
-        await pair.Cluster.UntilAsync("b has the group", () => Stored(pair.Cluster.B).Generation == Stored(pair.Cluster.A).Generation);
-        Assert.Equal([null, null], Stored(pair.Cluster.B).Modern!.Members.Values.Select(m => m.Classic));
     });
 
     private static async Task<Application> StartMixedAsync(Pair pair)

@@ -84,21 +84,16 @@ public sealed class ReplicationFactorTests
         });
 
     [Fact]
-    public Task A_secondary_applies_the_factor_once_it_is_upgraded_and_can_change_it_after_a_switchover() =>
+    public Task A_secondary_applies_the_factor_and_can_change_it_after_a_switchover() =>
         Pair.RunAsync(Pair.Plan with { Nodes = 2 }, async pair =>
         {
             var (cluster, a, b) = (pair.Cluster, pair.Primary, pair.Secondary);
             using var atB = await cluster.ConnectAsync(b.Region);
             await a.RunAsync(new CreateTopic(Topic, 2, 1));
             await UntilPlacedAsync(b, 1);
-            await GroupConfigTests.SetLevelAsync(b, (int)FeatureLevel.Version05);
 
             await cluster.ExpectAsync($"topics alter {Topic} --replication-factor 2 -c {a}");
-            await a.RunAsync(new CreateTopic("later", 1, 2));
-            await cluster.EventuallyAsync("the later topic is mirrored", async () => (await b.TopicsAsync()).Count == 2);
-            Assert.Equal(1, (await b.TopicsAsync()).Single(topic => KafkaNames.Of(topic) == Topic).ReplicationFactor);
 
-            await GroupConfigTests.SetLevelAsync(b, (int)FeatureLevel.Version06);
             await UntilPlacedAsync(b, 2);
             Assert.Equal(KafkaError.NotController, (await atB.CallAsync<AlterPartitionReassignmentsResponse>(Request([1], [1]))).Error);
 

@@ -1,10 +1,8 @@
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Kafka;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
@@ -109,25 +107,26 @@ public sealed class KeptCutTests
     });
 
     [Theory]
-    [InlineData(FeatureLevel.Version07, "there is no consistent cut")]
-    [InlineData(FeatureLevel.Version08, "Incomplete topics: extra.")]
-    public Task A_complete_sync_acknowledges_no_commit_whose_records_have_not_arrived(FeatureLevel ofSecondary, string cut) =>
-        RunAsync(async (cluster, a, b) =>
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_complete_sync_acknowledges_no_commit_whose_records_have_not_arrived(bool reportsCut) =>
+        RunAsync(async (cluster, a, _) =>
         {
-            await GroupConfigTests.SetLevelAsync(b, (int)ofSecondary);
             await a.RunAsync(new CreateTopic("extra", 1));
             await cluster.ExpectAsync(Choose);
             await cluster.ExpectAsync("topics delete extra --yes -c a");
             var resume = await StallTopicAsync(cluster.A, "logs");
             var transaction = await BeginTransferAsync(cluster.A);
             await cluster.ExpectAsync("topics restore extra -c a");
-            await cluster.ExpectEventuallyAsync(DryRun, 0, cut);
+            await cluster.ExpectEventuallyAsync(DryRun, 0, "Incomplete topics: extra.");
 
             var commit = transaction.EndAsync(commits: true);
             await cluster.EventuallyAsync("it is decided", async () => await a.TextsAsync("logs-0") == "logged");
+            var tap = MirrorTap.ChangeMetadata(
+                cluster.A.Nodes[0], request => reportsCut ? request : request with { Cut = null, IncompleteTopics = null });
             (await StallAsync(cluster.A, SyncTopicsTests.Metadata))();
 
-            await AssertWaitsAsync(cluster, commit, resume);
+            await AssertWaitsAsync(cluster, commit, resume + tap.Remove);
         });
 
     /// <summary>Has a primary take the fetches of one topic for those of an unknown one. Returns what ends that.</summary>

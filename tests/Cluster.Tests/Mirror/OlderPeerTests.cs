@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
@@ -113,7 +112,7 @@ public sealed class OlderPeerTests
     [Fact]
     public Task A_secondary_with_an_older_member_that_is_down_gets_no_metadata() => Pair.RunAsync(Pair.Plan, async pair =>
     {
-        ChangeMetadataRequests(pair.Cluster.A.Nodes[0], request => request with { ProgramVersion = null, ReadsSyncTopics = false });
+        MirrorTap.ChangeMetadata(pair.Cluster.A.Nodes[0], request => request with { ProgramVersion = null, ReadsSyncTopics = false });
 
         await pair.Cluster.ExpectEventuallyAsync("status -c a", 1, "0.8.0");
     });
@@ -154,7 +153,7 @@ public sealed class OlderPeerTests
         foreach (var node in newer.Nodes)
         {
             Tap.Intercept(node, MirrorTap.Route, MirrorTap.Change(request => request with { ProgramVersion = null }));
-            ChangeMetadataRequests(node, request => request with { ProgramVersion = null });
+            MirrorTap.ChangeMetadata(node, request => request with { ProgramVersion = null });
         }
 
         List<Tap> outages = [];
@@ -175,14 +174,4 @@ public sealed class OlderPeerTests
         http.Response.OnStarting(() => Task.FromResult(http.Response.StatusCode = StatusCodes.Status404NotFound));
         return next(http);
     });
-
-    private static void ChangeMetadataRequests(Server node, Func<MirrorMetadataRequest, MirrorMetadataRequest> change) =>
-        Tap.Intercept(node, SyncTopicsTests.Metadata, async (http, next) =>
-        {
-            var request = await http.Request.ReadFromJsonAsync<MirrorMetadataRequest>(BatonJson.Options, http.RequestAborted);
-            using var body = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(change(request!), BatonJson.Options));
-            http.Request.Body = body;
-            http.Request.ContentLength = body.Length;
-            await next(http);
-        });
 }

@@ -143,10 +143,6 @@ public sealed class VerifyTests
             Keys = chunk.Keys?.Select(key => key.Lsn == 19 ? key with { Value = key.Value + 1 } : key).ToList(),
         });
         await AssertDifferencesAsync("orders 0 compacted records differ at offset 18");
-
-        var old = Results.Json(Problem.From(ApiError.InvalidArgument("unknown parameter")), BatonJson.Options, statusCode: 400);
-        Tap.Intercept(GatewayOfB, Checksums, (http, next) => http.Request.Query.ContainsKey("keys") ? old.ExecuteAsync(http) : next(http));
-        Assert.Matches("Not compared. Compacted records.*0.4.0.*: orders-0", (await VerifyAsync("a b")).Output);
     });
 
     [Fact, Tier(Tier.Gate)]

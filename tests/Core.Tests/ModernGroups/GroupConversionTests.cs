@@ -1,8 +1,6 @@
-using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
 using Baton.Core.ModernGroups;
 using Baton.Core.Users;
 
@@ -180,30 +178,6 @@ public sealed class GroupConversionTests
         Assert.Equal(["silent"], deadlines.Expired(_group, Session).Select(e => e.MemberId));
         deadlines.Heard("stuck", RebalanceTimeout, mustRejoin: true);
         Assert.Equal(["silent", "stuck"], deadlines.Expired(_group, RebalanceTimeout).Select(e => e.MemberId));
-    }
-
-    [Fact]
-    public void A_secondary_of_an_earlier_version_gets_no_field_that_it_does_not_know()
-    {
-        Upgrade(Kept("a", [0, 1, 2, 3]));
-        JoinModern("m");
-        var left = Rules.Remove(_group, ["m"]);
-        PortableGroup[] groups =
-        [
-            new("upgraded", null, null, null, []) { Modern = ModernGroupChange.Between(null, _group) },
-            new("stable", null, null, GroupConversion.Downgrade(left, "a"), []),
-            new("rebalancing", null, null, GroupConversion.Downgrade(left, null), []),
-        ];
-        var changes = new PortableMetadata(1, new(Guid.Empty, "a", ["a", "b"], TopicFilter.All), false, [], groups, [], []);
-        var news = changes with { Cut = new(changes, 0) };
-        string[] fields = ["\"classic\"", "\"formerGeneration\""];
-
-        Assert.Equal(fields, FieldsIn(news));
-        Assert.Empty(FieldsIn(news.WithoutConvertedGroups()));
-        Assert.Equal([null, 1, 0], news.WithoutConvertedGroups().Groups.Select(g => g.Membership?.Members.Count));
-
-        string[] FieldsIn(PortableMetadata sent) =>
-            Array.FindAll(fields, field => JsonSerializer.Serialize(sent, BatonJson.Options).Contains(field, StringComparison.Ordinal));
     }
 
     [Theory]

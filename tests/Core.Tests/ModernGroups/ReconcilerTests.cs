@@ -1,6 +1,5 @@
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
 using Baton.Core.ModernGroups;
 using Baton.Core.Tests.Metadata;
 using Baton.Core.Tests.Transactions;
@@ -168,19 +167,6 @@ public sealed class ReconcilerTests
         _a.Write(classic);
         b = b.With(_a.SyncOf(b));
         Assert.Equal((null, "c", 7), (b.Groups["g"].Modern, b.Groups["g"].Members[0].MemberId, TestCoordinator.OffsetOf(b)));
-    }
-
-    [Fact]
-    public void A_secondary_of_an_earlier_version_gets_the_offsets_without_the_members()
-    {
-        Settle("a");
-        _a.Write(new CommitOffset("g", "in", 0, 7));
-
-        var sync = new MetadataSync(MetadataState.Empty, PortableMetadata.Between(null, _a.State, "a", false).ForEarlierVersion(), "b");
-        var b = Catalogue.Of(sync.Commands("a", 1, new HashSet<string>()));
-
-        Assert.Equal((7, 0), (TestCoordinator.OffsetOf(b), b.Groups["g"].Members.Length));
-        Assert.Equal(MetadataSnapshot.VersionWithMirror, MetadataSnapshot.Encode(b)[0]);
     }
 
     [Fact]

@@ -68,7 +68,8 @@ public sealed class OldOffsetsTests(NodeFixture fixture) : IClassFixture<NodeFix
         await _pair.B.LoseAsync("n1", noticed: false);
         var handler = _pair.A.Leader.Services.GetRequiredService<MirrorMetadataHandler>();
         var lsn = RoleOf(_pair.A.Leader).Metadata.LastLsn;
-        var request = new MirrorMetadataRequest("b", TopicFilter.All, lsn, WaitMs: 600_000);
+        var request = handler.RequestUnder(_pair.A.Leader.Coordinator().Log, "b", RoleOf(_pair.A.Leader).Metadata.Mirror!)!;
+        request = request with { SinceLsn = lsn, WaitMs = 600_000 };
         var poll = handler.FetchAsync(request, default);
         await TestMachine.UntilIdleAsync();
         Assert.False(poll.IsCompleted);

@@ -92,7 +92,7 @@ internal sealed partial class ClusterWatch(
             doubt.Raise();
         }
 
-        var responses = polled.Where(p => p.Silent is null).Select(p => p.Health);
+        var responses = polled.Select(p => p.Health).OfType<MirrorHealth>();
         Apply(new ClusterHealth([.. responses], [.. polled.Select(p => p.Silent).OfType<string>()]));
         _wellAt = _failingSince is null && polled.All(p => p is (null, null or { Lag: null })) ? time.GetTimestamp() : null;
 

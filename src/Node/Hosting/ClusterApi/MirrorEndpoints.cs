@@ -64,13 +64,7 @@ internal static class MirrorEndpoints
         }
 
         await releases.AdmitAsync(request, context.RequestAborted);
-        return await drain.AnswerAsync(context, request.WantsStream ? StreamAsync : SingleFrameAsync);
-
-        async Task<IResult> SingleFrameAsync(CancellationToken ct)
-        {
-            var (head, batches) = await fetches.FetchAsync(request, ct);
-            return new FetchAnswer(head, [.. batches]);
-        }
+        return await drain.AnswerAsync(context, StreamAsync);
 
         async Task<IResult> StreamAsync(CancellationToken ct)
         {
@@ -95,7 +89,8 @@ internal static class MirrorEndpoints
         return Json(await handler.CompareAsync(compare, request.HttpContext.RequestAborted));
     }
 
-    private static async Task<IResult> MetadataAsync(HttpContext context, MirrorMetadataHandler metadata, PeerReleases releases, Drain drain)
+    private static async Task<IResult> MetadataAsync(
+        HttpContext context, MirrorMetadataHandler metadata, PeerReleases releases, Drain drain)
     {
         var request = await JsonBody.ReadAsync<MirrorMetadataRequest>(context.Request);
         CheckEpoch(request.HighestEpoch);
