@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
 using Baton.Core.Tests.Metadata;
 using Baton.Core.Tests.Transactions;
 using static Baton.Core.Tests.Groups.Consumers;
@@ -90,7 +89,7 @@ public sealed class GroupFailureTests
     }
 
     [Fact]
-    public void Only_a_group_that_earlier_versions_cannot_store_is_compressed_and_their_secondaries_get_no_members()
+    public void Only_a_group_that_is_large_is_compressed()
     {
         var small = _group.Two();
         var large = small with { Members = [small.Members[0] with { Assignment = new byte[1 << 20] }, small.Members[1]] };
@@ -99,6 +98,5 @@ public sealed class GroupFailureTests
 
         Assert.Same(small, small.CompressIfLarge());
         Assert.Equal([1 << 20, 1], restored.Members.Select(m => m.Assignment.Length));
-        Assert.True(PortableMetadata.Between(null, state, "a", false).Groups[0].Membership is { Compressed: null, Members: [] });
     }
 }

@@ -74,14 +74,13 @@ public sealed class IdleStateTests
     }
 
     [Fact]
-    public void A_secondary_gets_only_the_changed_offsets_unless_it_is_old_or_the_group_was_evicted_meanwhile()
+    public void A_secondary_gets_only_the_changed_offsets_unless_the_group_was_evicted_meanwhile()
     {
         var before = _a.State.With(Group("app", 5));
         var committed = before.With(new CommitOffset("app", "in", 2, 9));
         var recreated = before.With([new DeleteConsumerGroup("app"), .. Group("app", 2)]);
 
         Assert.True(PortableMetadata.Between(before, committed, "a").Groups is [{ IsPartial: true, Offsets: [{ Offset: 9 }] }]);
-        Assert.True(PortableMetadata.Between(before, committed, "a", false).Groups is [{ IsPartial: false, Offsets.Count: 5 }]);
         Assert.True(PortableMetadata.Between(before, recreated, "a").Groups is [{ IsPartial: false, Offsets.Count: 2 }]);
     }
 

@@ -103,7 +103,9 @@ public sealed class SlowSecondaryTests(NodeFixture fixture) : IClassFixture<Node
     private async Task FetchMetadataAsync()
     {
         var lsn = RoleOf(_scene.Leader).Metadata.LastLsn;
-        await Service<MirrorMetadataHandler>().FetchAsync(new("b", TopicFilter.All, lsn) { WitnessUri = Witness.Uri }, default);
+        var cut = new MirrorCut(Service<TimeProvider>().GetUtcNow(), IsSynchronous: true, true);
+        var request = new MirrorMetadataRequest("b", TopicFilter.All, lsn) { WitnessUri = Witness.Uri, CutLsn = lsn, Cut = cut };
+        await Service<MirrorMetadataHandler>().FetchAsync(request, default);
     }
 
     private async Task<string?> LossAsync() => (await Service<WitnessWatch>().ReportAsync(Version, default)).Loss;
