@@ -12,17 +12,11 @@ public sealed record Feature(string Name, FeatureLevel Level)
     /// <summary>The level with which a node of this version joins.</summary>
     public const FeatureLevel LatestLevel = FeatureLevel.Version10;
 
-    /// <summary>An edge's <c>since</c>. An older node cannot read a configuration that has it.</summary>
-    public static Feature PartialHistory { get; } = new("attach --since", FeatureLevel.Version07);
-
     /// <summary>Metadata commands for users and ACLs.</summary>
     public static Feature Users { get; } = new("users and ACLs", FeatureLevel.Version03);
 
     /// <summary>Metadata commands for transactional producers.</summary>
     public static Feature Transactions { get; } = new("Kafka transactions", FeatureLevel.Version03);
-
-    /// <summary>A replicate configuration with <c>topics</c>, and the logs and metadata commands that follow from it.</summary>
-    public static Feature MirroredTopics { get; } = new("mirrored topics", FeatureLevel.Version03);
 
     /// <summary>Groups of Kafka's consumer protocol (KIP-848).</summary>
     public static Feature ConsumerProtocol { get; } = new("group.protocol=consumer", FeatureLevel.Version04);
@@ -35,9 +29,6 @@ public sealed record Feature(string Name, FeatureLevel Level)
 
     /// <summary>Deletions that keep a topic restorable.</summary>
     public static Feature RestorableTopics { get; } = new("restorable topics", FeatureLevel.Version04);
-
-    /// <summary>Metadata commands for the cuts of a mirrored pair.</summary>
-    public static Feature ConsistentCuts { get; } = new("consistent cuts", FeatureLevel.Version04);
 
     /// <summary>Repaired logs.</summary>
     public static Feature Repairs { get; } = new("repairs", FeatureLevel.Version04);
@@ -65,9 +56,6 @@ public sealed record Feature(string Name, FeatureLevel Level)
 
     /// <summary>Manifests that list pages. An older node would take the segments in them for orphaned blobs.</summary>
     public static Feature Pages { get; } = new("paged manifests", FeatureLevel.Version07);
-
-    /// <summary>Chosen topics in the mirror state. An older leader would acknowledge their writes without the secondaries.</summary>
-    public static Feature SyncTopics { get; } = new("RPO 0 for chosen topics", FeatureLevel.Version07);
 
     /// <summary>A cut for only some topics. An older node drops its scope, so its metadata would differ from its leader's.</summary>
     public static Feature ScopedCuts { get; } = new("cuts for some topics", FeatureLevel.Version08);

@@ -147,6 +147,9 @@ internal sealed class MetadataMirror(
         var secondary = (PairRole.Secondary)standing.Role!;
         var primary = secondary.Source;
         var route = await peers.RouteAsync(primary, look: true, ct);
+        await CheckReleaseAsync(primary, route, ct);
+        var leader = route.NodeAt(route.MetadataLeader)
+            ?? throw new PeerException($"the metadata of cluster {primary.ClusterId} has no leader");
         var request = new MirrorMetadataRequest(role.ClusterId, secondary.Topics!, 0, WaitMs)
         {
             ProgramVersion = ProgramVersion.Number,
@@ -161,7 +164,6 @@ internal sealed class MetadataMirror(
         IReadOnlyList<string> deferred = [];
         while (true)
         {
-            var leader = await LeaderAsync(primary, route, ct);
             var own = copy.State;
             var incomplete = own.IncompleteTopics();
             request = request with
@@ -186,6 +188,12 @@ internal sealed class MetadataMirror(
             NoteProgress(coordinator.Log.Mirror.Copy, primary.ClusterId, startsOver ? news with { Cut = null } : news, askedAt);
             succeeded();
             await DropOldAsync(coordinator);
+
+            // An older node may return to a cluster of 0.9.0.
+            if (route.ProgramVersion is null)
+            {
+                await CheckReleaseAsync(primary, route: null, ct);
+            }
         }
     }
 
@@ -200,15 +208,12 @@ internal sealed class MetadataMirror(
         return news.Cut is { } cut ? request with { CutLsn = cut.Changes.Lsn, PartialCutId = cut.PartialId } : request;
     }
 
-    /// <exception cref="PeerException">The primary has no metadata leader, or its release is too old.</exception>
-    private async Task<Uri> LeaderAsync(MirrorPeer primary, MirrorRoute route, CancellationToken ct)
+    private async Task CheckReleaseAsync(MirrorPeer primary, MirrorRoute? route, CancellationToken ct)
     {
         if (await releases.CheckAsync(primary, route, ct) is { } refusal)
         {
             throw new PeerException(refusal);
         }
-
-        return route.NodeAt(route.MetadataLeader) ?? throw new PeerException($"the metadata of cluster {primary.ClusterId} has no leader");
     }
 
     private void NoteProgress(CopyProgress progress, string primary, PortableMetadata news, DateTimeOffset askedAt)

@@ -28,10 +28,13 @@ internal sealed class PeerReleases(PeerClusters peers, MirrorRole role, TimeProv
     /// <summary>Why the last check has paused the mirroring with that cluster; null if it has not.</summary>
     public string? ProblemOf(string clusterId) => _isPaused.GetValueOrDefault(clusterId) ? Refusal(clusterId) : null;
 
-    /// <summary>Null if this cluster may mirror with the one that has sent <paramref name="route"/>; otherwise why not.</summary>
-    public async Task<string?> CheckAsync(MirrorPeer peer, MirrorRoute route, CancellationToken ct)
+    /// <summary>Null if this cluster may mirror with <paramref name="peer"/>; otherwise why not.</summary>
+    /// <param name="peer">The other cluster.</param>
+    /// <param name="route">Its route, if one was just read. Otherwise a survey reads it.</param>
+    /// <param name="ct">Gives up.</param>
+    public async Task<string?> CheckAsync(MirrorPeer peer, MirrorRoute? route, CancellationToken ct)
     {
-        var isOlder = route.ProgramVersion is null && await IsOlderAsync(peer, route, ct);
+        var isOlder = route?.ProgramVersion is null && await IsOlderAsync(peer, route, ct);
         _isPaused[peer.ClusterId] = isOlder;
         return isOlder ? Refusal(peer.ClusterId) : null;
     }

@@ -3,7 +3,6 @@ using Baton.Cluster.Tests.Gateways;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Functions.Topology;
 using Baton.Kafka;
