@@ -5,13 +5,13 @@ namespace Baton.Core.Status;
 
 /// <summary>A node's response to <c>GET /status/problems</c>.</summary>
 /// <param name="NodeId">The node.</param>
-/// <param name="Problems">Its problems; null if the call failed, or the node is too old for the route.</param>
+/// <param name="Problems">Its problems; null if the call failed.</param>
 /// <param name="Failure">Why the call failed.</param>
 public sealed record NodeProblems(string NodeId, IReadOnlyList<ServiceProblem>? Problems, string? Failure = null);
 
 /// <summary>
 /// Decides what a cluster cannot serve. It does not rely on a node to report its own failure: every leader must list its channel, at
-/// the current term, in its heartbeat. All released versions do that.
+/// the current term, in its heartbeat.
 /// </summary>
 /// <param name="At">When the tables were read.</param>
 /// <param name="State">Who should lead what.</param>
@@ -55,11 +55,9 @@ public sealed record ServiceCheck(
 
             // Opening, joining, writes and most jobs need the storage. Listing them would blame the nodes.
             .Where(p => !isStorageDown || p.Kind is not (ServiceProblem.Pending or ServiceProblem.Job or ServiceProblem.Overloaded));
-        var old = Nodes.Where(n => n is { Problems: null, Failure: null }).Select(n => n.NodeId).ToList();
         return new ServiceReport(
             [.. storage, .. all.GroupBy(p => p.Kind, StringComparer.Ordinal).SelectMany(kind => Summarize([.. kind]))],
-            isStorageDown,
-            old.Count == 0 ? null : $"Reads, groups and limits were not checked on nodes older than 0.4.0: {InWords.Few(old)}.");
+            isStorageDown);
     }
 
     private List<ServiceProblem> Summarize(List<ServiceProblem> problems)

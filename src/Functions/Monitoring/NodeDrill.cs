@@ -74,7 +74,7 @@ internal sealed class NodeDrill(
         {
             throw new ApiException(
                 e.Failure == NodeCallFailure.Refused ? ApiErrorCode.Conflict : ApiErrorCode.Unavailable,
-                $"Node '{nodeId}' did not accept the drill request: {e.Message}. Nodes of an earlier version do not support drills.");
+                $"Node '{nodeId}' did not accept the drill request: {e.Message}.");
         }
     }
 }

@@ -14,14 +14,10 @@ internal sealed class RestoreNodes(ClusterState state, NodeClient nodes, Cancell
     /// <summary>A step at the metadata leader.</summary>
     public Task<T> TopicAsync<T>(string name, RestoreTopicStep step) => CallAsync<T>(MetadataChannel.Name, name, step);
 
-    /// <summary>An older node would copy a plan with transactions wrongly, so none is made beside one.</summary>
     public Task<PastPartition> PlanAsync(string channel, DateTimeOffset at, bool isWhole)
     {
-        var tooOld = Feature.WholeRestores.Check(state);
-        TransactionRule? rule = isWhole ? TransactionRule.Whole : TransactionRule.EndBeforeOpen;
-        return isWhole && tooOld is not null
-            ? Task.FromException<PastPartition>(tooOld.ToException())
-            : CallAsync<PastPartition>(ReaderOf(channel), "plan", new RestorePlanStep(channel, at, tooOld is null ? rule : null));
+        var rule = isWhole ? TransactionRule.Whole : TransactionRule.EndBeforeOpen;
+        return CallAsync<PastPartition>(ReaderOf(channel), "plan", new RestorePlanStep(channel, at, rule));
     }
 
     public Task<CopyProgress> CopyAsync(RestoreCopyStep step) => CallAsync<CopyProgress>(step.Channel, "copy", step);
@@ -36,6 +32,12 @@ internal sealed class RestoreNodes(ClusterState state, NodeClient nodes, Cancell
 
     private async Task<T> CallAsync<T>(string channel, string step, object body)
     {
+        // A running restore waits until the upgrade is complete.
+        if (Releases.CheckNodes(state) is { } tooOld)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, tooOld.Detail);
+        }
+
         var leader = state.Channels.GetValueOrDefault(channel)?.Leader
             ?? throw new ApiException(ApiErrorCode.Unavailable, $"Channel {channel} has no leader. `baton status` says why.");
         try

@@ -32,7 +32,7 @@ internal sealed class RestoreStart(ClusterStateStore states, NodeClient nodes, O
         if (isDryRun || await operations.ReadHeadAsync(id, ct) is not { Running: true })
         {
             var step = new RestoreTopicStep(runs[0]) { Others = others, WithoutGroups = body.WithoutGroups, Groups = body.Groups };
-            var preview = await (await NodesAsync(runs[0].IsWhole, ct)).TopicAsync<RestorePreview>("preview", step);
+            var preview = await (await NodesAsync(ct)).TopicAsync<RestorePreview>("preview", step);
             if (isDryRun || preview.All().All(topic => topic.IsDone))
             {
                 return Results.Json(preview, BatonJson.Options);
@@ -53,13 +53,13 @@ internal sealed class RestoreStart(ClusterStateStore states, NodeClient nodes, O
     {
         var (channel, isWhole) = (request.RouteId("name"), QueryFlag.Read(request.Query, "wholeTransactions"));
         return DateTimeOffset.TryParse(request.Query["at"], CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at)
-            ? Results.Json(await (await NodesAsync(isWhole, ct)).PlanAsync(channel, at, isWhole), BatonJson.Options)
+            ? Results.Json(await (await NodesAsync(ct)).PlanAsync(channel, at, isWhole), BatonJson.Options)
             : throw new ApiException(ApiErrorCode.InvalidArgument, "at must be a time such as 2026-12-24T08:00:00Z.");
     }
 
-    private async Task<RestoreNodes> NodesAsync(bool isWhole, CancellationToken ct)
+    private async Task<RestoreNodes> NodesAsync(CancellationToken ct)
     {
-        var (state, feature) = ((await states.ReadAsync(ct)).State, isWhole ? Feature.WholeRestores : Feature.PointInTimeRestores);
-        return feature.Check(state) is { } tooOld ? throw tooOld.ToException() : new(state, nodes, ct);
+        var state = (await states.ReadAsync(ct)).State;
+        return Releases.CheckNodes(state) is { } tooOld ? throw tooOld.ToException() : new(state, nodes, ct);
     }
 }

@@ -18,18 +18,11 @@ namespace Baton.Node.Channels;
 internal sealed partial class ChannelOpener(
     ChannelDependencies shared, NodeJournal journal, OpeningHolds holds, IOptions<ClusterSettings> cluster)
 {
-    /// <summary>Every node agrees to the journal.</summary>
+    /// <summary>Whether a channel moves into the journal when it is next opened. No channel leaves it.</summary>
     public bool UsesJournal { get; set; }
-
-    /// <summary>The cluster's level, as of the last join or state.</summary>
-    public FeatureLevel Level { get; set; }
 
     /// <summary>The join in flight. An open command can overtake the join's response, which says where channels are opened.</summary>
     public Task Joining { get; set; } = Task.CompletedTask;
-
-    /// <summary>Whether a channel moves into the journal when it is next opened. No channel leaves it.</summary>
-    public bool BelongsInJournal(string channel) =>
-        UsesJournal && (!MetadataChannel.Is(channel) || Level >= Feature.JournalledMetadata.Level);
 
     /// <summary>The error for a request that reached the wrong node.</summary>
     public ApiException NotLeader(string channel) => shared.Log.NotLeader(channel);
@@ -112,9 +105,7 @@ internal sealed partial class ChannelOpener(
     {
         try
         {
-            return BelongsInJournal(channel)
-                ? null
-                : await shared.Store.OpenAsync(channel, term, shared.Settings.Id, replay, CancellationToken.None);
+            return UsesJournal ? null : await shared.Store.OpenAsync(channel, term, shared.Settings.Id, replay, CancellationToken.None);
         }
         catch (WalJournalledException)
         {

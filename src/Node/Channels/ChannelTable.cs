@@ -77,7 +77,7 @@ internal sealed partial class ChannelTable(
         try
         {
             var joined = await join();
-            UseJournal(joined.UsesJournal, joined.FeatureLevel);
+            UseJournal(joined.UsesJournal);
             return joined;
         }
         finally
@@ -87,11 +87,10 @@ internal sealed partial class ChannelTable(
     }
 
     /// <summary>Sets whether channels enter the journal. Open ones need a new term for that, so the node then joins again.</summary>
-    public void UseJournal(bool usesJournal, FeatureLevel level)
+    public void UseJournal(bool usesJournal)
     {
         opener.UsesJournal = orders.IsUnbounded = usesJournal;
-        opener.Level = level;
-        if (Held().Any(led => !led.Log.Storage.Manifest.IsJournalled && opener.BelongsInJournal(led.Name)))
+        if (usesJournal && Held().Any(led => !led.Log.Storage.Manifest.IsJournalled))
         {
             RaiseTrouble("every node now knows the journal, and its channels enter it at their next term");
         }

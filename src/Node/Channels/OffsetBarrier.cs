@@ -22,7 +22,9 @@ namespace Baton.Node.Channels;
 internal sealed class OffsetBarrier(
     ChannelTable channels, ICluster cluster, WalStore store, MirrorRole role, TimeProvider time, ILogger<OffsetBarrier> log)
 {
-    private readonly LeasedCheck<ClusterState> _state = new(() => cluster.StateAsync(CancellationToken.None), LeaseOf, time);
+    private readonly LeasedCheck<ClusterState> _state =
+        new(() => cluster.StateAsync(CancellationToken.None), _ => ReadLease.OfTerm.Duration, time);
+
     private readonly TermCheck _terms = new(time);
 
     /// <summary>For each lookup its error, or null if it may go ahead. All share the calls to storage and to each secondary.</summary>
@@ -31,9 +33,6 @@ internal sealed class OffsetBarrier(
         var reads = new RequestReads(_state, store);
         return Task.WhenAll(lookups.Select(lookup => CheckAsync(lookup, reads))).WaitAsync(ct);
     }
-
-    private static TimeSpan LeaseOf(ClusterState state) =>
-        state.FeatureLevel >= Feature.ReadLeases.Level ? ReadLease.OfTerm.Duration : TimeSpan.Zero;
 
     private async Task<ApiErrorCode?> CheckAsync(ChannelTime lookup, RequestReads reads)
     {

@@ -20,7 +20,7 @@ internal sealed class HeardStanding
     /// <summary>Completes when something else is heard than at the call. Take it before reading <see cref="Now"/>.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
 
-    /// <summary>An answer has come. One that says nothing of it, as an older control plane's, leaves what is known.</summary>
+    /// <summary>An answer has come. One that says nothing of it leaves what is known.</summary>
     public void Hear(ReplicateStanding? standing)
     {
         if (standing is not null && standing != Now)

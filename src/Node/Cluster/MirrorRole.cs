@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
@@ -19,7 +18,6 @@ internal sealed class MirrorRole(
     HeardStanding heard,
     MetadataCopy copy,
     ICluster cluster,
-    ClusterFeatures features,
     EarlyBeat early,
     WriteBudget budget,
     IOptions<ClusterSettings> settings,
@@ -32,9 +30,6 @@ internal sealed class MirrorRole(
 
     /// <summary>This cluster.</summary>
     public string ClusterId => settings.Value.Id;
-
-    /// <summary>Whether every node knows Kafka's consumer protocol.</summary>
-    public bool ServesConsumerProtocol => features.Supports(Feature.ConsumerProtocol);
 
     /// <summary>The configuration as last heard.</summary>
     public ReplicateStanding? Standing => heard.Now;
@@ -177,7 +172,7 @@ internal sealed class MirrorRole(
     public MirrorRoleView View()
     {
         var role = Snapshot();
-        return role.View(UptimeFor(role.Check), ServesConsumerProtocol, isPaced: budget.OwnLogPace > TimeSpan.Zero);
+        return role.View(UptimeFor(role.Check), servesConsumerProtocol: true, isPaced: budget.OwnLogPace > TimeSpan.Zero);
     }
 
     /// <summary>As <see cref="View"/>, but on a node that has just started only when its secondaries have been asked.</summary>

@@ -119,7 +119,7 @@ internal sealed partial class PeerMonitor(
         return check.NextPoll(Interval);
     }
 
-    // A node before 0.5.0 does not say what it writes.
+    // A leader that has not reported its writes may use the whole budget.
     private double WritesOfOtherLeaders(ClusterState state, IReadOnlyList<SeenBeat> heartbeats) => state.FindLeaders()
         .Where(leader => leader != node.Value.Id)
         .Sum(leader => heartbeats.FirstOrDefault(h => h.NodeId == leader)?.WritesPerSecond ?? double.PositiveInfinity);

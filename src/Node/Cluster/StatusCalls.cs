@@ -1,4 +1,3 @@
-using System.Net;
 using Baton.Edge.Peers;
 
 namespace Baton.Node.Cluster;
@@ -8,7 +7,7 @@ internal sealed class StatusCalls(OwnNodes nodes)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>A POST if there is a body. Returns neither a response nor a failure if the node is too old for the route.</summary>
+    /// <summary>A POST if there is a body. Returns either the response or the failure.</summary>
     public async Task<(T? Response, string? Failure)> CallAsync<T>(
         string nodeId, Uri endpoint, string path, object? body, CancellationToken ct)
         where T : class
@@ -17,7 +16,7 @@ internal sealed class StatusCalls(OwnNodes nodes)
         try
         {
             var response = await nodes.Node(nodeId, endpoint).CallAsync(request, ct);
-            return (response.Status == HttpStatusCode.NotFound ? null : response.Read<T>(), null);
+            return (response.Read<T>(), null);
         }
         catch (PeerCallException e)
         {

@@ -24,10 +24,9 @@ internal sealed class Coordinator
         Sessions = Create<GroupSessions>();
         Func<string, bool> isInUse = Sessions.IsInUse;
         Store = Create<MetadataStore>(log, (MetadataStore store) => Create<IdleEviction>(store, isInUse));
-        var namer = Create<TopicNamer>(Store);
-        var initializer = Create<TopicInitializer>(Store, namer, Create<OffsetSkipper>(Store));
+        var initializer = Create<TopicInitializer>(Store, Create<OffsetSkipper>(Store));
         Mirrored = Create<MirroredWriter>(Store, initializer);
-        Placement = Create<PlacementSync>(Store, initializer, namer);
+        Placement = Create<PlacementSync>(Store, initializer, Create<TopicNamer>(Store));
         Factors = Create<ReplicationFactorSync>(Store);
         ClassicGroups = Create<ClassicGroups>(Store, Sessions);
         ConsumerGroups = Create<ConsumerGroups>(Store, Sessions, ClassicGroups);

@@ -1,5 +1,4 @@
 using Azure.Core;
-using Baton.Core.Cluster;
 using Baton.Core.Ids;
 using Baton.Edge.Access;
 using Baton.Edge.Bodies;
@@ -119,11 +118,9 @@ internal static class NodeServices
             s.GetRequiredService<Random>())
         {
             Ids = s.GetRequiredService<IdSource>(),
-            Compatibility = { MaySplitBlocks = () => s.GetRequiredService<ClusterFeatures>().Supports(Feature.SplitBlocks) },
         });
         services.AddSingleton(s => s.GetRequiredService<WalStore>().Budget);
         services.AddSingleton(s => s.GetRequiredService<WalStore>().Waits);
-        services.AddSingleton(s => s.GetRequiredService<WalStore>().Compatibility);
         services.AddSingleton<NodeSecrets>();
         services.AddSingleton<MetricRegistry>();
         services.AddSingleton<LimitMonitor>();
@@ -159,8 +156,6 @@ internal static class NodeServices
             var store = s.GetRequiredService<WalStore>();
             store.Cache.MaxBytes = node.MaxRecentBytes;
             store.Cache.Replicas = new(() => s.GetService<IReplicaReads>());
-            store.Compatibility.MayHaveOlderNodes = true;
-            store.Compatibility.MayWritePages = () => s.GetRequiredService<ClusterFeatures>().Supports(Feature.Pages);
             store.Pages.IndexBy(ChannelTimeIndex.RangeOf);
             return store.NewJournal(node.Id, node.OpensAtOnce, s.GetRequiredService<ReplicaStore>().Spill);
         });
@@ -215,8 +210,6 @@ internal static class NodeServices
         services.AddTransient<ILeaderLogs, LeaderLogs>();
         services.AddLinkHandler<FeedHandler>(LinkApi.Replicate, Caller.Control);
         services.AddLinkHandler<FeedHandler>(LinkApi.Metadata, Caller.Control);
-        services.AddSingleton<ReleasedLeaders>();
-        services.AddSingleton<LinkFallback>(s => (leader, ct) => s.GetRequiredService<ReleasedLeaders>().ConnectAsync(leader, ct));
         services.AddSingleton<FeedConnector>();
         services.AddSingleton<IReplicaDisk>(s => new ReplicaDisk(s.GetRequiredService<IOptions<ReplicaLogOptions>>().Value.Folder));
         services.AddSingleton(s =>
@@ -295,7 +288,6 @@ internal static class NodeServices
         services.AddSingleton<DeletedChannels>();
         services.AddSingleton<TopicRestorer>();
         services.AddSingleton<ClusterFeatures>();
-        services.AddJobs<UpgradeGate>();
         services.AddSingleton<SecondaryTopicGuard>();
         services.AddSingleton<MetadataReader>();
         services.AddSingleton<MetadataCatchUp>();

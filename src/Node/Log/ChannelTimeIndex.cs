@@ -27,7 +27,7 @@ internal sealed class ChannelTimeIndex(TimeIndex index, IWalWriter writer, LogPa
     private List<TimeRange> _listed = [];
 
     /// <summary>The manifest has segments to move to a page.</summary>
-    public bool IsPagingDue => writer.Manifest is not { Segments.Count: < 2, Compacted: null } && pages.IsDue(writer, PageableLsn);
+    public bool IsPagingDue => writer.Manifest is not { Segments.Count: < 2, Compacted: null } && LogPages.IsDue(writer, PageableLsn);
 
     // A promotion's gap has no age until a message follows it, and a page would give it one.
     private long PageableLsn => Read(i => i.Ranges switch

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Repair;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
@@ -30,7 +29,6 @@ internal sealed partial class RepairJobs(
     ScannedDamage scanned,
     ChannelTable channels,
     ICluster cluster,
-    ClusterFeatures features,
     IHostApplicationLifetime lifetime,
     IOptions<NodeSettings> node,
     TimeProvider time,
@@ -155,11 +153,6 @@ internal sealed partial class RepairJobs(
     private async Task RepairAsync(Job job, string channel, CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
-        if (await features.CheckAsync(Feature.Repairs, ct) is { } refusal)
-        {
-            throw refusal.ToException();
-        }
-
         var term = (await cluster.TopologyAsync(ct)).Channels.FirstOrDefault(c => c.Name == channel && c.Leader == node.Value.Id)?.Term
             ?? throw Moved();
         if (channels.Find(channel) is { } current && !await store.Damaged.LacksRowAsync(channel, ct))

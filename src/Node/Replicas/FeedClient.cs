@@ -9,25 +9,15 @@ using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Replicas;
 
-/// <summary>Connects to a leader that has declined the link. The result works until <paramref name="ct"/> is cancelled.</summary>
-internal delegate Task<ILink> LinkFallback(Uri leader, CancellationToken ct);
-
 /// <summary>Opens sessions at leaders.</summary>
-internal sealed class FeedConnector(ILinks links, LinkFallback fallback, IOptions<NodeSettings> node, IOptions<FollowSettings> settings)
+internal sealed class FeedConnector(ILinks links, IOptions<NodeSettings> node, IOptions<FollowSettings> settings)
 {
     /// <summary>Replaces this node's session of an API at a leader. The caller cancels <paramref name="ct"/> when it is done.</summary>
     /// <exception cref="FeedException">The leader cannot be reached.</exception>
-    public async Task<FeedClient> OpenAsync(Uri leader, LinkApi api, CancellationToken ct)
+    public Task<FeedClient> OpenAsync(Uri leader, LinkApi api, CancellationToken ct)
     {
-        try
-        {
-            // An assignment does not name the leader's id. Any node of the cluster serves only the channels that it leads.
-            return await new FeedClient(links.To(new LinkPeer(NodeId: "", leader)), api, settings.Value).OpenAsync(node.Value.Id, ct);
-        }
-        catch (FeedException e) when (e.InnerException is LinkException { Fault: LinkFault.Declined })
-        {
-            return await new FeedClient(await fallback(leader, ct), api, settings.Value).OpenAsync(node.Value.Id, ct);
-        }
+        // An assignment does not name the leader's id. Any node of the cluster serves only the channels that it leads.
+        return new FeedClient(links.To(new LinkPeer(NodeId: "", leader)), api, settings.Value).OpenAsync(node.Value.Id, ct);
     }
 }
 

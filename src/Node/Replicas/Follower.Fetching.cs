@@ -10,8 +10,6 @@ namespace Baton.Node.Replicas;
 /// </content>
 internal sealed partial class Follower
 {
-    private const int SampleLsns = 8;
-
     /// <summary>Fetches durable batches through <paramref name="throughLsn"/> or to the end.</summary>
     private async Task FetchAsync(ReplicaLog log, Leader leader, long throughLsn, PullOrder? order, CancellationToken ct)
     {
@@ -54,27 +52,7 @@ internal sealed partial class Follower
         var endLsn = Math.Min(bounds.LastLsn, throughLsn);
         Watermark.Raise(ref _durableLsn, endLsn);
         var fromLsn = bounds.FitsFromLsn;
-        if (fromLsn == 0 && endLsn - SampleLsns >= Math.Max(nextLsn, bounds.FirstLsn))
-        {
-            fromLsn = endLsn + 1 - await EstimateFittingLsnsAsync(leader, endLsn, roomBytes, ct);
-        }
-
         return (fromLsn > bounds.FirstLsn ? Math.Max(nextLsn, Math.Min(fromLsn, endLsn)) : nextLsn, endLsn);
-    }
-
-    // For a leader up to 0.6.0, by the last records. The largest count, because a gap has many LSNs and no size.
-    private static async Task<long> EstimateFittingLsnsAsync(Leader leader, long endLsn, long roomBytes, CancellationToken ct)
-    {
-        await leader.Loop.Reads.WaitAsync(ct);
-        try
-        {
-            var sample = await leader.QueryAsync(FeedCall.Read, ct, endLsn + 1 - SampleLsns, endLsn);
-            return (long)sample.Batches.Select(b => (double)roomBytes * (b.LastLsn - b.FirstLsn + 1) / b.Bytes.Length).Append(endLsn).Min();
-        }
-        finally
-        {
-            leader.Loop.Reads.Release();
-        }
     }
 
     private async Task<(long Bytes, int Batches, long EndLsn)> FetchOnceAsync(

@@ -4,7 +4,6 @@ using Baton.Core.Recovery;
 using Baton.Node.Channels;
 using Baton.Node.Log.Feed;
 using Baton.Storage;
-using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;
 
@@ -12,15 +11,14 @@ namespace Baton.Node.Replicas;
 
 /// <summary>This node's logs, for one <see cref="FeedHandler"/>.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore holds no handle.")]
-internal sealed partial class LeaderLogs(ChannelTable channels, WalStore store, ReplicaStore replicas, ILogger<LeaderLogs> log)
-    : ILeaderLogs
+internal sealed partial class LeaderLogs(ChannelTable channels, WalStore store, ILogger<LeaderLogs> log) : ILeaderLogs
 {
     private const int MaxLogReads = 16;
 
     private readonly SemaphoreSlim _logReads = new(MaxLogReads);
 
-    public Task<IFeed> SubscribeAsync(FeedSession.Subscription subscription, CancellationToken ct) =>
-        Task.FromResult(channels.Led(subscription.Request.Channel).Replicas.Subscribe(subscription));
+    public IFeed Subscribe(FeedSession.Subscription subscription) =>
+        channels.Led(subscription.Request.Channel).Replicas.Subscribe(subscription);
 
     public async Task<LogResult> QueryAsync(LogQuery query, CancellationToken ct)
     {
@@ -42,7 +40,6 @@ internal sealed partial class LeaderLogs(ChannelTable channels, WalStore store, 
         var throughLsn = Math.Min(query.ThroughLsn, bounds.CommittedLsn);
         return query.Call switch
         {
-            FeedCall.Bounds when query.RoomBytes == 0 => new(await StartOfOlderFollowerAsync(led, query, bounds, ct), bounds.CommittedLsn),
             FeedCall.Bounds => new(bounds.FirstLsn, bounds.CommittedLsn, new LogPosition(StartOf(led, query.Lsn, query.RoomBytes), 0, 0)),
             FeedCall.Read when query.Lsn > throughLsn => new(LastLsn: throughLsn),
             FeedCall.Position when query.Lsn > bounds.HeadLsn => new(),
@@ -66,19 +63,6 @@ internal sealed partial class LeaderLogs(ChannelTable channels, WalStore store, 
 
         led.Log.Index.Seek(lsn);
         return lsn;
-    }
-
-    // Up to 0.6.0 a follower names no room, and starts exactly at the first LSN that it is told. Its disk is taken to be like this one.
-    private async Task<long> StartOfOlderFollowerAsync(LedChannel led, LogQuery query, WalHistory bounds, CancellationToken ct)
-    {
-        var lsn = StartOf(led, bounds.FirstLsn, replicas.Share.Bytes);
-        if (lsn == bounds.FirstLsn)
-        {
-            return lsn;
-        }
-
-        var read = await ReadAsync(query with { Call = FeedCall.Read, Lsn = lsn, ThroughLsn = lsn }, ct);
-        return read.Batches is [var batch, ..] ? batch.FirstLsn : bounds.FirstLsn;
     }
 
     private async Task<LogResult> ReadAsync(LogQuery query, CancellationToken ct)

@@ -39,12 +39,7 @@ internal sealed class ReplicaVoids(MirrorRole role, ChannelTable channels, IClus
         var epoch = place.State!.Epoch;
         if (!_known.TryGetValue(replica, out var known) || known.Epoch != epoch)
         {
-            if (await AskLeaderAsync(new VoidsRequest(replica.Channel, epoch), ct) is not { } response)
-            {
-                // Until the leader is upgraded, its replicas show void records as they did before 0.5.0.
-                return [];
-            }
-
+            var response = await AskLeaderAsync(new VoidsRequest(replica.Channel, epoch), ct);
             known = new Known(epoch, response.Voids);
             _known.AddOrUpdate(replica, known);
         }
@@ -73,7 +68,7 @@ internal sealed class ReplicaVoids(MirrorRole role, ChannelTable channels, IClus
             RetryAfterSeconds = 1,
         };
 
-    private async Task<VoidsResponse?> AskLeaderAsync(VoidsRequest request, CancellationToken ct)
+    private async Task<VoidsResponse> AskLeaderAsync(VoidsRequest request, CancellationToken ct)
     {
         if (cluster.Known is not { } state || state.Channels.GetValueOrDefault(request.Channel)?.Leader is not { } leader)
         {
@@ -81,12 +76,7 @@ internal sealed class ReplicaVoids(MirrorRole role, ChannelTable channels, IClus
         }
 
         var (response, failure) = await nodes.CallAsync<VoidsResponse>(leader, state.Nodes[leader].Endpoint, "mirror/voids", request, ct);
-        if (failure is not null)
-        {
-            throw NotKnown(request.Channel, $"the call to node {leader} failed. {failure}");
-        }
-
-        return response;
+        return response ?? throw NotKnown(request.Channel, $"the call to node {leader} failed. {failure}");
     }
 
     private sealed record Known(long Epoch, IReadOnlyList<LsnRange> Voids);

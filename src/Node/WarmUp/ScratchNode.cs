@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using Baton.Core.Cluster;
 using Baton.Core.Ids;
 using Baton.Edge.Hosting;
 using Baton.Edge.Links;
@@ -39,7 +38,7 @@ internal sealed class ScratchNode : ILinks, IAsyncDisposable
     {
         _link = new(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5), time);
         _app = Build(log, time);
-        Channels.UseJournal(usesJournal: true, Feature.LatestLevel);
+        Channels.UseJournal(usesJournal: true);
         _app.Services.GetRequiredService<HeardStanding>().Hear(null);
         _linked = RunLinkAsync(((IApplicationBuilder)_app).Build());
     }

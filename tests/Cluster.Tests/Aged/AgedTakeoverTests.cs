@@ -56,14 +56,14 @@ public sealed class AgedTakeoverTests
         Plan with { Settings = [.. Plan.Settings, "Wal:MaxUnflushedBytes=1048576", "Wal:FlushAfterMs=20000"] },
         async cluster =>
         {
-            await GroupConfigTests.SetLevelAsync(cluster.A.Client, (int)FeatureLevel.Version06);
+            AgedTopic.HoldPaging(cluster);
 
             // The standby keeps 256 KiB, and a week makes a state of 240 KB.
             var history = HistoryOf(2 * LogHistory.Week, BytesPerSecond) with { Layout = ManifestLayout.Flat };
             var topic = await AgedTopic.CreateAsync(cluster, history, replicas: 2);
             await WriteUntilAsync(status => status.Output.Contains("no standby", StringComparison.Ordinal));
 
-            await GroupConfigTests.SetLevelAsync(cluster.A.Client, (int)Feature.LatestLevel);
+            AgedTopic.ResumePaging(cluster);
 
             await WriteUntilAsync(status => status.Succeeded);
 

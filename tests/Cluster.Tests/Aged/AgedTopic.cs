@@ -1,6 +1,7 @@
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Nodes;
+using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Metadata;
 using Baton.Node.Channels.Recovery;
@@ -32,6 +33,14 @@ internal sealed class AgedTopic(TestCluster cluster, KafkaClient client, Produce
     public long EndOffset { get; private set; } = log.LastLsn;
 
     public Server Leader => cluster.A.Nodes.Single(node => node.Leads(Channel));
+
+    /// <summary>Fails every call for a page, so that a flat manifest stays flat.</summary>
+    public static void HoldPaging(TestCluster cluster) => cluster.A.Storage.Faults = (_, request) =>
+        request.RequestUri!.AbsolutePath.EndsWith(BlobNames.PageSuffix, StringComparison.Ordinal)
+            ? StorageFault.Throttled
+            : StorageFault.None;
+
+    public static void ResumePaging(TestCluster cluster) => cluster.A.Storage.Faults = (_, _) => StorageFault.None;
 
     public static async Task<AgedTopic> CreateAsync(TestCluster cluster, LogHistory history, int partitions = 1, int replicas = 1)
     {

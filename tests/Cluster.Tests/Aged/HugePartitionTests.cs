@@ -1,7 +1,6 @@
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Kafka;
 using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Cluster;
 using Baton.Storage.Wal;
 
 namespace Baton.Cluster.Tests.Aged;
@@ -88,7 +87,7 @@ public sealed class HugePartitionTests
         });
 
     [Fact]
-    public Task A_released_manifest_is_converted_once_all_nodes_are_upgraded() =>
+    public Task A_released_manifest_is_converted() =>
         ConvertAsync(LogHistory.OfSize(200 * GiB, LogHistory.Week) with { Layout = ManifestLayout.Flat });
 
     [Fact, Tier(Tier.Gate)]
@@ -97,14 +96,14 @@ public sealed class HugePartitionTests
 
     private static Task ConvertAsync(LogHistory history) => TestCluster.RunAsync(Plan, async cluster =>
     {
-        await GroupConfigTests.SetLevelAsync(cluster.A.Client, (int)FeatureLevel.Version06);
+        AgedTopic.HoldPaging(cluster);
         var topic = await AgedTopic.CreateAsync(cluster, history);
         await topic.WriteAsync();
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
         var flat = await topic.Stored.ManifestAsync(AgedTopic.Channel);
         Assert.True(flat is { HasPages: false, Term: 1, Tail: not null });
 
-        await GroupConfigTests.SetLevelAsync(cluster.A.Client, (int)Feature.LatestLevel);
+        AgedTopic.ResumePaging(cluster);
 
         // At 10 MB/s a snapshot changes the manifest every six seconds, and paging must fit in between.
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(6));
@@ -121,8 +120,6 @@ public sealed class HugePartitionTests
         var most = (Offset: 0, Time: 0);
         await TestCluster.RunAsync(KafkaScenario.Smallest, async cluster =>
         {
-            // The young log stays in its row.
-            await GroupConfigTests.SetLevelAsync(cluster.A.Client, (int)FeatureLevel.Version06);
             var topic = await AgedTopic.CreateAsync(cluster, history);
             var random = new Random(0);
             for (var lookup = 0; lookup < 12; lookup++)

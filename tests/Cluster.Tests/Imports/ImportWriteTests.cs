@@ -170,16 +170,6 @@ public sealed class ImportWriteTests
         });
 
     [Fact]
-    public Task No_import_begins_beside_a_released_node() => KafkaScenario.RunAsync(async scenario =>
-    {
-        await GroupConfigTests.SetLevelAsync(scenario.Http, level: null);
-
-        var refusal = await Assert.ThrowsAsync<HttpRequestException>(() => CreateAsync(scenario.Http));
-
-        Assert.Contains("a version without imports", refusal.Message, StringComparison.Ordinal);
-    });
-
-    [Fact]
     public Task A_repair_that_loses_records_stops_the_import() => KafkaScenario.RunAsync(LogDamage.Settings, async scenario =>
     {
         var topic = await CreateAsync(scenario.Http);

@@ -63,8 +63,6 @@ public sealed class ReplicationFactorTests
             Assert.Equal(errors, string.Join(' ', response.Topics[0].Partitions.Select(p => (int)p.Error)));
         }
 
-        await GroupConfigTests.SetLevelAsync(s.Http, (int)FeatureLevel.Version05);
-        Assert.Contains(KafkaError.PolicyViolation, await s.Client.ErrorsAsync(Request([1], [1])));
         Assert.Equal(2, await FactorAsync(s.Client));
     });
 

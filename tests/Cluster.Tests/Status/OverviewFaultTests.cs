@@ -24,7 +24,7 @@ public sealed class OverviewFaultTests
         await s.Http.MoveAsync("orders-0", other);
         await s.Cluster.EventuallyAsync("the move shows", async () => (await TopicAsync(s)).Partitions[0].Leader == other.Host);
 
-        // As a node of 0.4.0 does. This request also goes through it, to the metadata leader.
+        // This request also goes through that node, to the metadata leader.
         Tap.Reject(other, "POST /status/usage", 404);
         await s.Cluster.AdvanceAsync(PageReads.Step);
         var topic = (await other.GetAsync<TopicReport>("status/topic?name=orders")).Value;

@@ -15,16 +15,6 @@ public sealed class ServiceCheckTests
     public void A_cluster_that_serves_has_no_problem() => Assert.Equivalent(new ServiceReport([]), Check().Report(), strict: true);
 
     [Fact]
-    public void An_old_node_is_named_and_its_channels_are_checked_by_its_heartbeat()
-    {
-        var report = (Check(openTerm: 1) with { Nodes = [new("n1", null)] }).Report();
-
-        Assert.Equal(ServiceProblem.Pending, Assert.Single(report.Problems).Kind);
-        Assert.Matches(" 995 more cannot .*written or read", report.Problems[0].Cause);
-        Assert.EndsWith(": n1.", report.NotChecked, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public void Partitions_with_one_fix_share_an_entry_which_replaces_the_one_without_a_cause()
     {
         var damaged = Channels.Select(c => new ServiceProblem(ServiceProblem.Channel, c, $"{c} is damaged.", $"Repair {c}."));

@@ -76,7 +76,7 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
         await Eventually.HoldsAsync(() => store.Budget.OtherWritesPerSecond == 2, "it knows what node-2 writes");
 
         await NodeRow.WriteAsync(scene.Plane.NodeTable, "node-2", heartbeat, default);
-        await Eventually.HoldsAsync(() => double.IsInfinity(store.Budget.OtherWritesPerSecond), "an older node leaves nothing");
+        await Eventually.HoldsAsync(() => double.IsInfinity(store.Budget.OtherWritesPerSecond), "an unknown load leaves nothing");
 
         await NodeRow.WriteAsync(scene.Plane.NodeTable, "node-2", heartbeat with { Load = new(0, 2) }, default);
         await Eventually.HoldsAsync(() => store.Budget.OtherWritesPerSecond == 0, "node-2 is idle");

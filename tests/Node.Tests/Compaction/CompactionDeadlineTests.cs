@@ -1,8 +1,6 @@
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Store;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Compaction;
 
@@ -71,7 +69,6 @@ public sealed class CompactionDeadlineTests(NodeFixture fixture) : IClassFixture
     public async Task A_later_transaction_in_the_same_page_does_not_delay_the_deadline(int segments)
     {
         await using var scene = await PartitionScene.StartAsync(fixture);
-        scene.Leader.Services.GetRequiredService<WalStore>().Compatibility.MayWritePages = () => true;
         scene.Configure(Deadline);
         await RollAsync(segments);
         await scene.ProduceAsync(new("a", "secret"), new("a", null));

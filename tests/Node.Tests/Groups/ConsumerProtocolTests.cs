@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Users;
@@ -7,7 +6,6 @@ using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
-using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Transactions;
 
 namespace Baton.Node.Tests.Groups;
@@ -104,35 +102,6 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
     }
 
     [Fact]
-    public async Task A_running_group_changes_its_protocol_only_when_every_node_can_store_that()
-    {
-        await using var scene = await StartAsync();
-        var join = CoordinatorScene.Join(metadata: Core.Groups.ConsumerProtocol.WriteSubscription(new(0, [Topic], [])));
-        var modern = new TestConsumer(scene, "a");
-        await SetLevelAsync(FeatureLevel.Version04);
-        await modern.JoinAsync();
-        Assert.Equal(KafkaError.InconsistentGroupProtocol, (await scene.JoinAsync(join)).Error);
-        await modern.LeaveAsync();
-        Assert.Equal(KafkaError.None, (await scene.JoinAsync(join)).Error);
-
-        var refused = await modern.JoinAsync();
-        await SetLevelAsync(FeatureLevel.Version05);
-
-        Assert.Equal(KafkaError.GroupIdNotFound, refused.Error);
-        Assert.Contains("Upgrade them all", refused.ErrorMessage, StringComparison.Ordinal);
-        Assert.Equal(KafkaError.None, (await modern.JoinAsync()).Error);
-        Assert.Equal(2, (await DescribeAsync(scene)).Members.Count);
-
-        Task SetLevelAsync(FeatureLevel level)
-        {
-            scene.Cluster.Plane.SetLevel(scene.Cluster.Leader.Id, level);
-            return Eventually.HoldsAsync(
-                () => scene.Service<ClusterFeatures>().Supports(Feature.GroupConversion) == (level == FeatureLevel.Version05),
-                "the node knows the level");
-        }
-    }
-
-    [Fact]
     public async Task A_silent_member_expires_and_then_its_group_can_be_deleted()
     {
         await using var scene = await StartAsync();
@@ -192,19 +161,6 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
 
         Assert.Equal([KafkaError.None, KafkaError.UnknownMemberId], left.Members.Select(m => m.Error));
         Assert.Empty(scene.Stored!.Members);
-    }
-
-    [Fact]
-    public async Task Nothing_is_written_or_advertised_while_a_node_does_not_know_the_protocol()
-    {
-        await using var scene = new CoordinatorScene(await CatalogueScene.StartAsync(fixture, nodes: 0));
-        scene.Cluster.Plane.IsUpgraded = false;
-        await scene.Cluster.AddConfiguredAsync("n1", _ => { });
-        await scene.Cluster.KnownByAllAsync();
-
-        Assert.False(scene.Service<MirrorRole>().View().ServesConsumerProtocol);
-        Assert.Equal(KafkaError.UnsupportedVersion, (await new TestConsumer(scene, "a").JoinAsync()).Error);
-        Assert.Null(scene.Stored);
     }
 
     [Theory]

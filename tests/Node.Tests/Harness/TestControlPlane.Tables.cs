@@ -15,7 +15,7 @@ internal sealed partial class TestControlPlane
 {
     // It leads what the test has given to nobody. The next node to join would get a channel without a leader.
     private const string AbsentNode = "absent";
-    private const string OlderNode = "older";
+    private const string NodeWithoutJournal = "no-journal";
 
     private ReplicateStanding? _replication;
 
@@ -38,15 +38,18 @@ internal sealed partial class TestControlPlane
         set => WriteConfiguration(_replication = value ?? new(0, Replicates: false), configuration: null);
     }
 
-    /// <summary>While false, the cluster has a failed node of a release before the journal and Kafka's consumer protocol.</summary>
-    public bool IsUpgraded
+    /// <summary>While false, the cluster has a failed node with <c>Node:UseJournal=false</c>.</summary>
+    public bool UsesJournal
     {
-        get => !State.Nodes.ContainsKey(OlderNode);
+        get => !State.Nodes.ContainsKey(NodeWithoutJournal);
         set => Change(state => state with
         {
             Nodes = value
-                ? state.Nodes.Where(node => node.Key != OlderNode).ToDictionary(StringComparer.Ordinal)
-                : With(state.Nodes, OlderNode, new NodeState(ClosedPort.Address, Incarnation: 1, Failed: true)),
+                ? state.Nodes.Where(node => node.Key != NodeWithoutJournal).ToDictionary(StringComparer.Ordinal)
+                : With(state.Nodes, NodeWithoutJournal, new NodeState(ClosedPort.Address, Incarnation: 1, Failed: true)
+                {
+                    Level = (int)Releases.Current,
+                }),
         });
     }
 
@@ -94,14 +97,6 @@ internal sealed partial class TestControlPlane
                 KnowsConsumerProtocol = true,
                 Level = (int)Feature.LatestLevel,
             }),
-    });
-
-    /// <summary>Records a node as the join of a release with that level would have.</summary>
-    public void SetLevel(string nodeId, FeatureLevel level) => ChangeNode(nodeId, node => node with
-    {
-        KnowsJournal = level >= FeatureLevel.Version03,
-        KnowsConsumerProtocol = level >= FeatureLevel.Version04,
-        Level = level >= FeatureLevel.Version05 ? (int)level : null,
     });
 
     public void ChangeNode(string nodeId, Func<NodeState, NodeState> rule) =>

@@ -36,7 +36,7 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
     public static async Task<HistoryNodes> StartAsync(NodeFixture fixture, bool journal)
     {
         var nodes = new HistoryNodes(fixture, await TestControlPlane.StartAsync(fixture));
-        nodes._plane.IsUpgraded = journal;
+        nodes._plane.UsesJournal = journal;
         foreach (var seat in nodes._seats)
         {
             seat.Node = await nodes.StartAsync(seat);

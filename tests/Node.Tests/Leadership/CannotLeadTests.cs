@@ -19,7 +19,7 @@ public sealed class CannotLeadTests(NodeFixture fixture) : IClassFixture<NodeFix
         var (bad, good) = (NodeFixture.NewChannel(), NodeFixture.NewChannel());
         var fault = new StorageFault { Kind = LogCallKind.Seal };
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.IsUpgraded = journal;
+        plane.UsesJournal = journal;
         await using (var former = await TestNode.LeadingAsync(fixture, plane, bad, id: "node-0"))
         {
             await former.AppendAsync(bad, "earlier");

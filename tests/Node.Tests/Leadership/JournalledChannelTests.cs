@@ -15,11 +15,11 @@ public sealed class JournalledChannelTests(AzureNodeFixture fixture) : IClassFix
     public async Task When_the_last_node_knows_the_journal_a_leader_joins_again_and_its_channel_enters_it_whole()
     {
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.IsUpgraded = false;
+        plane.UsesJournal = false;
         await using var node = await TestNode.LeadingAsync(fixture, plane, _channel);
         await node.AppendAsync(_channel, "before");
 
-        plane.IsUpgraded = true;
+        plane.UsesJournal = true;
         await node.LeadsAsync(_channel, 2);
         await node.AppendAsync(_channel, "after");
 
@@ -59,7 +59,7 @@ public sealed class JournalledChannelTests(AzureNodeFixture fixture) : IClassFix
         await first.AppendAsync(_channel, "journalled");
 
         first.Tables.IsDown = true;
-        plane.IsUpgraded = false;
+        plane.UsesJournal = false;
         await using var second = await TestNode.LeadingAsync(fixture, plane, _channel, term: 2, id: "node-2");
 
         Assert.Equal(["journalled"], await second.TextsAsync(_channel));

@@ -18,7 +18,7 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
         var channels = Enumerable.Range(0, 12).Select(_ => NodeFixture.NewChannel()).ToArray();
         var gate = new StorageGate();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.IsUpgraded = journal;
+        plane.UsesJournal = journal;
         await using var node = await StartAsync(plane, gate, ("Node:OpensAtOnce", "3"));
 
         Assert.Equal(12, await OrderAsync(node, 1, channels));
@@ -46,7 +46,7 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
         var channels = Enumerable.Range(0, 5).Select(_ => NodeFixture.NewChannel()).ToArray();
         var gate = new StorageGate();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.IsUpgraded = false;
+        plane.UsesJournal = false;
         await using var node = await StartAsync(plane, gate, ("Node:OpensAtOnce", "1"), ("Node:OpenWaitMs", "60000"));
         plane.Assign(node.Id, term: 1, channels);
         await OrderAsync(node, 1, channels);
@@ -83,7 +83,7 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
         var channels = Enumerable.Range(0, 3).Select(_ => NodeFixture.NewChannel()).ToArray();
         var gate = new StorageGate();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.IsUpgraded = false;
+        plane.UsesJournal = false;
         await using var node = await StartAsync(plane, gate, ("Node:OpensAtOnce", "1"));
         // Not the third: a heartbeat would order it as well.
         plane.Assign(node.Id, term: 1, channels[..2]);
@@ -110,7 +110,7 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
         var channels = Enumerable.Range(0, 20).Select(_ => NodeFixture.NewChannel()).ToArray();
         var gate = new StorageGate();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.IsUpgraded = journal;
+        plane.UsesJournal = journal;
         await using var node = await StartAsync(plane, gate, ("Node:OpensAtOnce", "1"));
         await OrderAsync(node, 1, channels);
         await Eventually.HoldsAsync(() => gate.Held == 1, "the first is being opened");
@@ -144,7 +144,7 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
     public async Task Twenty_thousand_channels_are_an_order_and_one_more_is_not(bool journal)
     {
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.IsUpgraded = journal;
+        plane.UsesJournal = journal;
         var gate = new StorageGate();
         await using (var node = await StartAsync(plane, gate, ("Node:OpensAtOnce", "1")))
         {

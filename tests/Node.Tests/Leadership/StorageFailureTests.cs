@@ -16,7 +16,7 @@ public sealed class StorageFailureTests(NodeFixture fixture) : IClassFixture<Nod
         var channel = NodeFixture.NewChannel();
         var fault = new StorageFault();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.IsUpgraded = journal;
+        plane.UsesJournal = journal;
         plane.Assign("node-1", term: 1, channel);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault, FewAttempts);
         await node.LeadsAsync(channel, 1);
@@ -62,7 +62,7 @@ public sealed class StorageFailureTests(NodeFixture fixture) : IClassFixture<Nod
         var channel = NodeFixture.NewChannel();
         var fault = new StorageFault { Broken = true };
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.IsUpgraded = journal;
+        plane.UsesJournal = journal;
         plane.Assign("node-1", term: 1, channel);
         plane.Joins.BeforeResponse = () => Task.FromResult(plane.Joins.IsDown = true);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault, [.. FewAttempts, ("Node:OpenGiveUpMs", "100")]);

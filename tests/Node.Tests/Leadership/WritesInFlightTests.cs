@@ -44,7 +44,7 @@ public sealed class WritesInFlightTests(NodeFixture fixture) : IClassFixture<Nod
         var random = new Random(Seeds.First + seed);
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.IsUpgraded = journal;
+        plane.UsesJournal = journal;
         LostAnswer[] lost = [new(), new()];
         await using var one = await StartAsync(plane, "node-1", lost[0]);
         await using var two = await StartAsync(plane, "node-2", lost[1]);

@@ -69,15 +69,4 @@ public sealed class DeletedChannelsTests(NodeFixture fixture) : IClassFixture<No
         Assert.Null((await ProduceAsync(topic.Other, ToOldLog)).Written);
         Assert.Null((await ProduceAsync(topic.Coordinator, ToOldLog)).Written);
     }
-
-    [Fact]
-    public async Task A_control_plane_that_rejects_terms_removes_the_channels_all_the_same()
-    {
-        await using var topic = await StartAsync(fixture);
-        topic.Scene.Plane.TopicDeletions.Filter = request => request.Channels.Any(c => c.Term is not null) ? Results.BadRequest() : null;
-
-        await topic.WriteAsync(new DeleteTopic("t"), new CreateTopic("t"));
-
-        Assert.False(topic.Scene.Plane.State.Channels.ContainsKey(Channel));
-    }
 }

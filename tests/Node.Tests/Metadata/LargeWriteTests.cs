@@ -1,8 +1,5 @@
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
-using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Metadata;
 
@@ -22,19 +19,5 @@ public sealed class LargeWriteTests(NodeFixture fixture) : IClassFixture<NodeFix
 
         Assert.Equal(999, written.LastLsn - written.FirstLsn);
         await scene.EqualAsync();
-    }
-
-    [Fact]
-    public async Task Blocks_are_not_split_while_the_cluster_has_an_older_node()
-    {
-        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2);
-        var features = scene.Leader.Services.GetRequiredService<ClusterFeatures>();
-        Assert.True(features.Supports(Feature.SplitBlocks));
-
-        scene.Plane.SetLevel(scene.Follower.Id, FeatureLevel.Version03);
-        await Eventually.HoldsAsync(() => !features.Supports(Feature.SplitBlocks), "the older node is known");
-
-        scene.Plane.SetLevel(scene.Follower.Id, FeatureLevel.Version04);
-        await Eventually.HoldsAsync(() => features.Supports(Feature.SplitBlocks), "its upgrade is known");
     }
 }

@@ -1,6 +1,5 @@
 using System.Net;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Node.Tests.Harness;
@@ -33,31 +32,6 @@ public sealed class UsersTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await scene.EqualAsync();
         await scene.LoseAsync(leader.Id);
         Assert.Equivalent(expected, await ReadAsync(follower), strict: true);
-    }
-
-    [Fact]
-    public async Task The_first_user_is_rejected_until_a_node_of_an_earlier_version_is_removed()
-    {
-        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1);
-        await scene.AddAsync("old");
-        scene.Plane.SetLevel("old", FeatureLevel.Initial);
-        await scene.KnownByAllAsync();
-
-        foreach (var command in new MetadataCommand[] { Put("ann"), new DeleteAcls(Grant("ann").Acls) })
-        {
-            var problem = await TestNode.ProblemAsync(CatalogueScene.SendAsync(scene.Leader, command), ApiErrorCode.Conflict);
-            Assert.Contains("Node old runs a version without users", problem.Detail, StringComparison.Ordinal);
-        }
-
-        await CatalogueScene.WriteAsync(scene.Leader, new CreateConsumerGroup("unaffected"));
-
-        await scene.LoseAsync("old");
-        var whileDown = await TestNode.ProblemAsync(CatalogueScene.SendAsync(scene.Leader, Put("ann")), ApiErrorCode.Conflict);
-        Assert.Contains("Upgrade and start it, or remove it", whileDown.Detail, StringComparison.Ordinal);
-        Assert.Equal(0, (await ReadAsync(scene.Leader)).Lsn);
-
-        scene.Plane.ChangeNode("old", node => node with { RemovedAt = TestMachine.Time.GetUtcNow() });
-        await CatalogueScene.WriteAsync(scene.Leader, Put("ann"));
     }
 
     internal static PutUser Put(string name) => new(name, [ScramVerifier.Of(ScramMechanism.Sha256, "password"u8, "salt"u8)]);

@@ -102,10 +102,10 @@ public sealed class FeedSessionTests : IDisposable
 
         public Task<LogResult> QueryAsync(LogQuery query, CancellationToken ct) => Read.Task;
 
-        public Task<IFeed> SubscribeAsync(FeedSession.Subscription subscription, CancellationToken ct)
+        public IFeed Subscribe(FeedSession.Subscription subscription)
         {
             Subscriptions.Add(subscription);
-            return Task.FromResult<IFeed>(this);
+            return this;
         }
 
         public void Report(long lsn)

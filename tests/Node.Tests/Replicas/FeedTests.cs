@@ -226,13 +226,13 @@ public sealed class FeedTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         private async Task<(FeedFrameKind Kind, byte[] Payload)?> FrameAsync()
         {
             using var limit = new CancellationTokenSource(Limit, TestMachine.Time);
-            var header = new byte[FeedFrame.HeaderSizeBytes];
+            var header = new byte[1 + sizeof(int)];
             if (await body.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, limit.Token) == 0)
             {
                 return null;
             }
 
-            var (kind, length) = FeedFrame.ReadHeader(header);
+            var (kind, length) = ((FeedFrameKind)header[0], BinaryPrimitives.ReadInt32LittleEndian(header.AsSpan(1)));
             var payload = new byte[length];
             await body.ReadExactlyAsync(payload, limit.Token);
             return (kind, payload);

@@ -57,11 +57,8 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
     public async Task An_order_that_ends_while_another_step_runs_has_ended()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
-
-        // A leader without links has the replica read storage.
-        await using var leader = await scene.LeadAsReleasedAsync(
-            new HttpFeedTap { Rejects = true },
-            term: 1,
+        await using var leader = await scene.LeadAsync(
+            settings:
             [("Node:SnapshotEveryRecords", "100"), ("Wal:MaxSegmentBlocks", "3"), ("Wal:RetainMs", "0"), ("Wal:SnapshotsKept", "1")]);
         var last = (await leader.AppendAsync(scene.Channel, "a")).LastLsn;
         await using var node = await scene.StartFollowerAsync();
@@ -79,11 +76,6 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
                 return await store.ReadManifestAsync(scene.Channel, CancellationToken.None) is { } manifest && manifest.FirstLsn > follower.Status().LastLsn + 1;
             },
             "what the replica needs next is gone");
-
-        // A read at the end has the store know it.
-        await foreach (var _ in store.ReadBatchesAsync(scene.Channel, last + 1_000, last + 1_000, CancellationToken.None))
-        {
-        }
 
         var position = hook.StartAsync(() => follower.PositionAsync(1, 1, CancellationToken.None));
         var catchingUp = follower.CatchUpAsync(new ReplicaCatchUpRequest(1, last, 60_000), CancellationToken.None);

@@ -16,7 +16,7 @@ public sealed class FollowingTests(NodeFixture fixture) : IClassFixture<NodeFixt
     public async Task A_replica_that_follows_under_load_ends_with_the_log_record_for_record(ReplicaMode mode, bool usesJournal)
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
-        scene.Plane.IsUpgraded = usesJournal;
+        scene.Plane.UsesJournal = usesJournal;
         long last;
         await using (var leader = await scene.LeadAsync())
         {

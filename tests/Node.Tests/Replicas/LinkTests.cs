@@ -1,7 +1,6 @@
 using System.Net.WebSockets;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Edge.Links;
 using Baton.Node.Channels;
 using Baton.Node.Hosting.Compat;
 using Baton.Node.Log.Feed;
@@ -249,24 +248,6 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     }
 
     [Fact]
-    public async Task A_leader_that_declines_the_link_is_followed_on_the_released_socket()
-    {
-        await using var scene = await ReplicaScene.StartAsync(fixture);
-        await using var leader = await scene.LeadAsync();
-        scene.AssignFollower();
-        for (var start = 0; start < 2; start++)
-        {
-            var fetched = await leader.AppendAsync(scene.Channel, "fetched");
-            await using var follower = await scene.StartFollowerWithAsync<ILinks>(new DeclinedLinks());
-            await scene.FollowsAsync(follower, fetched.LastLsn);
-            await leader.AppendAsync(scene.Channel, "pushed");
-            await Eventually.HoldsAsync(async () => (await leader.StatusAsync(scene.Channel)).Replicas is [{ LagRecords: 0 }], "reported");
-        }
-
-        Assert.Equal(await scene.StoredAsync(), await scene.OnDiskAsync());
-    }
-
-    [Fact]
     public async Task A_silent_follower_is_disconnected()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
@@ -343,14 +324,6 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
             id,
             builder => builder.Services.AddSingleton<ILogInterceptor>(calls),
             [.. NoTimeouts, .. settings]);
-
-    private sealed class DeclinedLinks : ILinks, ILink
-    {
-        public ILink To(LinkPeer node) => this;
-
-        public Task<ReadOnlyMemory<byte>> CallAsync(LinkApi api, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct) =>
-            throw new LinkException(LinkFault.Declined, "it responded 404");
-    }
 
     /// <summary>Counts the storage calls for channels and journals, and can hold the reads of one channel.</summary>
     private sealed class ChannelCalls : ILogInterceptor

@@ -4,7 +4,6 @@ using Baton.Core.Wal;
 using Baton.Node.Replicas;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal.Store;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Replicas;
@@ -37,17 +36,6 @@ internal sealed class ReplicaScene : IAsyncDisposable
             ? await TestNode.StartAsync(_fixture, Plane, id, [.. Quick, .. settings])
             : await TestNode.StartAsync(_fixture, Plane, id, fault, [.. Quick, .. settings]);
         await node.LeadsAsync(channel, term);
-        return node;
-    }
-
-    /// <summary>A node that leads the channel as the first releases do: without a journal, and with only an HTTP feed.</summary>
-    public async Task<TestNode> LeadAsReleasedAsync(HttpFeedTap tap, long term = 1, params (string, string)[] settings)
-    {
-        Plane.IsUpgraded = false;
-        Plane.Assign("node-1", term, Channel);
-        var node = await TestNode.StartAsync(
-            _fixture, Plane, "node-1", builder => builder.Services.AddSingleton<IStartupFilter>(tap), [.. Quick, .. settings]);
-        await node.LeadsAsync(Channel, term);
         return node;
     }
 

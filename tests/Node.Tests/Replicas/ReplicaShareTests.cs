@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Node.Log.Feed;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Replicas;
 using Microsoft.Extensions.DependencyInjection;
@@ -37,13 +36,11 @@ public sealed class ReplicaShareTests(NodeFixture fixture) : IClassFixture<NodeF
         Assert.Equal(await scene.StoredAsync(), await scene.OnDiskAsync());
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_session_fetches_only_the_share_of_a_replica_that_is_far_behind_or_rebuilt(bool isLeaderReleased)
+    [Fact]
+    public async Task A_session_fetches_only_the_share_of_a_replica_that_is_far_behind_or_rebuilt()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
-        await using var leader = await (isLeaderReleased ? scene.LeadAsReleasedAsync(new HttpFeedTap()) : scene.LeadAsync());
+        await using var leader = await scene.LeadAsync();
         scene.AssignFollower();
         await using var follower = await scene.StartFollowerAsync(SmallBudget);
         await scene.FollowsAsync(follower, await WriteAsync(leader, scene.Channel, 1));
@@ -77,18 +74,6 @@ public sealed class ReplicaShareTests(NodeFixture fixture) : IClassFixture<NodeF
 
         await scene.FollowsAsync(follower, last);
         Assert.InRange(disk.List().Values.Sum(), 40 * 200, 80 * 400);
-    }
-
-    [Fact]
-    public async Task A_follower_that_names_no_room_is_told_a_batch_from_which_the_log_fits_the_leader_s_disk()
-    {
-        await using var scene = await ReplicaScene.StartAsync(fixture);
-        await using var leader = await scene.LeadAsync(settings: SmallBudget);
-        await WriteAsync(leader, scene.Channel, 100);
-
-        var bounds = await leader.Services.GetRequiredService<ILeaderLogs>().QueryAsync(new(FeedCall.Bounds, scene.Channel, 1), default);
-
-        Assert.Equal((135, 200), (bounds.FirstLsn, bounds.LastLsn));
     }
 
     // Two messages in each batch.

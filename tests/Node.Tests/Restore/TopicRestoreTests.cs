@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Kafka;
@@ -177,18 +176,6 @@ public sealed class TopicRestoreTests(NodeFixture fixture) : IClassFixture<NodeF
 
         _time.Skew += TimeSpan.FromDays(8);
         await Eventually.HoldsAsync(() => !State.UsesRestore, "it is forgotten");
-    }
-
-    [Fact]
-    public async Task While_an_earlier_version_runs_a_deletion_stays_readable_for_it()
-    {
-        await _scene.AddAsync("old");
-        _scene.Plane.SetLevel("old", FeatureLevel.Version03);
-        await _scene.KnownByAllAsync();
-
-        await WriteAsync(new DeleteTopic("t"));
-
-        Assert.Equal((0, false), (State.Topics.Count, State.UsesRestore));
     }
 
     private Task<MetadataCommandsResponse> WriteAsync(params MetadataCommand[] commands) => CatalogueScene.WriteAsync(Leader, commands);

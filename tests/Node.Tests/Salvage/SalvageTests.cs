@@ -10,7 +10,6 @@ using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Transactions;
-using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Salvage;
@@ -140,7 +139,6 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     [Fact]
     public async Task Lost_messages_in_a_page_stay_until_over_256_deleted_segments_follow_them()
     {
-        _a.Leader.Services.GetRequiredService<WalStore>().Compatibility.MayWritePages = () => true;
         await _a.Leader.AppendAsync(_atA.Channel, "arrived");
         await PromoteAsync();
         await _a.Leader.AppendAsync(_atA.Channel, "lost");

@@ -19,7 +19,7 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.IsUpgraded = journal;
+        plane.UsesJournal = journal;
         var write = new AppendRequest([new MessageBody("once"u8.ToArray())], new ProducerStamp("p", 7));
         AppendResponse first;
         long txnId;
@@ -49,7 +49,7 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.IsUpgraded = false;
+        plane.UsesJournal = false;
         for (var term = 1; term <= 4; term++)
         {
             await using var node = await TestNode.LeadingAsync(fixture, plane, channel, term: term, id: $"node-{term}");
@@ -74,7 +74,7 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.IsUpgraded = journal;
+        plane.UsesJournal = journal;
         var large = new AppendRequest([.. Enumerable.Repeat(new MessageBody(new byte[1 << 20]), 5)]);
         long txnId;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Every100))
@@ -103,7 +103,7 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.IsUpgraded = journal;
+        plane.UsesJournal = journal;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Every100))
         {
             await pair.FollowAsync(node);
@@ -134,7 +134,7 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.IsUpgraded = journal;
+        plane.UsesJournal = journal;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel))
         {
             await GrowAsync(node, channel, 150);
@@ -180,7 +180,7 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.IsUpgraded = journal;
+        plane.UsesJournal = journal;
         plane.Acks.IsDown = true;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Every100))
         {

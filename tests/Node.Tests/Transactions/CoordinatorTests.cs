@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Transactions;
 using Baton.Edge.Links;
@@ -224,24 +223,6 @@ public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFi
             var unknown = listed.UnknownStates.Select(s => $"?{s}");
             return string.Join(' ', listed.Transactions.Select(t => $"{t.TransactionalId}={t.State}").Concat(unknown));
         }
-    }
-
-    [Fact]
-    public async Task The_first_producer_is_refused_while_a_node_of_an_earlier_version_runs()
-    {
-        await _scene.AddAsync("n1");
-        await _scene.AddAsync("old");
-        _scene.Plane.SetLevel("old", FeatureLevel.Initial);
-        await _scene.KnownByAllAsync();
-        var producer = new TestProducer(() => _scene.Leader);
-
-        var init = producer.PostAsync("transactions/init", new InitProducerIdRequest("app", 1_000));
-
-        var problem = await TestNode.ProblemAsync(init, ApiErrorCode.Conflict);
-        Assert.Matches("Node old runs .*without Kafka transactions", problem.Detail);
-        Assert.Equal(0, Table.LastId);
-        _scene.Plane.SetLevel("old", FeatureLevel.Version03);
-        await producer.InitAsync();
     }
 
     /// <summary>A topic of two partitions, which two nodes share, and a producer that asks a node other than the coordinator.</summary>

@@ -159,17 +159,6 @@ public sealed class PageTests
         Assert.Equal(Texts(1, 140), replayed.Select(record => record.Text));
     }
 
-    [Fact]
-    public async Task Beside_an_earlier_version_nothing_is_paged()
-    {
-        _store.Compatibility.MayWritePages = () => false;
-        await using var log = await WriteAsync(1, 20);
-
-        await PageAsync(log);
-
-        Assert.False(log.Manifest.HasPages);
-    }
-
     private static IEnumerable<string> Texts(long firstLsn, long lastLsn) =>
         Enumerable.Range((int)firstLsn, (int)(lastLsn - firstLsn + 1)).Select(lsn => lsn.ToString("D5", CultureInfo.InvariantCulture));
 

@@ -163,21 +163,6 @@ public sealed class SplitBlockTests
         Assert.False(SplitBlocks.IsTorn(journal, 7, JournalFormat.Blocks));
     }
 
-    [Fact]
-    public async Task No_block_is_split_while_an_older_node_may_take_over()
-    {
-        await using var node = new JournalNode(_model.Direct());
-        node.Store.Compatibility.MaySplitBlocks = () => false;
-        await using var direct = await node.Store.OpenAsync("direct", 1);
-        var journalled = await node.OpenAsync("journalled", 1);
-
-        foreach (var write in new[] { direct.AppendAsync(_large), journalled.Append(_large).Durable })
-        {
-            var failure = await Assert.ThrowsAsync<WalFaultedException>(() => write);
-            Assert.Contains("413", failure.Message, StringComparison.Ordinal);
-        }
-    }
-
     private static WalOptions WithoutFlushes() => new() { MaxBatchBytes = 16 * MiB, RetryDelayMs = 0, RetryMaxDelayMs = 0 };
 
     private async Task AssertLogAsync(string channel, params string[] texts)

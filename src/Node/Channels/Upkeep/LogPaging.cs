@@ -1,12 +1,10 @@
-using Baton.Core.Cluster;
 using Baton.Edge.Jobs;
-using Baton.Node.Cluster;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Channels.Upkeep;
 
 /// <summary>Keeps the manifests and states of led channels small by paging. That converts the logs of earlier versions too.</summary>
-internal sealed class LogPaging(ChannelTable channels, ClusterFeatures features) : IJobSource
+internal sealed class LogPaging(ChannelTable channels) : IJobSource
 {
     /// <summary>Each takes four to eight calls, so this is about a journal's meter.</summary>
     private const int ChannelsPerSecond = 8;
@@ -18,8 +16,6 @@ internal sealed class LogPaging(ChannelTable channels, ClusterFeatures features)
 
     public IEnumerable<Job> Jobs() =>
         [new("log-paging", Fix, RunAsync) { Interval = TimeSpan.FromSeconds(1), HungAfter = TimeSpan.FromHours(1) }];
-
-    private static bool HasPages(LedChannel led) => led.Log.Storage.Manifest.HasPages;
 
     private async Task RunAsync(JobRun run)
     {
@@ -44,9 +40,7 @@ internal sealed class LogPaging(ChannelTable channels, ClusterFeatures features)
             next.Add(led);
         }
 
-        // A log's first page cannot be undone, so the stored state decides.
-        var mayBegin = next.TrueForAll(HasPages) || await features.CheckAsync(Feature.Pages, run.Token) is null;
-        await Task.WhenAll(next.Where(led => mayBegin || HasPages(led)).Select(led => PageAsync(led, run.Token)));
+        await Task.WhenAll(next.Select(led => PageAsync(led, run.Token)));
         if (_failure is not null)
         {
             run.Fail(_failure);

@@ -263,11 +263,6 @@ internal sealed partial class ClassicGroups(
         monitor.Observe(GroupCaps.Members(settings.Value.GroupMaxSize), members.Count);
         monitor.Observe(GroupCaps.MetadataBytes, members.Sum(m => m.Protocols.Sum(p => (long)p.Metadata.Length)));
         monitor.Observe(MetadataBatches.WriteBytes, MetadataBatches.SizeOf(MetadataCodec.Encode(change).Length));
-        if (change.Membership.Compressed is not null && await CheckCompressionAsync(CancellationToken.None) is { } unsupported)
-        {
-            throw unsupported.ToException();
-        }
-
         await store.WriteAsync(MetadataWrite.Of(change), CancellationToken.None);
     }
 

@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Core.ModernGroups;
@@ -19,9 +18,6 @@ namespace Baton.Node.Coordination.Groups;
 /// </content>
 internal sealed partial class ConsumerGroups
 {
-    private const string NeedsUpgrade =
-        "Not every node of this cluster can change the protocol of a group that has members. Upgrade them all, or stop the members first.";
-
     /// <summary>Serves JoinGroup. Null if the group is classic, perhaps because of this join: its session then serves it.</summary>
     /// <exception cref="ApiException">NotLeader or Unavailable: the gateway retries.</exception>
     public async Task<GroupJoined?> JoinAsync(string name, GroupJoin join, string newId, CancellationToken ct)
@@ -99,11 +95,6 @@ internal sealed partial class ConsumerGroups
 
     private ClassicJoinResult DecideJoin(MetadataState head, string groupId, ModernGroup group, GroupJoin join, string newId)
     {
-        if (!features.Supports(Feature.GroupConversion) && group.Members.Values.All(m => m.Classic is null))
-        {
-            return Refused(join, new(GroupError.InconsistentProtocol, NeedsUpgrade));
-        }
-
         var decided = ClassicRules(head, groupId).Join(group, join, newId);
         if (decided.Result.Error == GroupError.None)
         {
@@ -156,11 +147,6 @@ internal sealed partial class ConsumerGroups
 
     private HeartbeatResult DecideUpgrade(MetadataState head, string name, MemberHeartbeat request, GroupCoordination live)
     {
-        if (!features.Supports(Feature.GroupConversion))
-        {
-            return new(GroupError.GroupIdNotFound, $"Group '{Names.Shown(name)}' has classic members. {NeedsUpgrade}");
-        }
-
         // Deadlines from before the group was classic are outdated.
         var groupId = KafkaNames.GroupOf(name);
         sessions.Present.Modern.TryRemove(groupId, out _);

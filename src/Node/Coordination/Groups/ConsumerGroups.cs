@@ -23,7 +23,6 @@ internal sealed partial class ConsumerGroups(
     ClassicGroups classic,
     TopicCatalogs catalogs,
     MirrorRole role,
-    ClusterFeatures features,
     LimitMonitor limits,
     IOptions<MetadataSettings> settings,
     TimeProvider time,
@@ -41,12 +40,6 @@ internal sealed partial class ConsumerGroups(
     public async Task<HeartbeatResult> HeartbeatAsync(string name, MemberHeartbeat request, CancellationToken ct)
     {
         var (state, groupId) = (store.Cached, KafkaNames.GroupOf(name));
-        if (request is { Epoch: MemberHeartbeat.Join } && state.Groups.GetValueOrDefault(groupId)?.Modern is null
-            && !role.ServesConsumerProtocol)
-        {
-            return new(GroupError.UnsupportedVersion, "Not every node of this cluster supports group.protocol=consumer. Upgrade them all.");
-        }
-
         // Compiles a new pattern outside the log's lock.
         if (request.Pattern is { Length: > 0 } pattern)
         {

@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Ids;
 using Baton.Core.Limits;
 using Baton.Core.Metadata;
@@ -7,15 +6,13 @@ using Baton.Core.Transactions;
 using Baton.Edge.Limits;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Node.Cluster;
 using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Coordination.KafkaApis;
 
 /// <summary>InitProducerId, for a transactional id. It fences earlier producers of that id, and ends their transaction.</summary>
-internal sealed class InitProducerIdHandler(
-    ClusterFeatures features, LimitMonitor limits, IOptions<MetadataSettings> settings, TimeProvider time, IdSource ids)
+internal sealed class InitProducerIdHandler(LimitMonitor limits, IOptions<MetadataSettings> settings, TimeProvider time, IdSource ids)
     : IProducerHandler<InitProducerIdRequest>
 {
     public async Task<object> HandleAsync(
@@ -25,11 +22,6 @@ internal sealed class InitProducerIdHandler(
         if (invalid != KafkaError.None)
         {
             return TransactionResponses.With(request, invalid);
-        }
-
-        if (coordinator.Store.Cached.Transactions.LastId == 0 && await features.CheckAsync(Feature.Transactions, ct) is { } unsupported)
-        {
-            throw unsupported.ToException();
         }
 
         var who = new ProducerIdentity(request.TransactionalId!, request.ProducerId, request.ProducerEpoch);

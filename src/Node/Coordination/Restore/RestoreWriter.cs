@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Core.Audit;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.OffsetResets;
@@ -27,7 +26,6 @@ internal sealed class RestoreWriter(
     MetadataHistory history,
     PastTopics pastTopics,
     DeletedChannels deletedChannels,
-    ClusterFeatures features,
     MirrorRole role,
     IOptions<ClusterSettings> cluster,
     ControlPlaneClient controlPlane)
@@ -214,7 +212,6 @@ internal sealed class RestoreWriter(
 
     private async Task<PastTopic> CheckAsync(MetadataState state, RestoreRun run, CancellationToken ct)
     {
-        ThrowIf(await features.CheckAsync(run.IsWhole ? Feature.WholeRestores : Feature.PointInTimeRestores, ct));
         var past = await pastTopics.FindAsync(state, run, ct);
         ThrowIf(RestoreTarget.CheckNames(state, run));
         if (run.IsStaged() && controlPlane.RetainDeleted < MinRetainDeleted)

@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Core.Audit;
-using Baton.Core.Cluster;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
@@ -25,7 +24,6 @@ internal sealed class CommandWriter(
     NewChannelCheck newChannels,
     ReplicationFactorSync factors,
     SecondaryTopicGuard secondary,
-    ClusterFeatures features,
     DeletedTopics deletedTopics,
     DeletedChannels deletedChannels,
     TopicRestorer restorer,
@@ -48,10 +46,9 @@ internal sealed class CommandWriter(
         commands = [.. commands.Select(c => DefaultConfigs.Apply(c, store.Cached, defaults.DefaultTopicConfigs))];
         List<string> toPlace = [.. commands.Select(TopicToPlace).OfType<string>()];
         await PrepareAsync(commands, placesTopics: toPlace.Count > 0, ct);
-        commands = features.Supports(Feature.SessionIds) ? commands : PutUser.WithoutSessionIds(commands);
-        var toWrite = await deletedTopics.MakeRestorableAsync(commands, ct);
+        var toWrite = deletedTopics.MakeRestorable(commands);
         toWrite = [.. toWrite, .. restorer.AdditionsTo(store.Queued, toWrite)];
-        var write = commands is [RetireTopic] && features.Supports(Feature.ScopedCuts)
+        var write = commands is [RetireTopic]
             ? MetadataWrite.Decided(head => KeepingCut(toWrite[0], head))
             : MetadataWrite.Of(toWrite) with { Producer = producer, Check = CheckGroups };
         var removes = store.IsMirrored([.. commands.Where(MirrorAccess.IsRemoval)]);
@@ -88,11 +85,6 @@ internal sealed class CommandWriter(
     public async Task<MetadataCommandsResponse> WriteQuotasAsync(
         IReadOnlyList<Quota> quotas, ProducerStamp? producer, Author author, CancellationToken ct)
     {
-        if (await features.CheckAsync(Feature.Quotas, ct) is { } unsupported)
-        {
-            throw unsupported.ToExceptionWithRetryAfter();
-        }
-
         MetadataCommand[] commands = [.. quotas.Select(StoredQuotas.CommandFor)];
         var written = await store.WriteAsync(MetadataWrite.Of(commands) with { Producer = producer, WhenDurable = AuditAsync }, ct);
         return new MetadataCommandsResponse(written.FirstLsn, written.LastLsn, store.Term, node.Value.Id);
@@ -138,20 +130,8 @@ internal sealed class CommandWriter(
             throw invalid.ToException();
         }
 
-        if (commands.Any(c => c.ChangesUsers) && store.Cached.UsersLsn == 0
-            && await features.CheckAsync(Feature.Users, ct) is { } unsupported)
-        {
-            throw unsupported.ToExceptionWithRetryAfter();
-        }
-
-        if (commands.OfType<CreateTopic>().Any(c => TopicImport.SourceOf(c.Config) is not null)
-            && await features.CheckAsync(Feature.Imports, ct) is { } tooOld)
-        {
-            throw tooOld.ToExceptionWithRetryAfter();
-        }
-
-        await factors.ThrowIfImpossibleAsync(commands, ct);
-        await CheckGroupConfigsAsync([.. commands.OfType<UpdateGroupConfig>()], ct);
+        factors.ThrowIfNoRoom(commands);
+        CheckGroupConfigs([.. commands.OfType<UpdateGroupConfig>()]);
         await groups.PrepareDeletionsAsync(commands.OfType<DeleteConsumerGroup>(), ct);
         if (placesTopics)
         {
@@ -171,7 +151,7 @@ internal sealed class CommandWriter(
         await cutover.PrepareAsync(commands, skipped: [], ct);
     }
 
-    private async Task CheckGroupConfigsAsync(List<UpdateGroupConfig> commands, CancellationToken ct)
+    private void CheckGroupConfigs(List<UpdateGroupConfig> commands)
     {
         if (commands.Count == 0)
         {
@@ -185,11 +165,6 @@ internal sealed class CommandWriter(
             {
                 throw new ApiException(ApiErrorCode.InvalidArgument, problem);
             }
-        }
-
-        if (state.GroupConfigs.IsEmpty && await features.CheckAsync(Feature.GroupConfigs, ct) is { } unsupported)
-        {
-            throw unsupported.ToExceptionWithRetryAfter();
         }
     }
 }

@@ -147,20 +147,11 @@ internal sealed partial class DeletedChannels(
         return (await peers.Node(node.NodeId, node.Endpoint).CallAsync(request, ct)).Status;
     }
 
-    private async Task<DeletedTopicChannels> DeleteAsync(long term, ChannelView[] channels, CancellationToken ct)
+    private Task<DeletedTopicChannels> DeleteAsync(long term, ChannelView[] channels, CancellationToken ct)
     {
         var request = new DeleteTopicChannelsRequest(
             term, [.. channels.Select(c => new ChannelOfTopic(c.Name, c.TopicId!.Value) { Term = c.Term })]);
-        try
-        {
-            return await controlPlane.DeleteTopicChannelsAsync(request, ct);
-        }
-        catch (ControlPlaneException e) when (e.Status == HttpStatusCode.BadRequest)
-        {
-            // A control plane before 0.5.0 rejects the terms.
-            var withoutTerms = request with { Channels = [.. request.Channels.Select(c => c with { Term = null })] };
-            return await controlPlane.DeleteTopicChannelsAsync(withoutTerms, ct);
-        }
+        return controlPlane.DeleteTopicChannelsAsync(request, ct);
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Removed {Count} channels of deleted topics from the cluster")]

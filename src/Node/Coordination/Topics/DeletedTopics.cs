@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Topics;
 using Baton.Core.Users;
@@ -11,41 +10,19 @@ using Microsoft.Extensions.Options;
 namespace Baton.Node.Coordination.Topics;
 
 /// <summary>Keeps deleted topics restorable for as long as the control plane retains their logs, or a deadline allows.</summary>
-internal sealed partial class DeletedTopics(
+internal sealed class DeletedTopics(
     MetadataCopy copy,
-    ClusterFeatures features,
     ControlPlaneClient controlPlane,
     IOptions<ClusterSettings> cluster,
     IOptions<MirrorSettings> mirror,
-    TimeProvider time,
-    ILogger<DeletedTopics> log)
+    TimeProvider time)
 {
     /// <summary>When a value was first replaced in the deleted topics that this node has searched, by their ids; null for never.</summary>
     public ConcurrentDictionary<long, DateTimeOffset?> FirstReplacements { get; } = [];
 
-    /// <summary>The commands with each removal of a topic made restorable, unless the cluster has a node of an earlier version.</summary>
-    /// <exception cref="ApiException">Unavailable: the cluster state cannot be read.</exception>
-    public async ValueTask<IReadOnlyList<MetadataCommand>> MakeRestorableAsync(
-        IReadOnlyList<MetadataCommand> commands, CancellationToken ct)
-    {
-        if (!commands.Any(c => SoftOf(c) is { } soft && copy.State.Topics.ContainsKey(soft.Name)))
-        {
-            return commands;
-        }
-
-        if (!copy.State.UsesRestore && await features.CheckAsync(Feature.RestorableTopics, ct) is { } error)
-        {
-            if (error.Code == ApiErrorCode.Unavailable)
-            {
-                throw new ApiException(error) { RetryAfterSeconds = 1 };
-            }
-
-            LogNotRestorable(log, error.Detail);
-            return commands;
-        }
-
-        return [.. commands.Select(c => SoftOf(c) ?? c)];
-    }
+    /// <summary>The commands with each removal of a topic made restorable.</summary>
+    public IReadOnlyList<MetadataCommand> MakeRestorable(IReadOnlyList<MetadataCommand> commands) =>
+        [.. commands.Select(c => SoftOf(c) ?? c)];
 
     /// <summary>Those that a caller may describe, in the order of their deletion.</summary>
     public IReadOnlyList<DeletedTopicView> List(MetadataState state, Rights rights)
@@ -78,9 +55,7 @@ internal sealed partial class DeletedTopics(
     }
 
     private IReadOnlyDictionary<long, DateTimeOffset> Deadlines(MetadataState state, Func<RestorableTopic, DateTimeOffset?> unsearched) =>
-        features.Supports(Feature.DeletedTopicDeadlines)
-            ? TopicRemnants.Deadlines(state, topic => FirstReplacements.TryGetValue(topic.TopicId, out var at) ? at : unsearched(topic))
-            : new Dictionary<long, DateTimeOffset>();
+        TopicRemnants.Deadlines(state, topic => FirstReplacements.TryGetValue(topic.TopicId, out var at) ? at : unsearched(topic));
 
     private SoftDeleteTopic? SoftOf(MetadataCommand command) =>
         SoftDeleteTopic.For(command, cluster.Value.Id) is { } soft && RetentionOf(soft.Retires) > TimeSpan.Zero ? soft : null;
@@ -90,7 +65,4 @@ internal sealed partial class DeletedTopics(
     // The logs of a retired topic count as deleted only once its channels are dropped.
     private TimeSpan RetentionOf(bool isRetired) =>
         controlPlane.RetainDeleted + TimeSpan.FromMilliseconds(isRetired ? mirror.Value.RetainRetiredMs : 0);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Topics that are deleted now cannot be restored. {Reason}")]
-    private static partial void LogNotRestorable(ILogger log, string reason);
 }

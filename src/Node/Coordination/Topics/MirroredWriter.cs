@@ -21,7 +21,7 @@ internal sealed class MirroredWriter(
     public async Task CopyAsync(
         MetadataState own, IReadOnlyList<MetadataCommand> commands, long version, string primary, CancellationToken ct)
     {
-        var toWrite = await restorer.ReuseLogsAsync(own, await deletedTopics.MakeRestorableAsync(commands, ct), ct);
+        var toWrite = await restorer.ReuseLogsAsync(own, deletedTopics.MakeRestorable(commands), ct);
         await WriteAsync(toWrite, version, Author.Mirroring(primary));
         if (commands.Any(c => c is MirrorTopic))
         {

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Restore;
@@ -28,7 +27,6 @@ internal sealed partial class OffsetSkipper(
     DeletedChannels deletedChannels,
     WalStore logs,
     ICluster cluster,
-    ClusterFeatures features,
     OwnNodes peers,
     ILogger<OffsetSkipper> log)
 {
@@ -46,7 +44,7 @@ internal sealed partial class OffsetSkipper(
         foreach (var ofTopic in waiting.GroupBy(channel => state.FindPartition(channel.Name)!.Value.Topic.Name, StringComparer.Ordinal))
         {
             var topic = state.Topics[ofTopic.Key];
-            if (UsedOffsets.Predecessors(state, topic) is not [_, ..] predecessors || !await IsSupportedAsync(topic))
+            if (UsedOffsets.Predecessors(state, topic) is not [_, ..] predecessors)
             {
                 continue;
             }
@@ -90,22 +88,6 @@ internal sealed partial class OffsetSkipper(
         return problems;
     }
 
-    private async Task<bool> IsSupportedAsync(TopicState topic)
-    {
-        if (await features.CheckAsync(Feature.UnusedOffsets, CancellationToken.None) is not { } error)
-        {
-            return true;
-        }
-
-        if (error.Code == ApiErrorCode.Unavailable)
-        {
-            throw error.ToExceptionWithRetryAfter();
-        }
-
-        LogReusesOffsets(log, KafkaNames.Of(topic.Name, topic.Config), error.Detail);
-        return false;
-    }
-
     /// <summary>The first offset that none of these topics has used in a partition.</summary>
     private async Task<long> FindEndAsync(IReadOnlyList<RestoreLogs> topics, int partition, CancellationToken ct)
     {
@@ -126,9 +108,6 @@ internal sealed partial class OffsetSkipper(
 
         return end;
     }
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Restored topic {Topic} may reuse the offsets of the topic it replaces. {Reason}")]
-    private static partial void LogReusesOffsets(ILogger log, string topic, string reason);
 
     [LoggerMessage(
         Level = LogLevel.Warning, Message = "Failed to read the end of channel {Channel}, so its successor skips 2^31 offsets: {Reason}")]

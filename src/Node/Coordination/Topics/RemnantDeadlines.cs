@@ -1,5 +1,4 @@
 using Baton.Core.Audit;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Restore;
 using Baton.Core.Status;
@@ -23,7 +22,6 @@ internal sealed class RemnantDeadlines(
     DeletedTopics deleted,
     WalStore logs,
     ICluster cluster,
-    ClusterFeatures features,
     CleanupLimits limits,
     TimeProvider time)
 {
@@ -43,7 +41,7 @@ internal sealed class RemnantDeadlines(
             found.TryRemove(topicId, out _);
         }
 
-        foreach (var topic in features.Supports(Feature.DeletedTopicDeadlines) ? restorable.All : [])
+        foreach (var topic in restorable.All)
         {
             if (!found.ContainsKey(topic.TopicId) && RestoreWindow.DeadlineOf(topic.Config) is not null && IsClosed(topic))
             {
@@ -55,11 +53,6 @@ internal sealed class RemnantDeadlines(
     /// <summary>Erases what is due.</summary>
     public async Task EraseAsync(JobRun run)
     {
-        if (!features.Supports(Feature.DeletedTopicDeadlines))
-        {
-            return;
-        }
-
         await eraser.DeleteCopiesAsync(OverdueCopies(store.Cached), run.Token);
         var overdue = deleted.Overdue(store.Cached).FindAll(IsClosed)
             .ConvertAll(topic => new TopicRemnant(topic.KafkaName(), topic.TopicId, topic.DeletedAt));

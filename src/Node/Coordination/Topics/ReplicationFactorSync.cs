@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Edge.Jobs;
 using Baton.Node.Cluster;
@@ -11,24 +10,17 @@ namespace Baton.Node.Coordination.Topics;
 /// Gives the channels in the cluster state the replication factors of their topics. It compares the two states, so it also completes the
 /// change of an earlier leader, and corrects a request that arrived late.
 /// </summary>
-internal sealed class ReplicationFactorSync(
-    MetadataStore store, ICluster cluster, ControlPlaneClient controlPlane, ClusterFeatures features)
+internal sealed class ReplicationFactorSync(MetadataStore store, ICluster cluster, ControlPlaneClient controlPlane)
 {
     /// <summary>The last cluster state and topics that were found to agree.</summary>
     private (long Version, object Topics)? _aligned;
 
     /// <summary>Rejects changes of a factor that could not be applied.</summary>
-    /// <exception cref="ApiException">Conflict: a node is too old, or the cluster state has no room.</exception>
-    public async Task ThrowIfImpossibleAsync(IReadOnlyList<MetadataCommand> commands, CancellationToken ct)
+    /// <exception cref="ApiException">Conflict: the cluster state has no room.</exception>
+    public void ThrowIfNoRoom(IReadOnlyList<MetadataCommand> commands)
     {
-        if (!commands.Any(c => c is SetReplicationFactor))
-        {
-            return;
-        }
-
-        var error = await features.CheckAsync(Feature.ReplicationFactorChanges, ct)
-            ?? (cluster.Known is { } state ? ReplicationFactors.CheckRoom(store.Cached, state, commands) : null);
-        if (error is not null)
+        if (commands.Any(c => c is SetReplicationFactor) && cluster.Known is { } state
+            && ReplicationFactors.CheckRoom(store.Cached, state, commands) is { } error)
         {
             throw error.ToExceptionWithRetryAfter();
         }
@@ -43,8 +35,7 @@ internal sealed class ReplicationFactorSync(
             return;
         }
 
-        // An older control plane ignores the request, and drops the nodes' levels.
-        if (!features.Supports(Feature.ReplicationFactorChanges) || !ReplicationFactors.Pending(metadata, state).Any())
+        if (!ReplicationFactors.Pending(metadata, state).Any())
         {
             _aligned = (state.Version, metadata.Topics);
             return;

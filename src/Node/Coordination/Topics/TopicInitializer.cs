@@ -25,7 +25,6 @@ namespace Baton.Node.Coordination.Topics;
 /// </summary>
 internal sealed class TopicInitializer(
     MetadataStore store,
-    TopicNamer namer,
     OffsetSkipper skipper,
     ControlPlaneClient controlPlane,
     ICluster cluster,
@@ -247,7 +246,7 @@ internal sealed class TopicInitializer(
             .Select(name => state.Topics[name])
             .Where(t => RefusalOf(t) is null)
             .OrderBy(t => t.TopicId)
-            .SelectMany(t => t.Unassigned.Select(p => (t, p, Channel: namer.ChannelOf(t, p))))
+            .SelectMany(t => t.Unassigned.Select(p => (t, p, Channel: TopicNamer.ChannelOf(t, p))))
             .TakeWhile(w => w.Channel.Topic is null || ++names <= TopicNamer.MaxNamesPerRequest)
             .Take(CreateTopicChannelsRequest.MaxChannels)];
     }

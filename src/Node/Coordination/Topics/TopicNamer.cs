@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination.Store;
@@ -10,8 +9,7 @@ namespace Baton.Node.Coordination.Topics;
 /// Tells the control plane the Kafka names of topics, for its texts and the gateways'. A new topic's name goes with the request for its
 /// channels. That request may be repeated, so it also carries the names that are missing after an upgrade, once in each term.
 /// </summary>
-internal sealed partial class TopicNamer(
-    MetadataStore store, ControlPlaneClient controlPlane, ClusterFeatures features, TimeProvider time, ILogger<TopicNamer> log)
+internal sealed partial class TopicNamer(MetadataStore store, ControlPlaneClient controlPlane, TimeProvider time, ILogger<TopicNamer> log)
 {
     /// <summary>So many of the longest names fit a request beside its most channels.</summary>
     public const int MaxNamesPerRequest = 250;
@@ -22,22 +20,19 @@ internal sealed partial class TopicNamer(
     private bool _isDone;
 
     /// <summary>A partition's channel as the control plane is asked for it. Partition 0 carries the topic's name.</summary>
-    public TopicChannel ChannelOf(TopicState topic, int partition)
+    public static TopicChannel ChannelOf(TopicState topic, int partition)
     {
         var (channel, name) = (topic.ChannelOf(partition), KafkaNames.Of(topic.Name, topic.Config));
 
         // A restored topic's channels may still have an entry under another name.
         var isNamed = partition == 0 && (topic.Restored is not null || TopicNameIndex.NeedsEntry(channel, name));
-        return new TopicChannel(channel, topic.TopicId, topic.ReplicationFactor)
-        {
-            Topic = isNamed && features.Supports(Feature.TopicNames) ? name : null,
-        };
+        return new TopicChannel(channel, topic.TopicId, topic.ReplicationFactor) { Topic = isNamed ? name : null };
     }
 
     /// <summary>Sends the names that <paramref name="topology"/> lacks. Those that do not fit the state are not sent again.</summary>
     public async Task SendMissingAsync(TopologyView topology, CancellationToken ct)
     {
-        if (_isDone || !features.Supports(Feature.TopicNames) || (_failedAt is { } at && time.GetElapsedTime(at) < Backoff))
+        if (_isDone || (_failedAt is { } at && time.GetElapsedTime(at) < Backoff))
         {
             return;
         }

@@ -1,4 +1,3 @@
-using Baton.Core.Wal;
 using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace Baton.Node.Hosting.Compat;
@@ -20,8 +19,6 @@ internal static class FeedFrame
     /// <summary>The header by which a replica asks for <see cref="FeedFrameKind.Trimmed"/>, which the first releases reject.</summary>
     public const string TrimsHeader = "X-Baton-Feed-Trims";
 
-    public const int HeaderSizeBytes = 5;
-
     public static byte[] Of(FeedFrameKind kind, params ReadOnlySpan<long> numbers)
     {
         var payload = new byte[numbers.Length * sizeof(long)];
@@ -37,20 +34,6 @@ internal static class FeedFrame
     {
         byte[] frame = [(byte)kind, 0, 0, 0, 0, .. payload];
         WriteInt32LittleEndian(frame.AsSpan(1), payload.Length);
-        return frame;
-    }
-
-    /// <exception cref="IOException">No frame has this header.</exception>
-    public static (FeedFrameKind Kind, int LengthBytes) ReadHeader(ReadOnlySpan<byte> header)
-    {
-        var frame = ((FeedFrameKind)header[0], ReadInt32LittleEndian(header[1..]));
-        var isValid = frame is (FeedFrameKind.Start, 24) or (FeedFrameKind.Durable or FeedFrameKind.Trimmed, 8) or (FeedFrameKind.Idle, 0)
-            or (FeedFrameKind.Batch, >= WalBatchCodec.HeaderSizeBytes and <= WalBatchCodec.MaxSizeBytes);
-        if (!isValid)
-        {
-            throw new IOException($"the leader sent an invalid frame: {frame}");
-        }
-
         return frame;
     }
 }

@@ -32,7 +32,7 @@ internal sealed record SocketFrame(
     public string Text => Encoding.UTF8.GetString(Body.Span);
 }
 
-/// <summary>Either end of the WebSocket of <c>GET /feeds</c>.</summary>
+/// <summary>The leader's end of the WebSocket of <c>GET /feeds</c>.</summary>
 internal sealed class FeedSocket(WebSocket socket, int maxBodyBytes, FollowSettings settings, TimeProvider time)
 {
     /// <summary>In the response of a node that has the link too.</summary>

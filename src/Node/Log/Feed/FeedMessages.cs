@@ -43,7 +43,7 @@ internal readonly record struct FeedEntry(long Id, FeedEvent Event, long Lsn = 0
 /// <summary>Asks for the position of a record, a log's bounds, its newest valid snapshot, or the first batches of a range.</summary>
 internal sealed record LogQuery(FeedCall Call, string Channel, long Term, long Lsn = 1, long ThroughLsn = 0)
 {
-    /// <summary>Of the bounds: the follower's room for the records from <see cref="Lsn"/> on. Versions up to 0.6.0 send 0.</summary>
+    /// <summary>Of the bounds: the follower's room for the records from <see cref="Lsn"/> on.</summary>
     public long RoomBytes => ThroughLsn;
 }
 
@@ -58,7 +58,7 @@ internal sealed record LogResult(long FirstLsn = 0, long LastLsn = 0, LogPositio
 
     public List<WalRawBatch> Batches { get; init; } = [];
 
-    /// <summary>Of the bounds: the LSN from which the log fits the follower's room. Versions up to 0.6.0 send 0.</summary>
+    /// <summary>Of the bounds: the LSN from which the log fits the follower's room.</summary>
     public long FitsFromLsn => Position.Lsn;
 
     /// <summary>The first batches of a range that ends at <paramref name="lastLsn"/>.</summary>

@@ -68,7 +68,7 @@ internal sealed class FeedSession : IDisposable
 
         try
         {
-            using var feed = await _logs.SubscribeAsync(subscription, ct);
+            using var feed = _logs.Subscribe(subscription);
             for (var lsn = request.LastLsn; lsn < feed.StartLsn && !subscription.Ended.IsCompleted;)
             {
                 var read = await _logs.QueryAsync(new LogQuery(FeedCall.Read, request.Channel, request.Term, lsn + 1, feed.StartLsn), ct);

@@ -15,7 +15,7 @@ internal interface ILeaderLogs
 
     /// <summary>Pushes a channel's batches to a subscription as they become durable.</summary>
     /// <exception cref="ApiException">The node does not lead it at that very term, or it has too many replicas.</exception>
-    public Task<IFeed> SubscribeAsync(FeedSession.Subscription subscription, CancellationToken ct);
+    public IFeed Subscribe(FeedSession.Subscription subscription);
 }
 
 /// <summary>A channel's side of a subscription. Disposing of it unsubscribes.</summary>

@@ -95,7 +95,7 @@ internal sealed class NodeSettings
     /// </summary>
     public int OpensAtOnce { get; set; } = 32;
 
-    /// <summary>False on any node keeps channels from entering the journal, so that earlier versions can still lead them.</summary>
+    /// <summary>False on any node keeps channels from entering the journal. Each then appends to its own log.</summary>
     public bool UseJournal { get; set; } = true;
 
     /// <summary>

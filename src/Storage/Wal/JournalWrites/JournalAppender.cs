@@ -14,8 +14,7 @@ namespace Baton.Storage.Wal.JournalWrites;
 /// A successor seals only the last listed segment. So once a listing is sent, no block may go to the segment before, and a listing without
 /// a response ends the journal. A roll that can wait therefore begins only after the directory's table has responded to a read.
 /// </remarks>
-internal sealed class JournalAppender(
-    long id, WalDependencies wal, DirectoryClient directory, WriteBudget budget, WalCompatibility compatibility)
+internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryClient directory, WriteBudget budget)
 {
     private const int MaxSegmentBlocks = 45_000;
 
@@ -29,7 +28,7 @@ internal sealed class JournalAppender(
     /// <summary>Each seal is one hand-over, which takes longer than a roll.</summary>
     private const int MaxSealsPerBlock = 32;
 
-    private readonly SegmentChoice _choice = new(id, wal, budget, compatibility);
+    private readonly SegmentChoice _choice = new(id, wal, budget);
     private readonly TaskCompletionSource _hasChannel = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private WalSegmentAppender? _segment;
     private volatile string? _listedBlob;
@@ -244,10 +243,7 @@ internal sealed class JournalAppender(
     private async Task<WalSegmentAppender> CreateAsync(IWalStorage storage, long number, WalRetry createRetry, CancellationToken ct)
     {
         var name = JournalFormat.NameOf(id);
-        var next = new WalSegmentAppender(storage, wal.Retry, name, JournalFormat.Segment(number))
-        {
-            MaySplitBlocks = compatibility.MaySplitBlocks,
-        };
+        var next = new WalSegmentAppender(storage, wal.Retry, name, JournalFormat.Segment(number));
         await createRetry.RunAsync("create a segment", token => storage.Segments.CreateAsync(next.Segment.BlobName(name), token), ct)
             .ConfigureAwait(false);
         await next.AppendAsync(new WalSegmentHeader(name, number, 1, wal.Time.GetUtcNow()).Encode(), ct).ConfigureAwait(false);

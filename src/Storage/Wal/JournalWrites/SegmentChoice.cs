@@ -10,7 +10,7 @@ namespace Baton.Storage.Wal.JournalWrites;
 /// after a minute without a reason to leave: sooner after a large batch, and later if the table keeps being slow. Only the append loop
 /// calls it.
 /// </summary>
-internal sealed class SegmentChoice(long journal, WalDependencies wal, WriteBudget budget, WalCompatibility compatibility)
+internal sealed class SegmentChoice(long journal, WalDependencies wal, WriteBudget budget)
 {
     /// <summary>What a block in the table may hold beside its headers.</summary>
     public const int MaxTableBodyBytes = AzureTableSegments.MaxBlockBytes - JournalFormat.HeaderRoomBytes;
@@ -57,7 +57,7 @@ internal sealed class SegmentChoice(long journal, WalDependencies wal, WriteBudg
     /// <summary>The next block goes to the table, unless it gives a reason to leave.</summary>
     public bool PrefersTable => IsEnabled && Now >= _returnsAt;
 
-    private bool IsEnabled => wal.Options.LowLatency && !compatibility.MayHaveOlderNodes;
+    private bool IsEnabled => wal.Options.LowLatency;
 
     private TimeSpan Now => wal.Time.GetElapsedTime(_createdAt);
 

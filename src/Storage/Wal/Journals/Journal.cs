@@ -55,7 +55,7 @@ internal sealed partial class Journal : IAsyncDisposable
         _waits = shared.Waits;
         _pace = new JournalPace(_writes, _wal.Options, _wal.Time);
         Budget = _wal.Options.JournalBudget;
-        Appender = new JournalAppender(id, _wal, _directory, _writes, shared.Compatibility);
+        Appender = new JournalAppender(id, _wal, _directory, _writes);
         Checkpoints = new IncrementalCheckpoints(id, Appender, () => Writers.Where(w => w.Outline is not null), _directory, _wal, Stop);
         Growth = new JournalGrowth(_wal.Time);
         Trims = new JournalTrims(id, _directory, Stop);

@@ -15,5 +15,4 @@ internal sealed record JournalDependencies(
     SegmentLogs Segments,
     WriteBudget Budget,
     ClientWaits Waits,
-    WalCompatibility Compatibility,
     SpillFiles? Spill);

@@ -57,8 +57,7 @@ namespace Baton.Storage.Wal.Manifests;
 /// <para>No lease, no clock, no time-out takes part. A lost answer of any change is settled by reading the manifest: the same version means that it has not come in, and sent again under that version only one
 /// of the copies can; another version means that a copy which was not in it never will be. The sweeper has a table of its own: <see cref="WalSweep"/>.</para>
 /// </remarks>
-internal sealed class WalFence(
-    IWalStorage storage, WalRetry retry, DirectoryClient directory, WalCompatibility compatibility, TimeProvider time)
+internal sealed class WalFence(IWalStorage storage, WalRetry retry, DirectoryClient directory, TimeProvider time)
 {
     /// <summary>Steps 1 and 2: makes <paramref name="openId"/> the only one that may change the log.</summary>
     /// <param name="channel">The channel.</param>
@@ -179,7 +178,7 @@ internal sealed class WalFence(
         };
         var blob = segment.BlobName(held.Channel);
         await retry.RunAsync("create a segment", token => storage.Segments.CreateAsync(blob, token), cancellationToken).ConfigureAwait(false);
-        return new WalSegmentAppender(storage, retry, held.Channel, segment) { MaySplitBlocks = compatibility.MaySplitBlocks };
+        return new WalSegmentAppender(storage, retry, held.Channel, segment);
     }
 
     /// <summary>The rest of step 5: its header, without which no manifest may have it.</summary>

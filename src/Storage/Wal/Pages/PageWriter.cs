@@ -1,6 +1,5 @@
 using Baton.Core.Topics;
 using Baton.Storage.Wal.Calls;
-using Baton.Storage.Wal.Segments;
 
 namespace Baton.Storage.Wal.Pages;
 
@@ -24,7 +23,7 @@ namespace Baton.Storage.Wal.Pages;
 /// an earlier version         cannot decode the row, and changes nothing
 /// </code>
 /// </remarks>
-internal sealed class PageWriter(WalDependencies wal, PageReader reader, WalCompatibility compatibility)
+internal sealed class PageWriter(WalDependencies wal, PageReader reader)
 {
     /// <summary>So many small segments take about 2 KB of the row.</summary>
     private const int DueSegments = 12;
@@ -38,7 +37,8 @@ internal sealed class PageWriter(WalDependencies wal, PageReader reader, WalComp
     private readonly PageBlobs _blobs = new(wal.Storage.Segments, wal.Retry);
 
     /// <summary>Whether <see cref="PageAsync"/> has work, by a manifest in memory.</summary>
-    public bool IsDue(WalManifest manifest, long throughLsn) => SegmentLists.Both.Any(list => Due(manifest, list, throughLsn).Count > 0);
+    public static bool IsDue(WalManifest manifest, long throughLsn) =>
+        SegmentLists.Both.Any(list => Due(manifest, list, throughLsn).Count > 0);
 
     /// <summary>All four steps. Returns the newest manifest that it has seen.</summary>
     /// <param name="channel">The channel.</param>
@@ -78,23 +78,17 @@ internal sealed class PageWriter(WalDependencies wal, PageReader reader, WalComp
 
     /// <summary>Step 2 for an unfolded list, in a manifest that is about to be written. The next sweep deletes the old pages.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
-    public async Task<WalManifest> FoldAsync(WalManifest next, SegmentList list, CancellationToken ct)
-    {
-        var folded = await AppendAsync(new Fold(next, list, []), Due(next, list, long.MaxValue), ct).ConfigureAwait(false);
-
-        // Beside an earlier version the whole list must fit the row.
-        var entries = list.Of(folded);
-        return entries.Count == 0 ? folded : list.Replace(folded, entries.Count, WalSegmentIndex.WithinLimit(entries));
-    }
+    public Task<WalManifest> FoldAsync(WalManifest next, SegmentList list, CancellationToken ct) =>
+        AppendAsync(new Fold(next, list, []), Due(next, list, long.MaxValue), ct);
 
     private static int Capacity(IReadOnlyList<WalExtent> entries) =>
         entries[^1] is WalSegment ? PageFormat.LeafEntries : PageFormat.InnerEntries;
 
-    private List<WalSegment> Due(WalManifest manifest, SegmentList list, long throughLsn)
+    private static List<WalSegment> Due(WalManifest manifest, SegmentList list, long throughLsn)
     {
         var segments = list.Of(manifest).SkipLast(1).OfType<WalSegment>().Where(s => s.LastLsn <= throughLsn).ToList();
         var isLarge = segments.Count >= DueSegments || segments.Sum(s => s.LengthBytes) >= DueBytes;
-        return isLarge && (manifest.HasPages || compatibility.MayWritePages?.Invoke() != false) ? segments : [];
+        return isLarge ? segments : [];
     }
 
     private async Task<WalManifest> AppendAsync(Fold fold, List<WalSegment> segments, CancellationToken ct)

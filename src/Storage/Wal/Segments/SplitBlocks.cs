@@ -17,7 +17,6 @@ namespace Baton.Storage.Wal.Segments;
 /// the last append is late      is whole if that precedes the seal  as for any append in flight
 /// the successor has listed it  is longer than its listed length    readers stop at its last LSN; the verifier accepts a torn rest
 /// </code>
-/// Versions before 0.4.0 take a torn block for damage: see <c>WalStore.MaySplitBlocks</c>.
 /// </remarks>
 internal static class SplitBlocks
 {

@@ -26,9 +26,6 @@ internal sealed class WalSegmentAppender(IWalStorage storage, WalRetry retry, st
     /// <summary>The service might not accept all appends of another block.</summary>
     public bool IsFull => _blob.Appends >= MaxAppends;
 
-    /// <summary>See <see cref="WalCompatibility.MaySplitBlocks"/>.</summary>
-    public Func<bool>? MaySplitBlocks { get; init; }
-
     /// <summary>What a block may hold beside its headers: within Azure's limit, unless the setting is above it.</summary>
     public static int MaxBodyBytes(WalOptions options) =>
         Math.Max(options.MaxBatchBytes, AzureAppendBlobs.MaxBlockBytes) - JournalFormat.HeaderRoomBytes;
@@ -39,9 +36,7 @@ internal sealed class WalSegmentAppender(IWalStorage storage, WalRetry retry, st
     /// <exception cref="WalFaultedException">Whether it is in the segment could not be found out.</exception>
     public async Task<bool> AppendAsync(ReadOnlyMemory<byte> block, CancellationToken cancellationToken)
     {
-        var pieces = block.Length <= AzureAppendBlobs.MaxBlockBytes ? [block]
-            : MaySplitBlocks is null || MaySplitBlocks() ? SplitBlocks.Runs(block).SelectMany(SplitBlocks.Cut)
-            : SplitBlocks.Runs(block);
+        var pieces = block.Length <= AzureAppendBlobs.MaxBlockBytes ? [block] : SplitBlocks.Runs(block).SelectMany(SplitBlocks.Cut);
         var (outcome, sentOnce) = await _blob.AppendPiecesAsync(pieces, cancellationToken).ConfigureAwait(false);
         return outcome == AppendOutcome.Appended ? sentOnce : throw new WalFencedException(channel, Segment.Term, outcome switch
         {

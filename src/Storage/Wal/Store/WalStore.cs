@@ -52,12 +52,11 @@ public sealed class WalStore
         Wal = new WalDependencies(SegmentRouter.ByDirectory(storage, Directory), retry, options, time, loggers.CreateLogger<WalStore>());
         Budget = new WriteBudget(options, time);
         Waits = new ClientWaits(time);
-        Compatibility = new WalCompatibility(() => Directory.Known.UsesTable);
         Journals = new JournalReader(Wal.Storage, retry, Directory);
-        _fence = new WalFence(storage, retry, Directory, Compatibility, time);
+        _fence = new WalFence(storage, retry, Directory, time);
         var rebuild = new PageRebuild(Wal, writes: true);
         var pages = new PageReader(Wal, rebuild);
-        PageWriter = new PageWriter(Wal, pages, Compatibility);
+        PageWriter = new PageWriter(Wal, pages);
         _reader = new WalLogReader(storage, retry, Journals, pages, options, time);
         Pages = new LogPages(_reader, PageWriter, rebuild);
         _snapshots = new WalSnapshots(storage, retry);
@@ -74,9 +73,6 @@ public sealed class WalStore
 
     /// <summary>Makes the id by which an opening of a log or journal recognises its own writes.</summary>
     public IdSource Ids { get; init; } = IdSource.Secure;
-
-    /// <summary>What may be written beside nodes of earlier versions.</summary>
-    public WalCompatibility Compatibility { get; }
 
     /// <summary>This node's share of the billed writes.</summary>
     public WriteBudget Budget { get; }
@@ -117,7 +113,7 @@ public sealed class WalStore
     /// <param name="spill">The local disk for unflushed batches that exceed the memory; null for none.</param>
     public NodeJournal NewJournal(string owner, int opensAtOnce, SpillFiles? spill = null)
     {
-        var shared = new JournalDependencies(Wal, Directory, Journals, _reader, _segments, Budget, Waits, Compatibility, spill);
+        var shared = new JournalDependencies(Wal, Directory, Journals, _reader, _segments, Budget, Waits, spill);
         return new NodeJournal(shared, _fence, _recovery, Ids, owner, opensAtOnce);
     }
 

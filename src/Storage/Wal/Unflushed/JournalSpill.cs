@@ -11,6 +11,9 @@ internal sealed class JournalSpill(SpillFiles? files, Func<IEnumerable<IUnflushe
     /// <summary>The disk space to use.</summary>
     public long BudgetBytes => budget.DiskBytes(files?.BudgetBytes ?? 0);
 
+    /// <summary>This node has used the disk since its start.</summary>
+    public bool HasSpilled => files is { HasWritten: true };
+
     public bool HasRoom => files?.UsedBytes + budget.StepBytes <= BudgetBytes;
 
     /// <summary>As <see cref="UnflushedBatches.Read"/>, but the batches themselves. None if the LSN is flushed or backlog by now.</summary>

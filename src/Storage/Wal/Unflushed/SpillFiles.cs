@@ -38,6 +38,9 @@ public sealed class SpillFiles(IReplicaDisk disk, TimeProvider time, ILogger log
         }
     }
 
+    /// <summary>A file has been written since the start.</summary>
+    internal bool HasWritten { get; private set; }
+
     /// <summary>The space that they may take. It is 0 for a while after a failure, and while a call hangs.</summary>
     internal long BudgetBytes
     {
@@ -77,6 +80,7 @@ public sealed class SpillFiles(IReplicaDisk disk, TimeProvider time, ILogger log
         if (await TryAsync(_calls.RunAsync(Write)).ConfigureAwait(false))
         {
             Health.Succeeded();
+            HasWritten = true;
             return spilled;
         }
 

@@ -20,7 +20,7 @@ internal sealed class JournalUpkeep
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
 
     private readonly Journal _journal;
-    private readonly WalCompatibility _compatibility;
+    private readonly bool _isLowLatency;
     private readonly ClientWaits _waits;
     private readonly Func<bool> _isOpening;
     private readonly TimeProvider _time;
@@ -38,7 +38,7 @@ internal sealed class JournalUpkeep
     public JournalUpkeep(Journal journal, JournalDependencies shared, Func<bool> isOpening)
     {
         _journal = journal;
-        _compatibility = shared.Compatibility;
+        _isLowLatency = shared.Wal.Options.LowLatency;
         _waits = shared.Waits;
         _isOpening = isOpening;
         _time = shared.Wal.Time;
@@ -111,7 +111,9 @@ internal sealed class JournalUpkeep
         new(Array.ConvertAll(writers, writer => writer.View(_flushes.GetValueOrDefault(writer)?.State ?? WorkState.Idle, now)))
         {
             MemoryBytes = _journal.UnflushedBytes,
-            DiskBytes = _compatibility.MayHaveOlderNodes ? 0 : _journal.Spill.BudgetBytes,
+
+            // A successor must read the journal, so the disk lengthens it only on a node that is busy or in low-latency mode.
+            DiskBytes = _isLowLatency || _journal.Spill.HasSpilled ? _journal.Spill.BudgetBytes : 0,
             HasDiskRoom = _journal.Spill.HasRoom,
             ClientsWait = _waits.AreRecent,
             Calls = _meter.Balance,

@@ -23,7 +23,8 @@ public sealed class LogPages
     public void IndexBy(Func<long, WalRecord, TimeRange> rangeOf) => _rebuild.RangeOf = rangeOf;
 
     /// <summary>Whether the row has enough sealed segments through an LSN. It costs no call.</summary>
-    public bool IsDue(IWalWriter log, long throughLsn) => log.IsListed && _writer.IsDue(log.Manifest, Pageable(log, throughLsn));
+    public static bool IsDue(IWalWriter log, long throughLsn) =>
+        log.IsListed && PageWriter.IsDue(log.Manifest, Pageable(log, throughLsn));
 
     /// <summary>Moves those segments to pages. If the manifest changes meanwhile, they stay due.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>

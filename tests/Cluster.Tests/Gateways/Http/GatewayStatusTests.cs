@@ -42,7 +42,7 @@ public sealed class GatewayStatusTests
     {
         // A heartbeat must have reported the new channel open.
         await s.Cluster.Operator.InsistAsync("status");
-        await FailJobAsync(s.Leader, "upgrade-gate");
+        await FailJobAsync(s.Leader, "log-paging");
         await FailJobAsync(s.Gateway, "node-pings");
 
         var report = (await s.CallAsync<ServiceReport>("status/service")).Value;
@@ -50,7 +50,7 @@ public sealed class GatewayStatusTests
 
         Assert.Collection(
             report.Problems.Select(p => p.Cause),
-            cause => Assert.Matches($"upgrade-gate .*node {s.Leader}: a private path", cause),
+            cause => Assert.Matches($"log-paging .*node {s.Leader}: a private path", cause),
             cause => Assert.Matches($"node-pings .*gateway {s.Gateway}: a private path", cause));
         Assert.EndsWith(": its log has the cause.", Assert.Single(health.Problems!).Cause, StringComparison.Ordinal);
     });

@@ -16,14 +16,12 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
     private readonly FakeTimeProvider _idleTime = new();
     private readonly UnreliableTable _storage = new(new ModelWalStorage().Direct());
 
-    [Theory]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
-    public async Task The_table_gets_no_call_without_the_setting_or_while_a_node_may_be_old(bool isSet, bool isAllowed)
+    [Fact]
+    public async Task The_table_gets_no_call_without_the_setting()
     {
         await WriteFirstDirectoryAsync();
         await using var node = NewNode(_storage);
-        (node.Store.Wal.Options.LowLatency, node.Store.Compatibility.MayHaveOlderNodes) = (isSet, !isAllowed);
+        node.Store.Wal.Options.LowLatency = false;
 
         await (await node.OpenAsync("ch", 1)).Append("a").Durable;
         await node.Current.CheckpointAsync(rolls: true);
@@ -234,7 +232,7 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
         new(storage, new WalOptions { LowLatency = true, RetryDelayMs = 0, RetryMaxDelayMs = 0 });
 
     // No journal runs on it, so only the test reads its clock.
-    private static SegmentChoice ChoiceOf(WalStore store) => new(1, store.Wal, store.Budget, store.Compatibility);
+    private static SegmentChoice ChoiceOf(WalStore store) => new(1, store.Wal, store.Budget);
 
     // A cluster's very first write of the directory looks for journals in the table, in case the row is lost.
     private async Task WriteFirstDirectoryAsync() =>

@@ -27,15 +27,23 @@ public sealed class SpillTests
     }
 
     [Fact]
-    public async Task Beside_an_earlier_version_the_disk_does_not_lengthen_the_backlog()
+    public async Task The_disk_does_not_lengthen_the_journal_of_a_node_that_has_never_spilled()
     {
         await using var node = NewNode();
         node.Node.AddDisk();
-        var logs = await SpillAsync(node);
+        var logs = await node.OpenAllAsync(1, Channels);
+        var quiet = logs[0];
+        var busy = logs[1];
+        await FillAsync(1, KiB, quiet);
 
-        node.Store.Compatibility.MayHaveOlderNodes = true;
+        for (var round = 0; round < 40; round++)
+        {
+            await FillAsync(1, 100 * KiB, busy);
+            await busy.FlushAsync(default);
+            await node.Node.Current.CheckpointAsync(rolls: true);
+        }
 
-        await node.Node.WaitAsync(() => logs.All(log => log.Unflushed.FlushedLsn == log.LastDurableLsn));
+        await node.Node.WaitAsync(() => quiet.Unflushed.FlushedLsn == quiet.LastDurableLsn);
     }
 
     [Theory]
