@@ -287,7 +287,6 @@ internal static class NodeServices
         services.AddSingleton<DeletedTopics>();
         services.AddSingleton<DeletedChannels>();
         services.AddSingleton<TopicRestorer>();
-        services.AddSingleton<ClusterFeatures>();
         services.AddSingleton<SecondaryTopicGuard>();
         services.AddSingleton<MetadataReader>();
         services.AddSingleton<MetadataCatchUp>();

@@ -37,7 +37,6 @@ namespace Baton.Node.Leadership;
 internal sealed partial class Membership(
     ControlPlaneClient controlPlane,
     ICluster cluster,
-    ClusterFeatures features,
     MetadataCopy copy,
     KnownNames names,
     ChannelTable channels,
@@ -245,7 +244,6 @@ internal sealed partial class Membership(
                 _standing.Heard();
                 LogJoined(log, settings.Value.Id, joined.Incarnation, joined.Assignments.Count);
                 cannotLead.Heard(Incarnation);
-                features.OnJoined(joined);
                 names.Learn(joined);
                 heard.WaitsForPeer = joined.WaitsForPeer;
                 heard.Hear(joined.Replication);

@@ -18,8 +18,6 @@ public sealed class FeatureLevelTests
         var state = Join(Upgraded, "other", journal, consumerProtocol);
 
         Assert.Equal(level, state.FeatureLevel);
-        Assert.Equal(level >= FeatureLevel.Version03, Feature.Users.Check(state) is null);
-        Assert.Equal(level >= FeatureLevel.Version04, Feature.Repairs.Check(state) is null);
     }
 
     [Theory]
@@ -45,11 +43,11 @@ public sealed class FeatureLevelTests
     }
 
     [Fact]
-    public void Nodes_join_with_the_highest_level() => Assert.Equal(Feature.LatestLevel, Enum.GetValues<FeatureLevel>().Max());
+    public void Nodes_join_with_the_highest_level() => Assert.Equal(Releases.Current, Enum.GetValues<FeatureLevel>().Max());
 
     [Fact]
     public void The_highest_level_is_the_minor_number_of_the_version() =>
-        Assert.Equal((int)Feature.LatestLevel, Version.Parse(ProgramVersion.Number).Minor);
+        Assert.Equal((int)Releases.Current, Version.Parse(ProgramVersion.Number).Minor);
 
     [Fact]
     public void A_cluster_without_nodes_has_the_initial_level() => Assert.Equal(FeatureLevel.Initial, ClusterState.Empty("a").FeatureLevel);
@@ -71,21 +69,6 @@ public sealed class FeatureLevelTests
 
         Assert.All([Mixed, failed], state => Assert.Equal((FeatureLevel.Initial, false), (state.FeatureLevel, state.UsesJournal)));
         Assert.All([removed, upgraded], state => Assert.Equal((FeatureLevel.Version04, true), (state.FeatureLevel, state.UsesJournal)));
-        Assert.Null(Feature.Repairs.Check(removed));
-    }
-
-    [Fact]
-    public void A_refusal_names_a_running_node_before_a_failed_one_and_says_what_to_do()
-    {
-        var failed = WithOld(old => old with { Failed = true });
-        var both = Join(failed, "running", journal: false, consumerProtocol: false);
-
-        var ofFailed = Feature.Repairs.Check(failed)!;
-        var ofBoth = Feature.Repairs.Check(both)!;
-
-        Assert.Equal((ApiErrorCode.Conflict, ApiErrorCode.Conflict), (ofFailed.Code, ofBoth.Code));
-        Assert.Matches("Node old is down.*without repairs.*Upgrade.*remove", ofFailed.Detail);
-        Assert.Matches("Node running .*without repairs.*Upgrade every node", ofBoth.Detail);
     }
 
     private static ClusterState WithOld(Func<NodeState, NodeState> change) =>

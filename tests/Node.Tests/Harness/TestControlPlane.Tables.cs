@@ -95,7 +95,7 @@ internal sealed partial class TestControlPlane
             {
                 KnowsJournal = true,
                 KnowsConsumerProtocol = true,
-                Level = (int)Feature.LatestLevel,
+                Level = (int)Releases.Current,
             }),
     });
 

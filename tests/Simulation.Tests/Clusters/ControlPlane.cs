@@ -35,7 +35,7 @@ internal sealed class ControlPlane(World world, Region region)
         world.Policy,
         knowsJournal: true,
         knowsConsumerProtocol: true,
-        (int)Feature.LatestLevel).State;
+        (int)Releases.Current).State;
 
     public Task<NodeState?> JoinAsync(SimNode node) => world.Network.CallAsync(node.Actor, Actor, async () =>
     {

@@ -50,7 +50,7 @@ public sealed class ClusterStateRowTests(StorageFixture fixture) : IClassFixture
         }
     }
 
-    private static ClusterState State(long version, string? topic, FeatureLevel level = Feature.LatestLevel) => None.State with
+    private static ClusterState State(long version, string? topic, FeatureLevel level = Releases.Current) => None.State with
     {
         Version = version,
         Nodes = new Dictionary<string, NodeState>(StringComparer.Ordinal) { ["n"] = new(new("http://n.test"), 1) { Level = (int)level } },

@@ -20,7 +20,6 @@ internal sealed partial class ClassicGroups(
     MetadataStore store,
     GroupSessions sessions,
     MirrorRole role,
-    ClusterFeatures features,
     LimitMonitor monitor,
     IOptions<MetadataSettings> settings,
     TimeProvider time,
@@ -160,24 +159,6 @@ internal sealed partial class ClassicGroups(
         {
             present.LoadedAll();
         }
-    }
-
-    /// <summary>Null if every node can read a compressed membership; otherwise which one cannot.</summary>
-    /// <exception cref="ApiException">Unavailable: the cluster state cannot be read.</exception>
-    public async Task<ApiError?> CheckCompressionAsync(CancellationToken ct)
-    {
-        if (store.Cached.Groups.Values.Any(g => g.Membership?.Compressed is not null))
-        {
-            return null;
-        }
-
-        var error = await features.CheckAsync(Feature.LargeGroups, ct);
-        if (error?.Code == ApiErrorCode.Unavailable)
-        {
-            throw error.ToException();
-        }
-
-        return error;
     }
 
     private GroupSession? Load(string name, bool create)
