@@ -1,5 +1,4 @@
 using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Kafka;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Cluster;

@@ -4,7 +4,6 @@ using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Gateways;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
 using Baton.Core.OffsetResets;
 using Baton.Kafka.Messages;
 

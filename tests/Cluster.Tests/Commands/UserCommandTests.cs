@@ -7,7 +7,6 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Node.Cluster;
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Cluster.Tests.Commands;

@@ -2,7 +2,6 @@ using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Gateways;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Functions.Topology;
 using Baton.Kafka;

@@ -1,4 +1,3 @@
-using Baton.Core.Api;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Core.ModernGroups;

@@ -1,7 +1,6 @@
 using System.Text;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
-using Baton.DevHost.Tests.Kafka;
 
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 

@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Edge.Produce;
 using Baton.Node.Tests.Harness;
-using Microsoft.AspNetCore.Http;
 using static Baton.Node.Tests.Metadata.TwoNodeTopic;
 
 namespace Baton.Node.Tests.Metadata;

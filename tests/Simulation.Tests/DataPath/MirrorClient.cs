@@ -63,9 +63,40 @@ internal sealed class MirrorClient(World world, RealLeader copy, int partition)
         }
     }
 
+    /// <summary>The stream's first frame with records or a failure; null if none comes within the request's wait.</summary>
+    private static async Task<MirrorFrame?> ReadFrameAsync(SimNode source, MirrorFetchRequest request)
+    {
+        using var disconnect = new CancellationTokenSource(TimeSpan.FromMilliseconds(request.WaitMs), source.Actor);
+        MirrorFrame? first = null;
+        try
+        {
+            await source.Real!.Get<MirrorFetchHandler>().StreamAsync(request, TakeAsync, disconnect.Token);
+            return first;
+        }
+        catch (OperationCanceledException) when (disconnect.IsCancellationRequested)
+        {
+            return first;
+        }
+
+        Task TakeAsync(MirrorFrame frame)
+        {
+            if (frame.Batches.Count == 0 && frame.Head.Parts.All(part => part.Outcome == MirrorOutcome.Shipped))
+            {
+                return Task.CompletedTask;
+            }
+
+            first ??= frame;
+            return disconnect.CancelAsync();
+        }
+    }
+
     private async Task<IReadOnlyList<byte[]>> ServeAsync(RealLeader source, MirrorFetchRequest request)
     {
-        var (head, batches) = await source.Node.Real!.Get<MirrorFetchHandler>().FetchAsync(request, CancellationToken.None);
+        if (await ReadFrameAsync(source.Node, request) is not var (head, batches))
+        {
+            return [];
+        }
+
         var outcome = head.Parts is [var part] ? part.Outcome : MirrorOutcome.Shipped;
         world.Check(Invariant.CopiesAreEqual, outcome != MirrorOutcome.Diverged, () => $"{copy} has diverged from {source}");
         return outcome == MirrorOutcome.Shipped ? batches : throw new ApiException(ApiErrorCode.Unavailable, "the leader is not ready");

@@ -5,7 +5,6 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Edge.Links;
 using Baton.Kafka;
-using Microsoft.AspNetCore.Http;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;
 
 namespace Baton.Cluster.Tests.Kafka.Produce;
