@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Status;
 
 namespace Baton.Core.Cluster;
 
@@ -22,24 +21,17 @@ public static class Releases
     /// <summary>The oldest release that runs beside this one.</summary>
     public const FeatureLevel Previous = FeatureLevel.Version09;
 
-    private static readonly string WaysUp =
+    /// <summary>What an operator can do about old members.</summary>
+    public static readonly string WaysUp =
         $"Stop all nodes and gateways and then start them with {NameOf(Current)}, or go back and upgrade one release at a time.";
 
     /// <summary>A 409 while the cluster has old members; otherwise null.</summary>
     public static ApiError? CheckNodes(ClusterState state) =>
-        FindProblem(state) is { } problem ? ApiError.Conflict($"{problem.Cause} {problem.Fix}") : null;
+        FindOldMembers(state) is [var nodeId, ..] ? ApiError.Conflict($"{DescribeOld(state, nodeId)} {WaysUp}") : null;
 
-    /// <summary>The same for <c>baton status</c>.</summary>
-    public static ServiceProblem? FindProblem(ClusterState state)
-    {
-        if (FindOldMembers(state) is not [var nodeId, ..])
-        {
-            return null;
-        }
-
-        var cause = $"Node {nodeId} has version {VersionOf(state, nodeId)}, which is too old for a control plane of {NameOf(Current)}.";
-        return new ServiceProblem(ServiceProblem.Node, nodeId, cause, WaysUp);
-    }
+    /// <summary>What is wrong with an old member, as a sentence.</summary>
+    public static string DescribeOld(ClusterState state, string nodeId) =>
+        $"Node {nodeId} has version {VersionOf(state, nodeId)}, which is too old for a control plane of {NameOf(Current)}.";
 
     /// <summary>The ids of the old members, those that are not marked failed first.</summary>
     public static IReadOnlyList<string> FindOldMembers(ClusterState state)

@@ -39,7 +39,13 @@ public sealed class ServiceReader(BatonStorage storage, string clusterId, TimePr
         }
 
         var report = (check with { Nodes = nodes, Storage = blobs }).Report();
-        return Releases.FindProblem(check.State) is { } tooOld ? report with { Problems = [tooOld, .. report.Problems] } : report;
+        if (Releases.FindOldMembers(check.State) is not [var oldId, ..])
+        {
+            return report;
+        }
+
+        var tooOld = new ServiceProblem(ServiceProblem.Node, oldId, Releases.DescribeOld(check.State, oldId), Releases.WaysUp);
+        return report with { Problems = [tooOld, .. report.Problems] };
     }
 
     // In this order, so that no heartbeat is older than it need be for the state.

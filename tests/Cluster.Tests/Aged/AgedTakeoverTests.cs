@@ -42,6 +42,7 @@ public sealed class AgedTakeoverTests
     {
         var topic = await AgedTopic.CreateAsync(cluster, HistoryOf(LogHistory.ThreeYears, bytesPerSecond), replicas: 2);
         var standby = cluster.A.OtherThan(topic.Leader).Service<NodeJournal>().Standby;
+        await cluster.AdvanceAsync(FirstStates);
 
         await topic.WriteAsync(BlocksForCheckpoint);
         await cluster.UntilAsync("the standby has the partition", () => standby.Logs.Count > 0);

@@ -213,6 +213,13 @@ public sealed class RepairedTransactionTests
         await c.ExpectAsync("rpo 0 --yes -c a");
         var producer = await BeginAsync(c, replicas: 1);
         await PlaceAsync(c.B);
+
+        // A promotion needs this channel.
+        if (await c.B.Client.LeaderAsync("b-ch0") != c.B.Nodes[0])
+        {
+            await c.B.Client.MoveAsync("b-ch0", c.B.Nodes[0]);
+        }
+
         await SendAsync(producer, 0, "second");
         await pair.UntilEqualAsync();
         c.A.LoseUntilReleased();

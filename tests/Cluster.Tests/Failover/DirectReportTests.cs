@@ -86,17 +86,10 @@ public sealed class DirectReportTests
                 HttpMethod.Post, $"api/nodes/{id}/failed?direct=true", new NodeFailedRequest("silent", FailureDetector.HeartbeatReporter));
         });
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task The_command_leaves_one_timeline_entry_also_at_a_control_plane_without_direct_reports(bool isOld) =>
+    [Fact]
+    public Task The_command_leaves_one_timeline_entry() =>
         RunAsync(nodes: 2, [], async (cluster, leader) =>
         {
-            if (isOld)
-            {
-                _ = new UrgentQueue(cluster.A) { Delivers = _ => true };
-            }
-
             await cluster.ExpectAsync($"failover {leader}");
             await cluster.AdvanceAsync(Soon);
 

@@ -11,7 +11,6 @@ public sealed class GatewayLayerTests
         "Producers",
         "Reports",
         "Forwarding",
-        "Compat",
         "Access",
         "Quotas",
         "Metadata",
