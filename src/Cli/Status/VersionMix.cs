@@ -22,7 +22,7 @@ internal static class VersionMix
             servers.Add(new Server("the gateway", gateway.ProgramVersion));
         }
 
-        var old = servers.Where(s => s.Number < Previous).Select(s => s.ToString()).ToList();
+        var old = servers.Where(s => s.IsTooOld).Select(s => s.ToString()).ToList();
         if (old.Count > 0 && servers.Find(s => s.Number >= Current) is { } newer)
         {
             yield return new(
@@ -35,6 +35,9 @@ internal static class VersionMix
     private sealed record Server(string Name, string? Reported)
     {
         public Version? Number => Version.TryParse(Reported?.Split('-')[0], out var number) ? number : null;
+
+        /// <summary>A version that is not a number, as a private build may report, says nothing about its age.</summary>
+        public bool IsTooOld => Reported is null || (Number is { } number && number < Previous);
 
         public override string ToString() => $"{Name} ({Reported ?? "0.3.0 or older"})";
     }
