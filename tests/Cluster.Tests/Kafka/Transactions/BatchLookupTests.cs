@@ -81,8 +81,8 @@ public sealed class BatchLookupTests
         var app = await BeginAsync(s.Client, 0, 1);
 
         Assert.Equal(
-            [KafkaError.None, KafkaError.RequestTimedOut, KafkaError.RequestTimedOut],
-            await FailSecondAsync(0, () => SendHeldAsync(s, app.Produce(1, 0), isNodeOld: true)));
+            [KafkaError.None, KafkaError.UnknownTopicOrPartition, KafkaError.UnknownTopicOrPartition],
+            await FailSecondAsync(0, () => SendHeldAsync(s, app.Produce(1, 0), isNotFound: true)));
         Assert.Equal(
             [KafkaError.None, KafkaError.InvalidTxnState, KafkaError.OutOfOrderSequenceNumber],
             await FailSecondAsync(1, () => SendHeldAsync(s, app.Produce(1, 1) with { TransactionalId = "gone" })));
@@ -118,12 +118,12 @@ public sealed class BatchLookupTests
         });
 
     /// <summary>Sends a batch. The coordinator serves its lookup at once, and the response waits for the test.</summary>
-    private static async Task<HeldBatch> SendHeldAsync(KafkaScenario s, ProduceRequest request, bool isNodeOld = false)
+    private static async Task<HeldBatch> SendHeldAsync(KafkaScenario s, ProduceRequest request, bool isNotFound = false)
     {
         var lookup = new TaskCompletionSource();
         var tap = Tap.Intercept(s.Node, Lookups, async (http, next) =>
         {
-            await (isNodeOld ? Results.NotFound().ExecuteAsync(http) : next(http));
+            await (isNotFound ? Results.NotFound().ExecuteAsync(http) : next(http));
             await lookup.Task;
         });
         var result = ResultAsync();
