@@ -118,7 +118,9 @@ public sealed class AddedTopicTests
     {
         await cluster.ExpectAsync(rpo);
         TransactionalProducer? open = null;
-        var resume = await AddAsync(cluster, beforeAdding: async () => open = await BeginTransferAsync(cluster.A, "extra"));
+
+        // The transaction must outlast `attach`, which may wait 30 s for the stalled topic.
+        var resume = await AddAsync(cluster, beforeAdding: async () => open = await BeginTransferAsync(cluster.A, "extra", 120_000));
 
         var commit = open!.EndAsync(commits: true);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(2));

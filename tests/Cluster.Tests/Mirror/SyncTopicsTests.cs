@@ -275,9 +275,9 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
     }
 
     /// <summary>Opens a transaction that writes "paid" to <c>pay</c>, and "logged" to <paramref name="other"/>.</summary>
-    internal static async Task<TransactionalProducer> BeginTransferAsync(Region primary, string other = "logs")
+    internal static async Task<TransactionalProducer> BeginTransferAsync(Region primary, string other = "logs", int timeoutMs = 30_000)
     {
-        var transaction = await TransactionalProducer.InitAsync(ClientAt(primary, "transactional"), "transfers");
+        var transaction = await TransactionalProducer.InitAsync(ClientAt(primary, "transactional"), "transfers", timeoutMs);
         await transaction.AddPartitionsAsync(new TopicPartitions("pay", [0]), new TopicPartitions(other, [0]));
         await transaction.SendAsync("pay", 0, Text("paid"));
         await transaction.SendAsync(other, 0, Text("logged"));
