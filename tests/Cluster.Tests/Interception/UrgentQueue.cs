@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 namespace Baton.Cluster.Tests.Interception;
 
 /// <summary>Records the failure reports on a region's urgent queue, and loses those that the control plane is not to act on.</summary>
-/// <remarks>Direct reports are rejected, as a control plane up to 0.6.0 does.</remarks>
+/// <remarks>Direct reports are rejected, so that servers use the queue. The operator's command has no other way, and passes.</remarks>
 internal sealed class UrgentQueue
 {
     private readonly List<UrgentFailoverMessage> _reports = [];
@@ -15,9 +15,13 @@ internal sealed class UrgentQueue
     public UrgentQueue(Region region)
     {
         var unknown = Problem.From(ApiError.InvalidArgument("Unknown query parameter 'direct'."));
-        region.ControlPlane.Middleware.Add((http, next) => http.Request.Query.ContainsKey(FailureMessages.Direct)
-            ? Results.Json(unknown, BatonJson.Options, Problem.MediaType, StatusCodes.Status400BadRequest).ExecuteAsync(http)
-            : next(http));
+        region.ControlPlane.Middleware.Add(async (http, next) =>
+        {
+            var isRejected = http.Request.Query.ContainsKey(FailureMessages.Direct) && !await IsOperatorsAsync(http.Request);
+            await (isRejected
+                ? Results.Json(unknown, BatonJson.Options, Problem.MediaType, StatusCodes.Status400BadRequest).ExecuteAsync(http)
+                : next(http));
+        });
         var deliver = region.Queues.Triggers[QueueNames.Urgent];
         region.Queues.Triggers[QueueNames.Urgent] = body =>
         {
@@ -31,4 +35,13 @@ internal sealed class UrgentQueue
     public Func<UrgentFailoverMessage, bool> Delivers { get; set; } = _ => false;
 
     public List<UrgentFailoverMessage> ReportsOf(Server observer) => _reports.FindAll(report => report.ObservedBy == observer.Host);
+
+    private static async Task<bool> IsOperatorsAsync(HttpRequest request)
+    {
+        using var body = new MemoryStream();
+        await request.Body.CopyToAsync(body);
+        var bytes = body.ToArray();
+        request.Body = new MemoryStream(bytes);
+        return JsonSerializer.Deserialize<NodeFailedRequest>(bytes, BatonJson.Options)?.ObservedBy == "operator";
+    }
 }
