@@ -1930,7 +1930,7 @@ paths:
     get:
       operationId: readPrimaryHealthOfGateway
       summary: Checks whether the pair's name should lead to this gateway.
-      description: 503 unless its cluster is the primary and serves, and it has a Kafka listener.
+      description: 503 unless its cluster has the pair's name and serves, and it has a Kafka listener.
       tags: [status]
       responses:
         '200': {description: The cluster is the primary.}
@@ -4412,6 +4412,7 @@ components:
         channels: {type: integer, format: int32, description: The number of channels in the route.}
         held: {type: integer, format: int32, description: How many requests it holds.}
         kafka: {type: string, description: 'The advertised address of its Kafka listener, as host:port.'}
+        isPairNameShared: {type: boolean, description: 'The setting Kafka:PairNameShared, if it is set.'}
         pairName: {type: string, description: 'The advertised address of its listener for the name of the pair, as host:port.'}
         maxBrokerIds: {type: integer, format: int32, description: 'The broker ids that this host allows. Absent if Kafka:BrokerIds is set.'}
         programVersion: {type: string, description: 'Its version. Absent before 0.4.0.'}
@@ -5146,6 +5147,7 @@ components:
         incompleteTopics: {type: array, items: {type: string}, description: Topics that the secondary's cut does not cover yet.}
         sinceTxnId: {type: integer, format: int64, description: With incomplete topics, the first transaction that its cut may lack.}
         partialCutId: {type: integer, format: int64, description: The partialId of its cut.}
+        hasNoGateway: {type: boolean, description: No gateway with a Kafka listener has polled the secondary lately.}
         witnessUri: {type: string, description: The witness in the secondary's configuration.}
         highestEpoch: {type: integer, format: int64, description: The epoch from which the secondary's promotion would count.}
     MirrorPeer:
@@ -5170,6 +5172,8 @@ components:
         isSuperseded: {type: boolean}
         isReadOnlyCopy: {type: boolean}
         lostBrokers: {type: array, items: {$ref: '#/components/schemas/MirrorBroker'}}
+        unreachableSecondaries: {type: array, items: {type: string}, description: The secondaries that serve no Kafka clients.}
+        hasLeftPair: {type: boolean, description: 'The cluster was replaced, or detached from its primary.'}
         isAttaching: {type: boolean, description: The node cannot yet tell the broker ids or the primary.}
         epoch: {type: integer, format: int64}
         knownEpoch: {type: integer, format: int64, description: The highest epoch of any cluster that it has recorded.}
@@ -5206,6 +5210,7 @@ components:
         handingOverTo: {type: string}
         handoverId: {type: string}
         detachedFrom: {type: string}
+        detachedWhenReplaced: {type: boolean}
         readOnlyCopyOf: {$ref: '#/components/schemas/MirrorPeer'}
         readOnlyCopyToken: {type: string, description: Only stored. No response has it.}
         discardVersion: {type: integer, format: int64}

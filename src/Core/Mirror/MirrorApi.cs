@@ -157,6 +157,10 @@ public sealed record MirrorMetadataRequest(string ClusterId, TopicFilter Topics,
     /// <summary>As <see cref="SinceLsn"/>, for <see cref="PortableMetadata.Cut"/>.</summary>
     public long? CutLsn { get; init; }
 
+    /// <summary>No gateway with a Kafka listener has polled it lately. Versions up to 0.9.0 send none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasNoGateway { get; init; }
+
     /// <summary>The witness that its configuration names.</summary>
     public string? WitnessUri { get; init; }
 
@@ -253,6 +257,13 @@ public sealed record MirrorRoleView(
     /// secondary that the witness lets it do without.
     /// </summary>
     public IReadOnlyList<MirrorBroker>? LostBrokers { get; init; }
+
+    /// <summary>The secondaries in <see cref="Brokers"/> that serve no clients; null if none. Only the metadata leader knows.</summary>
+    public IReadOnlyList<string>? UnreachableSecondaries { get; init; }
+
+    /// <summary>See <see cref="PairRole.HasLeftPair"/>. Versions up to 0.9.0 send none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasLeftPair { get; init; }
 
     /// <summary>
     /// The broker ids or the primary may be wrong, so no client is told them. A new secondary has no metadata from its primary yet. A node

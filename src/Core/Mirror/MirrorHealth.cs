@@ -7,6 +7,9 @@ namespace Baton.Core.Mirror;
 /// <param name="Lag">On a secondary, what the node fails to keep current; null if it keeps up.</param>
 public sealed record MirrorHealth(MirrorRoleView Role, bool LeadsAny, bool LeadsMetadata, SecondaryLag? Lag = null)
 {
+    /// <summary>The longest time between a gateway's polls, which it takes while it has no clients.</summary>
+    public static TimeSpan IdlePollInterval { get; } = TimeSpan.FromSeconds(10);
+
     /// <summary>This primary waits for a silent secondary that may promote itself, or may have been promoted while it was down.</summary>
     public bool MayBeReplaced { get; init; }
 

@@ -78,6 +78,10 @@ public abstract partial record PairRole
     /// <summary>The forced promotion by which it came to lead; null if it did otherwise, or is a secondary.</summary>
     public RoleOrigin.Promotion? Promotion => Basis.Origin as RoleOrigin.Promotion;
 
+    /// <summary>Whether the pair goes on without it: a promotion has replaced it, or it was detached from its primary.</summary>
+    public bool HasLeftPair => this is Replaced or ReadOnlyCopy
+        or Standalone { Basis.Origin: RoleOrigin.Detach { From: not null } or RoleOrigin.Detach { WasReplaced: true } };
+
     /// <summary>The switchover that has paused the writes, also if the cluster was replaced meanwhile; null without one.</summary>
     public HandingOver? Handover => (this is Replaced replaced ? replaced.Was : this) as HandingOver;
 

@@ -80,7 +80,7 @@ public static class PairTransitions
             Secondary secondary when made.IsFailback =>
                 Since(role, version, new RoleOrigin.Promotion(secondary.Source.ClusterId, made.BroadcastId, PromotionMode.Cut)),
             Secondary => Since(role, version, new RoleOrigin.Switchover()),
-            Replaced replaced when !Keeps(replaced.Successor) => Leave(replaced, made.BroadcastId, version),
+            Replaced replaced when !Keeps(replaced.Successor) => Leave(replaced, made.BroadcastId, version, hasSecondary: true),
             _ when role.Basis.Origin is RoleOrigin.Detach => role.Basis with { Origin = new RoleOrigin.Detach(null) },
             _ => role.Basis,
         };
@@ -109,7 +109,7 @@ public static class PairTransitions
         var basis = role switch
         {
             Secondary secondary => Since(role, version, new RoleOrigin.Detach(secondary.Source.ClusterId)),
-            Replaced replaced => Leave(replaced, detached.BroadcastId, version),
+            Replaced replaced => Leave(replaced, detached.BroadcastId, version, hasSecondary: false),
             _ => role.Basis,
         };
         basis = basis with
@@ -181,10 +181,12 @@ public static class PairTransitions
     /// A replaced primary accepts writes again. It begins an epoch, since clients may hold the offsets that its successor has used. With a
     /// witness it gets here only by the override, and so takes its place back.
     /// </summary>
-    private static RoleBasis Leave(Replaced replaced, long broadcastId, long version) => Since(
+    private static RoleBasis Leave(Replaced replaced, long broadcastId, long version, bool hasSecondary) => Since(
         replaced,
         version,
-        replaced.Witness is null ? new RoleOrigin.Detach(null) : new RoleOrigin.Promotion(replaced.Successor.ClusterId, broadcastId, null));
+        replaced.Witness is null
+            ? new RoleOrigin.Detach(null) { WasReplaced = !hasSecondary }
+            : new RoleOrigin.Promotion(replaced.Successor.ClusterId, broadcastId, null));
 
     private static RoleBasis Since(PairRole role, long version, RoleOrigin origin) =>
         role.Basis with { PrimarySince = version, Origin = origin };

@@ -52,5 +52,9 @@ public abstract record RoleOrigin
 
     /// <summary>It has left its pair without replacing the primary, so its data is its own.</summary>
     /// <param name="From">The primary that detached it; null if it left by itself, or has had a secondary since.</param>
-    public sealed record Detach(string? From) : RoleOrigin;
+    public sealed record Detach(string? From) : RoleOrigin
+    {
+        /// <summary>It left after a promotion had replaced it, and has had no secondary since. False if 0.9.0 stored it.</summary>
+        public bool WasReplaced { get; init; }
+    }
 }

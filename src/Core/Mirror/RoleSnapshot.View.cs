@@ -32,6 +32,7 @@ public readonly partial record struct RoleSnapshot
             Topics = mirror.Topics,
             IsSuperseded = promoted is not null,
             IsReadOnlyCopy = mirror is PairRole.ReadOnlyCopy,
+            HasLeftPair = mirror.HasLeftPair,
             LostBrokers = [.. BrokersOf(mirror.Candidates.Except(advertised), state)],
             IsAttaching = !KnowsPrimary(mirror, promoted, uptime),
             PromotedFrom = promotion?.From,

@@ -48,6 +48,10 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
     /// <summary>See <see cref="RoleOrigin.Detach.From"/>.</summary>
     public string? DetachedFrom { get; init; }
 
+    /// <summary>See <see cref="RoleOrigin.Detach.WasReplaced"/>. Versions up to 0.9.0 ignore it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool DetachedWhenReplaced { get; init; }
+
     /// <summary>See <see cref="ReadOnlyCopy.Of"/>.</summary>
     public MirrorPeer? ReadOnlyCopyOf { get; init; }
 
@@ -94,6 +98,7 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
             PromoteAs = promotion?.Mode,
             PromotionWitnessed = promotion is { IsWitnessed: true },
             DetachedFrom = (basis.Origin as RoleOrigin.Detach)?.From,
+            DetachedWhenReplaced = basis.Origin is RoleOrigin.Detach { WasReplaced: true },
             ReadOnlyCopyOf = role is ReadOnlyCopy copy ? copy.Of with { Token = null } : null,
             ReadOnlyCopyToken = (role as ReadOnlyCopy)?.Of.Token,
             DiscardVersion = basis.DiscardVersion,
@@ -162,6 +167,7 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
         && (PromotionBroadcastId, FormerPrimary, ReadOnlyCopyToken)
             == (other.PromotionBroadcastId, other.FormerPrimary, other.ReadOnlyCopyToken)
         && PromotionWitnessed == other.PromotionWitnessed
+        && DetachedWhenReplaced == other.DetachedWhenReplaced
         && (HandingOverTo, TookOver, PromoteAs, Witness) == (other.HandingOverTo, other.TookOver, other.PromoteAs, other.Witness);
 
     /// <inheritdoc/>
@@ -177,7 +183,8 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
         { Source: not null, HandedOver: true } or { Source: null, TookOver: true } => new RoleOrigin.Switchover(),
         { Source: null, PromotedFrom: { } from } =>
             new RoleOrigin.Promotion(from, PromotionBroadcastId, PromoteAs) { IsWitnessed = PromotionWitnessed },
-        { DetachedFrom: not null } or { Source: null, PrimarySince: > 0 } => new RoleOrigin.Detach(DetachedFrom),
+        { DetachedFrom: not null } or { Source: null, PrimarySince: > 0 } =>
+            new RoleOrigin.Detach(DetachedFrom) { WasReplaced = DetachedWhenReplaced },
         _ => new RoleOrigin.Attach(),
     };
 

@@ -10,25 +10,21 @@ namespace Baton.Gateway.Status;
 internal static class PrimaryProbe
 {
     /// <exception cref="ApiException">It should not.</exception>
-    public static async Task<IResult> RunAsync(Brokers brokers, ClusterWatch watch, AdvertisedBroker broker, CancellationToken ct)
+    public static async Task<IResult> RunAsync(Brokers brokers, PairRouter router, AdvertisedBroker broker, CancellationToken ct)
     {
-        var refusal = broker.Door is null ? "This gateway has no Kafka listener (Kafka:Port)." : null;
-        refusal ??= await ReadAsync() switch
+        if (broker.Door is null)
         {
-            null or { Role.IsAttaching: true } => "This cluster does not know its role yet.",
-            { Role: var role } when role.Primary != role.ClusterId => "This cluster is not the primary.",
-            _ when !watch.IsServing => "This cluster does not serve.",
-            _ => null,
-        };
-        return refusal is null
-            ? Results.Ok()
-            : throw new ApiException(ApiErrorCode.Unavailable, refusal) { RetryAfterSeconds = 1 };
-
-        // Without a node's response the view is a guess, and is not kept.
-        async Task<BrokerView?> ReadAsync()
-        {
-            await brokers.ReadAsync(ct);
-            return brokers.Known;
+            throw Refusal("This gateway has no Kafka listener (Kafka:Port).");
         }
+
+        await brokers.ReadAsync(ct);
+        if (router.DecideAsLastHeard(Ask.Probe) == Verdict.Serve)
+        {
+            return Results.Ok();
+        }
+
+        throw Refusal(router.DecideAsLastHeard(Ask.Name) == Verdict.Serve ? "This cluster does not serve." : router.WhyNotAtName());
     }
+
+    private static ApiException Refusal(string reason) => new(ApiErrorCode.Unavailable, reason) { RetryAfterSeconds = 1 };
 }

@@ -8,6 +8,7 @@ using Baton.Edge.Oidc;
 using Baton.Edge.Status;
 using Baton.Gateway.Access;
 using Baton.Gateway.Forwarding;
+using Baton.Gateway.Kafka;
 using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Metrics;
 using Baton.Gateway.Routing;
@@ -36,6 +37,9 @@ internal sealed record GatewayHealth(
 
     /// <summary>The <c>host:port</c> that it advertises to the clients of the pair's name; absent without such a listener.</summary>
     public string? PairName { get; init; }
+
+    /// <summary><c>Kafka:PairNameShared</c>; absent if that is not set.</summary>
+    public bool? IsPairNameShared { get; init; }
 
     /// <summary>Its full limits and budgets, failing jobs and outages; absent if none. They do not change the status.</summary>
     public IReadOnlyList<ServiceProblem>? Problems { get; init; }
@@ -88,6 +92,7 @@ internal static class StatusEndpoints
 
     private static IResult Health(
         IOptions<GatewaySettings> settings,
+        IOptions<KafkaSettings> kafkaSettings,
         RouteTable routes,
         OldNodeCheck oldNodes,
         HeldRequests held,
@@ -114,6 +119,7 @@ internal static class StatusEndpoints
                 Oidc = tokens.Summary,
                 MaxBrokerIds = broker.MaxAutomaticIds,
                 PairName = broker.PairName is { } name ? $"{name.Host}:{name.Port}" : null,
+                IsPairNameShared = kafkaSettings.Value.PairNameShared,
                 Problems = problems.Count > 0 ? problems : null,
             },
             BatonJson.Options,

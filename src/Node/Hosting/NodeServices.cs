@@ -261,6 +261,7 @@ internal static class NodeServices
         services.AddJobs<PromotionWatch>();
         services.AddSingleton<SyncProver>();
         services.AddJobs<WitnessWatch>();
+        services.AddSingleton<SecondaryPresence>();
         services.AddJobs<LagWatch>();
     }
 

@@ -15,6 +15,7 @@ internal sealed class LagWatch(
     ICluster cluster,
     PeerClusters peers,
     WitnessWatch witness,
+    SecondaryPresence presence,
     IOptions<NodeSettings> settings,
     ILogger<LagWatch> log) : IJobSource
 {
@@ -25,7 +26,7 @@ internal sealed class LagWatch(
 
     /// <summary>The health as of the last sample.</summary>
     public async Task<MirrorHealth> HealthAsync(CancellationToken ct) => new(
-        await role.CheckedViewAsync(ct),
+        await presence.ViewAsync(ct),
         channels.Held().Count > 0,
         channels.Find(MetadataChannel.Name) is not null,
         role.Mirror is PairRole.Secondary ? _lag : null)

@@ -26,6 +26,7 @@ internal sealed class MetadataMirror(
     MirrorRole role,
     PeerClusters peers,
     PeerReleases releases,
+    SecondaryPresence presence,
     SourceGuard guard,
     MirrorSurveyor surveyor,
     SyncKeeper syncKeeper,
@@ -169,6 +170,7 @@ internal sealed class MetadataMirror(
             {
                 // A topic that has diverged was retired meanwhile. Only the complete metadata has it again.
                 SinceLsn = ReferenceEquals(retired, own.Retired) ? request.SinceLsn : 0,
+                HasNoGateway = presence.HasNoGateway,
                 Cut = own.Cut,
                 IncompleteTopics = incomplete,
                 SinceTxnId = incomplete is null ? null : TransactionRecovery.SinceTxnId(own),

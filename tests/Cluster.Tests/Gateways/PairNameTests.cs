@@ -2,6 +2,7 @@ using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Scenarios;
+using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Cluster.Tests.Gateways.ConnectedPair;
 
@@ -88,6 +89,79 @@ public sealed class PairNameTests
     });
 
     [Fact]
+    public Task After_a_switchover_a_monitor_of_the_name_gets_an_error_and_no_empty_list() => RunAsync(async cluster =>
+    {
+        using var groups = await cluster.ConnectByPairNameAsync();
+        using var transactions = await cluster.ConnectByPairNameAsync();
+        await cluster.Pair.SwitchOverAsync();
+
+        Assert.Equal([KafkaError.CoordinatorNotAvailable], await groups.ErrorsAsync(new ListGroupsRequest([], [])));
+        Assert.Equal([KafkaError.CoordinatorNotAvailable], await transactions.ErrorsAsync(new ListTransactionsRequest([], [])));
+    });
+
+    [Fact]
+    public Task A_cluster_that_is_deployed_for_a_pair_has_the_name_only_once_it_is_attached() =>
+        TestCluster.RunAsync(Plan with { Settings = ["Kafka:PairNameShared=true"] }, async cluster =>
+        {
+            await cluster.Operator.InsistAsync($"topics create {Topic} -c a");
+            using var regional = await cluster.ConnectAsync(cluster.A);
+            Assert.Equal(KafkaError.None, await regional.ProduceAsync(Topic));
+
+            await UntilProbesAsync(cluster, 503, 503);
+            await Assert.ThrowsAsync<IOException>(() => cluster.ConnectByPairNameAsync());
+
+            await cluster.Pair.AttachAndVerifyAsync();
+            await UntilProbesAsync(cluster, 200, 503);
+            using var named = await cluster.ConnectByPairNameAsync();
+            Assert.Equal(KafkaError.None, await named.ProduceAsync(Topic));
+        });
+
+    [Fact]
+    public Task A_single_cluster_has_its_name_without_an_attach() => TestCluster.RunAsync(Plan with { Regions = 1 }, async cluster =>
+    {
+        await cluster.Operator.InsistAsync($"topics create {Topic} -c a");
+        await cluster.EventuallyAsync("it passes", async () => await ProbeAsync(cluster.A) == 200);
+
+        using var named = await cluster.ConnectByPairNameAsync();
+
+        Assert.Equal(KafkaError.None, await named.ProduceAsync(Topic));
+    });
+
+    [Fact]
+    public Task A_detached_cluster_loses_the_name_and_the_primary_keeps_it() => RunAsync(async cluster =>
+    {
+        using var idle = await cluster.ConnectByPairNameAsync();
+        await cluster.Pair.SwitchOverAsync();
+
+        await cluster.Operator.InsistAsync("detach a -c b --yes");
+
+        await cluster.UntilAsync("its clients are disconnected", () => idle.IsClosed, TimeSpan.FromSeconds(5));
+        await AssertNameIsAtBAsync(cluster);
+    });
+
+    [Fact]
+    public Task A_replaced_primary_does_not_regain_the_name_by_a_detach() => RunAsync(async cluster =>
+    {
+        await cluster.Pair.SupersedeAsync();
+
+        await cluster.Operator.InsistAsync("detach -c a --yes");
+
+        await AssertNameIsAtBAsync(cluster);
+    });
+
+    [Fact]
+    public Task A_detached_cluster_has_a_name_that_is_not_shared() => RunAsync(async cluster =>
+    {
+        await cluster.Operator.InsistAsync("detach b -c a --yes");
+        await UntilProbesAsync(cluster, 200, 503);
+
+        cluster.B.Gateways[0].Settings.Add("Kafka:PairNameShared=false");
+        await cluster.B.Gateways[0].RestartAsync();
+
+        await UntilProbesAsync(cluster, 200, 200);
+    });
+
+    [Fact]
     public Task A_failover_fails_no_probe() => TestCluster.RunAsync(new() { Gateways = 1 }, async cluster =>
     {
         using var client = await cluster.ConnectAsync(cluster.A);
@@ -108,6 +182,20 @@ public sealed class PairNameTests
         await cluster.Pair.AttachAndVerifyAsync();
         await test(cluster);
     });
+
+    private static async Task AssertNameIsAtBAsync(TestCluster cluster)
+    {
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal(503, await ProbeAsync(cluster.A));
+        Assert.Equal(200, await ProbeAsync(cluster.B));
+
+        // While both fail the probe, the name leads to a. That takes writes at its own address only.
+        cluster.B.Gateways[0].KillForNow();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(40));
+        await Assert.ThrowsAsync<IOException>(() => cluster.ConnectByPairNameAsync());
+        using var regional = await cluster.ConnectAsync(cluster.A);
+        Assert.Equal(KafkaError.None, await regional.ProduceAsync(Topic));
+    }
 
     private static async Task<int> ProbeAsync(Region region) => (await region.Gateways[0].GetAsync<object>("health/primary")).Status;
 

@@ -77,7 +77,7 @@ public sealed class RedirectTests
 
             // One fetch mirrors all partitions of a node, so no fault of the network holds back only one.
             Tap.Rewrite<MirrorHealth>(cluster.B.Nodes[0], "GET /mirror/health", (_, health) => health with { Lag = new(["t-0"]) });
-            await cluster.UntilAsync("the gateway knows of the lag", () => Service<ClusterWatch>(cluster.B).Health.Lags("t-0"));
+            await cluster.UntilAsync("the gateway knows of the lag", () => Service<HealthHistory>(cluster.B).Last.Lags("t-0"));
 
             var list = new ListOffsetsRequest(ListOffsetsRequest.DebuggingReplicaId, 0, [new(Topic, [new(0, -1, -1), new(1, -1, -1)])]);
             var listed = await client.CallAsync<ListOffsetsResponse>(list);

@@ -42,15 +42,15 @@ public sealed class ClientQuirksTests
     [InlineData("confluent-kafka-go", "2.12.4", "rdkafka", Librdkafka | Quirks.DropsUnlistedBrokers)]
     [InlineData("confluent-kafka-python", "1.7.0-rdkafka-2.10.0", "rdkafka", Librdkafka | Quirks.DropsUnlistedBrokers)]
     [InlineData("confluent-kafka-python", "1.7.0-rdkafka-2.6.1", "rdkafka", Librdkafka)]
-    [InlineData("apache-kafka-java", "3.6.0", "producer-1", Java | Quirks.OversleepsThrottle)]
+    [InlineData("apache-kafka-java", "3.6.0", "producer-1", Java | Quirks.OversleepsThrottle | Quirks.ForgetsIdleTopics)]
     [InlineData("apache-kafka-java", "2.4.1", "consumer-orders-1", Java | Quirks.OversleepsThrottle)]
-    [InlineData("apache-kafka-java", "4.1.0", "app-StreamThread-1-producer", Streams)]
+    [InlineData("apache-kafka-java", "4.1.0", "app-StreamThread-1-producer", Streams | Quirks.ForgetsIdleTopics)]
     [InlineData("", "", "kafkajs", Unnamed)]
     [InlineData("", "", "kafka-python-producer-1", Unnamed)]
     [InlineData("", "", "kafka-python-2.0.2", Unnamed)]
     [InlineData("kafka-python", "2.2.15", "kafka-python-2.2.15", Quirks.KeepsDroppedCoordinator)]
     [InlineData("kgo", "v1.20.0", "kgo", Quirks.KeepsDroppedCoordinator)]
-    [InlineData("sarama", "v1.46.0", "sarama", Quirks.KeepsDroppedCoordinator)]
+    [InlineData("sarama", "v1.46.0", "sarama", Quirks.KeepsDroppedCoordinator | Quirks.PrefersIdleBrokers)]
     internal void A_client_gets_the_quirks_of_its_library(string name, string version, string clientId, Quirks expected) =>
         Assert.Equal(expected, ClientQuirks.Of(new(name, version, clientId)));
 }

@@ -29,6 +29,31 @@ public sealed class PairRoutingPropertyTests
            },
     ];
 
+    private static readonly Situation[] AtName =
+    [
+        .. from s in Situations.DistinctBy(s => (s.Role, s.Primary, s.Choice))
+           from membership in Enum.GetValues<Membership>()
+           from sharing in Enum.GetValues<NameSharing>()
+           from service in Enum.GetValues<ServiceState>()
+           select s with { IsAtName = true, Membership = membership, Sharing = sharing, Service = service },
+    ];
+
+    [Fact]
+    public void A_cluster_that_serves_passes_the_probe_exactly_if_it_serves_the_name() => Holds(
+        AtName.Where(s => s.Service is ServiceState.Serving),
+        [Ask.Probe],
+        (s, verdict) => verdict is Serve == PairRouting.Decide(Ask.Name, s) is Serve);
+
+    [Fact]
+    public void A_shared_name_admits_a_writer_only_at_the_primary_of_the_pair() => Holds(
+        AtName.Where(s => s is { Sharing: NameSharing.Shared, Role: Primary }),
+        [Ask.Name, Ask.Brokers],
+        (s, verdict) => verdict is Refuse || s.Membership is Membership.Member);
+
+    [Fact]
+    public void No_client_of_the_name_gets_an_empty_list() =>
+        Holds(AtName, Enum.GetValues<Ask>(), (_, verdict) => verdict is not ServeNothing);
+
     [Fact]
     public void Only_a_cluster_that_knows_it_is_the_primary_responds_as_the_primary() => Holds(
         Enum.GetValues<Ask>().Except([Ask.UserRead, Ask.UserListGroups]), (s, verdict) => verdict is not Serve || IsPrimary(s));
@@ -95,9 +120,11 @@ public sealed class PairRoutingPropertyTests
 
     private static bool ListsPrimary(Situation s) => s is { Role: not Primary, Primary: Reachable or Unreachable };
 
-    private static void Holds(IEnumerable<Ask> asks, Func<Situation, Verdict, bool> rule) => Assert.Empty(
+    private static void Holds(IEnumerable<Ask> asks, Func<Situation, Verdict, bool> rule) => Holds(Situations, asks, rule);
+
+    private static void Holds(IEnumerable<Situation> all, IEnumerable<Ask> asks, Func<Situation, Verdict, bool> rule) => Assert.Empty(
         (from ask in asks
-         from situation in Situations
+         from situation in all
          let verdict = PairRouting.Decide(ask, situation)
          where !rule(situation, verdict)
          select $"{ask} gets {verdict} in {situation}").Take(3));

@@ -18,6 +18,10 @@ public sealed class PairRoutingTests
         ["redirect"] = Verdict.Redirect,
         ["refer"] = Verdict.Refer,
         ["refuse"] = Verdict.Refuse,
+        ["at-name"] = Verdict.ServeAtName,
+        ["alone"] = Verdict.ServeCopyAlone,
+        ["keep"] = Verdict.Keep,
+        ["omit"] = Verdict.Omit,
     };
 
     [Fact]
@@ -79,8 +83,8 @@ public sealed class PairRoutingTests
         secondary, keeps readers                copy    copy          copy              copy          nodes     nodes
         secondary, unlisted                     copy    copy          copy              copy          nodes     nodes
         superseded, keeps readers               relay   refuse        refuse            copy          redirect  redirect
-        read-only                               relay   refuse        refuse            refuse        redirect  redirect
-        read-only, keeps readers                copy    refuse        refuse            copy          redirect  redirect
+        read-only                               relay   redirect      redirect          refuse        redirect  redirect
+        read-only, keeps readers                copy    redirect      redirect          copy          redirect  redirect
         """);
 
     [Fact]
@@ -94,6 +98,39 @@ public sealed class PairRoutingTests
         superseded, unlisted                    nodes     nodes           copy                  copy        redirect  refuse
         read-only                               redirect  redirect        redirect              nothing     serve     serve
         read-only, unlisted, frozen copy        copy      copy            copy                  copy        serve     serve
+        """);
+
+    [Fact]
+    public void The_name_belongs_to_the_cluster_that_the_table_names() => Check("""
+                                                      Name      Probe   Brokers  OpenConnection  ListGroups
+        at name, primary                              serve     serve   at-name  keep            serve
+        at name, primary, failing                     serve     refuse  at-name  keep            serve
+        at name, primary, unknown                     nodes     refuse  refuse   keep            nodes
+        at name, primary, never attached              serve     serve   at-name  keep            serve
+        at name, primary, never attached, shared      refuse    refuse  refuse   refuse          serve
+        at name, primary, left                        refuse    refuse  refuse   refuse          serve
+        at name, primary, left, exclusive             serve     serve   at-name  keep            serve
+        at name, secondary                            redirect  refuse  copy     keep            redirect
+        at name, secondary, redirected                redirect  refuse  copy     refuse          redirect
+        at name, secondary, unlisted                  refuse    refuse  refuse   refuse          copy
+        at name, superseded, left, exclusive          redirect  refuse  copy     keep            redirect
+        """);
+
+    [Fact]
+    public void Brokers_and_connections_are_kept_as_the_table_says() => Check("""
+                                                Brokers  UnreachableSecondary  Listener  OpenConnection  Writer    TopicLookup
+        primary                                 serve    omit                  keep      keep            serve     serve
+        primary, needs addresses                serve    keep                  keep      keep            serve     serve
+        primary, left, shared                   serve    omit                  keep      keep            serve     serve
+        primary, isolated                       serve    omit                  keep      keep            serve     serve
+        primary, isolated, peer down            serve    omit                  refuse    keep            serve     serve
+        primary, misses peer, peer down         serve    omit                  keep      keep            serve     serve
+        primary, misses peer, peer up           serve    omit                  keep      refuse          serve     serve
+        secondary                               copy     omit                  keep      keep            redirect  nodes
+        secondary, no metadata leader           copy     omit                  keep      keep            redirect  copy
+        secondary, unlisted                     copy     omit                  keep      keep            nodes     nodes
+        secondary, unknown                      refuse   omit                  keep      keep            nodes     nodes
+        read-only, frozen copy                  alone    omit                  keep      keep            redirect  nodes
         """);
 
     private static void Check(string table)
@@ -129,6 +166,18 @@ public sealed class PairRoutingTests
         "has written" => s with { HasWritten = true },
         "refused an end" => s with { WasRefusedEnd = true },
         "trial" => s with { IsDueForTrial = true },
+        "at name" => s with { IsAtName = true },
+        "never attached" => s with { Membership = Membership.NeverAttached },
+        "left" => s with { Membership = Membership.Left },
+        "shared" => s with { Sharing = NameSharing.Shared },
+        "exclusive" => s with { Sharing = NameSharing.Exclusive },
+        "failing" => s with { Service = ServiceState.Failing },
+        "isolated" => s with { Service = ServiceState.Isolated },
+        "peer down" => s with { Peers = PeerState.Down },
+        "peer up" => s with { Peers = PeerState.Up },
+        "redirected" => s with { WasRedirected = true },
+        "misses peer" => s with { MissesPeer = true },
+        "needs addresses" => s with { NeedsAddresses = true },
         _ => throw new ArgumentOutOfRangeException(nameof(fact), fact, null),
     };
 }

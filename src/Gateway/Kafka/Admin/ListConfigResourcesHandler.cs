@@ -12,7 +12,7 @@ namespace Baton.Gateway.Kafka.Admin;
 /// ListConfigResources, versions 0 and 1. It is how <c>kafka-configs</c> finds the configs of a group that does not exist. Baton has no
 /// broker loggers and no client metrics subscriptions, so it lists none.
 /// </summary>
-internal sealed class ListConfigResourcesHandler(TopicDirectory topics, Brokers brokers, GroupConfigs groups)
+internal sealed class ListConfigResourcesHandler(TopicDirectory topics, ShownBrokers brokers, GroupConfigs groups)
 {
     private static readonly sbyte[] Known =
         [ConfigResources.Group, ConfigResources.ClientMetrics, ConfigResources.BrokerLogger, ConfigResources.Broker, ConfigResources.Topic];
@@ -29,7 +29,7 @@ internal sealed class ListConfigResourcesHandler(TopicDirectory topics, Brokers 
         {
             foreach (var type in Known.Where(t => call.Header.Version > 0 && (request.Types.Count == 0 || request.Types.Contains(t))))
             {
-                var names = await NamesAsync(type, call.Client, call.Aborted);
+                var names = await NamesAsync(type, call);
                 resources.AddRange(names.Select(name => new ListedConfigResource(name, type)));
             }
         }
@@ -41,12 +41,11 @@ internal sealed class ListConfigResourcesHandler(TopicDirectory topics, Brokers 
         return new(0, KafkaError.None, resources);
     }
 
-    private async Task<IEnumerable<string>> NamesAsync(sbyte type, KafkaClient client, CancellationToken ct) => type switch
+    private async Task<IEnumerable<string>> NamesAsync(sbyte type, KafkaCall call) => type switch
     {
-        ConfigResources.Group => await groups.ListAsync(ct),
-        ConfigResources.Broker =>
-            (await brokers.ReadAsync(ct)).For(client).All.Select(b => b.NodeId.ToString(CultureInfo.InvariantCulture)),
-        ConfigResources.Topic => (await topics.AllAsync(ct)).Select(topic => topic.Name),
+        ConfigResources.Group => await groups.ListAsync(call.Aborted),
+        ConfigResources.Broker => (await brokers.ReadAsync(call)).All.Select(b => b.NodeId.ToString(CultureInfo.InvariantCulture)),
+        ConfigResources.Topic => (await topics.AllAsync(call.Aborted)).Select(topic => topic.Name),
         _ => [],
     };
 }

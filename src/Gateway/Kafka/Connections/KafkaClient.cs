@@ -31,6 +31,9 @@ internal sealed class KafkaClient(string host, ClientLogin login, IdSource ids) 
     /// <summary>This connection has carried a request that only a primary takes. Others of the same client may have too.</summary>
     public bool HasWritten { get; set; }
 
+    /// <summary>This connection has carried a Produce or a Fetch, which no admin client sends.</summary>
+    public bool HasCarriedRecords { get; set; }
+
     /// <summary>When a secondary that stands in for its primary last refused it an end offset, as a timestamp.</summary>
     public long? EndRefusedAt { get; set; }
 

@@ -44,4 +44,10 @@ internal enum Quirks
 
     /// <summary>If a transaction's next request falls in a throttle time, it sleeps for all of <c>request.timeout.ms</c>.</summary>
     OversleepsThrottle = 1 << 11,
+
+    /// <summary>It sends lookups to the broker with the fewest requests, so to a dead one. It keeps its bootstrap servers.</summary>
+    PrefersIdleBrokers = 1 << 12,
+
+    /// <summary>After five idle minutes it asks for the metadata of no topic, as an admin client does.</summary>
+    ForgetsIdleTopics = 1 << 13,
 }

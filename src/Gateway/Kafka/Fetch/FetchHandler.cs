@@ -67,7 +67,7 @@ internal sealed class FetchHandler(
             await reads.AwaitRoutesAsync(known.Select(w => w.Partition!.Channel), call.Aborted);
         }
 
-        var view = brokers.Last.For(call.Client);
+        var view = router.ViewFor(brokers.Last, call.Client);
         ChooseReadReplicas(known, view, request, call.Client);
         var waits = request.MinBytes > 0 && wanted.TrueForAll(w => w is { Error: KafkaError.None, ReadReplica: null })
             && !known.Exists(w => Decide(Ask.FetchAtEnd, w, view, request, call.Client) == Verdict.Redirect);
@@ -77,7 +77,8 @@ internal sealed class FetchHandler(
 
         // The role may have changed during the wait, or before it on an idle gateway. A reset cannot be undone, so it waits longer.
         var needsRole = known.Exists(w => w.Error == KafkaError.OffsetOutOfRange) || (known.Count > 0 && brokers.Known is null);
-        view = (needsRole ? await brokers.ReadAsync(call.Aborted) : await brokers.AwaitLastAsync(call.Aborted)).For(call.Client);
+        view = needsRole ? await brokers.ReadAsync(call.Aborted) : await brokers.AwaitLastAsync(call.Aborted);
+        view = router.ViewFor(view, call.Client);
         foreach (var read in wanted)
         {
             Route(read, view, request, call.Client);
@@ -165,7 +166,8 @@ internal sealed class FetchHandler(
 
     private async ValueTask<List<PartitionFetch>> FindAsync(FetchRequest request, bool isById, KafkaClient client, CancellationToken ct)
     {
-        var (wanted, view) = (new List<PartitionFetch>(), brokers.Last.For(client));
+        var wanted = new List<PartitionFetch>();
+        var view = router.ViewFor(brokers.Last, client);
         try
         {
             var byId = isById ? await topics.ByIdAsync(request.Topics.Select(t => t.TopicId), ct) : null;

@@ -18,7 +18,7 @@ namespace Baton.Gateway.Kafka.Groups;
 /// While nobody leads it they are held; at last they get the error that the client does least about.
 /// </summary>
 internal sealed partial class GroupRequests(
-    Forwarder forwarder, Brokers brokers, PairRouter router, FrozenGroups frozen, IOptions<GatewaySettings> settings, IdSource ids,
+    Forwarder forwarder, PairRouter router, FrozenGroups frozen, IOptions<GatewaySettings> settings, IdSource ids,
     ILogger<GroupRequests> log)
 {
     /// <summary>What a member may wait for others beside its own rebalance timeout.</summary>
@@ -103,7 +103,7 @@ internal sealed partial class GroupRequests(
         }
         catch (ApiException e)
         {
-            var isElsewhere = e.Error.Primary is not null || brokers.Known is { IsPrimary: false };
+            var isElsewhere = e.Error.Primary is not null || router.WritesElsewhere(topic: null);
             return InVersion(call.Header.Version, Failed(request, isElsewhere ? Elsewhere(request) : AtLast(request)));
         }
     }

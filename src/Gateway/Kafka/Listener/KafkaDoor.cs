@@ -44,7 +44,9 @@ internal static partial class KafkaDoor
         builder.Services.AddSingleton<OpenConnections>();
         builder.Services.AddJobs<ClusterWatch>();
         builder.Services.AddJobs<StartReports>();
+        builder.Services.AddSingleton<HealthHistory>();
         builder.Services.AddSingleton<PairRouter>();
+        builder.Services.AddSingleton<ShownBrokers>();
         builder.Services.AddSingleton<SuperuserVerifiers>();
         builder.Services.AddSingleton<LoginSecrets>();
         builder.Services.AddSingleton<LeaderCalls>();

@@ -23,7 +23,7 @@ namespace Baton.Gateway.Kafka.Listener;
 internal sealed class RequestAnswers(
     Brokers brokers,
     PairRouter router,
-    ClusterWatch watch,
+    ShownBrokers shown,
     TopicDirectory directory,
     MetadataHandler metadata,
     CreateTopicsHandler createTopics,
@@ -101,6 +101,17 @@ internal sealed class RequestAnswers(
         var request = MessageCodec.ReadRequest(api, header.Version, body, out var elements);
         limits.Observe(Caps.KafkaRequestElements, elements);
         Identify(call, request);
+        if (call.Client.UsesPairName)
+        {
+            // Only a connection's first request may wait here: a Produce takes its place in the order before any await.
+            if (request is ApiVersionsRequest)
+            {
+                await brokers.HasReachedNodeAsync(call.Aborted);
+            }
+
+            router.CheckName(call.Client);
+        }
+
         if (header.Version == 0 && request is MetadataRequest { Topics.Count: 0 } forAll)
         {
             // The first version has no null: there an empty list stands for all topics.
@@ -109,6 +120,7 @@ internal sealed class RequestAnswers(
 
         call.Client.HasWritten |= request is ProduceRequest or InitProducerIdRequest or DeleteRecordsRequest or JoinGroupRequest
             or ConsumerGroupHeartbeatRequest { MemberEpoch: 0 };
+        call.Client.HasCarriedRecords |= request is ProduceRequest or FetchRequest;
         var order = requests.Order;
         var footprint = RequestFootprint.Of(request, topic => directory.Cached(topic) is null || order.ChangesTopics);
         var answer = request switch
@@ -117,7 +129,7 @@ internal sealed class RequestAnswers(
             FetchRequest fetch => await FetchAsync(fetch, footprint, call, requests),
             _ => await order.RunAsync(request, footprint, call, r => AuthorizeAsync(r, call, requests.Queues)),
         };
-        watch.OnResponse(call.Client);
+        router.OnResponse(call.Client);
         return Write(api, header.Version, header.CorrelationId, answer);
     }
 
@@ -181,10 +193,10 @@ internal sealed class RequestAnswers(
     {
         // A gateway that has just started would take a superseded cluster for a standalone one.
         var view = brokers.Known is null ? await brokers.ReadAsync(call.Aborted) : brokers.Last;
-        var verdict = router.Decide(request is ListGroupsRequest ? Ask.UserListGroups : Ask.UserRead, view);
-        if (verdict == Verdict.ServeNothing)
+        var verdict = router.Decide(request is ListGroupsRequest ? Ask.UserListGroups : Ask.UserRead, view, call.Client);
+        if (request is ListGroupsRequest && ErrorOfEmptyList(verdict) is { } error)
         {
-            return new ListGroupsResponse(0, KafkaError.None, []);
+            return new ListGroupsResponse(0, error, []);
         }
 
         return (verdict == Verdict.Serve ? null : Authorizer.WhenSuperseded(request))
@@ -223,8 +235,8 @@ internal sealed class RequestAnswers(
         ListOffsetsRequest r => await offsets.HandleAsync(r, call.Client, call.Aborted),
         MetadataRequest r => await metadata.HandleAsync(r, call),
         FindCoordinatorRequest r => await coordinators.HandleAsync(r, call),
-        ListGroupsRequest when await ListsNothingAsync(call) => new ListGroupsResponse(0, KafkaError.None, []),
-        ListTransactionsRequest when await ListsNothingAsync(call) => new ListTransactionsResponse(0, KafkaError.None, [], []),
+        ListGroupsRequest when await ErrorOfEmptyListAsync(call) is { } error => new ListGroupsResponse(0, error, []),
+        ListTransactionsRequest when await ErrorOfEmptyListAsync(call) is { } error => new ListTransactionsResponse(0, error, [], []),
         DescribeTransactionsRequest when await router.DecideAsync(Ask.DescribeTransactions, call.Client, null, call.Aborted)
             == Verdict.Redirect => TransactionResponses.With(request, KafkaError.NotCoordinator),
         _ when TransactionRequests.Handles(request) => await transactions.HandleAsync(request, call),
@@ -239,7 +251,7 @@ internal sealed class RequestAnswers(
         AlterConfigsRequest r => await alterConfigs.HandleAsync(r, call.Aborted),
         IncrementalAlterConfigsRequest r => await alterConfigs.HandleAsync(r, call.Aborted),
         ListConfigResourcesRequest r => await configResources.HandleAsync(r, call),
-        DescribeClusterRequest r => Described(r, await brokers.ReadKnownAsync(call), call.Client),
+        DescribeClusterRequest r => Described(r, await shown.ReadAsync(call), call.Client),
         ElectLeadersRequest r => await elections.HandleAsync(r, call.Aborted),
         DescribeLogDirsRequest r => await logDirs.HandleAsync(r, call.Aborted),
         DescribeAclsRequest r => await acls.HandleAsync(r, call.Header.Version, call.Aborted),
@@ -255,8 +267,19 @@ internal sealed class RequestAnswers(
         _ => await groups.AnswerAsync(request, call),
     };
 
-    private async Task<bool> ListsNothingAsync(KafkaCall call) =>
-        router.Decide(Ask.ListGroups, (await brokers.ReadAsync(call.Aborted)).For(call.Client)) == Verdict.ServeNothing;
+    private async Task<KafkaError?> ErrorOfEmptyListAsync(KafkaCall call)
+    {
+        var view = router.ViewFor(await brokers.ReadAsync(call.Aborted), call.Client);
+        return ErrorOfEmptyList(router.Decide(Ask.ListGroups, view, call.Client));
+    }
+
+    /// <summary>Null if the verdict is not to respond with an empty list of groups or transactions.</summary>
+    private static KafkaError? ErrorOfEmptyList(Verdict verdict) => verdict switch
+    {
+        Verdict.ServeNothing => KafkaError.None,
+        Verdict.Redirect => KafkaError.CoordinatorNotAvailable,
+        _ => null,
+    };
 
     private static async Task<SaslAuthenticateResponse> AuthenticateAsync(SaslAuthenticateRequest request, KafkaCall call)
     {

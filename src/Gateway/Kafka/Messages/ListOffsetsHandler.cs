@@ -26,7 +26,7 @@ internal sealed class ListOffsetsHandler(TopicDirectory topics, ChannelReads rea
     private async Task<(ListOffsetsResponse Response, bool WasStale)> ListAsync(
         ListOffsetsRequest request, KafkaClient? reader, CancellationToken ct)
     {
-        var view = brokers.Known is { IsPrimary: true } ? brokers.Last : (await brokers.ReadAsync(ct)).For(reader);
+        var view = brokers.Known is { IsPrimary: true } ? brokers.Last : router.ViewFor(await brokers.ReadAsync(ct), reader);
         var choice = request.ReplicaId == ListOffsetsRequest.DebuggingReplicaId ? ReaderChoice.Follower : ReaderChoice.None;
         var wanted = new List<Wanted>();
         foreach (var topic in request.Topics)

@@ -90,7 +90,7 @@ internal sealed class RecordDeletions(
     private string? LeaderOf(string topic, int partition) =>
         topics.Cached(topic)?.Find(partition) is { } known ? routes.Find(known.Channel)?.Leader?.NodeId : null;
 
-    private bool IsUnavailable(string topic, int partition) => !outages.IsEmpty && !router.IsCopy(topic)
+    private bool IsUnavailable(string topic, int partition) => !outages.IsEmpty && !router.WritesElsewhere(topic)
         && NameOf(topic, partition) is var name
         && (outages.Since(OutageKind.Deletions, name) ?? outages.Since(OutageKind.Writes, name)) is not null;
 

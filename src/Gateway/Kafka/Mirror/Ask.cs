@@ -63,6 +63,30 @@ internal enum Ask
 
     /// <summary>The same for ListGroups.</summary>
     UserListGroups,
+
+    /// <summary>Which cluster takes a topic's writes. Only that one's gateway waits for its leaders, and records their outages.</summary>
+    Writer,
+
+    /// <summary>Whether a topic that the gateway has cached is looked up again for Metadata.</summary>
+    TopicLookup,
+
+    /// <summary>The brokers in a response.</summary>
+    Brokers,
+
+    /// <summary>Whether those include a secondary that serves no clients.</summary>
+    UnreachableSecondary,
+
+    /// <summary>Any request that has come by the pair's name.</summary>
+    Name,
+
+    /// <summary><c>/health/primary</c>, which decides where the name leads.</summary>
+    Probe,
+
+    /// <summary>Whether the Kafka listener keeps any connection.</summary>
+    Listener,
+
+    /// <summary>Whether it keeps one that is open.</summary>
+    OpenConnection,
 }
 
 /// <summary>What a handler does with an <see cref="Ask"/>.</summary>
@@ -94,4 +118,16 @@ internal enum Verdict
 
     /// <summary>Close the connection, so that the client asks another broker.</summary>
     Refuse,
+
+    /// <summary>Show the primary alone, at the pair's name.</summary>
+    ServeAtName,
+
+    /// <summary>Show the read-only copy alone: a reader that knew the primary would be led there.</summary>
+    ServeCopyAlone,
+
+    /// <summary>Keep the connection, or the broker in the list.</summary>
+    Keep,
+
+    /// <summary>Leave the broker out.</summary>
+    Omit,
 }

@@ -26,10 +26,7 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
     /// <summary>This cluster has all the ids that its host allows. More ids of the other clusters would only cost threads.</summary>
     public bool IsGrown { get; init; }
 
-    /// <summary>The address that follows the pair's primary; null if this gateway has no listener for it.</summary>
-    public KafkaAddress? PairName { get; init; }
-
-    /// <summary>This is the view of a client that came by <see cref="PairName"/>: the primary alone, at that address.</summary>
+    /// <summary>This is the view of a client that came by the pair's name: the primary alone, at that address.</summary>
     public bool IsAtPairName { get; private init; }
 
     /// <summary>All brokers: the only ids that a client may name, as in a replica assignment.</summary>
@@ -41,6 +38,9 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
 
     /// <summary>Whether clients have no other cluster to go to for writes.</summary>
     public bool IsPrimary => Primary.NodeId == Self.NodeId;
+
+    /// <summary>Whether another cluster is listed, and serves clients.</summary>
+    public bool HasReachablePeer => Role.Brokers.Any(IsReachable);
 
     /// <summary>
     /// <see cref="All"/> with the brokers that a client may still take for a coordinator: the lost clusters' first ones. At the pair's name
@@ -59,29 +59,25 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
     public bool ServesCopyTo(KafkaClient? client) =>
         Role.IsReadOnlyCopy && client is not null && CopyReaders.Includes(client.Software.ClientId);
 
-    /// <summary>
-    /// The view of one client. To a reader of the copy, that is the only broker: one that knew the primary would be led there. A client of
-    /// the pair's name sees only the primary, so that it never connects to a region that is down. Where the name still leads to another
-    /// cluster, the client gets the clusters' own addresses, and need not wait for DNS.
-    /// </summary>
-    public BrokerView For(KafkaClient? client)
-    {
-        if (ServesCopyTo(client))
-        {
-            return new(Role with { Brokers = [], LostBrokers = null }, Self with { Rack = CopyReaders.Rack });
-        }
+    /// <summary>The view for <see cref="Verdict.ServeCopyAlone"/>.</summary>
+    public BrokerView OfCopyAlone() => new(Role with { Brokers = [], LostBrokers = null }, Self with { Rack = CopyReaders.Rack });
 
-        return client is { UsesPairName: true } && IsPrimary && PairName is { } name
-            ? new(Role with { Brokers = [], LostBrokers = null }, new Broker(Self.NodeId, name.Host, name.Port, Rack: null), IdsPerCluster)
-            {
-                IsAutomatic = IsAutomatic,
-                IsAtPairName = true,
-            }
-            : this;
+    /// <summary>The view for <see cref="Verdict.ServeAtName"/>.</summary>
+    public BrokerView At(KafkaAddress pairName)
+    {
+        var self = new Broker(Self.NodeId, pairName.Host, pairName.Port, Rack: null);
+        return new(Role with { Brokers = [], LostBrokers = null }, self, IdsPerCluster) { IsAutomatic = IsAutomatic, IsAtPairName = true };
     }
 
-    /// <summary>Whether another broker accepts the writes to <paramref name="topic"/>.</summary>
-    public bool IsCopy(string topic) => !IsPrimary && Role.Topics?.Matches(topic) == true;
+    /// <summary>The view for <see cref="Verdict.Omit"/>. A former primary stays among the lost brokers.</summary>
+    public BrokerView WithoutUnreachableSecondaries() => this with
+    {
+        Role = Role with
+        {
+            Brokers = [.. Role.Brokers.Where(IsReachable)],
+            LostBrokers = Role.LostBrokers?.Where(lost => lost.ClusterId == Role.PromotedFrom).ToList(),
+        },
+    };
 
     /// <summary>The first broker of another cluster; null if that is not listed.</summary>
     public int? BrokerIdOf(string clusterId)
@@ -119,7 +115,7 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
     /// </summary>
     public int LeaderId(string topic, int partition, int partitions, bool needsPrimary, int? sharedRun = null)
     {
-        var isCopy = IsCopy(topic);
+        var isCopy = !IsPrimary && Role.Topics?.Matches(topic) == true;
         if (isCopy && !needsPrimary)
         {
             return Self.NodeId;
@@ -134,6 +130,9 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
         : VirtualBrokers.LeaderId(first, IdsPerCluster, topic, partition);
 
     private static Broker Of(MirrorBroker broker) => new(broker.BrokerId, broker.Address.Host, broker.Address.Port, broker.ClusterId);
+
+    private bool IsReachable(MirrorBroker broker) =>
+        Role.UnreachableSecondaries?.Contains(broker.ClusterId, StringComparer.Ordinal) != true;
 
     private int IdsOf(Broker first) => IsGrown && first.NodeId == Self.NodeId ? VirtualBrokers.MaxCount : IdsPerCluster;
 }

@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Gateway.Forwarding;
-using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Routing;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.Options;
@@ -76,33 +75,6 @@ internal sealed class Brokers(
         return View();
     }
 
-    /// <summary>As <see cref="ReadAsync"/>, for a response that names brokers. A guessed id may be that of the primary.</summary>
-    /// <exception cref="ApiException">The id is not known. That closes the connection, and the client asks another broker.</exception>
-    public async Task<BrokerView> ReadKnownAsync(KafkaCall call)
-    {
-        await ReadAsync(call.Aborted);
-        return ShownTo(call);
-    }
-
-    /// <summary>The same for a caller that has just read the view.</summary>
-    /// <exception cref="ApiException">As above.</exception>
-    public BrokerView ShownTo(KafkaCall call)
-    {
-        if (_known is not { Role.IsAttaching: false } view)
-        {
-            throw new ApiException(ApiErrorCode.Unavailable, "no node has told this gateway its cluster's broker id yet");
-        }
-
-        view = view.For(call.Client);
-        var seesOne = view.IsAutomatic ? !call.Client.SeesAllBrokers : settings.Value.ShowsOneBrokerTo(call.Header.ClientId);
-        if (seesOne)
-        {
-            return view with { IdsPerCluster = 1 };
-        }
-
-        return view.IsAutomatic && call.Client.Producer is { SeesMoreIds: true } ? view with { IsGrown = true } : view;
-    }
-
     /// <summary>Whether a node has ever responded. If none has, it asks first.</summary>
     public async ValueTask<bool> HasReachedNodeAsync(CancellationToken ct)
     {
@@ -131,7 +103,7 @@ internal sealed class Brokers(
     private BrokerView ViewOf(MirrorRoleView role)
     {
         var first = new Broker(role.BrokerId, self.Host, self.Port, Rack: role.Topics is null ? null : role.ClusterId);
-        var view = new BrokerView(role, first) { PairName = self.PairName };
+        var view = new BrokerView(role, first);
         if (settings.Value.BrokerIds is { } count)
         {
             return view with { IdsPerCluster = count };

@@ -5,7 +5,7 @@ using Baton.Kafka.Messages;
 namespace Baton.Gateway.Kafka.Mirror;
 
 /// <summary>Names the primary as the coordinator of all groups and transactions. Any of its gateways passes their requests on.</summary>
-internal sealed class FindCoordinatorHandler(Brokers brokers, TimeProvider time)
+internal sealed class FindCoordinatorHandler(ShownBrokers brokers, TimeProvider time)
 {
     private const sbyte Group = 0, Transaction = 1;
 
@@ -14,7 +14,7 @@ internal sealed class FindCoordinatorHandler(Brokers brokers, TimeProvider time)
 
     public async Task<FindCoordinatorResponse> HandleAsync(FindCoordinatorRequest request, KafkaCall call)
     {
-        var (client, primary) = (call.Client, (await brokers.ReadKnownAsync(call)).Primary);
+        var (client, primary) = (call.Client, (await brokers.ReadAsync(call)).Primary);
         if (request.KeyType == Group && client.Has(Quirks.KeepsDroppedCoordinator))
         {
             client.GroupCoordinator = (primary.NodeId, time.GetTimestamp());

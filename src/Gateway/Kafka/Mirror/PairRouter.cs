@@ -10,13 +10,29 @@ namespace Baton.Gateway.Kafka.Mirror;
 
 /// <summary>Gathers a request's <see cref="Situation"/> from what the gateway has cached, and asks <see cref="PairRouting"/>.</summary>
 internal sealed class PairRouter(
-    Brokers brokers, ClusterWatch watch, RouteTable routes, TopicDirectory topics, IOptions<KafkaSettings> settings, TimeProvider time)
+    Brokers brokers,
+    AdvertisedBroker self,
+    HealthHistory history,
+    RouteTable routes,
+    TopicDirectory topics,
+    IOptions<KafkaSettings> settings,
+    TimeProvider time)
 {
     /// <summary>For how long a client tries a primary that this secondary cannot reach. Longer than the fetch wait of kafkajs.</summary>
     private static readonly TimeSpan TrialLasts = TimeSpan.FromSeconds(6);
 
     private static readonly TimeSpan TrialEvery = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(15);
+
+    /// <summary>For a misdirected client to ask where the primary is. librdkafka reports an error if it is disconnected before.</summary>
+    private static readonly TimeSpan RedirectTime = TimeSpan.FromSeconds(3);
+
+    private NameSharing Sharing => settings.Value switch
+    {
+        { PairPort: null } or { PairNameShared: false } => NameSharing.Exclusive,
+        { PairNameShared: true } => NameSharing.Shared,
+        _ => NameSharing.Unstated,
+    };
 
     /// <summary>The verdict by <paramref name="view"/>. At a primary it takes no lock, and allocates nothing.</summary>
     /// <param name="ask">What is to be decided.</param>
@@ -30,22 +46,93 @@ internal sealed class PairRouter(
         PairRouting.Decide(ask, SituationOf(view, client, topic, partition) with
         {
             Choice = view.ServesCopyTo(client) ? ReaderChoice.FrozenCopy : choice,
+            IsAtName = client is { UsesPairName: true },
+            Membership = MembershipOf(view.Role),
+            Sharing = Sharing,
         });
+
+    /// <summary>The verdict on the probe, the listener or a whole connection, by the cached role.</summary>
+    public Verdict DecideAsLastHeard(Ask ask, KafkaClient? client = null)
+    {
+        // A gateway that has just started does not know that its cluster stands alone.
+        var situation = brokers.Known is { } view
+            ? SituationOf(view, client, null, -1) with { Membership = MembershipOf(view.Role), Peers = PeersOf(view) }
+            : new(ClusterRole.Primary, PrimaryState.Unknown) { Membership = Membership.Untold, Peers = PeerState.Up };
+        return PairRouting.Decide(ask, situation with
+        {
+            IsAtName = client is { UsesPairName: true },
+            Sharing = Sharing,
+            Service = history.Service,
+            WasRedirected = client?.MisdirectedAt is { } at && time.GetElapsedTime(at) >= RedirectTime,
+            MissesPeer = client is { KnowsOneBroker: true, ProducesWithoutIdempotence: false }
+                && client.Has(Quirks.ForgetsBootstrapServers),
+        });
+    }
+
+    /// <summary>Acts on the verdict for <see cref="Ask.Name"/>, before a request that has come by the pair's name.</summary>
+    /// <exception cref="ApiException">That closes the connection. The client resolves the name again.</exception>
+    public void CheckName(KafkaClient client)
+    {
+        if (DecideAsLastHeard(Ask.Name, client) == Verdict.Refuse)
+        {
+            // The role may be old, and the client's next connection gets the new one.
+            _ = brokers.Last;
+            throw new ApiException(ApiErrorCode.Unavailable, $"it came by the pair's name. {WhyNotAtName()}");
+        }
+    }
+
+    /// <summary>Notes whether the pair's name has led the client to another cluster than the primary.</summary>
+    public void OnResponse(KafkaClient client)
+    {
+        if (client.UsesPairName && DecideAsLastHeard(Ask.Name, client) == Verdict.Redirect)
+        {
+            client.MisdirectedAt ??= time.GetTimestamp();
+        }
+        else
+        {
+            client.MisdirectedAt = null;
+        }
+    }
+
+    /// <summary>The reason for a verdict other than <see cref="Verdict.Serve"/> on <see cref="Ask.Name"/>, for an operator.</summary>
+    public string WhyNotAtName() => brokers.Known?.Role switch
+    {
+        null or { IsAttaching: true } => "This cluster does not know its role yet.",
+        var role when role.Primary != role.ClusterId => "This cluster is not the primary.",
+        { HasLeftPair: true } =>
+            "This cluster was replaced or detached. Attach it, or set Kafka:PairNameShared=false if the name is its own.",
+        _ => "This cluster is deployed for a pair (Kafka:PairNameShared is true), and is not attached yet.",
+    };
+
+    /// <summary>The view for the verdict on <see cref="Ask.Brokers"/>; unchanged if no response may name brokers.</summary>
+    public BrokerView ViewFor(BrokerView view, KafkaClient? client) => Decide(Ask.Brokers, view, client) switch
+    {
+        Verdict.ServeCopyAlone => view.OfCopyAlone(),
+        Verdict.ServeAtName => view.At(self.PairName!),
+        _ => view,
+    };
+
+    /// <summary>The verdict on <see cref="Ask.UnreachableSecondary"/>, applied to <paramref name="view"/>.</summary>
+    public BrokerView Listed(BrokerView view, bool needsAddresses)
+    {
+        var situation = SituationOf(view, null, null, -1) with { NeedsAddresses = needsAddresses };
+        return PairRouting.Decide(Ask.UnreachableSecondary, situation) == Verdict.Omit ? view.WithoutUnreachableSecondaries() : view;
+    }
 
     /// <summary>As <see cref="Decide"/> with a fresh role. The cached one suffices for a request whose nodes check their role.</summary>
     public async ValueTask<Verdict> DecideAsync(Ask ask, KafkaClient? client, string? topic, CancellationToken ct)
     {
-        var cached = brokers.Known is { } known ? Decide(ask, known.For(client), client, topic) : Verdict.LeaveToNodes;
+        var cached = brokers.Known is { } known ? Decide(ask, ViewFor(known, client), client, topic) : Verdict.LeaveToNodes;
         return ask is Ask.Group or Ask.TopicAdmin && cached is Verdict.Serve or Verdict.LeaveToNodes
             ? cached
-            : Decide(ask, (await brokers.ReadAsync(ct)).For(client), client, topic);
+            : Decide(ask, ViewFor(await brokers.ReadAsync(ct), client), client, topic);
     }
 
     /// <summary>Acts on the verdict for <see cref="Ask.Produce"/>.</summary>
     /// <exception cref="ApiException">It names the primary.</exception>
     public void CheckWrite(string topic, int partition)
     {
-        if (IsCopy(topic) && brokers.Last is var view && Decide(Ask.Produce, view, null, topic, partition) == Verdict.Redirect)
+        if (WritesElsewhere(topic) && brokers.Last is var view && Decide(Ask.Produce, view, null, topic, partition) == Verdict.Redirect)
         {
             throw ToPrimary(view);
         }
@@ -69,18 +156,36 @@ internal sealed class PairRouter(
     public ReaderChoice ChoiceOf(BrokerView view, string? rack, KnownPartition? partition) =>
         string.IsNullOrEmpty(rack) ? ReaderChoice.None
         : rack == view.Role.ClusterId ? ReaderChoice.ThisRack
-        : partition is not null && watch.Health.IsReadableAt(rack, partition.Channel) && view.IsPrimary
+        : partition is not null && history.Last.IsReadableAt(rack, partition.Channel) && view.IsPrimary
             && view.Role.Topics?.Matches(partition.Topic) == true ? ReaderChoice.SecondaryRack
         : ReaderChoice.None;
 
-    /// <summary>Whether the topic is written at another cluster, as last heard. It costs a primary no call and no lock.</summary>
-    public bool IsCopy(string topic) => brokers.Known?.IsCopy(topic) == true;
+    /// <summary>The verdict on <see cref="Ask.Writer"/>, as last heard. It costs a primary no call and no lock.</summary>
+    /// <param name="topic">Null stands for all that is mirrored, groups included.</param>
+    public bool WritesElsewhere(string? topic) => brokers.Known is { } view && Decide(Ask.Writer, view, topic: topic) == Verdict.Redirect;
+
+    /// <summary>The verdict on <see cref="Ask.TopicLookup"/>, as last heard.</summary>
+    public bool SkipsLookup(string topic) => brokers.Known is { } view && Decide(Ask.TopicLookup, view, topic: topic) == Verdict.ServeCopy;
 
     /// <summary>Whether the channel has no leader, or one that did not respond to the last poll.</summary>
     public bool IsLeaderAway(string channel) =>
-        routes.Find(channel) is { } route && (route.Leader is not { } leader || watch.Health.IsSilent(leader.NodeId));
+        routes.Find(channel) is { } route && (route.Leader is not { } leader || history.Last.IsSilent(leader.NodeId));
 
     private static ApiException ToPrimary(BrokerView view) => MirrorAccess.ToPrimary(view.Role.Primary, "is the primary").ToException();
+
+    private static Membership MembershipOf(MirrorRoleView role) => role switch
+    {
+        { HasLeftPair: true } => Membership.Left,
+        { Topics: null } => Membership.NeverAttached,
+        _ => Membership.Member,
+    };
+
+    private static PeerState PeersOf(BrokerView view) => view switch
+    {
+        { Role.Brokers.Count: 0 } => PeerState.None,
+        { Role.UnreachableSecondaries: not null, HasReachablePeer: false } => PeerState.Down,
+        _ => PeerState.Up,
+    };
 
     private Situation SituationOf(BrokerView view, KafkaClient? client, string? topic, int partition)
     {
@@ -96,7 +201,7 @@ internal sealed class PairRouter(
         }
 
         var primary = view.IsPrimary ? (view.Role.IsAttaching ? PrimaryState.Unknown : PrimaryState.Unlisted)
-            : watch.Health.IsPrimaryUnreachable ? PrimaryState.Unreachable
+            : history.Last.IsPrimaryUnreachable ? PrimaryState.Unreachable
             : PrimaryState.Reachable;
         var channel = topic is null ? null : topics.Cached(topic)?.Find(partition)?.Channel;
         return new(role, primary)
@@ -106,13 +211,13 @@ internal sealed class PairRouter(
             HasWritten = client is { HasWritten: true },
             WasRefusedEnd = IsRecent(client?.EndRefusedAt) || (channel is not null && IsRecent(client?.FetchRefusedAt(channel))),
             IsDueForTrial = client is not null && time.GetElapsedTime(client.ReadAt) >= IdleAfter
-                && watch.PrimaryUnreachableFor.Ticks % TrialEvery.Ticks >= (TrialEvery - TrialLasts).Ticks,
+                && history.PrimaryUnreachableFor.Ticks % TrialEvery.Ticks >= (TrialEvery - TrialLasts).Ticks,
         };
     }
 
     private bool IsRecent(long? refusedAt) => refusedAt is { } at && time.GetElapsedTime(at) < TrialLasts;
 
-    private CopyState StateOf(string? channel) => watch.Health switch
+    private CopyState StateOf(string? channel) => history.Last switch
     {
         _ when IsLeaderAway(MetadataChannel.Name) => CopyState.NoMetadataLeader,
         var health when health.Lags(MetadataChannel.Name) => CopyState.Lagging,

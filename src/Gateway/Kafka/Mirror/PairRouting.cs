@@ -14,6 +14,21 @@ internal static class PairRouting
 {
     public static Verdict Decide(Ask ask, in Situation s) => ask switch
     {
+        // One rule for the port and the probe. DNS also returns a cluster that fails the probe, if the other one fails it too.
+        Ask.Name => AtName(s),
+        Ask.Probe => AtName(s) is Serve && s.Service is ServiceState.Serving ? Serve : Refuse,
+
+        // Clients never leave a broker that responds, and a gateway without nodes cannot learn of a promotion.
+        Ask.Listener => s is { Service: ServiceState.Isolated, Peers: not PeerState.None } ? Refuse : Keep,
+        Ask.OpenConnection => MustReconnect(s) ? Refuse : Keep,
+        Ask.Brokers => BrokersIn(s),
+
+        // Admin clients ask every listed broker, and new clients any. But only the link may be down, and the primary may be lost next.
+        Ask.UnreachableSecondary => s.NeedsAddresses ? Keep : Omit,
+
+        // A client of the name may know no other broker, and would take an empty list for the whole.
+        Ask.ListGroups or Ask.UserListGroups when s.IsAtName && ListsPrimary(s) => Redirect,
+
         // A superseded cluster does not know which users the new primary has removed.
         Ask.UserRead when s.Role is Superseded => Redirect,
         Ask.UserListGroups when s.Role is Superseded => s.Primary is Unlisted or Unknown ? Refuse : ServeNothing,
@@ -23,6 +38,44 @@ internal static class PairRouting
         _ when s.Role is Primary => ask is Ask.ReadReplica && s.Choice is SecondaryRack ? Refer : Serve,
         _ when s.Primary is Unlisted => AsOnlyBroker(ask, s),
         _ => AsCopy(ask, s),
+    };
+
+    private static Verdict AtName(in Situation s) => s switch
+    {
+        _ when OwnsName(s) => s.Primary is Unknown ? LeaveToNodes : Serve,
+
+        // It gives the clusters' own addresses, so that a switchover does not wait for DNS.
+        _ when ListsPrimary(s) => Redirect,
+        _ => Refuse,
+    };
+
+    private static bool OwnsName(in Situation s) => s.Role is Primary && s.Membership switch
+    {
+        Membership.Member => true,
+        Membership.NeverAttached => s.Sharing is not NameSharing.Shared,
+        Membership.Left => s.Sharing is NameSharing.Exclusive,
+        _ => false,
+    };
+
+    private static bool MustReconnect(in Situation s) => s switch
+    {
+        // Clients keep a connection when its broker id gets another address, and would send the primary's requests here for ever.
+        { IsAtName: true } => AtName(s) is Refuse || (AtName(s) is Redirect && s.WasRedirected),
+
+        // If the primary were lost before its next refresh, it would never find a secondary that was attached or has returned since.
+        _ => s is { MissesPeer: true, Peers: PeerState.Up },
+    };
+
+    private static Verdict BrokersIn(in Situation s) => s switch
+    {
+        // A guessed broker id may be the primary's.
+        { Primary: Unknown } => Refuse,
+        { IsAtName: true } when AtName(s) is Refuse => Refuse,
+        { Choice: FrozenCopy } => ServeCopyAlone,
+
+        // Its clients never connect to a region that is down.
+        { IsAtName: true } when AtName(s) is Serve => ServeAtName,
+        _ => s.Role is Primary ? Serve : ServeCopy,
     };
 
     // The nodes check their role before a write, a group's request or an end offset, but not before a fetch.
@@ -40,13 +93,14 @@ internal static class PairRouting
     private static Verdict AsOnlyBroker(Ask ask, in Situation s) => ask switch
     {
         Ask.Group or Ask.DescribeGroups when s.Choice is FrozenCopy => ServeCopy,
-        Ask.Produce or Ask.TopicAdmin or Ask.Group or Ask.DescribeGroups => LeaveToNodes,
+        Ask.Produce or Ask.TopicAdmin or Ask.Group or Ask.DescribeGroups or Ask.Writer or Ask.TopicLookup => LeaveToNodes,
         _ => ServeCopy,
     };
 
     private static Verdict AsCopy(Ask ask, in Situation s) => ask switch
     {
         // Writes. The gateway rejects only those that no node here would reject in time, or would decide by frozen metadata.
+        Ask.Writer => Redirect,
         Ask.Produce => IsFrozen(s) || IsUnhealthy(s) ? Redirect : LeaveToNodes,
         Ask.TopicAdmin => IsFrozen(s) ? Redirect : LeaveToNodes,
 
@@ -57,9 +111,15 @@ internal static class PairRouting
 
         // Topics. Java would ask an idle connection again and again for a topic that only the primary has.
         Ask.Topics => s.Copy is not NoMetadataLeader && (s.Role is Superseded || !StandsIn(s)) ? Relay : ServeCopy,
+
+        // A read-only copy stays stale, so a client with no other address needs a response to learn of the primary.
+        Ask.UnknownTopic or Ask.UnavailableTopic when s.Role is ReadOnlyCopy => Redirect,
         Ask.UnavailableTopic when s.Primary is Unreachable => Refuse,
         Ask.UnknownTopic or Ask.UnavailableTopic => IsFrozen(s) || IsUnhealthy(s) ? Refuse : ServeCopy,
         Ask.NextMetadata => s is { Role: ReadOnlyCopy, KeepsReaders: false } ? Refuse : ServeCopy,
+
+        // The lookup would be held in vain, and with it a client that only needs to hear of the primary.
+        Ask.TopicLookup => s.Copy is NoMetadataLeader ? ServeCopy : LeaveToNodes,
 
         // Brokers. A read-only copy has left the pair, so a tool that is pointed at it must not change the primary.
         Ask.Controller when s.Role is ReadOnlyCopy => s.HasWritten ? Redirect : ServeCopy,
@@ -80,6 +140,8 @@ internal static class PairRouting
         Ask.FetchBeyondEnd => Redirect,
         _ => throw new ArgumentOutOfRangeException(nameof(ask)),
     };
+
+    private static bool ListsPrimary(in Situation s) => s is { Role: not Primary, Primary: Reachable or Unreachable };
 
     private static bool IsFrozen(in Situation s) => s.Role is Superseded or ReadOnlyCopy;
 

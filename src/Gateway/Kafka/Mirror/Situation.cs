@@ -64,6 +64,53 @@ internal enum ReaderChoice
     FrozenCopy,
 }
 
+/// <summary>Whether this cluster belongs to the pair.</summary>
+internal enum Membership
+{
+    /// <summary>It was attached, and may since have lost or detached its secondary.</summary>
+    Member,
+
+    /// <summary>It is a single cluster, or a new or rebuilt one that is yet to be attached.</summary>
+    NeverAttached,
+
+    /// <summary>It was replaced, or detached from its primary.</summary>
+    Left,
+
+    /// <summary>No node has responded to this gateway yet.</summary>
+    Untold,
+}
+
+/// <summary>What the deployment says of the pair's name: <c>Kafka:PairNameShared</c>.</summary>
+internal enum NameSharing
+{
+    Unstated,
+    Shared,
+
+    /// <summary>No other cluster has the name, or this one has none.</summary>
+    Exclusive,
+}
+
+/// <summary>The other clusters that have a Kafka address.</summary>
+internal enum PeerState
+{
+    None,
+
+    /// <summary>All are secondaries that serve no clients.</summary>
+    Down,
+    Up,
+}
+
+/// <summary>Whether this cluster's nodes serve.</summary>
+internal enum ServiceState
+{
+    /// <summary>They do, or have failed for less than a failover takes.</summary>
+    Serving,
+    Failing,
+
+    /// <summary>They have failed for <c>Kafka:IsolationTimeoutMs</c>.</summary>
+    Isolated,
+}
+
 /// <summary>All that <see cref="PairRouting"/> decides by, apart from the request's kind.</summary>
 internal readonly record struct Situation(ClusterRole Role, PrimaryState Primary = PrimaryState.Reachable)
 {
@@ -82,4 +129,24 @@ internal readonly record struct Situation(ClusterRole Role, PrimaryState Primary
 
     /// <summary>The connection is idle, and it is time for idle readers to try a primary that this cluster cannot reach.</summary>
     public bool IsDueForTrial { get; init; }
+
+    /// <summary>The connection came by the pair's name.</summary>
+    public bool IsAtName { get; init; }
+
+    public Membership Membership { get; init; }
+
+    public NameSharing Sharing { get; init; }
+
+    public PeerState Peers { get; init; }
+
+    public ServiceState Service { get; init; }
+
+    /// <summary>The pair's name has led the connection to another cluster than the primary, and it has had time to ask for that.</summary>
+    public bool WasRedirected { get; init; }
+
+    /// <summary>The client was shown no other cluster, would not ask again for minutes, and loses nothing by a disconnect.</summary>
+    public bool MissesPeer { get; init; }
+
+    /// <summary>The client is a running producer or consumer, which may need a secondary's address to follow a promotion.</summary>
+    public bool NeedsAddresses { get; init; }
 }

@@ -60,7 +60,7 @@ internal sealed class BatchSender(
     /// <exception cref="OperationCanceledException">Its client has gone.</exception>
     public async ValueTask<AppendResponse> WriteAsync(PartitionQueue queue, QueuedBatch batch)
     {
-        await (router.IsCopy(queue.Topic) ? TxnIdAtCopyAsync(queue, batch) : batch.TxnId);
+        await (router.WritesElsewhere(queue.Topic) ? TxnIdAtCopyAsync(queue, batch) : batch.TxnId);
 
         // An attempt behind other batches may have failed because of them, so only its success counts.
         if (batch.Sent is not null && await OutcomeAsync(queue, batch) is { Written: { } pipelined })
@@ -147,7 +147,7 @@ internal sealed class BatchSender(
     {
         var refusedFor = RefusedFor(batch);
         var awaitsFailover = refusedFor < FailoverTime && outages.Since(queue.Topic, queue.Partition) is null
-            && !router.IsCopy(queue.Topic);
+            && !router.WritesElsewhere(queue.Topic);
         return Min(awaitsFailover ? FailoverTime - refusedFor : CheckEvery, Min(Hold - refusedFor, LeftFor(batch)));
     }
 
@@ -196,7 +196,7 @@ internal sealed class BatchSender(
         var began = time.GetTimestamp();
 
         // The node of a copy writes nothing for clients. If it is silent, the next check sends the client to the primary.
-        var outcome = await pipeline.OutcomeAsync(batch.Sent!, router.IsCopy(queue.Topic) ? CheckEvery : LeftFor(batch));
+        var outcome = await pipeline.OutcomeAsync(batch.Sent!, router.WritesElsewhere(queue.Topic) ? CheckEvery : LeftFor(batch));
         if (outcome.Written is not null)
         {
             tracked.Responded();

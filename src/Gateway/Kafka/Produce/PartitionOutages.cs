@@ -35,14 +35,14 @@ internal sealed class PartitionOutages(
 
     /// <summary>When the partition's outage was recorded, as a timestamp; null if it has none.</summary>
     public long? Since(string topic, int partition) =>
-        outages.IsEmpty || router.IsCopy(topic) ? null : outages.Since(OutageKind.Writes, Outages.NameOf(topic, partition));
+        outages.IsEmpty || router.WritesElsewhere(topic) ? null : outages.Since(OutageKind.Writes, Outages.NameOf(topic, partition));
 
     /// <summary>Whether a partition has no leader, or the last attempt at its leader was refused. A slow leader does not count.</summary>
     public bool IsRefusing(string topic, int partition) =>
         topics.Cached(topic)?.Find(partition) is { } known
         && (routes.Find(known.Channel) is { Leader: null } or { Turns.AreOpen: false }
             || outages.Has(OutageKind.Writes, Outages.NameOf(topic, partition)))
-        && !router.IsCopy(topic);
+        && !router.WritesElsewhere(topic);
 
     /// <summary>Whether a partition has a recorded outage, or no leader that this gateway reaches.</summary>
     public bool IsUnavailable(string topic, int partition) =>
@@ -51,7 +51,7 @@ internal sealed class PartitionOutages(
     /// <summary>Records an outage of the partition.</summary>
     public void Begin(string topic, int partition)
     {
-        if (!router.IsCopy(topic))
+        if (!router.WritesElsewhere(topic))
         {
             outages.Begin(OutageKind.Writes, Outages.NameOf(topic, partition), ct => IsOverAsync(topic, partition, ct));
         }

@@ -21,7 +21,7 @@ namespace Baton.Gateway.Kafka.Produce;
 /// its batches there, and the last row brings it back. Every connection serves every partition, so that costs only time.
 /// </summary>
 internal sealed class ProducerSpread(
-    Brokers brokers, TopicDirectory topics, SmallTopics smallTopics, IOptions<KafkaSettings> settings, TimeProvider time)
+    Brokers brokers, PairRouter router, TopicDirectory topics, SmallTopics smallTopics, IOptions<KafkaSettings> settings, TimeProvider time)
 {
     /// <summary>Two runs, from which a large topic is split too.</summary>
     private const int ManyPartitions = 2 * VirtualBrokers.RunLength;
@@ -43,7 +43,7 @@ internal sealed class ProducerSpread(
     {
         var (client, topic) = (call.Client, queue.Topic);
         if (!batch.IsIdempotent || !client.Has(Quirks.SendsOnePartitionPerRequest)
-            || brokers.Known is not { IsAutomatic: true } view || view.IsCopy(topic)
+            || brokers.Known is not { IsAutomatic: true } view || router.WritesElsewhere(topic)
             || topics.Cached(topic) is not { } known || known.Find(queue.Partition) is not { } partition)
         {
             return false;
@@ -60,7 +60,7 @@ internal sealed class ProducerSpread(
             return false;
         }
 
-        view = view.For(client);
+        view = router.ViewFor(view, client);
         var run = state.RunOf(known, smallTopics);
         var place = new BatchPlace(
             topic,

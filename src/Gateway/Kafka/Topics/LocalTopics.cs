@@ -87,8 +87,7 @@ internal sealed class LocalTopics(TopicDirectory topics, PairRouter router, Cata
             return Missing(name, KafkaError.InvalidTopicException);
         }
 
-        // The lookup would be held in vain, and with it a client that only needs to hear of the primary.
-        if (router.IsCopy(name) && router.IsLeaderAway(MetadataChannel.Name) && topics.Current(name) is { } cached)
+        if (router.SkipsLookup(name) && topics.Current(name) is { } cached)
         {
             return Described(cached);
         }

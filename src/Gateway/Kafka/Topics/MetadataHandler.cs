@@ -15,6 +15,7 @@ internal sealed class MetadataHandler(
     TopicsAtPrimary primary,
     TopicDirectory topics,
     Brokers brokers,
+    ShownBrokers shown,
     SmallTopics smallTopics,
     PairRouter router,
     ReplicaStates states,
@@ -37,22 +38,18 @@ internal sealed class MetadataHandler(
             return Rebootstrap(request, client);
         }
 
-        view = brokers.ShownTo(call);
-        if (view.Role.IsReadOnlyCopy)
+        view = shown.For(request, call);
+        if (Array.Find(found, t => VerdictOn(t, view) == Verdict.Refuse) is { } missing)
         {
-            // It stays stale, so a client with no other address needs the response to learn of the primary.
-            found = Array.ConvertAll(found, t => MayBeAtPrimary(t, view) ? t with { Error = KafkaError.LeaderNotAvailable } : t);
-            if (MustLeave(found, view))
-            {
-                client.Close();
-            }
-        }
-        else if (Array.Find(found, t => MayBeAtPrimary(t, view)) is { } missing)
-        {
-            // Java would ask this idle connection again and again for a topic that the primary may have.
             throw new ApiException(
                 ApiErrorCode.Unavailable,
                 $"topic {missing.Name ?? $"{missing.Id}"} is not known here, and cluster {view.Role.Primary} may have it");
+        }
+
+        if (MustLeave(found, view))
+        {
+            found = Array.ConvertAll(found, t => IsRedirected(t, view) ? t with { Error = KafkaError.LeaderNotAvailable } : t);
+            client.Close();
         }
 
         client.KnowsOneBroker = view.Role.Brokers.Count == 0 && !view.ServesCopyTo(client) && !view.IsAtPairName;
@@ -78,13 +75,18 @@ internal sealed class MetadataHandler(
         return new MetadataResponse(0, [], null, ControllerId: -1, [.. topics], Error: KafkaError.RebootstrapRequired);
     }
 
-    // A consumer asks for no topic at its start, and then connects to any listed broker. So a lost one gets a live address there.
+    // A consumer asks for no topic at its start, and then connects to any listed broker. So does an admin client after it has listed all
+    // topics. A lost broker therefore gets a live address there.
     private IReadOnlyList<Broker> BrokersFor(MetadataRequest request, BrokerView view, KafkaClient client)
     {
-        var isTool = request.Topics is not [_, ..] && settings.Value.ShowsOneBrokerTo(client.Software.ClientId);
-        return client.Has(Quirks.DropsUnlistedBrokers) && !isTool ? view.AllAndFormerCoordinators(atOwnAddress: request.Topics is [])
-            : client.Has(Quirks.CountsBrokers) ? view.AllAndSpare
-            : view.All;
+        var namesTopics = request.Topics is [_, ..];
+        var isTool = !namesTopics && settings.Value.ShowsOneBrokerTo(client.Software.ClientId);
+        if (client.Has(Quirks.DropsUnlistedBrokers) && !isTool)
+        {
+            return view.AllAndFormerCoordinators(atOwnAddress: !namesTopics);
+        }
+
+        return client.Has(Quirks.CountsBrokers) ? view.AllAndSpare : view.All;
     }
 
     // The view is read again after each step, since that may be held for seconds. Held responses leave together, and librdkafka stays at a
@@ -140,15 +142,16 @@ internal sealed class MetadataHandler(
     /// partitions. One that uses this cluster's own topics stays, unless it has asked for a topic that only the primary may have.
     /// </summary>
     private bool MustLeave(FoundTopic[] found, BrokerView view) =>
-        found.Any(t => MayBeAtPrimary(t, view))
-        || (found.Length > 0 && found.All(t => t.Name is { } name && IsRefused(Ask.NextMetadata, view, name)));
+        found.Any(t => IsRedirected(t, view))
+        || (found.Length > 0 && found.All(t => t.Name is { } name && router.Decide(Ask.NextMetadata, view, topic: name) == Verdict.Refuse));
 
-    private bool MayBeAtPrimary(FoundTopic topic, BrokerView view) => topic.Error switch
+    private bool IsRedirected(FoundTopic topic, BrokerView view) => VerdictOn(topic, view) == Verdict.Redirect;
+
+    /// <summary>Null for a topic that is described, or whose error would be the same at the primary.</summary>
+    private Verdict? VerdictOn(FoundTopic topic, BrokerView view) => topic.Error switch
     {
-        KafkaError.UnknownTopicOrPartition or KafkaError.UnknownTopicId => IsRefused(Ask.UnknownTopic, view, topic.Name),
-        KafkaError.LeaderNotAvailable => IsRefused(Ask.UnavailableTopic, view, topic.Name),
-        _ => false,
+        KafkaError.UnknownTopicOrPartition or KafkaError.UnknownTopicId => router.Decide(Ask.UnknownTopic, view, topic: topic.Name),
+        KafkaError.LeaderNotAvailable => router.Decide(Ask.UnavailableTopic, view, topic: topic.Name),
+        _ => null,
     };
-
-    private bool IsRefused(Ask ask, BrokerView view, string? topic) => router.Decide(ask, view, topic: topic) == Verdict.Refuse;
 }

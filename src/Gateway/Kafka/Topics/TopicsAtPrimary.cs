@@ -20,17 +20,23 @@ internal sealed class TopicsAtPrimary
     private const string All = "*";
 
     private readonly Catalogue _metadata;
+    private readonly PairRouter _router;
     private readonly SharedRead<PrimaryTopics?> _reads;
     private readonly ILogger _log;
 
-    public TopicsAtPrimary(Catalogue metadata, TimeProvider time, ILogger<TopicsAtPrimary> log) =>
-        (_metadata, _reads, _log) = (metadata, new(time), log);
+    public TopicsAtPrimary(Catalogue metadata, PairRouter router, TimeProvider time, ILogger<TopicsAtPrimary> log)
+    {
+        _metadata = metadata;
+        _router = router;
+        _reads = new(time);
+        _log = log;
+    }
 
     /// <summary>Corrects what was <paramref name="found"/> in this cluster. That stands if the primary cannot be asked.</summary>
     public async Task<FoundTopic[]> CorrectAsync(MetadataRequest request, FoundTopic[] found, BrokerView view, CancellationToken ct)
     {
         var asked = request.Topics?.Distinct().ToList();
-        var ownTopics = found.Where(t => t.Error == KafkaError.None && !view.IsCopy(t.Name!)).ToList();
+        var ownTopics = found.Where(t => t.Error == KafkaError.None && IsOwn(t, view)).ToList();
         List<string> names = asked is null || asked.Exists(IsById)
             ? [All]
             : [.. found.Except(ownTopics).Select(t => t.Name!).Where(name => KafkaNames.IsValid(name))];
@@ -57,7 +63,7 @@ internal sealed class TopicsAtPrimary
                 return present;
             }
 
-            if (own.Error != KafkaError.None || !view.IsCopy(own.Name!))
+            if (own.Error != KafkaError.None || IsOwn(own, view))
             {
                 return own;
             }
@@ -70,6 +76,8 @@ internal sealed class TopicsAtPrimary
     }
 
     private static bool IsById(MetadataRequestTopic topic) => topic.Name is null || topic.TopicId != Guid.Empty;
+
+    private bool IsOwn(FoundTopic topic, BrokerView view) => _router.Decide(Ask.Writer, view, topic: topic.Name) != Verdict.Redirect;
 
     private async Task<PrimaryTopics?> ReadAsync(IReadOnlySet<string> names)
     {

@@ -90,12 +90,13 @@ internal static class MirrorEndpoints
     }
 
     private static async Task<IResult> MetadataAsync(
-        HttpContext context, MirrorMetadataHandler metadata, PeerReleases releases, Drain drain)
+        HttpContext context, MirrorMetadataHandler metadata, PeerReleases releases, SecondaryPresence presence, Drain drain)
     {
         var request = await JsonBody.ReadAsync<MirrorMetadataRequest>(context.Request);
         CheckEpoch(request.HighestEpoch);
         CheckWait(request.WaitMs);
         await releases.AdmitAsync(request, context.RequestAborted);
+        presence.OnFetch(request);
         return await drain.AnswerAsync(context, async ct => Json(await metadata.FetchAsync(request, ct)));
     }
 
@@ -159,8 +160,11 @@ internal static class MirrorEndpoints
     private static async Task<IResult> SalvageAsync(HttpContext context, SalvageFinder salvage) =>
         Json(await salvage.FindAsync(context.RequestAborted));
 
-    private static async Task<IResult> HealthAsync(HttpContext context, LagWatch lag) =>
-        Json(await lag.HealthAsync(context.RequestAborted));
+    private static async Task<IResult> HealthAsync(HttpContext context, LagWatch lag, SecondaryPresence presence)
+    {
+        presence.OnGatewayPoll();
+        return Json(await lag.HealthAsync(context.RequestAborted));
+    }
 
     private static async Task<IResult> ToldRoleAsync(HttpContext context, MirrorRole role, PromotionWatch watch, PromotionProblems problems)
     {
@@ -188,8 +192,8 @@ internal static class MirrorEndpoints
         }
     }
 
-    private static async Task<IResult> RoleAsync(HttpContext context, MirrorRole role) =>
-        Json(await role.CheckedViewAsync(context.RequestAborted));
+    private static async Task<IResult> RoleAsync(HttpContext context, SecondaryPresence presence) =>
+        Json(await presence.ViewAsync(context.RequestAborted));
 
     /// <summary>
     /// A Kafka client has asked this secondary for a topic that is not there. The primary creates it, and it is mirrored here.

@@ -1,0 +1,55 @@
+using Baton.Core.Api;
+using Baton.Gateway.Kafka.Connections;
+using Baton.Kafka.Messages;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Gateway.Kafka.Mirror;
+
+/// <summary>The <see cref="BrokerView"/> for a response that names brokers: which clusters, and how many ids for each.</summary>
+internal sealed class ShownBrokers(Brokers brokers, PairRouter router, IOptions<KafkaSettings> settings)
+{
+    /// <summary>With a fresh role, and without an unreachable secondary.</summary>
+    /// <exception cref="ApiException">Another broker must respond. That closes the connection.</exception>
+    public async Task<BrokerView> ReadAsync(KafkaCall call)
+    {
+        await brokers.ReadAsync(call.Aborted);
+        return Shown(call, needsAddresses: false);
+    }
+
+    /// <summary>For a Metadata response, whose handler has just read the role.</summary>
+    /// <exception cref="ApiException">As above.</exception>
+    public BrokerView For(MetadataRequest request, KafkaCall call) => Shown(call, NeedsAddresses(request, call.Client));
+
+    private BrokerView Shown(KafkaCall call, bool needsAddresses)
+    {
+        var client = call.Client;
+        if (brokers.Known is not { } known || router.Decide(Ask.Brokers, known, client) == Verdict.Refuse)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, $"no broker can be named. {router.WhyNotAtName()}");
+        }
+
+        var view = router.Listed(router.ViewFor(known, client), needsAddresses);
+        var seesOne = view.IsAutomatic ? !client.SeesAllBrokers : settings.Value.ShowsOneBrokerTo(call.Header.ClientId);
+        if (seesOne)
+        {
+            return view with { IdsPerCluster = 1 };
+        }
+
+        return view.IsAutomatic && client.Producer is { SeesMoreIds: true } ? view with { IsGrown = true } : view;
+    }
+
+    /// <summary>See <see cref="Situation.NeedsAddresses"/>. For most libraries only the connection's history shows it.</summary>
+    private bool NeedsAddresses(MetadataRequest request, KafkaClient client) => client switch
+    {
+        _ when client.Has(Quirks.PrefersIdleBrokers) => false,
+        { HasCarriedRecords: true } => true,
+
+        // Java's admin client takes its brokers only from a request without topics.
+        _ when client.Has(Quirks.ForgetsBootstrapServers) => request.Topics is not [] || client.Has(Quirks.ForgetsIdleTopics),
+
+        // A producer may still take the secondary for a coordinator. Consumers and the admin API do not ask to create topics.
+        _ when client.Has(Quirks.DropsUnlistedBrokers) =>
+            request is { Topics: [_, ..], AllowAutoTopicCreation: true } && !settings.Value.ShowsOneBrokerTo(client.Software.ClientId),
+        _ => false,
+    };
+}
