@@ -5,6 +5,8 @@ using Baton.DevHost.Chaos.Network;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Kafka;
+using Confluent.Kafka;
+using Confluent.Kafka.Admin;
 using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Mirror;
@@ -107,6 +109,35 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
         await AllWorkAsync("loss", _pair.A);
     }
 
+    /// <summary>To the primary and its clients, that is a link that fails before the primary does.</summary>
+    [Fact, Tier(Tier.Gate)]
+    public async Task Groups_are_listed_without_a_lost_secondary_and_clients_still_follow_its_later_promotion()
+    {
+        await StartPairAsync(null, null);
+        await StartAsync($"{_pair.A.Kafka},{_pair.B.Kafka}", new());
+
+        await Task.WhenAll(_pair.B.KillGatewayAsync(), _pair.B.KillNodeAsync(0));
+        await MirrorClient.UntilAsync("the secondary is unlisted", async () => (await DescribeAsync(_pair.A)).Nodes.Count == 1);
+        using (var admin = AdminOf(_pair.A))
+        {
+            var groups = await admin.ListConsumerGroupsAsync();
+            Assert.Equal(_followers.Select(f => f.Name).Order(), groups.Valid.Select(g => g.GroupId).Order());
+        }
+
+        // Every client connects again, and asks for the brokers.
+        await _pair.A.KillGatewayAsync();
+        await _pair.A.StartGatewayAsync(default);
+        await AllWorkAsync("restart", _pair.A);
+
+        await _pair.B.StartNodeAsync(0, default);
+        await MirrorClient.UntilAsync("the secondary mirrors", async () => (await _pair.A.MirrorAsync()).Links is [{ CutAgeMs: < 2_000 }]);
+        await LoseAsync(_pair.A, Loss.Everything);
+        await _pair.B.StartGatewayAsync(default);
+        await TwoClusters.AppliedAsync(_pair.B, TwoClusters.ForceUpdate(_pair.B), default);
+
+        await AllWorkAsync("promotion", _pair.B);
+    }
+
     [Fact, Tier(Tier.Nightly), Needs(Tool.Java)]
     public async Task Java_follows_a_promotion_to_a_secondary_that_was_attached_after_it_connected()
     {
@@ -127,6 +158,15 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
 
         await producer.SendAsync(("java", "promoted"));
         Assert.EndsWith("attached promoted", await _pair.B.TextsAsync("java-0"), StringComparison.Ordinal);
+    }
+
+    private static IAdminClient AdminOf(LocalCluster cluster) =>
+        new AdminClientBuilder(new AdminClientConfig { BootstrapServers = $"{cluster.Kafka}" }).SetLogHandler((_, _) => { }).Build();
+
+    private static async Task<DescribeClusterResult> DescribeAsync(LocalCluster cluster)
+    {
+        using var admin = AdminOf(cluster);
+        return await admin.DescribeClusterAsync();
     }
 
     private async Task StartPairAsync(int? idsOfA, int? idsOfB, bool attaches = true)
