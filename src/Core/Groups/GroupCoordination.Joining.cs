@@ -36,6 +36,18 @@ public sealed partial class GroupCoordination
         return error == GroupError.None ? Rejoin(known!, join, now) : new GroupJoined(error, id);
     }
 
+    /// <summary>
+    /// No request waits for the member's JoinGroup response any more, as when a gateway has told its client to join again. A member of an
+    /// earlier generation still counts as joined. A new one is left out unless it asks again in time: its client may not know the id.
+    /// </summary>
+    public void AbandonJoin(string memberId)
+    {
+        if (_members.TryGetValue(memberId, out var member))
+        {
+            member.IsAbandoned = member.IsNew;
+        }
+    }
+
     private GroupJoined Reject(GroupJoin join, GroupFailure failure, TimeSpan now)
     {
         // This is how a group shrinks to a lowered limit.
@@ -142,6 +154,7 @@ public sealed partial class GroupCoordination
     {
         Prepare(now);
         member.Waits = Waiting.ForMembers;
+        member.IsAbandoned = false;
         CompleteIfAllJoined(now);
         CompleteIfDue(now);
         return null;

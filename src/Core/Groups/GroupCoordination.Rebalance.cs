@@ -77,7 +77,7 @@ public sealed partial class GroupCoordination
     private void Complete(TimeSpan now)
     {
         (_delayEnds, _isDelayExtended) = (null, false);
-        foreach (var late in _members.Values.Where(m => m.Waits != Waiting.ForMembers && m.InstanceId is null).ToArray())
+        foreach (var late in _members.Values.Where(m => m.IsAbandoned || (m.Waits != Waiting.ForMembers && m.InstanceId is null)).ToArray())
         {
             _members.Remove(late.Id);
         }

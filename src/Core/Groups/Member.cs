@@ -36,6 +36,9 @@ internal sealed class Member(string id, GroupJoin join, TimeSpan now)
     /// <summary>It has had no response to its first JoinGroup, so it cannot show that it lives.</summary>
     public bool IsNew { get; set; }
 
+    /// <summary>It is new, and no request waits for its JoinGroup's response. Its client may come back under another id.</summary>
+    public bool IsAbandoned { get; set; }
+
     /// <summary>It comes from the stored group, and has sent nothing to this coordinator.</summary>
     public bool IsRestored { get; set; }
 

@@ -61,8 +61,8 @@ internal sealed class KafkaSettings
     public int MaxConnections { get; set; } = ConnectionLimit.DefaultMax;
 
     /// <summary>
-    /// Milliseconds after which a connection without a request is closed, as Kafka's <c>connections.max.idle.ms</c>. Up to Kafka's
-    /// default, librdkafka gets a keepalive instead.
+    /// Milliseconds after which a silent connection is closed, as Kafka's <c>connections.max.idle.ms</c>. Up to Kafka's default,
+    /// librdkafka gets a keepalive instead. It also bounds a request's wait: see <see cref="MaxWait"/>.
     /// </summary>
     public int MaxIdleMs { get; set; } = DefaultMaxIdleMs;
 
@@ -97,6 +97,14 @@ internal sealed class KafkaSettings
 
     /// <summary>The host that is advertised.</summary>
     public string Host => AdvertisedHost.Length > 0 ? AdvertisedHost : ListenAddress;
+
+    /// <summary>
+    /// How long a request may wait, so that its response leaves before the connection has been silent for <see cref="MaxIdleMs"/>: nine
+    /// tenths of that. A request that a mute has already delayed for most of it still gets a twentieth.
+    /// </summary>
+    /// <param name="silence">How long the connection has been silent when the request starts.</param>
+    public TimeSpan MaxWait(TimeSpan silence = default) =>
+        TimeSpan.FromMilliseconds(Math.Max((0.9 * MaxIdleMs) - silence.TotalMilliseconds, 0.05 * MaxIdleMs));
 
     /// <summary>Whether a client is one of <see cref="SingleBrokerClients"/>. Its id is the same on all its connections.</summary>
     public bool ShowsOneBrokerTo(string? clientId) =>

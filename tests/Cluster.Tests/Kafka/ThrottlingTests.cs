@@ -66,11 +66,9 @@ public sealed class ThrottlingTests
     });
 
     [Fact]
-    public Task The_response_has_the_throttle_time_for_which_the_connection_is_muted_and_not_idle() =>
-        KafkaScenario.RunAsync(["Kafka:MaxIdleMs=5000"], async s =>
+    public Task The_response_has_the_throttle_time_for_which_the_connection_is_muted() =>
+        RunAsync(OfProducer, async s =>
         {
-            await s.CreateTopicAsync("t");
-            await SetAsync(s, OfProducer);
             using var client = await ConnectAsync(s);
             var began = s.Cluster.Now;
 
@@ -82,6 +80,48 @@ public sealed class ThrottlingTests
             Assert.InRange((s.Cluster.Now - began).TotalSeconds, 19, 20);
             Assert.Equal(1, PrometheusText.Parse(await s.Gateway.ScrapeAsync())
                 .Value("baton_gateway_throttled_requests_total", ("quota", Quota.Produce)));
+        });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(17)]
+    public Task Librdkafka_gets_keepalives_while_it_is_muted(int sendsAfterSeconds) =>
+        KafkaScenario.RunAsync(["Kafka:MaxIdleMs=20000"], async s =>
+        {
+            await s.CreateTopicAsync("t");
+            await SetAsync(s, OfProducer);
+            using var client = await s.ConnectAsync(new() { ClientId = App, Software = "librdkafka" });
+            await client.ErrorsAsync(Produce(62 * Rate));
+            await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(sendsAfterSeconds));
+            var sentAt = s.Cluster.Now;
+
+            var response = await client.CallAsync<ProduceResponse>(Produce(1), TimeSpan.FromSeconds(61));
+
+            Assert.Equal(1, response.Topics[0].Partitions[0].BaseOffset);
+            Assert.Equal([20, 40], client.KeepAlives.Take(2).Select(at => Math.Round((at - sentAt).TotalSeconds)));
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Another_muted_client_is_closed_at_the_idle_limit_and_its_next_connection_waits_for_the_rest(bool sendsAhead) =>
+        KafkaScenario.RunAsync(["Kafka:MaxIdleMs=20000"], async s =>
+        {
+            await s.CreateTopicAsync("t");
+            await SetAsync(s, OfProducer);
+            using var client = await ConnectAsync(s);
+            await client.ErrorsAsync(Produce(32 * Rate));
+            var began = s.Cluster.Now;
+            if (sendsAhead)
+            {
+                client.Send(Produce(1));
+            }
+
+            Assert.Null(await client.ReadAsync());
+            Assert.InRange((s.Cluster.Now - began).TotalSeconds, 19.5, 20.5);
+            using var next = await ConnectAsync(s);
+            Assert.Equal(1, (await next.CallAsync<ProduceResponse>(Produce(1))).Topics[0].Partitions[0].BaseOffset);
+            Assert.InRange((s.Cluster.Now - began).TotalSeconds, 29.5, 31);
         });
 
     [Theory]

@@ -52,6 +52,27 @@ public sealed class GroupLivenessTests
         Assert.Equal(GroupError.UnknownMember, _all.Joined("m2")!.Error);
     }
 
+    [Theory]
+    [InlineData(false, 2)]
+    [InlineData(true, 3)]
+    public void An_abandoned_join_counts_for_a_known_member_and_for_a_new_one_only_if_it_asks_again(bool asksAgain, int members)
+    {
+        _all.Two();
+        _all.Join(Says(), newId: "new");
+        _all.Join(Says("m2"));
+        _all.Group.AbandonJoin("new");
+        _all.Group.AbandonJoin("m2");
+        if (asksAgain)
+        {
+            _all.Join(Says("new"));
+        }
+
+        var leader = _all.Join(Says("m1"))!;
+
+        Assert.Equal(members, leader.Members!.Count);
+        Assert.Equal(leader.Generation, _all.Join(Says("m2"))!.Generation);
+    }
+
     [Fact]
     public void A_group_above_a_lowered_limit_rebalances_and_loses_the_last_to_join()
     {

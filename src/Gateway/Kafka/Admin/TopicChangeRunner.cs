@@ -19,6 +19,7 @@ namespace Baton.Gateway.Kafka.Admin;
 internal sealed class TopicChangeRunner(
     Catalogue catalogue,
     IOptions<GatewaySettings> settings,
+    IOptions<KafkaSettings> kafka,
     IHostApplicationLifetime lifetime,
     LimitMonitor limits,
     TimeProvider time,
@@ -58,11 +59,13 @@ internal sealed class TopicChangeRunner(
             return new(KafkaError.PolicyViolation, $"The gateway has {Caps.TopicChanges.Max} topic changes in flight: send fewer at once.");
         }
 
-        var wait = TimeSpan.FromMilliseconds(Math.Min(timeoutMs > 0 ? timeoutMs : settings.Value.HoldMs, MaxLifetime.TotalMilliseconds));
+        var asked = TimeSpan.FromMilliseconds(Math.Min(timeoutMs > 0 ? timeoutMs : settings.Value.HoldMs, MaxLifetime.TotalMilliseconds));
+        var maxWait = kafka.Value.MaxWait();
+        var wait = asked < maxWait ? asked : maxWait;
         using var timeout = new CancellationTokenSource(wait, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, aborted);
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var running = ChangeAsync(change, wait > MinLifetime ? wait : MinLifetime, started);
+        var running = ChangeAsync(change, asked > MinLifetime ? asked : MinLifetime, started);
         try
         {
             await Task.WhenAny(started.Task, running).WaitAsync(end.Token);

@@ -22,6 +22,12 @@ internal sealed class KafkaCall(RequestHeader header, KafkaClient client, Reques
     /// <summary>See <see cref="RequestBuffer.Waited"/>.</summary>
     public TimeSpan WaitedForMemory { get; init; }
 
+    /// <summary>
+    /// How long its handler may wait for whatever the client has asked it to: see <see cref="KafkaSettings.MaxWait"/>. Time behind earlier
+    /// requests does not count, because their responses end the silence.
+    /// </summary>
+    public TimeSpan MaxWait { get; init; }
+
     /// <summary>How long the batches of a Produce may wait; zero unless it was admitted.</summary>
     public TimeSpan ProduceTimeout { get; set; }
 

@@ -44,4 +44,10 @@ internal enum Quirks
 
     /// <summary>If a transaction's next request falls in a throttle time, it sleeps for all of <c>request.timeout.ms</c>.</summary>
     OversleepsThrottle = 1 << 11,
+
+    /// <summary>
+    /// It retries a JoinGroup only within a session timeout of sending it. A later error costs it its partitions, and reaches the
+    /// application. MEMBER_ID_REQUIRED just makes it join again.
+    /// </summary>
+    LosesPartitionsOnLateJoinError = 1 << 12,
 }

@@ -39,7 +39,8 @@ internal sealed class FetchHandler(
 
     public async Task<FetchResponse> HandleAsync(FetchRequest request, KafkaCall call)
     {
-        var (began, wait) = (time.GetTimestamp(), TimeSpan.FromMilliseconds(Math.Min(request.MaxWaitMs, MaxWaitMs)));
+        var began = time.GetTimestamp();
+        var wait = TimeSpan.FromMilliseconds(Math.Min(Math.Min(request.MaxWaitMs, MaxWaitMs), call.MaxWait.TotalMilliseconds));
         var wanted = await ReadAsync(request, call, wait);
         if (wanted.Exists(w => w.IsTopicGone) && wanted.TrueForAll(w => w.Records.IsEmpty))
         {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Ids;
+using Baton.Core.Time;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Mirror;
@@ -19,8 +20,10 @@ namespace Baton.Gateway.Kafka.Groups;
 /// </summary>
 internal sealed partial class GroupRequests(
     Forwarder forwarder, Brokers brokers, PairRouter router, FrozenGroups frozen, IOptions<GatewaySettings> settings, IdSource ids,
-    ILogger<GroupRequests> log)
+    TimeProvider time, ILogger<GroupRequests> log)
 {
+    private const short FirstVersionWithMemberIdRequired = 4;
+
     /// <summary>What a member may wait for others beside its own rebalance timeout.</summary>
     private static readonly TimeSpan WaitForOthers = TimeSpan.FromMinutes(1);
 
@@ -78,13 +81,18 @@ internal sealed partial class GroupRequests(
                 ? call.Client.NextGroupStamp()
                 : null,
         };
+        using var deadline = new Deadline(call.MaxWait, time, call.Aborted);
         try
         {
-            using var answer = await forwarder.AnswerAsync(forwarded, TimeSpan.FromMilliseconds(settings.Value.HoldMs), call.Aborted);
+            using var answer = await forwarder.AnswerAsync(forwarded, TimeSpan.FromMilliseconds(settings.Value.HoldMs), deadline.Token);
             answer.ThrowIfRefused();
 
             // The answer's bytes are used again when it is disposed of.
-            return InVersion(call.Header.Version, MessageCodec.ReadAnswer(api, (await answer.BodyAsync(call.Aborted)).ToArray()));
+            return InVersion(call.Header.Version, MessageCodec.ReadAnswer(api, (await answer.BodyAsync(deadline.Token)).ToArray()));
+        }
+        catch (OperationCanceledException) when (deadline.IsCancellationRequested && !call.Aborted.IsCancellationRequested)
+        {
+            return InVersion(call.Header.Version, Failed(request, AtIdleLimit(request, call)));
         }
         catch (ApiException e) when (e.Error.Code is ApiErrorCode.InvalidArgument or ApiErrorCode.PayloadTooLarge)
         {
@@ -235,6 +243,18 @@ internal sealed partial class GroupRequests(
         OffsetCommitRequest or OffsetFetchRequest or OffsetDeleteRequest or ConsumerGroupHeartbeatRequest =>
             KafkaError.CoordinatorLoadInProgress,
         _ => KafkaError.CoordinatorNotAvailable,
+    };
+
+    /// <summary>
+    /// What makes a client ask again before its connection has been silent for too long. The coordinator keeps the member meanwhile.
+    /// JoinGroup does not get REBALANCE_IN_PROGRESS: librdkafka, aiokafka and franz-go would pass that to the application.
+    /// </summary>
+    private static KafkaError AtIdleLimit(object request, KafkaCall call) => request switch
+    {
+        JoinGroupRequest when call.Client.Has(Quirks.LosesPartitionsOnLateJoinError)
+            && call.Header.Version >= FirstVersionWithMemberIdRequired => KafkaError.MemberIdRequired,
+        SyncGroupRequest => KafkaError.RebalanceInProgress,
+        _ => AtLast(request),
     };
 
     private static object Failed(object request, KafkaError error, string? reason = null) => request switch

@@ -4,14 +4,19 @@ using Baton.Gateway.Kafka.Login;
 namespace Baton.Gateway.Kafka.Listener;
 
 /// <summary>
-/// Notices that a connection is idle: it has no request in flight, and its last response was sent a timeout ago. A client's requests count
-/// only once it has logged in, or need not. Until then the timeout runs from its connect, and a full listener may replace it.
-/// A client that waits for its throttle time is not idle.
-/// <para>
-/// A timeout below Kafka's default is there for a network that drops silent connections. Where a keepalive can be sent, that takes the
-/// close's place until Kafka would close too.
-/// </para>
+/// Keeps a connection from being silent for longer than <c>Kafka:MaxIdleMs</c>, because a network may drop it and tell nobody.
+/// A client's requests count only once it has logged in, or need not. Until then the timeout runs from its connect, and a full listener
+/// may replace it.
 /// </summary>
+/// <remarks>
+/// <code>
+/// at the timeout, the connection             then
+/// sends a response                           nothing: ResponseWriter watches its progress
+/// has a running request                      is reset. Handlers of long waits respond earlier, by their call's MaxWait
+/// is idle, muted, or waits for memory        gets a keepalive if it can, until Kafka would close it too. Otherwise it is closed
+/// is muted with an unread write of acks=0    gets a keepalive if it can, and stays open: its client would not repeat the write
+/// </code>
+/// </remarks>
 internal sealed class ConnectionActivity : IDisposable
 {
     private static readonly TimeSpan KafkasTimeout = TimeSpan.FromMilliseconds(KafkaSettings.DefaultMaxIdleMs);
@@ -23,9 +28,14 @@ internal sealed class ConnectionActivity : IDisposable
     private readonly TimeProvider _time;
     private readonly Func<bool> _tryKeepAlive;
     private readonly Action _onIdle;
+    private readonly Action _onOverdue;
     private readonly ITimer _timer;
     private long _activeAt;
-    private int _inFlight;
+
+    /// <summary>When a request last began to arrive, or a response or a keepalive left.</summary>
+    private long _trafficAt;
+    private int _running;
+    private volatile bool _isSending;
     private volatile bool _isKept;
 
     public ConnectionActivity(
@@ -35,25 +45,35 @@ internal sealed class ConnectionActivity : IDisposable
         TimeSpan timeout,
         TimeProvider time,
         Func<bool> tryKeepAlive,
-        Action onIdle)
+        Action onIdle,
+        Action onOverdue)
     {
         (_login, _slot, _timeout, _time, _onIdle, _activeAt) = (login, slot, timeout, time, onIdle, time.GetTimestamp());
         (_throttle, _tryKeepAlive) = (throttle, tryKeepAlive);
+        _onOverdue = onOverdue;
         _timer = time.CreateTimer(_ => Check(), null, timeout, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>The first bytes of a request have arrived.</summary>
-    public void RequestStarted()
+    public void RequestStarted() => Volatile.Write(ref _trafficAt, Touch());
+
+    /// <summary>The request has been read, perhaps after a mute or a wait for memory. Returns how long the connection is silent.</summary>
+    public TimeSpan RequestRead()
     {
-        Interlocked.Increment(ref _inFlight);
-        Touch();
+        var now = Touch();
+        Interlocked.Increment(ref _running);
+        return _time.GetElapsedTime(Volatile.Read(ref _trafficAt), now);
     }
+
+    /// <summary>The oldest request has its response, which the client may read slowly.</summary>
+    public void ResponseStarted() => _isSending = true;
 
     /// <summary>Its response has been sent, or it has none.</summary>
     public void RequestEnded()
     {
-        Touch();
-        Interlocked.Decrement(ref _inFlight);
+        Volatile.Write(ref _trafficAt, Touch());
+        Interlocked.Decrement(ref _running);
+        _isSending = false;
     }
 
     /// <summary>The socket stays open until the client has read all responses, which it may never do.</summary>
@@ -63,37 +83,55 @@ internal sealed class ConnectionActivity : IDisposable
         _slot.Offer();
     }
 
-    private void Touch()
+    private long Touch()
     {
+        var now = _time.GetTimestamp();
         if (!_login.IsDone)
         {
-            return;
+            return now;
         }
 
-        Volatile.Write(ref _activeAt, _time.GetTimestamp());
+        Volatile.Write(ref _activeAt, now);
         if (!_isKept)
         {
             _isKept = true;
             _slot.Keep();
         }
+
+        return now;
     }
 
     // Requests never touch the timer: it fires once in a timeout, and is set again for what is left.
+    // The time is read last and written first, so that a request that has just begun or ended is never taken for an old one.
     private void Check()
     {
-        var idle = Volatile.Read(ref _inFlight) > 0 ? TimeSpan.Zero : _time.GetElapsedTime(Volatile.Read(ref _activeAt));
-        var left = _throttle.MuteLeft + _timeout is { } afterMute && afterMute > _timeout - idle ? afterMute : _timeout - idle;
-        if (left > TimeSpan.Zero)
+        var isRunning = Volatile.Read(ref _running) > 0;
+        var idle = _isSending ? TimeSpan.Zero : _time.GetElapsedTime(Volatile.Read(ref _activeAt));
+
+        // A client that waits for its throttle time is silent, but it has not given up its connection.
+        var unused = -_throttle.MuteLeft is { } sinceMute && sinceMute < idle ? sinceMute : idle;
+        if (idle < _timeout)
         {
-            _timer.Change(left, Timeout.InfiniteTimeSpan);
+            CheckAfter(_timeout - idle);
         }
-        else if (idle < KafkasTimeout && _login.IsDone && _tryKeepAlive())
+        else if (isRunning && _login.IsDone)
         {
-            _timer.Change(_timeout < KafkasTimeout - idle ? _timeout : KafkasTimeout - idle, Timeout.InfiniteTimeSpan);
+            _onOverdue();
+        }
+        else if (unused < KafkasTimeout && _login.IsDone && _tryKeepAlive())
+        {
+            Volatile.Write(ref _trafficAt, _time.GetTimestamp());
+            CheckAfter(_timeout < KafkasTimeout - unused ? _timeout : KafkasTimeout - unused);
+        }
+        else if (_throttle.DelaysWriteWithoutAcks)
+        {
+            CheckAfter(_timeout);
         }
         else
         {
             _onIdle();
         }
     }
+
+    private void CheckAfter(TimeSpan delay) => _timer.Change(delay, Timeout.InfiniteTimeSpan);
 }

@@ -30,6 +30,7 @@ internal sealed class ConnectionThrottle(Throttles throttles, KafkaClient client
     private volatile Mute? _mute;
     private bool _hasProduced;
     private bool _sendsWithoutAcks;
+    private volatile bool _delaysWriteWithoutAcks;
 
     /// <summary>Since when its fetches have been throttled; null if the last one was not. Fetches run one at a time.</summary>
     private TimeSpan? _throttledSince;
@@ -39,6 +40,9 @@ internal sealed class ConnectionThrottle(Throttles throttles, KafkaClient client
 
     /// <summary>Negative once the last throttle time is over; null if there was none.</summary>
     public TimeSpan? MuteLeft => _mute is { } mute ? mute.Until - Now : null;
+
+    /// <summary>An unread request of a producer with <c>acks=0</c> waits for the mute. Closing the connection would lose it.</summary>
+    public bool DelaysWriteWithoutAcks => _delaysWriteWithoutAcks;
 
     private TimeSpan Now => time.GetElapsedTime(client.ConnectedAt);
 
@@ -130,6 +134,7 @@ internal sealed class ConnectionThrottle(Throttles throttles, KafkaClient client
         }
 
         _hasProduced |= start.IsProduce;
+        _delaysWriteWithoutAcks = _sendsWithoutAcks;
         while (_mute is { } mute && mute.Until - Now is { TotalMilliseconds: >= 1 } left && UsageOf(mute) is not null)
         {
             await Task.Delay(left < Throttles.CheckInterval ? left : Throttles.CheckInterval, time, ct);
@@ -140,6 +145,8 @@ internal sealed class ConnectionThrottle(Throttles throttles, KafkaClient client
                 throw new OperationCanceledException();
             }
         }
+
+        _delaysWriteWithoutAcks = false;
 
         // Before the write, so that the requests that a client has sent ahead wait too.
         if (start.IsProduce && throttles.Find(asker) is { } usage && usage.Record(length) is { Ticks: > 0 } delay)

@@ -74,7 +74,8 @@ internal sealed partial class KafkaConnections(
             var maxIdle = TimeSpan.FromMilliseconds(settings.Value.MaxIdleMs);
             using var throttle = new ConnectionThrottle(throttles, client, time);
             var underWay = Channel.CreateBounded<Task<KafkaCall>?>(MaxUnderWay);
-            using var activity = new ConnectionActivity(client.Login, slot, throttle, maxIdle, time, TryKeepAlive, () => CloseIdle(client));
+            using var activity = new ConnectionActivity(
+                client.Login, slot, throttle, maxIdle, time, TryKeepAlive, () => CloseIdle(client), () => ResetOverdue(connection, client));
             await ServeAsync(connection, underWay, client, activity, throttle);
 
             bool TryKeepAlive() => client.Has(Quirks.ReportsIdleClose) && underWay.Writer.TryWrite(null);
@@ -91,6 +92,13 @@ internal sealed partial class KafkaConnections(
         LogIdle(log, client.Host, settings.Value.MaxIdleMs);
         metrics.KafkaIdleTimeout();
         client.Close();
+    }
+
+    // An orderly close would wait for the response.
+    private void ResetOverdue(ConnectionContext connection, KafkaClient client)
+    {
+        LogRefused(log, client.Host, $"a request has had no response for {settings.Value.MaxIdleMs} ms (Kafka:MaxIdleMs)");
+        connection.Abort();
     }
 
     private async Task ServeAsync(
@@ -171,9 +179,10 @@ internal sealed partial class KafkaConnections(
             var request = await RequestBuffer.ReadAsync(input, length, client.Login.IsDone ? longest : null, budget, end.Token);
             limits.Observe(longest, request.Bytes.Length);
             var isLoginStep = client.Login.IsInProgress;
+            var maxWait = settings.Value.MaxWait(silence: activity.RequestRead());
 
             // Begun here, so that it takes its place in the order before the next one is read.
-            var answered = AnswerAsync(request, client, requests, gone);
+            var answered = AnswerAsync(request, maxWait, client, requests, gone);
             await underWay.WriteAsync(answered, CancellationToken.None);
             await requests.Admission;
             begun.Enqueue((answered, request.Bytes.Length));
@@ -190,7 +199,7 @@ internal sealed partial class KafkaConnections(
     private bool IsWindowFull(int bytes) => bytes > MaxBytesUnderWay || budget.ExceedsShare(bytes);
 
     private async Task<KafkaCall> AnswerAsync(
-        RequestBuffer request, KafkaClient client, ConnectionRequests requests, CancellationToken gone)
+        RequestBuffer request, TimeSpan maxWait, KafkaClient client, ConnectionRequests requests, CancellationToken gone)
     {
         KafkaCall? call = null;
         try
@@ -203,7 +212,7 @@ internal sealed partial class KafkaConnections(
             }
 
             var header = MessageCodec.ReadHeader(request.Bytes, out var body);
-            call = new KafkaCall(header, client, request, gone) { WaitedForMemory = request.Waited };
+            call = new KafkaCall(header, client, request, gone) { WaitedForMemory = request.Waited, MaxWait = maxWait };
             call.Answer = await answers.AnswerAsync(call, body, requests);
             return call;
         }
@@ -228,6 +237,11 @@ internal sealed partial class KafkaConnections(
             try
             {
                 using var call = next is null ? null : await next;
+                if (call is not null)
+                {
+                    activity.ResponseStarted();
+                }
+
                 if (!gone.IsCancellationRequested && call is not { Answer.Count: 0 })
                 {
                     await responses.WriteAsync(connection, call?.Answer ?? KeepAlive, gone);

@@ -18,6 +18,7 @@ namespace Baton.Gateway.Kafka.Produce;
 /// loses its client    goes on waiting       is dropped
 /// outlasts a timeout  ends the connection   gets REQUEST_TIMED_OUT, and nothing of it is sent
 /// </code>
+/// Both waits together end with the call's <see cref="KafkaCall.MaxWait"/>.
 /// Requests that an outage holds cost only memory, and have a second budget of the same size. Waiting requests keep the two sorted:
 /// <code>
 /// a request     changes its budget
@@ -97,7 +98,7 @@ internal sealed class ProduceAdmission(
         if (Enqueue(ticket) is { } waits)
         {
             waits.Enter();
-            await WaitAsync(ticket, timeLeft, gone);
+            await WaitAsync(ticket, timeLeft < call.MaxWait ? timeLeft : call.MaxWait, gone);
             waits.Leave();
             await call.Client.CheckConnectionAsync();
             if (gone.IsCancellationRequested || !ticket.Admitted.Task.IsCompleted)
@@ -108,7 +109,7 @@ internal sealed class ProduceAdmission(
             }
         }
 
-        call.ProduceTimeout = timeout;
+        call.ProduceTimeout = QueueRules.TimeoutWithin(timeout, call.MaxWait - time.GetElapsedTime(ticket.ArrivedAt));
         return ticket;
     }
 

@@ -55,6 +55,10 @@ internal static class QueueRules
         ? MaxTimeout
         : TimeSpan.FromMilliseconds(Math.Clamp(timeoutMs, MinTimeout.TotalMilliseconds, MaxTimeout.TotalMilliseconds));
 
+    /// <summary>Cuts an admitted request's timeout to the time that is <paramref name="left"/> before it must have a response.</summary>
+    public static TimeSpan TimeoutWithin(TimeSpan timeout, TimeSpan left) =>
+        TimeSpan.FromTicks(Math.Max(MinTimeout.Ticks, Math.Min(timeout.Ticks, left.Ticks)));
+
     /// <summary>How many batches may be in flight: one after a failed attempt, and else as many as a leader remembers.</summary>
     public static int Window(bool isIdempotent, bool hasFailedAttempt) =>
         hasFailedAttempt ? 1 : isIdempotent ? KafkaBatch.MostUnderWay : KafkaBatch.MaxInFlightOfGateway;

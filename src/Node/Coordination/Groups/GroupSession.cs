@@ -63,11 +63,11 @@ internal sealed class GroupSession(
 
     /// <summary>Handles JoinGroup. The response may wait until the other members have joined.</summary>
     public Task<GroupJoined> JoinAsync(GroupJoin join, string newId, CancellationToken ct) => AskAsync(
-        _joins, join.MemberId.Length == 0 ? newId : join.MemberId, () => group.Join(join, newId, Now), ct);
+        _joins, join.MemberId.Length == 0 ? newId : join.MemberId, () => group.Join(join, newId, Now), group.AbandonJoin, ct);
 
     /// <summary>Handles SyncGroup. The response waits until the group's leader has sent the assignment and the metadata has it.</summary>
     public Task<GroupSynced> SyncAsync(GroupSync sync, CancellationToken ct) =>
-        AskAsync(_syncs, sync.MemberId, () => group.Sync(sync, Now), ct);
+        AskAsync(_syncs, sync.MemberId, () => group.Sync(sync, Now), onAbandoned: null, ct);
 
     /// <summary>Handles a request whose response does not wait.</summary>
     public T Ask<T>(Func<GroupCoordination, TimeSpan, T> ask)
@@ -155,7 +155,11 @@ internal sealed class GroupSession(
     }
 
     private async Task<T> AskAsync<T>(
-        Dictionary<string, List<TaskCompletionSource<T>>> waiting, string memberId, Func<T?> ask, CancellationToken ct)
+        Dictionary<string, List<TaskCompletionSource<T>>> waiting,
+        string memberId,
+        Func<T?> ask,
+        Action<string>? onAbandoned,
+        CancellationToken ct)
         where T : class
     {
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -183,7 +187,23 @@ internal sealed class GroupSession(
             _admission.Release();
         }
 
-        return await answer.Task.WaitAsync(ct);
+        try
+        {
+            return await answer.Task.WaitAsync(ct);
+        }
+        catch (OperationCanceledException)
+        {
+            lock (_gate)
+            {
+                if (waiting.TryGetValue(memberId, out var all) && all.Remove(answer) && all.Count == 0)
+                {
+                    waiting.Remove(memberId);
+                    onAbandoned?.Invoke(memberId);
+                }
+            }
+
+            throw;
+        }
     }
 
     private void ThrowIfEnded()
