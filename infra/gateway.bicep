@@ -142,7 +142,7 @@ resource gateway 'Microsoft.App/containerApps@2025-01-01' = {
                   { name: 'Kafka__BrokerIds', value: kafkaBrokerIds }
                   // Azure's load balancer silently drops a flow after four idle minutes, which is not configurable. TCP keepalives end at
                   // the ingress proxy, and never reach it. So after this time the gateway sends librdkafka clients an empty response,
-                  // which keeps the flow open, and closes other clients' idle connections.
+                  // which keeps the flow open, and closes other clients' idle connections. It responds to a waiting request before then.
                   { name: 'Kafka__MaxIdleMs', value: '200000' }
                   // A variable and no file: when the secret changes, the platform starts the gateways again.
                   { name: 'Kafka__Certificate', secretRef: 'kafka-certificate' }
