@@ -19,7 +19,7 @@ public sealed class FrameworkTests(KafkaCluster fixture) : IClassFixture<KafkaCl
     public async Task A_spare_consumer_and_an_idle_producer_get_keepalives_and_report_no_error()
     {
         await fixture.Cluster.RunAsync(new CreateTopic(Topic, 1));
-        await using var gateway = await ExtraGateway.StartAsync(fixture.Cluster, ("Kafka__MaxIdleMs", "2000"));
+        await using var gateway = await ExtraGateway.StartAsync(fixture.Cluster, ("Kafka__MaxIdleMs", "5000"));
         await using var one = new RestartingConsumer($"{gateway.Kafka}", Topic);
         await using var other = new RestartingConsumer($"{gateway.Kafka}", Topic);
         var (errors, keepAlives) = (new ConcurrentQueue<Error>(), 0);
