@@ -50,4 +50,10 @@ internal enum Quirks
 
     /// <summary>After five idle minutes it asks for the metadata of no topic, as an admin client does.</summary>
     ForgetsIdleTopics = 1 << 13,
+
+    /// <summary>
+    /// It retries a JoinGroup only within a session timeout of sending it. A later error costs it its partitions, and reaches the
+    /// application. MEMBER_ID_REQUIRED just makes it join again.
+    /// </summary>
+    LosesPartitionsOnLateJoinError = 1 << 14,
 }
