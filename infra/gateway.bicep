@@ -28,6 +28,9 @@ param kafkaHost string = ''
 @description('The name that follows the primary of a pair. Its clients get a port of their own. It needs kafkaHost.')
 param kafkaPairHost string = ''
 
+@description('Whether another cluster has that name too: true, false or empty. If true, a new cluster has it only after an attach.')
+param kafkaPairShared string = ''
+
 @description('Brokers that all Kafka clients see, 1 to 64. Empty shows several only to the producers that need them.')
 param kafkaBrokerIds string = ''
 
@@ -151,6 +154,7 @@ resource gateway 'Microsoft.App/containerApps@2025-01-01' = {
             ...(hasPairName
               ? [{ name: 'Kafka__PairPort', value: string(kafkaPairPort) }, { name: 'Kafka__PairAdvertisedHost', value: kafkaPairHost }]
               : [])
+            ...(hasPairName && !empty(kafkaPairShared) ? [{ name: 'Kafka__PairNameShared', value: kafkaPairShared }] : [])
           ]
           probes: [
             // It answers 200 once it has a route. One that loses the control plane later keeps its route, and serves on.

@@ -160,6 +160,9 @@ param kafkaHost string = ''
 @description('The name that follows the primary of a pair: pair-name/main.bicep. Only gateway.bicep applies it.')
 param kafkaPairHost string = ''
 
+@description('Whether another cluster has that name too: true, false or empty. Only gateway.bicep applies it.')
+param kafkaPairShared string = ''
+
 @secure()
 @description('Certificate of both names with its key: a PEM or PFX file in base64. Kept in Key Vault, and left there where none is given.')
 param kafkaCertificate string = ''
@@ -488,6 +491,7 @@ var packedSettings = {
   BATON_GATEWAY_SUBNET_ID: gatewaySubnetId
   BATON_HELD_NODES: heldNodes
   BATON_KAFKA_PAIR_HOST: kafkaPairHost
+  BATON_KAFKA_PAIR_SHARED: kafkaPairShared
   BATON_NODE_SUBNET_ID: nodeSubnetId
   BATON_OUTBOUND_TYPE: outboundType
   BATON_PURGE_PROTECTION: purgeProtection

@@ -22,6 +22,7 @@ expect BATON_OUTBOUND_TYPE 'loadBalancer|userDefinedRouting|userAssignedNATGatew
   "Give loadBalancer, userDefinedRouting or userAssignedNATGateway."
 expect BATON_KAFKA_HOST "$host" "Give a DNS name without scheme or port, such as kafka-a.example.com."
 expect BATON_KAFKA_PAIR_HOST "$host" "Give a DNS name without scheme or port, such as kafka.example.com."
+expect BATON_KAFKA_PAIR_SHARED 'true|false' "Give true if another cluster has BATON_KAFKA_PAIR_HOST too, or false."
 
 if [ -n "${BATON_KAFKA_PAIR_HOST-}" ]; then
   [ -n "${BATON_KAFKA_HOST-}" ] ||

@@ -494,6 +494,28 @@ public sealed partial class InfraTests
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
+    public async Task The_gateways_of_a_second_cluster_know_that_its_pair_name_is_shared()
+    {
+        var settings = (await DeployedProgram.GatewayAsync(await AzdEnvironment.Changed.Value)).Environment;
+
+        Assert.Equal("true", settings["Kafka__PairNameShared"]);
+    }
+
+    [Theory, Tier(Tier.Gate), Needs(Tool.Bicep)]
+    [InlineData("BATON_KAFKA_PAIR_SHARED")]
+    [InlineData("BATON_KAFKA_PAIR_HOST")]
+    public async Task Gateways_hear_whether_the_name_is_shared_only_if_there_is_one_and_that_is_known(string cleared)
+    {
+        var values = new Dictionary<string, string>((await AzdEnvironment.Changed.Value).Values, StringComparer.Ordinal) { [cleared] = "" };
+
+        var gateway = Gateway(await AzdEnvironment.DeployAsync("gateway", ["--resource-group", "any"], values));
+
+        var names = gateway["properties"]!["template"]!["containers"]![0]!["env"]!.AsArray().Select(setting => (string?)setting!["name"]);
+        Assert.Contains("Kafka__Port", names, StringComparer.Ordinal);
+        Assert.DoesNotContain("Kafka__PairNameShared", names, StringComparer.Ordinal);
+    }
+
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Gateways_have_the_broker_ids_that_the_operator_asks_for() =>
         Assert.Equal("25", (await DeployedProgram.GatewayAsync(await AzdEnvironment.Changed.Value)).Environment["Kafka__BrokerIds"]);
 

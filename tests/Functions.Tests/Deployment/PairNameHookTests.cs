@@ -1,0 +1,92 @@
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Core.Replication;
+
+namespace Baton.Functions.Tests.Deployment;
+
+/// <summary><c>deploy/hooks/pair-name.sh</c>, against the role that a running cluster reports.</summary>
+[RealTime("child processes")]
+public sealed class PairNameHookTests : IAsyncLifetime
+{
+    private const string Shared = "BATON_KAFKA_PAIR_SHARED";
+    private const string Configuration = "GET /api/replicate-configuration";
+
+    private HookHost _host = null!;
+
+    public async Task InitializeAsync()
+    {
+        _host = await HookHost.StartAsync();
+        _host.Only = "pair-name.sh";
+        _host.Vault["function-key"] = "key";
+        _host.Variables["BATON_KAFKA_PAIR_HOST"] = AzdEnvironment.PairHost;
+    }
+
+    public async Task DisposeAsync() => await _host.DisposeAsync();
+
+    [Theory, Needs(Tool.Shell)]
+    [InlineData("preprovision", ClusterRole.Primary, false)]
+    [InlineData("preprovision", ClusterRole.Secondary, false)]
+    [InlineData("preprovision", ClusterRole.Standalone, true)]
+    [InlineData("predown", ClusterRole.Primary, false)]
+    public async Task A_running_cluster_of_a_pair_is_recorded_as_sharing_the_name(string hook, ClusterRole role, bool wasPromoted)
+    {
+        Runs(role, wasPromoted);
+
+        Assert.Contains($"Set {Shared} to true", await _host.PassesAsync(service: null, hook), StringComparison.Ordinal);
+        Assert.Equal("true", _host.Variables[Shared]);
+    }
+
+    [Fact, Needs(Tool.Shell)]
+    public async Task A_second_cluster_shares_the_name_before_it_exists()
+    {
+        _host.Variables.Remove("BATON_CONTROL_PLANE_URL");
+        _host.Variables["BATON_PEER_NETWORK_ID"] = AzdEnvironment.PeerNetwork;
+
+        await _host.PassesAsync(service: null, "preprovision");
+
+        Assert.Equal("true", _host.Variables[Shared]);
+    }
+
+    [Fact, Needs(Tool.Shell)]
+    public async Task A_single_cluster_keeps_its_second_name_while_it_runs_and_when_it_is_rebuilt()
+    {
+        Runs(ClusterRole.Standalone);
+        Assert.Equal("", await _host.PassesAsync(service: null, "preprovision"));
+
+        _host.Variables.Remove("BATON_CONTROL_PLANE_URL");
+        Assert.Equal("", await _host.PassesAsync(service: null, "preprovision"));
+        Assert.DoesNotContain(Shared, _host.Variables.Keys);
+    }
+
+    [Theory, Needs(Tool.Shell)]
+    [InlineData(Shared, "false")]
+    [InlineData("BATON_KAFKA_PAIR_HOST", "")]
+    public async Task The_operators_choice_and_a_pair_without_a_name_are_left_alone(string name, string value)
+    {
+        Runs(ClusterRole.Secondary);
+        _host.Variables["BATON_PEER_NETWORK_ID"] = AzdEnvironment.PeerNetwork;
+        _host.Variables[name] = value;
+        var before = _host.Variables.ToList();
+
+        Assert.Equal("", await _host.PassesAsync(service: null, "preprovision"));
+        Assert.Equal(before, _host.Variables);
+    }
+
+    [Fact, Needs(Tool.Shell)]
+    public async Task A_control_plane_that_is_down_can_be_deployed_again_and_the_operator_hears_what_to_set()
+    {
+        _host.Script(Configuration, (503, ""));
+
+        Assert.Contains($"set {Shared} to true", await _host.PassesAsync(service: null, "preprovision"), StringComparison.Ordinal);
+        Assert.DoesNotContain(Shared, _host.Variables.Keys);
+    }
+
+    private void Runs(ClusterRole role, bool wasPromoted = false)
+    {
+        var view = new ReplicateConfigurationView("a", role, Configuration: null, Version: 1, wasPromoted, ForceUpdateTimestamp: null)
+        {
+            FormerPrimary = wasPromoted ? new ReplicateCluster("b", null, null, null) : null,
+        };
+        _host.Script(Configuration, (200, JsonSerializer.Serialize(view, BatonJson.Options)));
+    }
+}
