@@ -89,6 +89,16 @@ internal static class DetachCommand
             what += $" If {lost.ClusterId} may have been promoted, run `baton promote --take-back` instead: it then stops when it returns.";
         }
 
+        // A former primary leaves the name to its successor. With a witness, its detach takes the primary's place back.
+        if (view is { ReplacedBy.ClusterId: { } successor, Configuration.Witness: null })
+        {
+            await PairNameAdvice.SayBeforeDetachAsync(asked, successor, id, acceptsWrites: true, cancellationToken);
+        }
+        else if (detached.Count > 0)
+        {
+            await PairNameAdvice.SayBeforeDetachAsync(asked, id, InWords.Few(detached), acceptsWrites: !readOnly, cancellationToken);
+        }
+
         if (!await Confirmation.AskAsync(asked, id, what, cancellationToken))
         {
             return ExitCode.Wrong;
@@ -140,6 +150,7 @@ internal static class DetachCommand
     {
         var cluster = await AttachedCluster.ReadAsync(asked.Cluster, cancellationToken);
         var warning = Warning(former, cluster.Id);
+        await PairNameAdvice.SayBeforeDetachAsync(asked, former, cluster.Id, acceptsWrites: true, cancellationToken);
         if (!await Confirmation.AskAsync(asked, cluster.Id, $"{cluster.Id} will no longer be read-only. {warning}", cancellationToken))
         {
             return ExitCode.Wrong;

@@ -166,6 +166,7 @@ internal static class PromoteCommand
                 asked.Say(suspension);
             }
 
+            await PairNameAdvice.SayAfterPromotionAsync(asked, source, cancellationToken);
             asked.Print(answer, () =>
             {
                 if (isFormerPrimary)

@@ -1,0 +1,57 @@
+using Baton.Cli.Clusters;
+using Baton.Cli.Status;
+
+namespace Baton.Cli.Promotion;
+
+/// <summary>What a change of roles means for the pair's name. Only the gateways know whether the pair has one.</summary>
+internal static class PairNameAdvice
+{
+    /// <summary>
+    /// Prints how to take the name from <paramref name="former"/>, unless the pair is known to have none. A primary that is cut off
+    /// passes the probe until it hears of the promotion, also under RPO 0.
+    /// </summary>
+    public static async Task SayAfterPromotionAsync(Asked asked, string former, CancellationToken cancellationToken)
+    {
+        var gateway = await ReadGatewayAsync(asked, cancellationToken);
+        if (gateway is { PairName: null })
+        {
+            return;
+        }
+
+        var name = gateway is null ? "the pair's name, if there is one" : $"the pair's name, {gateway.PairName}";
+        asked.Say($"If {former} is running but cut off, it may keep {name}. Take the name from it:");
+        asked.Say($"  1. Disable the endpoint of {former}, `first` or `second`, in Traffic Manager. Elsewhere, change your DNS record.");
+        asked.Say("     az network traffic-manager endpoint update --resource-group GROUP --profile-name PROFILE "
+            + "--type externalEndpoints --name ENDPOINT --endpoint-status Disabled");
+        asked.Say($"  2. Restart the applications that are connected to {former}. DNS moves no open connection.");
+        asked.Say("  3. After the failback, enable the endpoint again with --endpoint-status Enabled.");
+    }
+
+    /// <summary>Prints which cluster keeps the name, if the pair is known to have one.</summary>
+    /// <param name="asked">The command.</param>
+    /// <param name="keeper">The cluster that is the pair's primary.</param>
+    /// <param name="detached">The clusters that leave the pair, in words.</param>
+    /// <param name="acceptsWrites">Whether they accept writes afterwards. A read-only copy sends its clients to the primary.</param>
+    /// <param name="cancellationToken">Ends the wait for the gateway.</param>
+    public static async Task SayBeforeDetachAsync(
+        Asked asked, string keeper, string detached, bool acceptsWrites, CancellationToken cancellationToken)
+    {
+        if (await ReadGatewayAsync(asked, cancellationToken) is not { PairName: { } name })
+        {
+            return;
+        }
+
+        asked.Say($"{keeper} keeps the pair's name, {name}. A detached cluster refuses the clients of that name, "
+            + "unless its gateways have Kafka:PairNameShared=false.");
+        if (acceptsWrites)
+        {
+            asked.Say($"Restart the clients that have learnt the address of {detached}, from bootstrap.servers or in a switchover.");
+        }
+    }
+
+    // Null if no gateway's address is saved, or none responds there. JSON has no advice, so it does not wait for one.
+    private static async Task<GatewayHealth?> ReadGatewayAsync(Asked asked, CancellationToken cancellationToken) =>
+        !asked.Json && asked.Cluster.Cluster.Profile.Gateway is { } address
+            ? await GatewayHealth.ReadAsync(asked.Cluster, address, cancellationToken)
+            : null;
+}
