@@ -417,6 +417,7 @@ public sealed class LocalCluster : IAsyncDisposable
             environment["Kafka__PairPort"] = "0";
             environment["Kafka__PairAdvertisedHost"] = name.Address.ToString();
             environment["Kafka__PairAdvertisedPort"] = name.Port.ToString(CultureInfo.InvariantCulture);
+            SetUnlessInherited(environment, "Kafka__PairNameShared", _options.IsPairNameShared ? "true" : null);
         }
 
         _options.Tls?.ConfigureGateway(environment);

@@ -103,6 +103,7 @@ internal static class ThrowawayCommand
                 IsThrowaway = true,
                 StartTimeout = ReadyTimeout,
                 PairName = pairName?.Address,
+                IsPairNameShared = options.IsPair,
             };
             if (cluster.ClusterId == secondaryId)
             {

@@ -56,6 +56,19 @@ public sealed class FaultTests : IDisposable
     }
 
     [Fact, Tier(Tier.Nightly)]
+    public async Task Both_clusters_know_that_they_share_the_pairs_name()
+    {
+        await using var pair = await BatonPair.StartAsync(Options, Ct);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+
+        foreach (var cluster in new[] { pair.Primary, pair.Secondary })
+        {
+            var health = JsonNode.Parse(await http.GetStringAsync(new Uri(cluster.Gateway, "health"), Ct))!;
+            Assert.True((bool?)health["isPairNameShared"]);
+        }
+    }
+
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_secondary_catches_up_over_a_restored_link_and_has_failovers_of_its_own_after_its_promotion()
     {
         await using var pair = await BatonPair.StartAsync(Options, Ct);
