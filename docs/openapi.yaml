@@ -3684,7 +3684,7 @@ components:
         lastLsn: {type: integer, format: int64}
         timeTick: {type: integer, format: int64}
         term: {type: integer, format: int64}
-        startLsn: {type: integer, format: int64, description: 'For a Kafka batch: the first LSN that can be read.'}
+        startLsn: {type: integer, format: int64, description: 'For a Kafka batch: the lowest LSN that a fetch accepts.'}
         appendTimeMs: {type: integer, format: int64, description: 'For a Kafka batch in a topic with LogAppendTime: the
           timestamp of its records, in Unix milliseconds.'}
     AssignPartition:
@@ -4731,7 +4731,7 @@ components:
       properties:
         messages: {type: array, items: {$ref: '#/components/schemas/TopicMessage'}}
         nextOffset: {type: integer, format: int64, description: Where the next read continues.}
-        startOffset: {type: integer, format: int64, description: The first offset that is retained.}
+        startOffset: {type: integer, format: int64, description: The lowest offset that is in range.}
         endOffset: {type: integer, format: int64, description: The last stable offset.}
         remainingShift: {type: integer, format: int32, description: 'The part of the shift that was not made, with its sign: the log
             ended, or the search reached its limit.'}

@@ -40,8 +40,11 @@ internal sealed class PartitionLogs
         var starts = await ReadAsync(cluster, topic.Partitions, ChannelTime.Earliest, ct);
         var ends = await ReadAsync(cluster, topic.Partitions, ChannelTime.Latest, ct);
         return topic.Partitions.Index().Aggregate((long?)0, (sum, p) => (starts.Find(p.Item), ends.Find(p.Item)) is ({ } start, { } end)
-            ? sum + LogGaps.Between(Math.Clamp(fromOffsets.ElementAtOrDefault(p.Index) + 1, start.Lsn, end.Lsn), end.Lsn, start.Gaps ?? [])
+            ? sum + Count(fromOffsets.ElementAtOrDefault(p.Index) + 1, start, end.Lsn)
             : null);
+
+        static long Count(long fromLsn, FoundOffset start, long endLsn) =>
+            LogGaps.Between(Math.Clamp(fromLsn, start.RetainedLsn, endLsn), endLsn, start.Gaps ?? []);
     }
 
     private static async Task<PartitionLogs> ReadAsync(

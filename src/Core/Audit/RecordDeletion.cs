@@ -44,7 +44,7 @@ public sealed record RecordDeletion(TopicState Topic, int Partition, long FromLs
     {
         ArgumentNullException.ThrowIfNull(state);
         var isUnread = state.Groups.Values.Any(group =>
-            group.OffsetOf(Topic.Name, Partition)?.Offset is { } lsn && lsn >= FromLsn && start.HasMissed(lsn, Isolation.Committed));
+            group.OffsetOf(Topic.Name, Partition)?.Offset is { } lsn && lsn >= FromLsn && start.HasMissed(lsn));
         return new("Deleted records of", "partition", $"{Name}-{Partition} (start from {FromLsn - 1} to {ToLsn - 1})")
         {
             Kind = Kind,

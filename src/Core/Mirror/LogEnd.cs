@@ -48,17 +48,6 @@ public sealed record LogEnd(long Lsn, long TimeTick, IReadOnlyList<EpochStart> E
         return Lsn - (skipped * LogGap.LsnsPerEpoch);
     }
 
-    /// <summary>
-    /// The last LSN of the large gaps with which the log begins, or will begin; 0 if it has none. A small gap does not count: readers can
-    /// step through it, and some take a start that has passed their position for lost data.
-    /// </summary>
-    /// <param name="nextEpoch">The epoch that its next record begins with a large gap, or else <see cref="Epoch"/>.</param>
-    public long LeadingGapLsn(long nextEpoch)
-    {
-        var lsn = Epochs.Aggregate(0L, (at, e) => e.PreviousLsn == at && e.Lsn - at >= LogGap.LsnsPerEpoch ? e.Lsn : at);
-        return lsn == Lsn && nextEpoch > Epoch ? LargeGapEnd(nextEpoch) : lsn;
-    }
-
     /// <summary>The last LSN through which this log and <paramref name="other"/> hold the same records.</summary>
     public long CommonLsn(LogEnd other)
     {

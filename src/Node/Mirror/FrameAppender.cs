@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Audit;
 using Baton.Core.Mirror;
+using Baton.Core.Topics;
 using Baton.Core.Wal;
 using Baton.Kafka.Records;
 
@@ -130,10 +131,10 @@ internal sealed class FrameAppender(
 
             if (part.Start is { } start)
             {
-                var fromLsn = led.Log.StartLsn;
+                var earlier = led.Kafka.Start;
                 await led.Mirror.BeginAtAsync(start, source.Version);
                 acks.Wake();
-                AuditDeletion(part, fromLsn);
+                AuditDeletion(part, earlier);
             }
 
             led.Mirror.Copy.Heard(source.Primary.ClusterId, TimeOf(head), part.Behind);
@@ -145,12 +146,12 @@ internal sealed class FrameAppender(
     }
 
     // A topic that was copied after the deletion has never had those records.
-    private void AuditDeletion(MirrorPart part, long fromLsn)
+    private void AuditDeletion(MirrorPart part, LogStart earlier)
     {
         var (led, topic, partition) = partitions[part.Index];
-        if (part.Deletion is { } note && fromLsn < note.StartLsn && note.StartLsn <= led.Log.StartLsn && topic.CreatedAt <= note.At)
+        if (part.Deletion is { } note && earlier.Lsn < note.StartLsn && note.StartLsn <= led.Log.StartLsn && topic.CreatedAt <= note.At)
         {
-            var deletion = new RecordDeletion(topic, partition, led.Visible.StartLsn(fromLsn), note.StartLsn);
+            var deletion = new RecordDeletion(topic, partition, earlier.VisibleLsn, note.StartLsn);
             var author = new Author($"{note.By} at cluster {source.Primary.ClusterId}");
             source.Audit.Record([deletion.Describe(source.Role.Metadata, led.Kafka.Start, note.At)], author);
         }

@@ -73,15 +73,15 @@ internal sealed class KafkaLog(
     public Task<KafkaRead> FetchAsync(long from, int maxBytes, Isolation isolation, CancellationToken ct) => ReadAsync(from, async () =>
     {
         var start = Start;
-        var ends = await VisibleEndsAsync(start.Lsn, from, ct);
-        if (start.HasMissed(from, isolation) || await IsBeyondEndAsync(from, ct))
+        var ends = await VisibleEndsAsync(start.Lsn, from, ct) with { FirstLsn = start.VisibleLsn };
+        if (start.HasMissed(from) || await IsBeyondEndAsync(from, ct))
         {
             return new KafkaRead(ends with { Error = ApiErrorCode.RangeNotSatisfiable }, from, []);
         }
 
         var (end, batches) = (isolation == Isolation.All ? ends.EndLsn : ends.StableLsn, new FetchedBatches(maxBytes));
-        var last = Math.Min(end - 1, LastLsnNear(Math.Max(from, ends.FirstLsn)));
-        var next = from >= end || maxBytes <= 0 ? from : await ReaderOf(isolation).ReadAsync(from, ends.FirstLsn, last, batches, ct);
+        var last = Math.Min(end - 1, LastLsnNear(Math.Max(from, start.Lsn)));
+        var next = from >= end || maxBytes <= 0 ? from : await ReaderOf(isolation).ReadAsync(from, start.Lsn, last, batches, ct);
         var pieces = batches.ToPieces();
         var hasMore = next < end && (pieces.Count > 0 || maxBytes <= 0);
         return new KafkaRead(ends with { Bytes = pieces.Sum(p => p.Length), HasMore = hasMore }, next, pieces);
@@ -92,14 +92,14 @@ internal sealed class KafkaLog(
     public async Task<KafkaRead> RefreshAsync(KafkaRead earlier, long from, Isolation isolation, CancellationToken ct)
     {
         var start = Start;
-        var ends = await ReadAsync(from, () => VisibleEndsAsync(log.StartLsn, from, ct).AsTask());
+        var ends = await ReadAsync(from, () => VisibleEndsAsync(start.Lsn, from, ct).AsTask()) with { FirstLsn = start.VisibleLsn };
         var hasMore = earlier.NextLsn < (isolation == Isolation.All ? ends.EndLsn : ends.StableLsn);
-        return start.HasMissed(from, isolation) || (earlier.Found.Error is not null && from > log.LastDurableLsn + 1)
+        return start.HasMissed(from) || (earlier.Found.Error is not null && from > log.LastDurableLsn + 1)
             ? new KafkaRead(ends with { Error = ApiErrorCode.RangeNotSatisfiable }, from, [])
             : earlier with { Found = ends with { Bytes = earlier.Found.Bytes, HasMore = hasMore } };
     }
 
-    /// <summary>The start and end offsets that clients see.</summary>
+    /// <summary>The first LSN that can be read, and the ends that clients see. Their start is <see cref="LogStart.VisibleLsn"/>.</summary>
     /// <exception cref="ApiException">As <see cref="FetchAsync"/> has it.</exception>
     public Task<FetchedChannel> EndsAsync(CancellationToken ct) =>
         ReadAsync(log.LastDurableLsn, () => VisibleEndsAsync(log.StartLsn, fromLsn: long.MaxValue, ct).AsTask());
@@ -204,8 +204,7 @@ internal sealed class KafkaLog(
 
         try
         {
-            // An empty partition may end after a gap that is not written yet.
-            await MoveStartAsync(Math.Min(beforeLsn == DeleteMessagesRequest.All ? end : beforeLsn, log.LastDurableLsn + 1), ct);
+            await MoveStartAsync(beforeLsn == DeleteMessagesRequest.All ? end : beforeLsn, ct);
 
             // A switchover that began meanwhile may not have waited for this deletion.
             if (mirror.CheckRole() is { } changed)
@@ -213,7 +212,7 @@ internal sealed class KafkaLog(
                 throw changed.ToException();
             }
 
-            return new DeletedMessages(visible.StartLsn(log.StartLsn));
+            return new DeletedMessages(Start.VisibleLsn);
         }
         catch (Exception e) when (e is WalFencedException or ObjectDisposedException)
         {
@@ -226,23 +225,24 @@ internal sealed class KafkaLog(
     }
 
     /// <summary>
-    /// Moves the start forward. One manifest write stores the start and the LSNs of the last deleted messages, so a crash leaves both or
-    /// neither. Those LSNs are correct for that start even if another move runs concurrently.
+    /// Moves the start forward. One manifest write stores the start and the LSN of the last deleted message, so a crash leaves both or
+    /// neither. That LSN is correct for that start even if another move runs concurrently.
     /// </summary>
     /// <exception cref="WalFencedException">Another leader has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not respond. The start may or may not have moved.</exception>
     public async Task MoveStartAsync(long lsn, CancellationToken ct) => await SetStartAsync(await FindStartAsync(lsn, ct));
 
-    /// <summary>The start at a later LSN, with the last messages below it. It changes nothing.</summary>
+    /// <summary>The start at a later LSN, with the last message below it. It changes nothing.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
     public async Task<LogStart> FindStartAsync(long lsn, CancellationToken ct)
     {
         var (old, start) = (Start, LogStart.At(lsn));
         try
         {
-            var all = await LastMessageAsync(Isolation.All, lsn - 1);
-            var committed = all is { } last ? await LastMessageAsync(Isolation.Committed, last) : null;
-            start = new LogStart(lsn, all ?? old.LastDeletedLsn, committed ?? old.LastDeletedCommittedLsn);
+            var confirmed = log.ConfirmedLsn;
+            var found = await ReaderOf(Isolation.Committed).LastMessageAsync(old.Lsn, lsn - 1, confirmed, ct);
+            var last = found ?? old.LastDeletedCommittedLsn;
+            start = new LogStart(lsn, last, last);
         }
         catch (Exception e) when (e is WalDamagedException or WalTrimmedException or KafkaFormatException)
         {
@@ -251,12 +251,6 @@ internal sealed class KafkaLog(
         }
 
         return start;
-
-        Task<long?> LastMessageAsync(Isolation isolation, long lastLsn)
-        {
-            var confirmed = log.ConfirmedLsn;
-            return ReaderOf(isolation).LastMessageAsync(old.Lsn, lastLsn, confirmed, ct);
-        }
     }
 
     /// <summary>Stores a later start, and fails as <see cref="MoveStartAsync"/> does.</summary>
@@ -323,15 +317,14 @@ internal sealed class KafkaLog(
     }
 
     // A limit need not be a message. A control batch then takes the consumer to that end.
-    private async ValueTask<FetchedChannel> VisibleEndsAsync(long storedFirst, long fromLsn, CancellationToken ct)
+    private async ValueTask<FetchedChannel> VisibleEndsAsync(long first, long fromLsn, CancellationToken ct)
     {
         // The limits are also required before the search. The search could otherwise find the end of a tail just before its gap arrives.
         visible.RequireLimits(fromLsn);
-        var ends = await FindEndsAsync(storedFirst, ct);
-        var (limits, first) = (visible.RequireLimits(fromLsn), visible.StartLsn(storedFirst));
+        var ends = await FindEndsAsync(first, ct);
+        var limits = visible.RequireLimits(fromLsn);
         return ends with
         {
-            FirstLsn = first,
             EndLsn = Math.Max(first, Math.Min(ends.EndLsn, limits.Lsn + 1)),
             StableLsn = Math.Max(first, Math.Min(ends.StableLsn, limits.StableLsn + 1)),
         };

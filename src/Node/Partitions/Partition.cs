@@ -121,7 +121,7 @@ internal sealed class Partition
         Writes.ThrowIfFenced(batch.TxnId, written.LastLsn);
         return new AppendResponse(written.FirstLsn, written.LastLsn, written.TimeTick, Log.Term)
         {
-            StartLsn = Log.StartLsn,
+            StartLsn = Kafka.Start.VisibleLsn,
             AppendTimeMs = batch.UsesAppendTime ? KafkaAppends.AppendTimeMs(written) : null,
         };
 

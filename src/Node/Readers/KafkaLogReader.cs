@@ -30,8 +30,8 @@ internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolat
     /// Fills <paramref name="batches"/> for a consumer. If the last offsets that it passes have no message for it, a control batch takes
     /// it behind them: clients find the end only where it equals their position.
     /// </summary>
-    /// <param name="position">The consumer's next LSN. It may be below the start.</param>
-    /// <param name="startLsn">The log's start.</param>
+    /// <param name="position">The consumer's next LSN. It may be below <paramref name="startLsn"/>.</param>
+    /// <param name="startLsn">The first LSN that is not deleted.</param>
     /// <param name="endLsn">The last LSN to pass.</param>
     /// <param name="batches">The response.</param>
     /// <param name="ct">Gives up.</param>
@@ -47,6 +47,11 @@ internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolat
                 {
                     (next, timestamp) = (Math.Min(entry.Lsn, endLsn) + 1, MessageTimes.AppendMs(entry.Record));
                     skipped += LogReader.SizeOf(entry.Record);
+                }
+                else if (Math.Max(position, entry.FirstLsn) < startLsn)
+                {
+                    // The batch is partly deleted. The consumer skips that part only if it fetches from the start.
+                    break;
                 }
                 else if (batches.TryAdd(entry))
                 {

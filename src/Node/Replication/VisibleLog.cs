@@ -87,26 +87,6 @@ internal sealed class VisibleLog(ChannelLog log, ChannelMirror mirror, MirrorRol
         throw refusal.ToExceptionWithRetryAfter();
     }
 
-    /// <summary>The start that Kafka clients are told: see <see cref="LogEnd.LeadingGapLsn"/>.</summary>
-    /// <param name="storedLsn">The start that retention and DeleteRecords have set.</param>
-    /// <exception cref="ApiException">Unavailable: this node does not know the topic of a new partition yet.</exception>
-    public long StartLsn(long storedLsn)
-    {
-        if (role.Metadata.Mirror is not { Epoch: > 0 })
-        {
-            return storedLsn;
-        }
-
-        var (place, end) = (role.PlaceOf(log.Name), mirror.DurableEnd);
-        var nextEpoch = EpochChange.HasSmallGap(place.State, place.Topic, end.Epoch) ? end.Epoch : place.Epoch;
-        if (place.Kind == ChannelKind.Unknown && end.Lsn == 0)
-        {
-            throw MirrorAccess.Changing.ToException();
-        }
-
-        return Math.Max(storedLsn, end.LeadingGapLsn(nextEpoch) + 1);
-    }
-
     // A leader reports to the metadata only what it shows to readers, so that outlasts it.
     private long SafeLsn()
     {

@@ -57,15 +57,6 @@ public sealed class GapSizeTests
     }
 
     [Fact]
-    public void Only_large_gaps_before_the_first_record_move_the_start()
-    {
-        Assert.Equal(Large, new LogEnd(0, 0, []).LeadingGapLsn(1));
-        Assert.Equal(Large, new LogEnd(Large + 1, 0, [new(1, 0, Large)]).LeadingGapLsn(8));
-        Assert.Equal(0, new LogEnd(Large + 1, 0, [new(1, 1, Large + 1)]).LeadingGapLsn(1));
-        Assert.Equal(0, new LogEnd(2 * Span, 0, [new(1, 0, 2 * Span)]).LeadingGapLsn(1));
-    }
-
-    [Fact]
     public void The_smallest_gap_ages_with_the_message_behind_it()
     {
         var (index, lsn) = (new TimeIndex(), SmallGap.EndAfter(Span - 1));

@@ -221,20 +221,23 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
     }
 
     [Fact]
-    public async Task An_empty_partition_of_a_promoted_cluster_starts_where_its_first_record_will_be()
+    public async Task An_empty_partition_of_a_promoted_cluster_keeps_its_start_and_end()
     {
         _scene.Plane.Replication = new ReplicateStanding(1, Replicates: false)
         {
             Mirror = new(TopicFilter.All, null, []) { PrimarySince = 1 },
         };
         await Eventually.HoldsAsync(() => Role.Metadata.Mirror?.Epoch > 0 && Role.CheckGroups() is null, "it is promoted");
-        var start = await _log.OffsetAsync(ChannelTime.Earliest, Isolation.All);
-        Assert.Equal(($"|{start}", $"|{start}"), (await _log.ConsumeAsync(), await _log.ConsumeAsync(offset: start)));
+        Assert.Equal(0, await _log.OffsetAsync(ChannelTime.Earliest, Isolation.All));
+        Assert.Equal("|0", await _log.ConsumeAsync());
 
-        await AppendAsync();
+        // Version 0.9.0 gave the gap's end as the start, so a group may be there.
+        Assert.Null((await _log.FetchAsync(LogGap.LsnsPerEpoch, Isolation.All)).Head.Error);
 
-        Assert.Equal(start, await _log.OffsetAsync(ChannelTime.Earliest, Isolation.All));
-        Assert.Equal($"{start}:=m |{start + 1}", await _log.ConsumeAsync());
+        var end = (await AppendAsync()).LastLsn;
+
+        Assert.Equal(0, await _log.OffsetAsync(ChannelTime.Earliest, Isolation.All));
+        Assert.Equal($"{end - 1}:=m |{end}", await _log.ConsumeAsync());
     }
 
     [Fact]

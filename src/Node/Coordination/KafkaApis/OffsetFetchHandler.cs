@@ -78,7 +78,7 @@ internal sealed class OffsetFetchHandler(MirrorRole role, WalStore logs) : IKafk
                 if (IsLogStart(offsets[i]))
                 {
                     var manifest = await logs.ReadManifestAsync(topic.ChannelOf(offsets[i].Index), token);
-                    offsets[i] = offsets[i] with { Offset = (manifest?.FirstWantedLsn ?? 1) - 1, Metadata = "" };
+                    offsets[i] = offsets[i] with { Offset = (manifest?.Start.VisibleLsn ?? 1) - 1, Metadata = "" };
                 }
             });
         }

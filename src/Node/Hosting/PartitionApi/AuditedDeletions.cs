@@ -19,7 +19,7 @@ internal sealed class AuditedDeletions(MetadataCopy copy, AuditTrail audit, Time
     public async Task<DeletedMessages> DeleteAsync(
         Partition led, long beforeLsn, Author author, DateTimeOffset? requestedAt, CancellationToken ct)
     {
-        var (now, endLsn) = (time.GetUtcNow(), led.Log.LastDurableLsn + 1);
+        var now = time.GetUtcNow();
         var at = requestedAt is { } given && given <= now && now - given < LongestRequest ? given : now;
         if (copy.State.FindPartition(led.Name) is not var (topic, partition))
         {
@@ -27,9 +27,10 @@ internal sealed class AuditedDeletions(MetadataCopy copy, AuditTrail audit, Time
         }
 
         var toLsn = beforeLsn == DeleteMessagesRequest.All ? (await led.Kafka.EndsAsync(ct)).EndLsn : beforeLsn;
-        var deletion = new RecordDeletion(topic, partition, led.Visible.StartLsn(led.Log.StartLsn), toLsn);
+        var start = led.Kafka.Start;
+        var deletion = new RecordDeletion(topic, partition, start.VisibleLsn, toLsn);
         var wait = now - at < CommitWait ? CommitWait - (now - at) : TimeSpan.Zero;
-        if (toLsn <= deletion.FromLsn || (deletion.HasOwner(copy.State) && await copy.WaitAsync(deletion.IsRoutinePurge, wait, ct)))
+        if (toLsn <= start.Lsn || (deletion.HasOwner(copy.State) && await copy.WaitAsync(deletion.IsRoutinePurge, wait, ct)))
         {
             return await led.Kafka.DeleteMessagesAsync(toLsn, ct);
         }
@@ -44,7 +45,7 @@ internal sealed class AuditedDeletions(MetadataCopy copy, AuditTrail audit, Time
         finally
         {
             // A switchover fails the request even if the start has moved.
-            if (led.Log.StartLsn > deletion.FromLsn && led.Log.StartLsn >= Math.Min(toLsn, endLsn))
+            if (led.Log.StartLsn >= toLsn)
             {
                 audit.Record([deletion.Describe(copy.State, led.Kafka.Start, at)], author);
             }

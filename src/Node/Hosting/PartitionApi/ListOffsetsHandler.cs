@@ -50,8 +50,7 @@ internal sealed class ListOffsetsHandler(
         {
             if (timestamp == ChannelTime.Earliest)
             {
-                var start = led.Visible.StartLsn(led.Log.StartLsn);
-                return new FoundOffset(channel, null, start)
+                return new FoundOffset(channel, null, led.Kafka.Start.VisibleLsn)
                 {
                     SizeBytes = led.Cleanup.SizeBytes,
                     UpgradedAt = led.Cleanup.UpgradedAt,
