@@ -1,4 +1,3 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Topics;
 using Baton.Core.Transactions;
