@@ -3642,6 +3642,13 @@ components:
     Id: {type: string, pattern: '^[a-z0-9][a-z0-9._-]{0,62}$'}
     Channel: {type: string, pattern: '^(__metadata|[a-z0-9][a-z0-9._-]{0,62})$'}
     # Each of the others has the name of its type in the code.
+    AddedTopics:
+      description: Topics that new patterns have added, and that do not have the pair's guarantees yet.
+      type: object
+      required: [copying, joining]
+      properties:
+        copying: {type: array, items: {type: string}, description: Nothing waits for these.}
+        joining: {type: array, items: {type: string}, description: 'These have caught up, and their writes follow the RPO.'}
     Acl:
       description: Allows or denies one operation on some resources, by Kafka's rules.
       type: object
@@ -3934,8 +3941,6 @@ components:
         channels: {type: object, additionalProperties: {type: integer, format: int64}}
         metadataLsn: {type: integer, format: int64}
         needsNewAcks: {type: boolean}
-        unlessUnmarked: {$ref: '#/components/schemas/UnmarkedChannels'}
-        ignoresHeldCommits: {type: boolean, description: The metadata counts as reached even if the secondary's cut lacks held commits.}
     BarrierResponse:
       type: object
       required: [parts]
@@ -4146,6 +4151,7 @@ components:
       properties:
         topics: {$ref: '#/components/schemas/TopicFilter'}
         lastTopicId: {type: integer, format: int64}
+        omitsOnlyAddedTopics: {type: boolean, description: The cut covers all but the topics that are being added.}
     CutStatus:
       type: object
       required: [mode]
@@ -4154,6 +4160,7 @@ components:
         at: {type: string, format: date-time}
         ageMs: {type: integer, format: int64}
         incompleteTopics: {type: array, items: {type: string}, description: Topics that the secondary's cut does not cover yet.}
+        addedTopics: {type: array, items: {type: string}, description: Those of them that new patterns have added. Any other holds the cut.}
     DeadLetterView:
       type: object
       required: [at, reason]
@@ -4360,6 +4367,7 @@ components:
         mode: {type: string, enum: [lossless, cut, keepAll]}
         cutAt: {type: string, format: date-time}
         smallGapAfter: {type: integer, format: int64}
+        added: {$ref: '#/components/schemas/AddedTopics'}
     EpochStart:
       type: object
       required: [epoch, previousLsn, lsn]
@@ -5129,6 +5137,7 @@ components:
         timeoutAgeMs: {type: integer, format: int64, description: The time since the secondary was last too slow for a write.}
         partialPartitions: {type: integer, format: int32, description: Partitions whose older records the secondary was attached without.}
         incompleteTopics: {type: array, items: {type: string}, description: Topics that the secondary's cut does not cover yet.}
+        addedTopics: {type: array, items: {type: string}, description: Those of them that new patterns have added. Any other holds the cut.}
     MirrorMetadataRequest:
       type: object
       required: [clusterId, topics, sinceLsn]
@@ -5226,6 +5235,7 @@ components:
         topics: {$ref: '#/components/schemas/TopicFilter'}
         epoch: {type: integer, format: int64}
         syncTopics: {$ref: '#/components/schemas/SyncTopics'}
+        added: {$ref: '#/components/schemas/AddedTopics'}
         unmarkedTxnIds: {type: array, items: {type: integer, format: int64}}
         highestEpoch: {type: integer, format: int64}
         baseEpoch: {type: integer, format: int64}
@@ -5604,7 +5614,7 @@ components:
         changes: {$ref: '#/components/schemas/PortableMetadata'}
         takenAfterMs: {type: integer, format: int64}
         incompleteTopics: {type: array, items: {type: string}, description: Topics that a partial cut does not cover.}
-        partialId: {type: integer, format: int64, description: Tells partial cuts of one state apart.}
+        partialId: {type: integer, format: int64, description: 'For a partial cut: 0, or a number of 0.9.0, which may leave commits out.'}
     PortableGroup:
       type: object
       required: [groupId, offsets]
@@ -7308,13 +7318,6 @@ components:
       properties:
         id: {type: integer, format: int64}
         parts: {type: array, items: {$ref: '#/components/schemas/TriggerProbePart'}}
-    UnmarkedChannels:
-      type: object
-      description: Channels that a barrier does not wait for, unless they have a marker of this transaction or a later one.
-      required: [channels, sinceTxnId]
-      properties:
-        channels: {type: array, items: {type: string}}
-        sinceTxnId: {type: integer, format: int64}
     Unreplicated:
       type: object
       required: [what, fix]

@@ -38,7 +38,8 @@ internal static class PromotionFindings
                 { Cut.Mode: PromotionMode.Lossless } => new(Mode, Verdict.Ok, "lossless"),
                 { Cut.Mode: PromotionMode.KeepAll } => new(
                     Mode, Verdict.Wrong, "there is no consistent cut, so a promotion may tear transactions.", secondary.SeeStatus),
-                { Cut.IncompleteTopics: { } topics } => new(Mode, Verdict.Wrong, IncompleteTopicsWarning.Of(topics), secondary.SeeStatus),
+                { Cut: { IncompleteTopics: { } topics } cut } => new(
+                    Mode, Verdict.Wrong, IncompleteTopicsWarning.Of(topics, cut.AddedTopics), secondary.SeeStatus),
                 { Cut: not null } when secondary.View.Configuration!.MaxLagMs == 0 => new(
                     Mode, Verdict.Wrong, "a promotion would not be lossless, although the pair has RPO 0.", secondary.SeeStatus),
                 { Cut: { } cut } => new(Mode, Verdict.Ok, $"consistent cut{(cut.AgeMs is { } age ? $", {Lines.Span(age)} old" : "")}"),

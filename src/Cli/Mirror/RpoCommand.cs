@@ -168,7 +168,13 @@ internal static class RpoCommand
     {
         if (bound == 0)
         {
-            return await MirrorWait.UntilSynchronousAsync(asked, cancellationToken) ? null : [WitnessText.Suspended];
+            if (!await MirrorWait.UntilSynchronousAsync(asked, cancellationToken))
+            {
+                return [WitnessText.Suspended];
+            }
+
+            var links = (await asked.Cluster.GetAsync<MirrorStatus>("api/mirror", cancellationToken)).Links;
+            return links is [{ AddedTopics: { } added }, ..] ? [IncompleteTopicsWarning.Of(added, added)] : null;
         }
 
         return await MirrorWait.UntilAsynchronousAsync(asked, cancellationToken) switch

@@ -88,7 +88,8 @@ internal static class PartitionLoss
     /// <summary>What the primary's lag limit says of the loss; null for nothing. RPO 0 holds only in a lossless promotion.</summary>
     public static string? Bound(TopicLoss? loss, string source)
     {
-        var caveat = $", unless that mode ended after the last contact with {source}.";
+        var except = loss?.Cut?.IncompleteTopics is { } incomplete ? $", except in {InWords.Few(incomplete)}" : "";
+        var caveat = $"{except}, unless that mode ended after the last contact with {source}.";
         return loss switch
         {
             // A control plane before version 0.4.0 reports no mode.

@@ -21,7 +21,7 @@ internal static class PromotionModeText
 
         if (loss.Cut?.IncompleteTopics is { } incomplete)
         {
-            yield return IncompleteTopicsWarning.Of(incomplete);
+            yield return IncompleteTopicsWarning.Of(incomplete, loss.Cut.AddedTopics);
         }
 
         if (loss.Cut?.Mode == PromotionMode.Lossless)
@@ -44,6 +44,11 @@ internal static class PromotionModeText
         if (Mode(loss, keepsAll) is { } mode)
         {
             yield return mode;
+        }
+
+        if (loss.Cut?.IncompleteTopics is { } incomplete)
+        {
+            yield return $"Incomplete topics: {InWords.Few(incomplete)}. They were still being copied, and the rest is only on {source}.";
         }
 
         if (SetAside(loss) is { } offsets)

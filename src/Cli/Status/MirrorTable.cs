@@ -98,11 +98,16 @@ internal static class MirrorTable
         var (secondary, ageMs, hasNone) = sight.Configuration.Role == ClusterRole.Secondary
             ? (sight.Configuration.ClusterId, link.CutAgeMs ?? mirror.Cut?.AgeMs, mirror.Cut is null or { Mode: PromotionMode.KeepAll })
             : (link.ClusterId, link.CutAgeMs, link is { CutAgeMs: null, IsConnected: true });
+
+        // On a primary, the status has the cut of its last promotion.
+        var own = sight.Configuration.Role == ClusterRole.Secondary ? mirror.Cut : null;
+        var incomplete = own?.IncompleteTopics ?? link.IncompleteTopics;
+        var added = own?.AddedTopics ?? link.AddedTopics;
         return $"Consistent cut on {secondary}: " + (
             hasNone ? "none. A promotion would keep all that arrived, and may tear transactions."
             : ageMs is { } age ? $"{Lines.Span(age)} old."
             : "unknown.")
-            + ((mirror.Cut?.IncompleteTopics ?? link.IncompleteTopics) is { } topics ? $" {IncompleteTopicsWarning.Of(topics)}" : "");
+            + (incomplete is null ? "" : $" {IncompleteTopicsWarning.Of(incomplete, added)}");
     }
 
     private static string Direction(ClusterSight sight, MirrorLink link) =>

@@ -40,11 +40,6 @@ public sealed record ConsumerGroup(string GroupId, string? Protocol, GroupState 
         return this with { Offsets = Offsets.SetItem(topic, partitions.SetItem(partition, offset)), OffsetCount = OffsetCount + (partitions.ContainsKey(partition) ? 0 : 1) };
     }
 
-    /// <summary>Without the offset on one partition.</summary>
-    internal ConsumerGroup Without(string topic, int partition) => OffsetOf(topic, partition) is null ? this
-        : Offsets[topic].Count == 1 ? Without(topic)
-        : this with { Offsets = Offsets.SetItem(topic, Offsets[topic].Remove(partition)), OffsetCount = OffsetCount - 1 };
-
     /// <summary>Without the offsets on <paramref name="topic"/>.</summary>
     internal ConsumerGroup Without(string topic) =>
         Offsets.TryGetValue(topic, out var partitions) ? this with { Offsets = Offsets.Remove(topic), OffsetCount = OffsetCount - partitions.Count } : this;

@@ -19,14 +19,14 @@ public sealed partial record MetadataState
     /// <summary>The commands of the next cut. They have no effect yet.</summary>
     internal ImmutableList<MetadataCommand> Staged { get; init; } = [];
 
-    // A cut holds for the logs of one primary, one epoch and one set of topics.
+    // A cut holds for the logs of one primary, one epoch and one set of topics. RPO 0 lets it omit only topics that are being added.
     private MetadataState WithMirror(MirrorState next) => this with
     {
         Mirror = next,
         Staged = [],
         Cut = Cut is not null && next.Sync is { } sync
             && (next.Source, next.Lineage, next.Epoch, next.Topics) == (Mirror!.Source, Mirror.Lineage, Mirror.Epoch, Mirror.Topics)
-            ? Cut with { IsSynchronous = Cut.IsSynchronous && sync.Phase == SyncPhase.On }
+            ? Cut with { IsSynchronous = Cut.IsSynchronous && sync.Phase == SyncPhase.On && (Cut.Scope is null || next.Added is not null) }
             : null,
     };
 

@@ -10,17 +10,7 @@ namespace Baton.Core.Mirror;
 /// <param name="MetadataLsn">The node first waits until its own metadata has this LSN.</param>
 /// <param name="NeedsNewAcks">Earlier acknowledgements do not count: they may be of a log that the secondary has given up.</param>
 public sealed record BarrierRequest(
-    string ClusterId, IReadOnlyDictionary<string, long?> Channels, long MetadataLsn = 0, bool NeedsNewAcks = false) : IRequestBody
-{
-    /// <summary>Null for none.</summary>
-    public UnmarkedChannels? UnlessUnmarked { get; init; }
-
-    /// <summary>The metadata counts as reached even if the secondary's cut has <see cref="HeldCommits"/>.</summary>
-    public bool IgnoresHeldCommits { get; init; }
-}
-
-/// <summary>Channels that a barrier does not wait for, unless they have a marker of transaction <paramref name="SinceTxnId"/> on.</summary>
-public sealed record UnmarkedChannels(IReadOnlyList<string> Channels, long SinceTxnId);
+    string ClusterId, IReadOnlyDictionary<string, long?> Channels, long MetadataLsn = 0, bool NeedsNewAcks = false) : IRequestBody;
 
 /// <summary>The response: the channels that the node leads.</summary>
 public sealed record BarrierResponse(IReadOnlyList<BarrierPart> Parts);
@@ -38,37 +28,12 @@ public sealed class CutBarrier(IEnumerable<string> channels, IReadOnlyCollection
     /// <summary>What to ask next. A channel's LSN is fixed by its first response, so that a secondary with a steady lag passes.</summary>
     public IReadOnlyDictionary<string, long?> Left => _left;
 
-    /// <summary>See <see cref="BarrierRequest.UnlessUnmarked"/>.</summary>
-    public UnmarkedChannels? UnlessUnmarked { get; private set; }
-
-    /// <summary>See <see cref="BarrierRequest.IgnoresHeldCommits"/>.</summary>
-    public bool IgnoresHeldCommits { get; init; }
-
-    /// <summary>The barrier that makes <paramref name="state"/> a cut, except for the topics that are being copied.</summary>
+    /// <summary>The barrier that makes <paramref name="state"/> a cut, except for <see cref="AddedTopics.Copying"/>.</summary>
     /// <remarks>
     /// Nothing rests on the records of an importing topic, and its cutover waits for them by itself. Only RPO 0 promises them earlier.
     /// </remarks>
-    public static CutBarrier OfCut(MetadataState state, IReadOnlySet<string> copying) => Of(state, topic => !copying.Contains(topic.Name)
-        && (TopicImport.SourceOf(topic.Config) is null || TopicImport.IsEnding(topic) || state.Mirror!.Sync is { Phase: SyncPhase.On }));
-
-    /// <summary>As <see cref="OfCut"/>, but it also waits for a copied partition to which an unknown commit may have written.</summary>
-    /// <param name="state">The state.</param>
-    /// <param name="copying">The topics that are being copied.</param>
-    /// <param name="sinceTxnId">The secondary's cut is done with the transactions before this one.</param>
-    public static CutBarrier OfUnknownCommits(MetadataState state, IReadOnlySet<string> copying, long sinceTxnId)
-    {
-        if (state.Transactions.KnownId < sinceTxnId)
-        {
-            return OfCut(state, copying);
-        }
-
-        // A commit that is not complete may have no marker yet.
-        var committing = state.Transactions.ById.Values.Where(t => t.IsCommit).SelectMany(t => t.Partitions).Select(p => p.Topic);
-        var unmarked = copying.Except(committing, StringComparer.Ordinal).Select(state.Topics.GetValueOrDefault).OfType<TopicState>();
-        var barrier = OfCut(state, new HashSet<string>(StringComparer.Ordinal));
-        barrier.UnlessUnmarked = new([.. unmarked.SelectMany(ChannelsOf)], sinceTxnId);
-        return barrier;
-    }
+    public static CutBarrier OfCut(MetadataState state) => Of(state, topic => !state.Mirror!.IsCopying(topic)
+        && (TopicImport.SourceOf(topic.Config) is null || TopicImport.IsEnding(topic) || state.Mirror.Sync is { Phase: SyncPhase.On }));
 
     /// <summary>The wait for the mirrored topics of <paramref name="state"/>. It must begin after that state is durable.</summary>
     /// <param name="state">The state.</param>
@@ -81,10 +46,10 @@ public sealed class CutBarrier(IEnumerable<string> channels, IReadOnlyCollection
         return new(partitions.Select(p => p.Channel), [.. partitions.Where(p => p.IsNew).Select(p => p.Channel)]);
     }
 
-    /// <summary>As <see cref="Of"/>, with the metadata and the channels without a topic: all that RPO 0 covers.</summary>
+    /// <summary>The wait for all that RPO 0 covers, with the metadata and the channels without a topic.</summary>
     public static CutBarrier OfAll(MetadataState state, ClusterState cluster)
     {
-        var barrier = Of(state);
+        var barrier = Of(state, topic => !state.Mirror!.IsCopying(topic));
         foreach (var channel in cluster.PChannels.Where(c => c.Value.TopicId is null).Select(c => c.Key).Append(MetadataChannel.Name))
         {
             barrier._left[channel] = null;
@@ -122,25 +87,8 @@ public sealed class CutBarrier(IEnumerable<string> channels, IReadOnlyCollection
         }
     }
 
-    internal static IEnumerable<string> ChannelsOf(TopicState topic) => Enumerable.Range(0, topic.PartitionCount).Select(topic.ChannelOf);
-
-    /// <summary>Takes over how far <paramref name="earlier"/> has come with some channels.</summary>
-    internal CutBarrier Continuing(CutBarrier earlier, IEnumerable<string> continued)
-    {
-        foreach (var channel in continued)
-        {
-            if (earlier._left.TryGetValue(channel, out var lsn))
-            {
-                _left[channel] = lsn;
-            }
-            else
-            {
-                _left.Remove(channel);
-            }
-        }
-
-        return this;
-    }
+    /// <summary>Whether a partition of <paramref name="topic"/> is left.</summary>
+    public bool WaitsFor(TopicState topic) => Enumerable.Range(0, topic.PartitionCount).Select(topic.ChannelOf).Any(_left.ContainsKey);
 
     private static IEnumerable<TopicState> MirroredTopics(MetadataState state) => state.Topics.Values.Where(state.Mirror!.Topics.Matches);
 }

@@ -28,7 +28,8 @@ public static class EpochChange
 
     /// <summary>Whether the gap is small in a partition of <paramref name="topic"/> that is in <paramref name="logEpoch"/>.</summary>
     public static bool HasSmallGap(MirrorState? mirror, TopicState? topic, long logEpoch) =>
-        mirror?.Promotion?.SmallGapAfter is { } previous && topic?.BaseEpoch + logEpoch == previous;
+        mirror?.Promotion?.SmallGapAfter is { } previous && topic is not null && topic.BaseEpoch + logEpoch == previous
+        && mirror.Promotion.Added?.Contains(topic) != true;
 
     /// <summary>The commands that write a result of <see cref="PairRole.StateToLead"/>, in order.</summary>
     /// <param name="state">The metadata.</param>
@@ -50,7 +51,10 @@ public static class EpochChange
         var promotion = mode == PromotionMode.KeepAll ? null : new EpochPromotion(
             mode,
             state.Cut is null ? null : cutAt > state.Cut.At ? cutAt : state.Cut.At,
-            mode == PromotionMode.Lossless && state.Cut!.IsOnlySecondary ? mirror.Epoch : null);
+            mode == PromotionMode.Lossless && state.Cut!.IsOnlySecondary ? mirror.Epoch : null)
+        {
+            Added = mirror.IsCopy ? mirror.Added : null,
+        };
         var begin = new SetMirrorState(next with { Promotion = promotion, Sync = next.Sync is null ? null : SyncState.Off });
         return
         [

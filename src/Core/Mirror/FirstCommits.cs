@@ -62,6 +62,6 @@ public sealed record FirstCommits(IReadOnlyList<FirstCommit> Changed, IReadOnlyL
         return changes;
     }
 
-    internal static ImmutableSortedDictionary<int, GroupOffset> OffsetsIn(ConsumerGroup? group, TopicState topic) =>
+    private static ImmutableSortedDictionary<int, GroupOffset> OffsetsIn(ConsumerGroup? group, TopicState topic) =>
         group?.Offsets.GetValueOrDefault(topic.Name) ?? ImmutableSortedDictionary<int, GroupOffset>.Empty;
 }

@@ -5,7 +5,7 @@ namespace Baton.Core.Mirror;
 /// <summary>
 /// Keeps a secondary's cut for the other topics when one is restored, added or copied anew. Those commands drop the cut, as stored logs
 /// must replay as they did, and a <see cref="SetCut"/> behind them puts it back. A crash between the two leaves a secondary without a cut.
-/// Until the new topics have caught up, the primary sends partial cuts: see <see cref="HeldCommits"/>.
+/// The kept cut stands still until a restored or recopied topic has caught up. Beside <see cref="AddedTopics"/> it goes on.
 /// </summary>
 public static class KeptCut
 {
@@ -21,37 +21,48 @@ public static class KeptCut
             return null;
         }
 
+        var scope = cut.Scope is { OmitsOnlyAddedTopics: false } ? cut.Scope : new(cut.Scope?.Topics ?? was.Topics, before.LastLsn);
+
         // A synchronous cut would be continued without a barrier.
-        var kept = cut with { IsSynchronous = false, Scope = cut.Scope ?? new CutScope(was.Topics, before.LastLsn) };
+        var kept = cut with { IsSynchronous = false, Scope = scope };
         return new SetCut(Staged: 0, after.Retired.Count, kept);
     }
 
-    /// <summary>What a secondary stores for a partial cut; null if it has had no cut that the primary could continue.</summary>
+    /// <summary>What a secondary stores for a partial cut; null if it has had no cut that a primary of 0.9.0 could continue.</summary>
     /// <param name="cut">The cut, as if it covered all topics.</param>
     /// <param name="incomplete">The Kafka names of those that it does not cover.</param>
-    /// <param name="own">The secondary's metadata before it.</param>
+    /// <param name="own">The secondary's metadata before it, with the primary's mirror state.</param>
     internal static MirrorCut? Partial(MirrorCut cut, IReadOnlyList<string> incomplete, MetadataState own)
     {
-        if (own.Cut?.Scope is not { } earlier)
+        // Each topic is matched against each pattern. A narrower scope is true too: it only calls more topics incomplete.
+        var mirrored = own.Mirror!.Topics;
+        var scope = incomplete.Count <= TopicFilter.MaxPatterns
+            ? new CutScope(mirrored with { Exclude = [.. mirrored.Exclude, .. incomplete] }, own.LastLsn)
+            : own.Cut?.Scope ?? new CutScope(mirrored with { Exclude = ["*"] }, own.LastLsn);
+        if (own.Mirror.Added is not null)
         {
-            return null;
+            return cut with { Scope = scope with { OmitsOnlyAddedTopics = true } };
         }
 
-        // Each topic is matched against each pattern. The earlier scope is true too: it only calls more topics incomplete.
-        var mirrored = own.Mirror!.Topics;
-        var scope = new CutScope(mirrored with { Exclude = [.. mirrored.Exclude, .. incomplete] }, own.LastLsn);
-        return cut with { IsSynchronous = false, Scope = incomplete.Count <= TopicFilter.MaxPatterns ? scope : earlier };
+        // A primary of 0.9.0 leaves the commits that depend on those topics out of the cut.
+        return own.Cut?.Scope is null ? null : cut with { IsSynchronous = false, Scope = scope with { OmitsOnlyAddedTopics = false } };
     }
 
     /// <summary>The Kafka names of the topics that a secondary's cut does not cover; null for none, or without a cut.</summary>
     public static IReadOnlyList<string>? IncompleteTopics(this MetadataState state)
     {
-        if (state.Cut?.Scope is not { } scope)
+        if (state.Cut is not { Scope: var scope })
         {
             return null;
         }
 
-        var incomplete = state.Topics.Values.Where(t => state.Mirror!.Topics.Matches(t) && !scope.Covers(t));
+        var added = state.Mirror!.Added;
+        if (scope is null || (scope.OmitsOnlyAddedTopics && added is not null))
+        {
+            return added?.All;
+        }
+
+        var incomplete = state.Topics.Values.Where(t => state.Mirror.Topics.Matches(t) && (!scope.Covers(t) || added?.Contains(t) == true));
         return incomplete.Select(t => KafkaNames.Of(t.Name, t.Config)).ToList() is { Count: > 0 } names ? names : null;
     }
 

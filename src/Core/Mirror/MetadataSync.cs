@@ -114,7 +114,11 @@ public sealed class MetadataSync(MetadataState own, PortableMetadata primary, st
         var cut = primary.Cut is not { } taken || isInterrupted
             ? null
             : new MirrorCut(AskedAt.AddMilliseconds(taken.TakenAfterMs), changes.State.Sync is { Phase: SyncPhase.On }, IsOnlySecondary);
-        cut = cut is not null && primary.Cut!.IncompleteTopics is { } incomplete ? KeptCut.Partial(cut, incomplete, own) : cut;
+        if (cut is not null && primary.Cut!.IncompleteTopics is { } incomplete)
+        {
+            cut = KeptCut.Partial(cut, incomplete, own with { Mirror = state.Mirror });
+        }
+
         var staged = GroupsAndTransactions(state, changes).Select((command, index) => new StageCommand(index, command)).ToList();
         return [.. staged, new SetCut(staged.Count, state.Retired.Count, cut)];
     }

@@ -118,7 +118,7 @@ public static class MirrorAccess
         return (state?.Epoch ?? 0) - topic.BaseEpoch;
     }
 
-    /// <summary>The Kafka name of a topic. One that is not here may be on its way from the primary.</summary>
-    public static string KafkaNameOf(string name, MetadataState state) =>
+    // A topic that is not here may be on its way from the primary.
+    internal static string KafkaNameOf(string name, MetadataState state) =>
         state.Topics.TryGetValue(name, out var topic) ? KafkaNames.Of(topic.Name, topic.Config) : name;
 }

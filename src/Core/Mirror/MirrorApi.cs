@@ -169,7 +169,7 @@ public sealed record MirrorMetadataRequest(string ClusterId, TopicFilter Topics,
     /// <summary>See <see cref="CutStatus.IncompleteTopics"/>.</summary>
     public IReadOnlyList<string>? IncompleteTopics { get; init; }
 
-    /// <summary>With incomplete topics: its cut is done with the transactions before this one.</summary>
+    /// <summary>For a primary of 0.9.0, with incomplete topics: its cut is done with the transactions before this one.</summary>
     public long? SinceTxnId { get; init; }
 
     /// <summary>The <see cref="PortableCut.PartialId"/> that goes with <see cref="CutLsn"/>.</summary>

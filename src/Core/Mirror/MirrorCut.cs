@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Baton.Core.Metadata;
 
 namespace Baton.Core.Mirror;
@@ -33,6 +34,10 @@ public sealed record MirrorCut(DateTimeOffset At, bool IsSynchronous, bool IsOnl
 /// <param name="LastTopicId">No topic with a higher id on this cluster existed then.</param>
 public sealed record CutScope(TopicFilter Topics, long LastTopicId)
 {
+    /// <summary>The cut holds for all but the <see cref="MirrorState.Added"/> topics. The patterns may leave out more.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool OmitsOnlyAddedTopics { get; init; }
+
     /// <summary>Whether the cut holds for <paramref name="topic"/>.</summary>
     public bool Covers(TopicState topic) => Topics.Matches(topic) && topic.TopicId <= LastTopicId;
 }
@@ -54,7 +59,11 @@ public enum CutCoverage
 /// <param name="Mode">The promotion's mode.</param>
 /// <param name="CutAt">The time of its cut; null if it returned to the cluster's own state.</param>
 /// <param name="SmallGapAfter">Logs in this cluster epoch get a <see cref="SmallGap"/>; null if none does.</param>
-public sealed record EpochPromotion(PromotionMode Mode, DateTimeOffset? CutAt = null, long? SmallGapAfter = null);
+public sealed record EpochPromotion(PromotionMode Mode, DateTimeOffset? CutAt = null, long? SmallGapAfter = null)
+{
+    /// <summary>The topics that were still being added; null for none. The former primary may be any distance ahead in them.</summary>
+    public AddedTopics? Added { get; init; }
+}
 
 /// <summary>How far a secondary's log is sure to survive a promotion.</summary>
 /// <param name="KeptLsn">No record through here is voided.</param>
@@ -74,6 +83,9 @@ public sealed record CutBounds(long KeptLsn, long StableLsn)
 /// <param name="AgeMs">On a secondary, how long ago that was. An idle cut is confirmed once a second.</param>
 public sealed record CutStatus(PromotionMode Mode, DateTimeOffset? At = null, long? AgeMs = null)
 {
-    /// <summary>On a secondary, the topics that the cut does not cover yet; null if there is none.</summary>
+    /// <summary>The topics that the cut does not cover; null if there is none. After a promotion only added ones are named.</summary>
     public IReadOnlyList<string>? IncompleteTopics { get; init; }
+
+    /// <summary>Those of them that are <see cref="Mirror.AddedTopics"/>; null if none is. Any other holds the cut.</summary>
+    public IReadOnlyList<string>? AddedTopics { get; init; }
 }

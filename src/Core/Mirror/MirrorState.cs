@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Baton.Core.Metadata;
 
 namespace Baton.Core.Mirror;
 
@@ -57,6 +58,9 @@ public sealed record MirrorState(Guid Lineage, string KafkaClusterId, IReadOnlyL
     /// <summary>The topics that have RPO 0 by themselves; null for none.</summary>
     public SyncTopics? SyncTopics { get; init; }
 
+    /// <summary>The topics that do not have the pair's guarantees yet; null for none.</summary>
+    public AddedTopics? Added { get; init; }
+
     /// <summary>How the epoch began. Null in epoch 0, and after a promotion without a cut.</summary>
     public EpochPromotion? Promotion { get; init; }
 
@@ -66,6 +70,9 @@ public sealed record MirrorState(Guid Lineage, string KafkaClusterId, IReadOnlyL
     /// <summary>Whether the topics are copies.</summary>
     [JsonIgnore]
     public bool IsCopy => Source is not null;
+
+    /// <summary>Whether <paramref name="topic"/> is in <see cref="AddedTopics.Copying"/>.</summary>
+    public bool IsCopying(TopicState topic) => Added?.IsCopying(topic) == true;
 
     /// <summary>The state of a secondary that has <paramref name="own"/>, once it follows this one.</summary>
     /// <param name="own">The secondary's state so far.</param>
@@ -87,7 +94,8 @@ public sealed record MirrorState(Guid Lineage, string KafkaClusterId, IReadOnlyL
         && (UnmarkedTxnIds ?? []).SequenceEqual(other.UnmarkedTxnIds ?? [])
         && (Lineage, Topics, Source, Version) == (other.Lineage, other.Topics, other.Source, other.Version)
         && (Sync, SyncTopics, Promotion, KafkaClusterId) == (other.Sync, other.SyncTopics, other.Promotion, other.KafkaClusterId)
-        && (Epoch, HighestEpoch, BaseEpoch) == (other.Epoch, other.HighestEpoch, other.BaseEpoch);
+        && (Epoch, HighestEpoch, BaseEpoch) == (other.Epoch, other.HighestEpoch, other.BaseEpoch)
+        && Added == other.Added;
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Epoch, Version);

@@ -68,8 +68,8 @@ public sealed record MirrorStatus(
 /// <summary>Mirroring between this cluster and one other, over all partitions and the metadata.</summary>
 /// <param name="ClusterId">The other cluster.</param>
 /// <param name="IsConnected">Every partition and the metadata have been compared with it in the last seconds, and continue there.</param>
-/// <param name="IsEqual">Besides, the secondary has all of it durably.</param>
-/// <param name="LagMs">The age of the oldest record that the secondary lacks; null where that is not known.</param>
+/// <param name="IsEqual">Besides, the secondary has all of it durably, and no topic is still being added.</param>
+/// <param name="LagMs">The age of the oldest record that the secondary lacks, except in added topics; null if that is not known.</param>
 /// <param name="PartitionsBehind">How many partitions are not known to be equal.</param>
 public sealed record MirrorLink(string ClusterId, bool IsConnected, bool IsEqual, long? LagMs, int PartitionsBehind)
 {
@@ -83,9 +83,12 @@ public sealed record MirrorLink(string ClusterId, bool IsConnected, bool IsEqual
     /// <summary>See <see cref="CutStatus.IncompleteTopics"/>.</summary>
     public IReadOnlyList<string>? IncompleteTopics { get; init; }
 
-    /// <summary>It is not connected, but would be without the <see cref="IncompleteTopics"/>.</summary>
+    /// <summary>See <see cref="CutStatus.AddedTopics"/>.</summary>
+    public IReadOnlyList<string>? AddedTopics { get; init; }
+
+    /// <summary>As <see cref="IsConnected"/>, without the topics in <see cref="Mirror.AddedTopics.Copying"/>.</summary>
     [JsonIgnore]
-    public bool LacksOnlyIncompleteTopics { get; init; }
+    public bool IsProtecting { get; init; }
 
     /// <summary>The lowest <see cref="ChannelLink.TimeoutAgeMs"/> of all channels.</summary>
     public long? TimeoutAgeMs { get; init; }

@@ -102,9 +102,12 @@ public sealed class MirrorSurvey(
         var topics = from topic in metadata.Topics.Values
                      let name = KafkaNames.Of(topic.Name, topic.Config)
                      where chosen.Matches(name)
-                     select new ProtectedTopic(name, Snapshot.ProtectionOf(name, CopiesOf(topic, haveCuts && !incomplete.Contains(name))));
+                     let protection = Snapshot.ProtectionOf(name, CopiesOf(topic, haveCuts && !incomplete.Contains(name)))
+                     select new ProtectedTopic(name, IsAdded(topic) ? TopicProtection.Unconfirmed : protection);
         return new(chosen.Patterns, haveCuts && Snapshot.ConfirmedPatterns().Count == chosen.Patterns.Count, [.. topics]);
     }
+
+    private bool IsAdded(TopicState topic) => metadata.Mirror?.Added?.Contains(topic) == true;
 
     private TopicCopies CopiesOf(TopicState topic, bool isInCuts)
     {
@@ -121,6 +124,7 @@ public sealed class MirrorSurvey(
         return new(metadata.BestMode(), at, at is null ? null : Math.Max(0, (long)(now - at.Value).TotalMilliseconds))
         {
             IncompleteTopics = metadata.IncompleteTopics(),
+            AddedTopics = metadata.Cut is null ? null : metadata.Mirror!.Added?.All,
         };
     }
 
@@ -129,7 +133,11 @@ public sealed class MirrorSurvey(
     {
         not { IsCopy: false, Epoch: > 0 } => null,
         { Promotion: { } last } => new(
-            metadata.IsRecovered() && metadata.Transactions.Recovery.ProducersSince is null ? PromotionMode.Cut : last.Mode, last.CutAt),
+            metadata.IsRecovered() && metadata.Transactions.Recovery.ProducersSince is null ? PromotionMode.Cut : last.Mode, last.CutAt)
+        {
+            IncompleteTopics = last.Added?.All,
+            AddedTopics = last.Added?.All,
+        },
         _ => new(PromotionMode.KeepAll),
     };
 
@@ -146,8 +154,11 @@ public sealed class MirrorSurvey(
             problems.Add($"Not being mirrored {direction}: {InWords.Few([.. same.Select(c => NameOf(c.Channel))])}. Reason: {reason}.");
         }
 
-        var lagMs = mirrored.Exists(c => c.Link is null) ? (long?)null : mirrored.Max(c => c.Link!.LagMs);
-        if (broken.Count == 0 && lagMs >= PlannedSwitchover.MostLagMs)
+        // Nothing waits for a topic that is being copied, so its lag is not the pair's.
+        var awaited = mirrored.FindAll(c => !Snapshot.IsCopying(c.Channel));
+        var isInterrupted = broken.Exists(c => !Snapshot.IsCopying(c.Channel));
+        var lagMs = awaited.Exists(c => c.Link is null) ? (long?)null : awaited.Max(c => c.Link!.LagMs);
+        if (!isInterrupted && lagMs >= PlannedSwitchover.MostLagMs)
         {
             problems.Add($"Mirroring {direction} is {lagMs / 1_000} s behind.");
         }
@@ -158,20 +169,20 @@ public sealed class MirrorSurvey(
         {
             problems.Insert(0, ReturningPrimary.Problem(peer, role.Witness is not null));
         }
-        else if (acceptsWrites && role.MaxLagMs is { } bound && (broken.Count > 0 || (bound > 0 && lagMs > bound)))
+        else if (acceptsWrites && role.MaxLagMs is { } bound && (isInterrupted || (bound > 0 && lagMs > bound)))
         {
             var next = role.Witness is not null && bound == 0
                 ? "They go on once this cluster has removed it in the witness."
                 : $"{ifLost} `baton rpo off`.";
             problems.Add($"Writes wait for cluster {peer}, because maxLagMs is {bound}. {next}");
         }
-        else if (acceptsWrites && broken.Count > 0 && Snapshot.SyncPatterns is { } chosen)
+        else if (acceptsWrites && isInterrupted && Snapshot.SyncPatterns is { } chosen)
         {
             problems.Add(
                 $"Writes to {InWords.Few(chosen)} have RPO 0, and wait for cluster {peer}. "
                 + $"{ifLost} `baton rpo off --topic '*'`.");
         }
-        else if (broken.Count == 0 && Slowness(peer) is { } slowness)
+        else if (!isInterrupted && Slowness(peer) is { } slowness)
         {
             problems.Add(slowness);
         }
@@ -182,18 +193,23 @@ public sealed class MirrorSurvey(
             problems.Add($"Cluster {peer} has not heard of removals in {InWords.Few(places)}. If it is promoted now, repeat them there.");
         }
 
+        var added = metadata.Mirror?.Added?.All;
+        if (acceptsWrites && added is not null)
+        {
+            problems.Add($"Not protected yet: {InWords.Few(added)}. An added topic is protected once its copy {direction} has caught up.");
+        }
+
         var isConnected = everyNodeSaid && broken.Count == 0;
         var behind = mirrored.Where(c => c.Link is not { IsEqual: true } || metadata.AwaitsSkip(c.Channel)).ToList();
-        var incomplete = Requests.FirstOrDefault(r => r.ClusterId == peer)?.IncompleteTopics;
-        return new MirrorLink(
-            peer, isConnected, isConnected && behind.Count == 0, lagMs, behind.Count(c => !MetadataChannel.Is(c.Channel)))
+        var isEqual = isConnected && behind.Count == 0 && added is null;
+        var incomplete = Requests.FirstOrDefault(r => r.ClusterId == peer)?.IncompleteTopics ?? added;
+        return new MirrorLink(peer, isConnected, isEqual, lagMs, behind.Count(c => !MetadataChannel.Is(c.Channel)))
         {
             CutAgeMs = LinkOf(MetadataChannel.Name, peer) is { HasCut: true } link ? link.LagMs : null,
             TimeoutAgeMs = _said.Keys.Min(c => LinkOf(c, peer)?.TimeoutAgeMs),
             IncompleteTopics = incomplete,
-            LacksOnlyIncompleteTopics = everyNodeSaid && !isConnected && broken.TrueForAll(c =>
-                metadata.FindPartition(c.Channel) is var (topic, _)
-                && incomplete?.Contains(KafkaNames.Of(topic.Name, topic.Config), StringComparer.Ordinal) == true),
+            AddedTopics = added,
+            IsProtecting = everyNodeSaid && !isInterrupted,
             PartialPartitions = mirrored.Count(c => c.Link is { IsPartial: true }),
         };
     }

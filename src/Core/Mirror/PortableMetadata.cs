@@ -57,13 +57,13 @@ public sealed record PortableOffset(string Topic, int Partition, long Offset, st
 /// <param name="TakenAfterMs">When it was the latest state, counted from the request's arrival; negative for an earlier time.</param>
 public sealed record PortableCut(PortableMetadata Changes, long TakenAfterMs)
 {
-    /// <summary>
-    /// The Kafka names of the topics that it does not cover; null if it covers all. Such a <i>partial</i> cut may lack
-    /// <see cref="HeldCommits"/>.
-    /// </summary>
+    /// <summary>The <see cref="PartialId"/> of a cut that has all commits of its state.</summary>
+    public const long AllCommits = 0;
+
+    /// <summary>The Kafka names of the topics that it does not wait for, which make it <i>partial</i>; null if there is none.</summary>
     public IReadOnlyList<string>? IncompleteTopics { get; init; }
 
-    /// <summary>Tells partial cuts of one state apart; null for any other cut.</summary>
+    /// <summary>Null unless it is partial. A primary of 0.9.0 numbers its partial cuts from 1, and may leave commits out of them.</summary>
     public long? PartialId { get; init; }
 }
 

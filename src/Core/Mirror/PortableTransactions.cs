@@ -5,7 +5,7 @@ namespace Baton.Core.Mirror;
 
 /// <summary>The coordinator's state in <see cref="PortableMetadata"/>: all of it, or what has changed.</summary>
 /// <param name="Producers">Producers that are new or changed.</param>
-/// <param name="Transactions">Transactions that are new or changed, without topics that are not mirrored.</param>
+/// <param name="Transactions">Transactions that are new or changed, without topics that are not mirrored or still being added.</param>
 /// <param name="DeletedProducers">Transactional ids that are gone.</param>
 /// <param name="DeletedTransactions">Transactions that are gone.</param>
 /// <param name="KnownId">See <see cref="CoordinatorState.KnownId"/>.</param>
@@ -32,8 +32,11 @@ public sealed record PortableTransactions(
 
         // An ongoing transaction cannot go on at another cluster without its other topics, so there it has timed out.
         KafkaTransaction Mirrored(KafkaTransaction whole) =>
-            whole.Only(name => state.Topics.TryGetValue(name, out var topic) && state.Mirror!.Topics.Matches(topic)) is var part
+            whole.Only(IsProtected) is var part
             && ReferenceEquals(part, whole) ? whole : part with { ExpiresAt = DateTimeOffset.UnixEpoch };
+
+        bool IsProtected(string name) => state.Topics.TryGetValue(name, out var topic) && state.Mirror!.Topics.Matches(topic)
+            && state.Mirror.Added?.Contains(topic) != true;
     }
 
     /// <summary>The commands that go before the groups' offsets: a commit must be known before its offsets are.</summary>

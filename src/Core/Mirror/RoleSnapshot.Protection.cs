@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Witness;
 
@@ -12,6 +13,9 @@ public readonly partial record struct RoleSnapshot
 
     /// <summary>The patterns of the topics that wait for the secondaries of this primary while others do not; null for none.</summary>
     public IReadOnlyList<string>? SyncPatterns => Mirror is { Secondaries.Count: > 0 } && !IsSynchronous ? Chosen?.Patterns : null;
+
+    /// <summary>Whether every member knows <see cref="AddedTopics"/>. A metadata leader of 0.9.0 would count them as protected.</summary>
+    public bool KnowsAddedTopics => Cluster?.FeatureLevel >= FeatureLevel.Version10;
 
     // The witness keeps a secondary that it does not list from being promoted, so nothing waits for that one.
     private bool IsAlone => Mirror is { Secondaries.Count: > 0, Witness.Phase: WitnessPhase.Alone };
@@ -32,7 +36,7 @@ public readonly partial record struct RoleSnapshot
             return TopicProtection.NoSecondary;
         }
 
-        if (topic is not null && !role.Topics!.Matches(topic))
+        if (topic is not null && (!role.Topics!.Matches(topic) || IsCopyingTopic(topic)))
         {
             return TopicProtection.NotMirrored;
         }
@@ -77,6 +81,10 @@ public readonly partial record struct RoleSnapshot
         };
     }
 
+    /// <summary>Whether <paramref name="channel"/> is of a topic in <see cref="AddedTopics.Copying"/>, for which nothing waits.</summary>
+    public bool IsCopying(string channel) => Metadata.Mirror is { } state && (state.Added is not null || state.Topics != Mirror?.Topics)
+        && PlaceOf(channel).Topic is { } topic && IsCopyingTopic(KafkaNames.Of(topic.Name, topic.Config));
+
     /// <summary>Whether a change of the metadata has RPO 0, if it concerns these topics, by their Kafka names.</summary>
     public bool HasRpoZero(IEnumerable<string> topics)
     {
@@ -101,5 +109,10 @@ public readonly partial record struct RoleSnapshot
     /// </summary>
     public bool NeedsWholeCopy(string channel) => Mirror is { MaxLagMs: null } && SyncPatterns is not null
         && PlaceOf(channel).Topic is { } topic && Chosen!.Matches(topic)
-        && !TopicFilter.MatchesAny(Chosen.Confirmed, KafkaNames.Of(topic.Name, topic.Config));
+        && (IsCopying(channel) || !TopicFilter.MatchesAny(Chosen.Confirmed, KafkaNames.Of(topic.Name, topic.Config)));
+
+    // The role has new patterns before the metadata does. A node that may have missed metadata cannot tell that the topic has joined.
+    private bool IsCopyingTopic(string topic) => Metadata.Mirror is { } state && !MayHaveMissedMetadata
+        && (state.Added?.IsCopying(topic) == true || (!state.IsCopy && state.Topics != Mirror!.Topics && !state.Topics.Matches(topic)))
+        && KnowsAddedTopics;
 }

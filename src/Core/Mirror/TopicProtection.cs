@@ -15,7 +15,7 @@ public enum TopicProtection
     /// <summary>All but the older ones, without which a secondary was attached.</summary>
     PartialHistory,
 
-    /// <summary>None: the mirror's patterns leave the topic out.</summary>
+    /// <summary>None: the mirror's patterns leave the topic out, or it was added and has not caught up.</summary>
     NotMirrored,
 
     /// <summary>None: there is no cluster to promote.</summary>

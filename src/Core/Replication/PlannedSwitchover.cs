@@ -50,7 +50,7 @@ public static class PlannedSwitchover
     {
         ArgumentNullException.ThrowIfNull(status);
         var link = status.Links.FirstOrDefault(l => l.ClusterId == to);
-        var isClose = link is { IsConnected: true, LagMs: < MostLagMs };
+        var isClose = link is { IsConnected: true, LagMs: < MostLagMs, AddedTopics: null };
         return new Precondition(
             $"{to} mirrors every topic, and is less than {MostLagMs / 1_000} s behind",
             isClose,

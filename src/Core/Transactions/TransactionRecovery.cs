@@ -46,7 +46,8 @@ public sealed class TransactionRecovery
             KeepAll(partitions);
         }
 
-        foreach (var open in _open)
+        // An added topic may lack the marker of a complete transaction. Its partition aborts that by itself, and the outcome stays.
+        foreach (var open in _open.Where(o => state.Mirror.Promotion is null || !Table.IsComplete(o.Key)))
         {
             _outcomes.TryAdd(open.Key, (open.First().Open.ProducerId, false));
         }

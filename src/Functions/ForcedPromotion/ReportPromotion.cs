@@ -96,6 +96,7 @@ internal sealed class ReportPromotion(
         + $"{report.TransactionsRolledBack} transactions rolled back, "
         + $"{report.BroadcastsSupplemented} broadcasts supplemented, {report.BroadcastsIncomplete.Count} left incomplete."
         + ModeOf(report.Topics)
+        + (report.Topics?.Cut?.IncompleteTopics is { } incomplete ? $" Incomplete topics: {InWords.Few(incomplete)}." : "")
         + (TakenOver.UnknownLoss(report.LastReplicated) is { Count: > 0 } unknown
             ? $" The data loss is unknown: nothing had been replicated to {InWords.Few(unknown)}."
             : "")

@@ -158,18 +158,6 @@ internal sealed class MetadataCopy(TimeProvider time)
         }
     }
 
-    /// <summary>The states after <paramref name="state"/>, oldest first; null if that is not among the latest.</summary>
-    /// <remarks>A leader publishes the state after each append, so none is missing within its term.</remarks>
-    public List<MetadataState>? Since(MetadataState state)
-    {
-        lock (_gate)
-        {
-            return _state.LastLsn == state.LastLsn ? []
-                : _recent.Any(s => s.LastLsn == state.LastLsn) ? [.. _recent.Where(s => s.LastLsn > state.LastLsn)]
-                : null;
-        }
-    }
-
     /// <summary>Hash of a state. The last one is cached, since it takes milliseconds where there are many topics.</summary>
     public string HashOf(MetadataState state)
     {

@@ -256,6 +256,7 @@ internal static class NodeServices
         services.AddSingleton<RoleLeases>();
         services.AddJobs<MetadataMirror>();
         services.AddJobs<SyncTopicsKeeper>();
+        services.AddJobs<AddedTopicsKeeper>();
         services.AddJobs<RejoinCatchUp>();
         services.AddJobs<PartitionMirrors>();
         services.AddJobs<PromotionWatch>();

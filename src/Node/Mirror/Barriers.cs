@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Mirror;
-using Baton.Core.Transactions;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Runtime;
@@ -40,14 +39,7 @@ internal sealed class Barriers(
                 from node in known.Nodes
                 where byLeader.Contains(node.Key) || (metadataLsn > 0 && node.Value.IsLive)
                 let led = byLeader[node.Key].ToDictionary(StringComparer.Ordinal)
-                let request = new BarrierRequest(secondary, led, metadataLsn, needsNewAcks)
-                {
-                    UnlessUnmarked = barrier.UnlessUnmarked is { } all
-                        ? all with { Channels = [.. all.Channels.Where(led.ContainsKey)] }
-                        : null,
-                    IgnoresHeldCommits = barrier.IgnoresHeldCommits,
-                }
-                select CallAsync(node.Key, node.Value.Endpoint, request));
+                select CallAsync(node.Key, node.Value.Endpoint, new BarrierRequest(secondary, led, metadataLsn, needsNewAcks)));
             if (metadataLsn == 0 || !responses.Contains(null))
             {
                 barrier.Take(responses.SelectMany(r => r?.Parts ?? []), await ReadStateAsync());
@@ -74,13 +66,13 @@ internal sealed class Barriers(
             throw new ApiException(ApiErrorCode.Unavailable, $"this node's metadata has not reached LSN {request.MetadataLsn}");
         }
 
-        var (began, unmarked) = (time.GetTimestamp(), await FindUnmarkedAsync(request));
+        var began = time.GetTimestamp();
 
         // A restored partition is left out until it has skipped the used offsets, so that every cut with it has that gap.
         var targets = (from channel in request.Channels
                        let led = channels.Find(channel.Key)
                        where led is not null && !copy.State.AwaitsSkip(channel.Key)
-                       select (Led: led, Lsn: channel.Value ?? (unmarked.Contains(led) ? 0 : led.Log.LastDurableLsn))).ToList();
+                       select (Led: led, Lsn: channel.Value ?? led.Log.LastDurableLsn)).ToList();
         foreach (var (led, lsn) in targets)
         {
             while (led.Mirror.Secondaries.Moved is var moved && !IsReached(led, lsn) && time.GetElapsedTime(began) < LongestWait)
@@ -93,27 +85,7 @@ internal sealed class Barriers(
 
         bool IsReached(LedChannel led, long lsn) => lsn == 0
             || (led.Mirror.Secondaries.Of(request.ClusterId) is { Problem: null } ack && ack.Lsn >= lsn
-                && (request.IgnoresHeldCommits || ack.Held.AfterLsn >= lsn)
                 && (!request.NeedsNewAcks || ack.HeardAt >= began));
-    }
-
-    private async Task<HashSet<LedChannel>> FindUnmarkedAsync(BarrierRequest request)
-    {
-        // A partition forgets the markers of idle producers.
-        var unmarked = new HashSet<LedChannel>();
-        if (request.UnlessUnmarked is not { } asked
-            || TransactionIds.TimeOf(asked.SinceTxnId) < time.GetUtcNow().AddMilliseconds(-self.Value.ProducerIdExpirationMs))
-        {
-            return unmarked;
-        }
-
-        foreach (var led in asked.Channels.Select(name => channels.Find(name)).OfType<LedChannel>())
-        {
-            var found = await led.Log.LockedAsync(() => led.Log.Machine.DescribeTransactions(new([], SinceTxnId: asked.SinceTxnId)));
-            unmarked.UnionWith(found.MarkedTxnIds.Count == 0 ? [led] : []);
-        }
-
-        return unmarked;
     }
 
     private async Task<BarrierResponse?> CallAsync(string nodeId, Uri endpoint, BarrierRequest request)

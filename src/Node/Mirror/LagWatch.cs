@@ -74,7 +74,7 @@ internal sealed class LagWatch(
             }
             else if (role.PlaceOf(name).Kind == ChannelKind.Mirrored)
             {
-                // A partial cut moves on without a partition that has a held commit, so committed readers would wait there.
+                // A primary of 0.9.0 leaves some commits out of its partial cuts, and committed readers would wait at those.
                 var bounds = role.Metadata.Cut?.Scope is null ? null : channels.Find(name)?.Mirror.Cut.Bounds();
                 yield return (name, bounds?.KeptLsn ?? copy?.CompleteAt?.UtcTicks);
             }

@@ -108,6 +108,8 @@ internal sealed class MetadataMirror(
                 coordinator.ClassicGroups.Promoting();
             }
 
+            var addsTopics = standing.Role.Secondaries.Count > 0 && role.Snapshot().KnowsAddedTopics;
+            next = next with { Added = addsTopics ? AddedTopics.Under(next, head) : null };
             var commands = EpochChange.Commands(head, next, standing.Role.Basis.Origin, coordinator.Log.Mirror.Copy.CompleteAt);
             await coordinator.Mirrored.WriteAsync(commands, standing.Version);
             log.LogInformation("This cluster writes the mirrored topics ({Topics}) in epoch {Epoch}", next.Topics, next.Epoch);
@@ -249,6 +251,12 @@ internal sealed class MetadataMirror(
         if (own.Retired.Count != asked.Retired)
         {
             news = news with { Cut = null };
+        }
+
+        // Nodes of 0.9.0 would not store it.
+        if (!role.Snapshot().KnowsAddedTopics)
+        {
+            news = news with { State = news.State with { Added = null } };
         }
 
         if (own.Mirror?.Version > version)

@@ -7,7 +7,6 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Operations;
-using Baton.Core.Replication;
 using Baton.Edge.Audit;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination;
@@ -134,10 +133,10 @@ internal sealed class MirrorMetadataHandler(
             }
 
             var news = PortableMetadata.AheadOfCut(before, now, role.ClusterId);
-            var source = _sources.GetOrCreateValue(led).GetOrAdd(request.ClusterId, _ => new(barriers, copy, role.ClusterId, time));
+            var sources = _sources.GetOrCreateValue(led);
             if (news.IsComplete)
             {
-                source.Restart(news.Lsn);
+                sources[request.ClusterId] = new CutSource(barriers, role.ClusterId, time) { CompleteLsn = news.Lsn };
 
                 // The secondary deletes whatever this does not list, so it must not come from a leader that has been replaced.
                 await coordinator.Store.ReadConfirmedAsync(Confirmation.Leader, ct);
@@ -145,11 +144,12 @@ internal sealed class MirrorMetadataHandler(
             }
 
             led.Log.ThrowIfEnded();
+            var source = sources.GetOrAdd(request.ClusterId, _ => new CutSource(barriers, role.ClusterId, time));
             (source.Request, source.Known) = (request, now.Mirror);
-            var (cut, cutState, round, held) = source.Next(request, now, began);
-            news = news with { Cut = cut, FirstCommits = FirstCommits.Between(before!, cutState, now) };
+            var (cut, round) = source.Next(request, now, began);
+            news = news with { Cut = cut, FirstCommits = FirstCommits.Between(before!, cut is null ? null : source.Sent, now) };
             var ackedLsn = news.IsEmpty && round is null ? now.LastLsn : request.CutLsn ?? 0;
-            Acknowledge(led, request, source, held is null ? 0 : ackedLsn, held, standing);
+            Acknowledge(led, request, source, ackedLsn, standing.Version);
             if (!news.IsEmpty || changed.IsCompleted || led.RoundTrips.Trips.IsWanted(request.ClusterId)
                 || TimeSpan.FromMilliseconds(request.WaitMs) - time.GetElapsedTime(began) is not { Ticks: > 0 } left)
             {
@@ -162,24 +162,23 @@ internal sealed class MirrorMetadataHandler(
     }
 
     // Until its first cut of this sync, a secondary has what it had or what the sync began with. Version 0 says that it is not equal.
-    private static void Acknowledge(
-        MetadataLog led, MirrorMetadataRequest request, CutSource source, long lsn, HeldCommits? held, ReplicateStanding standing)
+    private static void Acknowledge(MetadataLog led, MirrorMetadataRequest request, CutSource source, long lsn, long version)
     {
-        var version = request.Coverage == CutCoverage.SomeTopics ? 0 : standing.Version;
-        if (lsn <= 0)
+        // A partial cut from a leader of 0.9.0 may lack commits before its LSN.
+        if (lsn <= 0 || request.PartialCutId > PortableCut.AllCommits)
         {
-            var earlier = led.Mirror.Secondaries.Of(request.ClusterId);
             var hasWhatSyncBeganWith = request.Cut is null && request.SinceLsn == source.CompleteLsn;
-            (lsn, held) = hasWhatSyncBeganWith ? (source.CompleteLsn, null) : (earlier?.Lsn ?? 0, earlier?.Held);
+            lsn = hasWhatSyncBeganWith ? source.CompleteLsn : led.Mirror.Secondaries.Of(request.ClusterId)?.Lsn ?? 0;
             version = 0;
         }
 
         // Metadata that has arrived without a cut may rest on records that have not.
         var awaitsCut = request.Cut is null;
-
-        // The RPO of the pair covers plain commits, so one that is held counts as lag. A held transaction waits by itself.
-        var kept = standing.Role!.MaxLagMs is null || held is null ? CutBounds.All : CutBounds.All with { KeptLsn = held.PlainAfterLsn };
         led.Mirror.Secondaries.Acked(
-            request.ClusterId, lsn, version, cut: awaitsCut ? CutBounds.Nothing : kept, coverage: request.Coverage, held: held);
+            request.ClusterId,
+            lsn,
+            request.Coverage == CutCoverage.SomeTopics ? 0 : version,
+            cut: awaitsCut ? CutBounds.Nothing : CutBounds.All,
+            coverage: request.Coverage);
     }
 }

@@ -17,8 +17,9 @@ namespace Baton.Node.Mirror;
 /// step                                                                  after it
 /// every live node has heard the configuration                           each knows the secondaries
 /// each has the choice, and then the secondaries have the chosen topics  every record has arrived, or its write waits
-/// their cuts have all of the metadata, and hold no commit to those      no promotion voids those records, or aborts their commits
+/// their cuts have all of the metadata                                   no promotion voids those records, or aborts their commits
 /// </code>
+/// <see cref="AddedTopicsKeeper"/> takes the same steps for a chosen topic that is still being copied.
 /// </summary>
 internal sealed class SyncTopicsKeeper(
     Coordinators coordinators,
@@ -97,7 +98,7 @@ internal sealed class SyncTopicsKeeper(
             run.NextAfter = TimeSpan.Zero;
         }
         else if (primary is { Secondaries.Count: > 0, Witness: not { Phase: WitnessPhase.Alone } }
-            && await ProveAsync(coordinator, state, version, run))
+            && await ProveAsync(state, version, run))
         {
             // By reference: a pattern that was removed and added again has had writes that did not wait.
             var confirmed = chosen with { Confirmed = chosen.Patterns, ConfirmedUnder = version };
@@ -108,16 +109,14 @@ internal sealed class SyncTopicsKeeper(
     private bool IsUnchanged(MetadataState state, SyncTopics? chosen, long version) =>
         ReferenceEquals(state.Mirror!.SyncTopics, chosen) && role.Standing!.Version == version;
 
-    private async Task<bool> ProveAsync(Coordinator coordinator, MetadataState state, long version, JobRun run)
+    private async Task<bool> ProveAsync(MetadataState state, long version, JobRun run)
     {
         var chosen = state.Mirror!.SyncTopics!;
         var links = (await surveyor.OfClusterAsync(version, withPartitions: false, run.Token)).Links;
         foreach (var link in links)
         {
-            if (!(link.IsConnected || link.LacksOnlyIncompleteTopics)
-                || !await PassAsync(CutBarrier.Of(state, chosen.Matches), link.ClusterId)
-                || !await PassAsync(new CutBarrier([MetadataChannel.Name], []) { IgnoresHeldCommits = true }, link.ClusterId)
-                || coordinator.Log.Mirror.Secondaries.Of(link.ClusterId)?.Held.Topics.Any(IsChosen) != false)
+            if (!link.IsProtecting || !await PassAsync(CutBarrier.Of(state, IsAwaited), link.ClusterId)
+                || !await PassAsync(new CutBarrier([MetadataChannel.Name], []), link.ClusterId))
             {
                 return false;
             }
@@ -125,7 +124,7 @@ internal sealed class SyncTopicsKeeper(
 
         return true;
 
-        bool IsChosen(string topic) => chosen.Matches(MirrorAccess.KafkaNameOf(topic, state));
+        bool IsAwaited(TopicState topic) => chosen.Matches(topic) && !state.Mirror.IsCopying(topic);
 
         async Task<bool> PassAsync(CutBarrier barrier, string secondary)
         {

@@ -194,8 +194,9 @@ internal sealed class WitnessWatch(
             || c.PChannel?.Cdc.Progress().Count > 0)
         .Select(c => c.Mirror.Secondaries.LagOf(secondary)).DefaultIfEmpty().Max();
 
-    // Overload slows the writers down, and must not cost them RPO 0.
-    private IEnumerable<LedChannel> NotBusy(string secondary) => channels.Held().Where(c => !fetches.Backlog.IsBusy(c.Log, secondary));
+    // Overload slows the writers down, and must not cost them RPO 0. Nor must the copy of an added topic.
+    private IEnumerable<LedChannel> NotBusy(string secondary) =>
+        channels.Held().Where(c => !fetches.Backlog.IsBusy(c.Log, secondary) && !role.Snapshot().IsCopying(c.Name));
 
     // Beside the samples, which must not wait for the queue.
     private async Task SendAsync(Watch watch, string? loss, CancellationToken ct)

@@ -20,9 +20,6 @@ internal sealed record SecondaryAck(long Lsn, long Version, long HeardAt, long S
     /// <summary>Only for the metadata: the topics of its cut.</summary>
     public CutCoverage Coverage { get; init; }
 
-    /// <summary>Only for the metadata: the commits through <see cref="Lsn"/> that its cut lacks.</summary>
-    public HeldCommits Held { get; init; } = HeldCommits.None;
-
     /// <summary>See <see cref="PartitionPosition.IsPartial"/>.</summary>
     public bool IsPartial { get; init; }
 
@@ -92,13 +89,12 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
         string? problem = null,
         CutBounds? cut = null,
         bool isPartial = false,
-        CutCoverage coverage = CutCoverage.None,
-        HeldCommits? held = null)
+        CutCoverage coverage = CutCoverage.None)
     {
         lock (_gate)
         {
             // No write waits while the primary is alone, so only this tells whether the secondary is still slow.
-            if (role.Mirror?.Witness?.Phase == WitnessPhase.Alone
+            if (role.Mirror?.Witness?.Phase == WitnessPhase.Alone && !role.Snapshot().IsCopying(log.Name)
                 && _acks.GetValueOrDefault(secondary) is { } last && lsn > last.Lsn && AgeAfter(last.Lsn) > TimeoutStreak.Wait)
             {
                 _timedOut = new TimedOut(secondary, time.GetElapsedTime(0));
@@ -108,7 +104,6 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
             {
                 IsPartial = isPartial,
                 Coverage = coverage,
-                Held = held ?? HeldCommits.None,
                 EarlierKeptLsn = _acks.GetValueOrDefault(secondary)?.HighestKeptLsn ?? 0,
             };
         }
@@ -172,7 +167,9 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
     /// <param name="isAwaited">While this holds, the write goes on waiting for a secondary that is heard, and so only slow.</param>
     /// <exception cref="ApiException">Unavailable: one still is. Nothing was written.</exception>
     public Task AdmitAsync(Func<bool>? isAwaited = null) => WaitAsync(
-        now => now.Mirror!.Secondaries.FirstOrDefault(s => ExceedsLimit(s.ClusterId, now.Mirror.MaxLagMs) || IsAway(s.ClusterId, now)),
+        now => now.IsCopying(log.Name)
+            ? null
+            : now.Mirror!.Secondaries.FirstOrDefault(s => ExceedsLimit(s.ClusterId, now.Mirror.MaxLagMs) || IsAway(s.ClusterId, now)),
         "is too far behind or silent, so nothing was written",
         late => isAwaited?.Invoke() == true && ProblemOf(late.ClusterId) is null);
 

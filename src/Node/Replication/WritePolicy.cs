@@ -51,6 +51,7 @@ internal enum WriteKind
 /// A marker need not be kept: the coordinator waits for the cut that has the decision, from which a promotion commits.
 /// An import may skip more offsets at once than the small gap has. It needs no bound, because a promotion ends it.
 /// A skip has the steps of an import without its waits: the secondary's cut cannot have the partition before the skip is done.
+/// An added topic has no waits and no bound until it has caught up: a promotion gives it the large gap.
 /// A retry that writes nothing is checked and waits as well, so that no client is told too early that its write is safe.
 /// </remarks>
 internal sealed partial class WritePolicy(
@@ -106,7 +107,8 @@ internal sealed partial class WritePolicy(
         }
         else if (kind == WriteKind.Marker && before.Mirror is not null && !IsExcluded)
         {
-            await mirror.Secondaries.ConfirmAsync(before, now => now.IsSynchronous, ack => ack.Lsn >= prepared.DurableLsn, IsAwaited);
+            await mirror.Secondaries.ConfirmAsync(
+                before, now => now.IsSynchronous && !now.IsCopying(log.Name), ack => ack.Lsn >= prepared.DurableLsn, IsAwaited);
         }
 
         return prepared.Answer!;
@@ -288,7 +290,7 @@ internal sealed partial class WritePolicy(
     private async ValueTask<bool> JumpIfDueAsync(long lsn)
     {
         if (role.Sync is not { MayBeReliedOn: true } sync || role.PlaceOf(log.Name).Topic is not { } topic
-            || UnconfirmedSync.IsOutOfReach(sync, role.Mirror, topic, log.Machine.HasJumped))
+            || role.Snapshot().IsCopying(log.Name) || UnconfirmedSync.IsOutOfReach(sync, role.Mirror, topic, log.Machine.HasJumped))
         {
             return false;
         }

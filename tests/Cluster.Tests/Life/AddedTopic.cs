@@ -6,17 +6,18 @@ using Baton.Cluster.Tests.Runtime;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Mirror;
 using Baton.Kafka.Messages;
 
 namespace Baton.Cluster.Tests.Life;
 
 /// <summary>
-/// A topic with old records is added to the mirror, and its copy makes no progress until the primary is lost. One producer's transactions
-/// write to it and to a second topic. Another's write only to a third. Each transaction commits its number as an offset.
+/// Two topics with old records are added to the mirror. One catches up. The other's copy makes no progress until the primary is lost. One
+/// producer's transactions write to both and to a mirrored topic. Another's write only to a fourth. Each commits its number as an offset.
 /// </summary>
 internal sealed class AddedTopic(TestCluster cluster, int number)
 {
-    /// <summary>It begins the names of the three topics.</summary>
+    /// <summary>It begins the names of the four topics.</summary>
     public const string Prefix = "added";
 
     /// <summary>How long the copy runs, and then how long the secondary has for the commits until then.</summary>
@@ -25,29 +26,35 @@ internal sealed class AddedTopic(TestCluster cluster, int number)
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(300);
 
     private readonly string _added = $"{Prefix}{number}", _joint = $"{Prefix}{number}-joint", _apart = $"{Prefix}{number}-apart";
+    private readonly string _caughtUp = $"{Prefix}{number}-caught-up";
     private readonly Dictionary<string, int> _committed = new(StringComparer.Ordinal);
     private readonly List<Tap> _stalls = [];
-    private int _jointAtAttach, _apartBeforeLoss;
+    private Dictionary<string, int> _arrived = [];
 
     public async Task AddAsync(Region primary)
     {
         var attach = $"attach {cluster.PeerOf(primary)} -c {primary} --yes";
-        await cluster.Operator.InsistAsync($"{attach} --exclude {_added}");
-        await primary.Client.RunAsync(new CreateTopic(_added, 1), new CreateTopic(_joint, 1), new CreateTopic(_apart, 1));
+        await cluster.Operator.InsistAsync($"{attach} --exclude {_added} --exclude {_caughtUp}");
+        await primary.Client.RunAsync([.. new[] { _added, _caughtUp, _joint, _apart }.Select(topic => new CreateTopic(topic, 1))]);
         await primary.Client.AppendAsync($"{_added}-0", "old");
         _stalls.AddRange(primary.Nodes.Select(node => Tap.Intercept(node, MirrorTap.Route, MirrorTap.Hide(_added))));
-        KafkaClient[] clients = [Start(primary, _joint, _added), Start(primary, _apart)];
+        KafkaClient[] clients = [Start(primary, _joint, _added, _caughtUp), Start(primary, _apart)];
         await cluster.UntilAsync("both producers have committed", () => _committed.Count == clients.Length);
 
         await cluster.Operator.InsistAsync($"{attach} --include *");
         await cluster.EventuallyAsync(
-            "the topic is incomplete", async () => (await cluster.PeerOf(primary).Client.MirrorAsync()).Cut?.IncompleteTopics is not null);
+            "only the stalled topic is incomplete",
+            async () => (await cluster.PeerOf(primary).Client.MirrorAsync()).Cut?.IncompleteTopics is [var only] && only == _added);
 
-        // One more may be decided, and not acknowledged yet.
-        (_jointAtAttach, var apartAtAttach) = (_committed[_joint] + 1, _committed[_apart]);
+        var atAttach = new Dictionary<string, int>(_committed, StringComparer.Ordinal);
         await cluster.AdvanceAsync(Copying);
-        _apartBeforeLoss = _committed[_apart];
-        Require(_apartBeforeLoss > apartAtAttach + 1, Promise.Recovers, $"commits to {_apart} have waited for the copy of {_added}");
+        _arrived = new(_committed, StringComparer.Ordinal);
+        foreach (var (topic, count) in _arrived)
+        {
+            // One may have been decided before.
+            Require(count > atAttach[topic] + 1, Promise.Recovers, $"commits to {topic} have waited for the copy of {_added}");
+        }
+
         await cluster.AdvanceAsync(Mirroring);
         Array.ForEach(clients, client => client.Process.Kill());
     }
@@ -57,9 +64,16 @@ internal sealed class AddedTopic(TestCluster cluster, int number)
         _stalls.ForEach(stall => stall.Remove());
         await cluster.EventuallyAsync(
             "the transactions are recovered", async () => (await promoted.Client.MirrorAsync()).Transactions is { IsDone: true });
-        var (joint, apart) = (await CountAsync(promoted, _joint), await CountAsync(promoted, _apart));
-        Require(apart >= _apartBeforeLoss, Promise.NothingLost, $"{_apart} has {apart} of {_apartBeforeLoss} commits that had arrived");
-        Require(joint <= _jointAtAttach, Promise.WholeTransactions, $"{_joint} has {joint} commits, whose part in {_added} is lost");
+        var isLossless = (await promoted.Client.MirrorAsync()).Cut!.Mode == PromotionMode.Lossless;
+        foreach (var (topic, promised) in isLossless ? _committed : _arrived)
+        {
+            var count = await CountAsync(promoted, topic);
+            Require(count >= promised, Promise.NothingLost, $"{topic} has {count} of {promised} commits that had arrived");
+        }
+
+        var joint = await CountAsync(promoted, _joint);
+        var caughtUp = (await promoted.Client.ReadAsync($"{_caughtUp}-0")).Count;
+        Require(caughtUp == joint, Promise.WholeTransactions, $"{_caughtUp} has {caughtUp} of the {joint} commits to {_joint}");
     }
 
     private static void Require(bool holds, Promise promise, string detail)

@@ -250,7 +250,7 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
         // Under RPO 0 no stalled topic holds the cut back.
         EventKind.LoseRegionAfterRestore => Shape == Shape.Asynchronous,
 
-        // A secondary with an incomplete topic does not promote itself.
+        // It ends with an operator's promotion.
         EventKind.LoseRegionAfterAddingTopic => Shape != Shape.Witness,
         _ => true,
     };
@@ -281,7 +281,8 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
             _ => Features.Cut,
         },
         EventKind.KeepAll => Features.KeepAll,
-        EventKind.LoseRegionAfterRestore or EventKind.LoseRegionAfterAddingTopic => Features.Cut,
+        EventKind.LoseRegionAfterRestore => Features.Cut,
+        EventKind.LoseRegionAfterAddingTopic => Shape == Shape.Rpo0 ? Features.Lossless : Features.Cut,
         EventKind.LoseRegionAfterRpoOff => Features.RpoWasOff | Features.Cut,
         EventKind.OverrideWitness => Features.IgnoreWitness | Features.Cut,
         EventKind.TakeBack or EventKind.TakeBackUnheard => Features.TakeBack,

@@ -1,6 +1,7 @@
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Imports;
+using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
@@ -11,182 +12,266 @@ using static Baton.Cluster.Tests.Mirror.SyncTopicsTests;
 
 namespace Baton.Cluster.Tests.Mirror;
 
-/// <summary>Transactions and groups of a pair while the records of <c>extra</c> do not arrive.</summary>
+/// <summary>Transactions and groups of a pair while the records of the added topic <c>extra</c> do not arrive.</summary>
 public sealed class AddedTopicTests
 {
     private const string Exclude = "attach b --exclude extra* --yes -c a", Include = "attach b --include * --yes -c a";
+    private const string RpoZero = "rpo 0 --yes -c a";
 
     private static readonly TimeSpan AWhile = TimeSpan.FromSeconds(15);
 
-    [Theory]
-    [InlineData("topics delete extra --yes -c a", "topics restore extra -c a")]
-    [InlineData(Exclude, Include)]
-    public Task A_promotion_keeps_the_commits_that_do_not_write_to_it(string remove, string add) => RunAsync(async (cluster, a, b) =>
+    [Fact]
+    public Task A_promotion_keeps_all_commits_in_the_other_topics() => RunAsync(async (cluster, a, b) =>
     {
-        await AddAsync(cluster, remove, add);
-        var (archiver, shop) = (await ProducerAsync(cluster, "archiver"), await ProducerAsync(cluster, "shop"));
+        await AddAsync(cluster);
+        var both = await ProducerAsync(cluster, "both");
+        var other = await ProducerAsync(cluster, "other");
 
-        await CommitAsync(archiver, "lost", ["extra"], reads: 1);
-        await CommitAsync(shop, "first", ["pay"], reads: 2);
-        await CommitAsync(shop, "second", ["pay"], reads: 3);
+        await CommitAsync(both, "first", ["extra", "pay"], reads: 1);
+        await CommitAsync(other, "second", ["pay", "logs"], reads: 2);
         await a.RunAsync(new CommitOffset("plain", "logs", 0, 7), new CommitOffset("plain", "extra", 0, 2));
 
         await PromoteAsync(cluster);
-        Assert.Equal(("first second", ""), (await ReadAsync(b, "pay"), await ReadAsync(b, "extra")));
-        Assert.Equal(["", "in 4", "extra 2, logs 7"], await OffsetsAsync(b, "archiver", "shop", "plain"));
+        Assert.Equal(["first second", "second", ""], await ReadAsync(b, "pay", "logs", "extra"));
+        Assert.Equal(["in 2", "in 3", "extra 2, logs 7"], await OffsetsAsync(b, "both", "other", "plain"));
+        Assert.Equal(["extra"], (await b.MirrorAsync()).Cut!.IncompleteTopics);
     });
 
     [Fact]
-    public Task A_commit_to_it_and_another_topic_is_rolled_back_with_all_that_follows_from_it() => RunAsync(async (cluster, a, b) =>
+    public Task A_commit_is_rolled_back_whole_if_another_of_its_topics_lacks_it() => RunAsync(async (cluster, _, b) =>
     {
         await AddAsync(cluster);
-        var (both, shop, other) =
-            (await ProducerAsync(cluster, "both"), await ProducerAsync(cluster, "shop"), await ProducerAsync(cluster, "other"));
-        await CommitAsync(both, "before", ["pay"], reads: 1);
-        await a.RunAsync(new CommitOffset("plain", "logs", 0, 1));
+        var both = await ProducerAsync(cluster, "both");
+        await CommitAsync(both, "kept", ["extra", "pay", "logs"], reads: 1);
+        await cluster.AdvanceAsync(AWhile);
+        await StallTopicAsync(cluster.A, "logs");
 
-        await CommitAsync(both, "lost", ["extra", "pay"], reads: 2);
-        await CommitAsync(other, "behind", ["pay", "logs"], reads: 2);
-        await CommitAsync(shop, "kept", ["orders"], reads: 2);
-        await a.AppendAsync("pay-0", "output");
-        await a.RunAsync(new CommitOffset("plain", "logs", 0, 2));
+        await CommitAsync(both, "lost", ["extra", "pay", "logs"], reads: 2);
 
         await PromoteAsync(cluster);
-        Assert.Equal(("before", "", "kept"), (await ReadAsync(b, "pay"), await ReadAsync(b, "logs"), await ReadAsync(b, "orders")));
-        Assert.Equal(["in 2", "", "in 3", "logs 1"], await OffsetsAsync(b, "both", "other", "shop", "plain"));
+        Assert.Equal(["kept", "kept"], await ReadAsync(b, "pay", "logs"));
+        Assert.Equal(["in 2"], await OffsetsAsync(b, "both"));
+    });
+
+    [Theory]
+    [InlineData(true, "paid")]
+    [InlineData(false, "")]
+    public Task Its_records_without_a_marker_are_aborted_by_a_promotion(bool commits, string paid) => RunAsync(async (cluster, a, b) =>
+    {
+        await a.RunAsync(new CreateTopic("extra2", 2));
+        await cluster.ExpectAsync(Exclude);
+        var transaction = await BeginTransferAsync(cluster.A, "extra2", 120_000);
+
+        // Only its first partition arrives, so the topic never catches up.
+        Tap.Intercept(cluster.A.Nodes[0], Records, MirrorTap.Change(r => r with { Topics = [.. r.Topics.Select(HideSecondPartition)] }));
+        await a.AppendAsync("extra2-1", "never arrives");
+        await cluster.ExpectAsync(Include);
+        await cluster.EventuallyAsync(
+            "its record has arrived",
+            async () => (await b.GetAsync<MirrorStatus>("api/mirror?partitions=true")).Partitions!
+                .Any(p => p is { Topic: "extra2", NextOffset: > 0 }));
+        await StallTopicAsync(cluster.A, "extra2");
+        await transaction.EndAsync(commits);
+
+        await PromoteAsync(cluster);
+        await b.AppendAsync("extra2-0", "next");
+        await cluster.EventuallyAsync("no transaction is open", async () => await ReadAsync(b, "extra2") is ["next"]);
+        Assert.Equal([paid], await ReadAsync(b, "pay"));
+        Assert.Equal(0, (await b.MirrorAsync()).Transactions!.Aborted);
     });
 
     [Fact]
-    public Task Held_commits_are_kept_once_their_own_topic_has_caught_up() => RunAsync(async (cluster, a, b) =>
+    public Task Each_topic_is_protected_when_it_has_caught_up() => RunAsync(async (cluster, a, b) =>
     {
+        await cluster.ExpectAsync(RpoZero);
         await a.RunAsync(new CreateTopic("extra2", 1));
-        await a.AppendAsync("extra2-0", "old");
-        var resume = await AddAsync(cluster, beforeAdding: () => StallTopicAsync(cluster.A, "extra2"));
+        var resume = await AddAsync(cluster, beforeAdding: async () =>
+        {
+            await a.AppendAsync("extra2-0", "old");
+            await StallTopicAsync(cluster.A, "extra2");
+        });
         await CommitAsync(await ProducerAsync(cluster, "both"), "kept", ["extra", "pay"], reads: 1);
-        await CommitAsync(await ProducerAsync(cluster, "other"), "lost", ["extra2", "logs"], reads: 1);
         await cluster.ExpectEventuallyAsync("status -c b", 1, "Incomplete topics: extra, extra2.");
 
         resume();
 
         await cluster.ExpectEventuallyAsync("status -c b", 1, "Incomplete topics: extra2.");
-        await PromoteAsync(cluster);
-        Assert.Equal(("old kept", "kept", ""), (await ReadAsync(b, "extra"), await ReadAsync(b, "pay"), await ReadAsync(b, "logs")));
-        Assert.Equal(["in 2", ""], await OffsetsAsync(b, "both", "other"));
+        await a.AppendAsync("extra-0", "last");
+        cluster.A.KillForNow();
+        await cluster.Pair.PromoteAsync();
+        Assert.Equal(["old kept last", "kept"], await ReadAsync(b, "extra", "pay"));
+    });
+
+    [Theory]
+    [InlineData(RpoZero)]
+    [InlineData("rpo 0 --topic extra* --yes -c a")]
+    public Task A_topic_that_has_caught_up_waits_for_the_secondary_from_then_on(string rpo) => RunAsync(async (cluster, a, _) =>
+    {
+        await cluster.ExpectAsync(rpo);
+        var resume = await AddAsync(cluster);
+        await a.AppendAsync("extra-0", "does not wait");
+        resume();
+        await cluster.ExpectEventuallyAsync("status -c a", 0);
+
+        await StallTopicAsync(cluster.A, "extra");
+        await cluster.A.Nodes[0].RestartAsync();
+        await cluster.AdvanceAsync(AWhile);
+
+        Assert.Equal(503, (await a.AppendOnceAsync("extra-0", "waits", cluster.A.Nodes[0].Host)).Status);
+        Assert.Null((await a.MirrorAsync()).Links[0].AddedTopics);
     });
 
     [Fact]
-    public Task The_clusters_are_equal_after_the_copy_and_no_switchover_comes_before() => RunAsync(async (cluster, a, b) =>
+    public Task No_switchover_comes_before_the_end_of_the_copy() => RunAsync(async (cluster, _, b) =>
     {
         var resume = await AddAsync(cluster);
         await CommitAsync(await ProducerAsync(cluster, "both"), "kept", ["extra", "pay"], reads: 1);
-        await cluster.AdvanceAsync(AWhile);
+        var open = await TransactionalProducer.InitAsync(new KafkaClient(cluster, "open", new()), "open", 300_000);
+        await open.AddPartitionsAsync(new TopicPartitions("extra", [0]));
+        await open.SendAsync("extra", 0, new Message(-1, "key", "open"));
         Assert.False((await cluster.Operator.RunAsync("switchover b --yes -c a")).Succeeded);
 
         resume();
 
-        await cluster.Pair.UntilEqualAsync();
-        await cluster.ExpectEventuallyAsync("status -c b", 0);
         await cluster.Pair.SwitchOverAsync();
-        Assert.Equal(("old kept", "kept"), (await ReadAsync(b, "extra"), await ReadAsync(b, "pay")));
+        await open.EndAsync(commits: true);
+        await cluster.AdvanceAsync(AWhile);
+        Assert.Equal(["old kept open", "kept"], await ReadAsync(b, "extra", "pay"));
     });
 
     [Theory]
-    [InlineData("b", true, "before after")]
-    [InlineData("a", false, "before after")]
-    [InlineData("a", true, "before")]
-    public Task A_new_metadata_leader_tears_no_commit(string region, bool writesToIt, string kept) => RunAsync(async (cluster, _, b) =>
+    [InlineData("a")]
+    [InlineData("b")]
+    public Task The_cut_goes_on_under_a_new_metadata_leader(string region) => RunAsync(async (cluster, _, b) =>
     {
         await AddAsync(cluster);
-        var (both, shop) = (await ProducerAsync(cluster, "both"), await ProducerAsync(cluster, "shop"));
-        await (writesToIt ? CommitAsync(both, "lost", ["extra", "pay"], reads: 1) : Task.CompletedTask);
-        await CommitAsync(shop, "before", ["orders"], reads: 1);
-        await cluster.AdvanceAsync(AWhile);
+        var both = await ProducerAsync(cluster, "both");
+        await CommitAsync(both, "before", ["extra", "pay"], reads: 1);
 
-        var restart = (region == "a" ? cluster.A : cluster.B).Nodes[0].RestartAsync();
-        await (writesToIt ? CommitAsync(both, "lost", ["logs"], reads: 2) : Task.CompletedTask);
-        await restart;
-        await CommitAsync(shop, "after", ["orders"], reads: 2);
+        await (region == "a" ? cluster.A : cluster.B).Nodes[0].RestartAsync();
+        await CommitAsync(both, "after", ["extra", "pay"], reads: 2);
 
         await PromoteAsync(cluster);
-        Assert.Equal((kept, "", ""), (await ReadAsync(b, "orders"), await ReadAsync(b, "pay"), await ReadAsync(b, "logs")));
+        Assert.Equal(["before after", ""], await ReadAsync(b, "pay", "extra"));
     });
 
     [Theory]
-    [InlineData("rpo 0 --yes -c a")]
-    [InlineData("rpo 0 --topic pay --topic orders --yes -c a")]
-    public Task Under_RPO_0_only_the_commit_that_writes_to_it_waits(string rpo) => RunAsync(async (cluster, a, b) =>
+    [InlineData(RpoZero)]
+    [InlineData("rpo 0 --topic pay --topic extra --yes -c a")]
+    [InlineData("rpo 3000 --yes -c a")]
+    public Task No_RPO_makes_a_client_wait_for_it(string rpo) => RunAsync(async (cluster, a, b) =>
     {
         await cluster.ExpectAsync(rpo);
-        TransactionalProducer? open = null;
+        await AddAsync(cluster);
+        var both = await ProducerAsync(cluster, "both");
+        await CommitAsync(both, "first", ["extra", "pay"], reads: 1);
+        await cluster.AdvanceAsync(AWhile);
 
-        // The transaction must outlast `attach`, which may wait 30 s for the stalled topic.
-        var resume = await AddAsync(cluster, beforeAdding: async () => open = await BeginTransferAsync(cluster.A, "extra", 120_000));
-
-        var commit = open!.EndAsync(commits: true);
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
-        await CommitAsync(await ProducerAsync(cluster, "shop"), "kept", ["orders"], reads: 1);
+        await CommitAsync(both, "second", ["extra", "pay"], reads: 2);
+        await a.AppendAsync("extra-0", "plain");
         await a.RunAsync(new CommitOffset("plain", "logs", 0, 7));
 
-        await cluster.EventuallyAsync("b shows the commit", async () => await ReadAsync(b, "orders") == "kept");
-        await AssertWaitsAsync(cluster, commit, resume);
-        cluster.A.KillForNow();
-        await cluster.Pair.PromoteAsync();
-        Assert.Equal(("paid", "old logged"), (await ReadAsync(b, "pay"), await ReadAsync(b, "extra")));
+        Assert.Equal(["old first second plain"], await ReadAsync(a, "extra"));
+        var status = await a.MirrorAsync();
+        Assert.Contains(status.Problems, problem => problem.StartsWith("Not protected yet: extra.", StringComparison.Ordinal));
+        Assert.DoesNotContain(status.Problems, problem => problem.Contains(" wait", StringComparison.Ordinal));
+        Assert.InRange(status.Links[0].LagMs!.Value, 0, 1_000);
+        Assert.InRange((await b.MirrorAsync()).Cut!.AgeMs!.Value, 0, 2_000);
+        await PromoteAsync(cluster);
+        Assert.Equal(["first second"], await ReadAsync(b, "pay"));
     });
 
     [Fact]
-    public Task A_chosen_topic_is_safe_again_before_the_copy_is_done() => RunAsync(async (cluster, _, _) =>
+    public Task A_promotion_under_RPO_0_is_lossless_except_for_it() => RunAsync(async (cluster, a, b) =>
     {
-        await cluster.ExpectAsync(Choose);
-        await AddAsync(cluster, beforeAdding: async () => await CommitAsync(await ProducerAsync(cluster, "old"), "old", ["extra"], 1));
-        await CommitAsync(await ProducerAsync(cluster, "archiver"), "lost", ["extra"], reads: 1);
+        await cluster.ExpectAsync(RpoZero);
+        await a.AppendAsync("logs-0", "first");
+        await AddAsync(cluster);
+        await BeginTransferAsync(cluster.A, "extra", 300_000);
+
+        await cluster.ExpectAsync("promote --force --dry-run -c b", 0, "under RPO 0, except in extra");
+        await PromoteAsync(cluster);
+
+        Assert.Equal(PromotionMode.Lossless, (await b.MirrorAsync()).Cut!.Mode);
+        await b.AppendAsync("pay-0", "next");
+        await b.AppendAsync("extra-0", "next");
+        await cluster.EventuallyAsync("the transaction is aborted", async () => await ReadAsync(b, "pay") is ["next"]);
+        Assert.InRange((await b.ReadAsync("pay-0")).Single().Lsn, 1, LogGap.LsnsPerEpoch / 2);
+        Assert.InRange((await b.ReadAsync("extra-0")).Single().Lsn, LogGap.LsnsPerEpoch, long.MaxValue);
+    });
+
+    [Fact]
+    public Task A_secondary_with_a_witness_promotes_itself_during_the_copy() => RunAsync(async (cluster, a, b) =>
+    {
+        await cluster.ExpectAsync(RpoZero);
+        await cluster.Pair.SetWitnessAsync(TimeSpan.FromSeconds(10));
+        await AddAsync(cluster);
+        await CommitAsync(await ProducerAsync(cluster, "both"), "kept", ["extra", "pay"], reads: 1);
+        await cluster.AdvanceAsync(4 * AWhile);
+        Assert.True((await a.MirrorAsync()).Witness!.IsProtected);
+
+        cluster.A.KillForNow();
+
+        await cluster.EventuallyAsync("b is promoted", async () => (await b.MirrorAsync()).Transactions is { IsDone: true });
+        Assert.Equal(["kept"], await ReadAsync(b, "pay"));
+    });
+
+    [Fact]
+    public Task Only_it_is_not_safe_among_the_chosen_topics() => RunAsync(async (cluster, a, _) =>
+    {
+        await cluster.ExpectAsync("rpo 0 --topic pay --topic extra --yes -c a");
+        var resume = await AddAsync(cluster);
+        await CommitAsync(await ProducerAsync(cluster, "both"), "kept", ["extra", "pay"], reads: 1);
 
         await cluster.ExpectEventuallyAsync("promote --force --dry-run -c b", 0, Safe);
+        await cluster.ExpectAsync("promote --force --dry-run -c b", 0, "not safe yet: extra.");
         await cluster.ExpectAsync("rpo 0 --topic orders --yes -c a");
+
+        resume();
+        await cluster.ExpectEventuallyAsync("promote --force --dry-run -c b", 0, "safe in every promotion: extra, orders, pay.");
     });
 
     [Fact]
-    public Task A_lag_limit_stops_no_commit_on_other_topics() => RunAsync(async (cluster, a, b) =>
-    {
-        await cluster.ExpectAsync("rpo 3000 --yes -c a");
-        await AddAsync(cluster);
-        var shop = await ProducerAsync(cluster, "shop");
-        await CommitAsync(shop, "first", ["pay"], reads: 1);
-        await cluster.AdvanceAsync(AWhile);
-
-        await CommitAsync(shop, "second", ["pay"], reads: 2);
-        await a.RunAsync(new CommitOffset("plain", "logs", 0, 7));
-
-        await PromoteAsync(cluster);
-        Assert.Equal("first second", await ReadAsync(b, "pay"));
-    });
-
-    [Fact]
-    public Task The_secondary_serves_readers_except_where_a_commit_is_held() => RunAsync(async (cluster, _, b) =>
+    public Task The_secondary_serves_the_readers_of_all_other_topics() => RunAsync(async (cluster, _, b) =>
     {
         await AddAsync(cluster);
 
-        await CommitAsync(await ProducerAsync(cluster, "both"), "held", ["extra", "pay"], reads: 1);
-        await CommitAsync(await ProducerAsync(cluster, "shop"), "shown", ["orders"], reads: 1);
+        await CommitAsync(await ProducerAsync(cluster, "both"), "shown", ["extra", "pay"], reads: 1);
         await cluster.AdvanceAsync(AWhile);
 
-        Assert.Equal(("shown", ""), (await ReadAsync(b, "orders"), await ReadAsync(b, "pay")));
+        Assert.Equal(["shown"], await ReadAsync(b, "pay"));
         var lag = (await b.CallAsync<MirrorHealth>(cluster.B.Nodes[0].Host, "mirror/health")).Value.Lag!;
-        Assert.Equal((false, "extra-0 pay-0"), (lag.IsCutStalled, string.Join(' ', lag.Channels.Order(StringComparer.Ordinal))));
+        Assert.False(lag.IsCutStalled);
+        Assert.Equal(["extra-0"], lag.Channels);
+    });
+
+    [Theory]
+    [InlineData(Exclude)]
+    [InlineData("topics delete extra --yes -c a")]
+    public Task Its_removal_ends_the_copy(string remove) => RunAsync(async (cluster, _, _) =>
+    {
+        await AddAsync(cluster);
+
+        await cluster.ExpectAsync(remove);
+
+        await cluster.ExpectEventuallyAsync("status -c b", 0);
+        await cluster.Pair.UntilEqualAsync();
     });
 
     [Fact]
-    public Task Records_that_a_held_commit_has_read_are_not_deleted_on_the_secondary() => RunAsync(async (cluster, a, b) =>
+    public Task A_secondary_of_the_previous_release_is_told_what_its_cut_omits() => RunAsync(async (cluster, _, b) =>
     {
-        await a.AppendAsync("in-0", "input");
+        await cluster.ExpectAsync(RpoZero);
+        Tap.Rewrite<PortableMetadata>(cluster.A.Nodes[0], SyncTopicsTests.Metadata, WithoutAddedTopics);
         await AddAsync(cluster);
-        await CommitAsync(await ProducerAsync(cluster, "both"), "lost", ["extra", "pay"], reads: 1);
 
-        var admin = new AdminClient(new KafkaClient(cluster, "admin", new() { PinnedTo = cluster.A }));
-        await admin.DeleteRecordsAsync(new(Guid.Empty, "in", 0), before: 1);
+        await CommitAsync(await ProducerAsync(cluster, "both"), "kept", ["extra", "pay"], reads: 1);
 
+        var cut = (await b.MirrorAsync()).Cut!;
+        Assert.Equal(PromotionMode.Cut, cut.Mode);
+        Assert.Equal(["extra"], cut.IncompleteTopics);
         await PromoteAsync(cluster);
-        Assert.Equal("input", await ReadAsync(b, "in"));
+        Assert.Equal(["kept"], await ReadAsync(b, "pay"));
     });
 
     [Fact]
@@ -213,7 +298,7 @@ public sealed class AddedTopicTests
         await CommitAsync(await ProducerAsync(pair.Cluster, "shop"), "kept", ["pay"], reads: 1);
 
         await PromoteAsync(pair.Cluster);
-        Assert.Equal("kept", await ReadAsync(pair.Primary, "pay"));
+        Assert.Equal(["kept"], await ReadAsync(pair.Primary, "pay"));
     });
 
     private static Task RunAsync(Func<TestCluster, RegionClient, RegionClient, Task> test) => SyncTopicsTests.RunAsync(
@@ -225,18 +310,22 @@ public sealed class AddedTopicTests
         });
 
     /// <summary>Has the pair begin a copy of <c>extra</c> that makes no progress. Returns what ends that.</summary>
-    private static async Task<Action> AddAsync(
-        TestCluster cluster, string remove = Exclude, string add = Include, Func<Task>? beforeAdding = null)
+    private static async Task<Action> AddAsync(TestCluster cluster, Func<Task>? beforeAdding = null)
     {
-        await (remove == Exclude ? Task.CompletedTask : cluster.A.Client.AppendAsync("extra-0", "old"));
-        await cluster.ExpectAsync(remove);
+        await cluster.ExpectAsync(Exclude);
         await cluster.Pair.UntilEqualAsync();
-        await (remove == Exclude ? cluster.A.Client.AppendAsync("extra-0", "old") : Task.CompletedTask);
+        await cluster.A.Client.AppendAsync("extra-0", "old");
         var resume = await StallTopicAsync(cluster.A, "extra");
         await (beforeAdding?.Invoke() ?? Task.CompletedTask);
-        await cluster.ExpectAsync(add);
+        await cluster.ExpectAsync(Include);
         return resume;
     }
+
+    private static TopicPositions HideSecondPartition(TopicPositions topic) =>
+        topic with { Partitions = [.. topic.Partitions.Select(p => p.Partition == 1 ? p with { Partition = 99 } : p)] };
+
+    private static PortableMetadata WithoutAddedTopics(object request, PortableMetadata news) =>
+        news with { State = news.State with { Added = null } };
 
     private static async Task<(string Name, TransactionalProducer Client)> ProducerAsync(TestCluster cluster, string name) =>
         (name, await TransactionalProducer.InitAsync(new KafkaClient(cluster, name, new() { PinnedTo = cluster.A }), name));
@@ -263,8 +352,8 @@ public sealed class AddedTopicTests
             "the transactions are recovered", async () => (await cluster.B.Client.MirrorAsync()).Transactions is { IsDone: true });
     }
 
-    private static async Task<string> ReadAsync(RegionClient region, string topic) =>
-        string.Join(' ', (await region.ReadAsync(await region.ChannelOfAsync(topic))).Select(entry => entry.Text));
+    private static Task<string[]> ReadAsync(RegionClient region, params string[] topics) => Task.WhenAll(topics.Select(
+        async topic => string.Join(' ', (await region.ReadAsync(await region.ChannelOfAsync(topic))).Select(entry => entry.Text))));
 
     /// <summary>Each group's offsets as the next LSNs, which are one above Kafka's offsets.</summary>
     private static Task<string[]> OffsetsAsync(RegionClient region, params string[] groups) => Task.WhenAll(groups.Select(async id =>

@@ -16,23 +16,21 @@ public sealed class KeptCutTests
 {
     private const string DryRun = "promote --force --dry-run -c b";
 
-    [Theory]
-    [InlineData("topics delete extra --yes -c a", "topics restore extra -c a")]
-    [InlineData("attach b --exclude extra --yes -c a", "attach b --include * --yes -c a")]
-    public Task A_restored_or_added_topic_leaves_the_others_their_cut(string remove, string add) => RunAsync(async (cluster, a, b) =>
+    [Fact]
+    public Task A_restored_topic_holds_the_cut_of_the_others_and_the_status_says_so() => RunAsync(async (cluster, a, b) =>
     {
         await a.RunAsync(new CreateTopic("extra", 1));
         await a.AppendAsync("extra-0", "old");
-        await cluster.ExpectAsync(remove);
+        await cluster.ExpectAsync("topics delete extra --yes -c a");
         await cluster.Pair.UntilEqualAsync();
         await StallTopicAsync(cluster.A, "extra");
 
-        await cluster.ExpectAsync(add);
+        await cluster.ExpectAsync("topics restore extra -c a");
         await (await BeginTransferAsync(cluster.A, "extra")).EndAsync(commits: true);
         await a.AppendAsync("logs-0", "plain");
         await cluster.B.Nodes[0].RestartAsync();
 
-        await cluster.ExpectEventuallyAsync("status -c a", 1, "Incomplete topics: extra.");
+        await cluster.ExpectEventuallyAsync("status -c a", 1, "The cut of all topics waits for extra.");
         await cluster.ExpectEventuallyAsync(DryRun, 0, "The cut would set aside");
         await cluster.ExpectAsync(DryRun, 0, "Incomplete topics: extra.");
         cluster.A.KillForNow();

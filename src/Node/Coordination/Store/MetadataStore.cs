@@ -5,7 +5,6 @@ using Baton.Core.Mirror;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Metadata;
-using Baton.Node.Replication;
 using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.Options;
 
@@ -171,14 +170,6 @@ internal sealed class MetadataStore
     public Task WaitUntilKeptAsync(long lsn, RoleSnapshot before, IEnumerable<string> topics, CancellationToken ct) =>
         WaitUntilKeptAsync(lsn, before, topics, WhileOnlySlow(ct));
 
-    /// <summary>Whether a secondary's cut has left a commit out: see <see cref="HeldCommits"/>.</summary>
-    public bool IsHeld(long txnId) =>
-        _role.Mirror?.Secondaries.Any(s => _log.Mirror.Secondaries.Of(s.ClusterId)?.Held.Holds(txnId) == true) == true;
-
-    /// <summary>Under RPO 0, waits until every promotion would keep a transaction's decision at <paramref name="lsn"/>.</summary>
-    public Task WaitUntilDecisionKeptAsync(long txnId, long lsn, RoleSnapshot before, IEnumerable<string> topics) =>
-        WaitUntilAsync(ack => ack.KeptLsn >= lsn && !ack.Held.Holds(txnId), before, topics, WhileOnlySlow(default));
-
     /// <summary>The secondaries that do not soon confirm the removal at <paramref name="lsn"/>; null if all do.</summary>
     public Task<IReadOnlyList<string>?> ConfirmRemovalAsync(long lsn, CancellationToken ct) =>
         _log.Mirror.Removals.FindUnawareAsync(lsn, waits: true, ct);
@@ -258,11 +249,8 @@ internal sealed class MetadataStore
     }
 
     private Task WaitUntilKeptAsync(long lsn, RoleSnapshot before, IEnumerable<string> topics, Func<bool>? isAwaited) =>
-        WaitUntilAsync(ack => ack.KeptLsn >= lsn, before, topics, isAwaited);
-
-    private Task WaitUntilAsync(Func<SecondaryAck, bool> isKept, RoleSnapshot before, IEnumerable<string> topics, Func<bool>? isAwaited) =>
         before.Mirror is null ? Task.CompletedTask
-        : _log.Mirror.Secondaries.ConfirmAsync(before, now => now.HasRpoZero(topics), isKept, isAwaited);
+        : _log.Mirror.Secondaries.ConfirmAsync(before, now => now.HasRpoZero(topics), ack => ack.KeptLsn >= lsn, isAwaited);
 
     /// <summary>Holds while every secondary still fetches, and the caller still waits for this coordinator.</summary>
     private Func<bool> WhileOnlySlow(CancellationToken ct)

@@ -74,7 +74,7 @@ internal sealed partial class TransactionFinisher(
         // A cluster that has become a secondary has its successor's transactions. If the whole pair has RPO 0, the decision has waited.
         var now = role.Snapshot();
         var judged = now.IsCopy ? now with { Metadata = decidedOn } : now;
-        var hasWaited = decidedOn.Mirror?.Sync is { Waits: true } && judged.HasRpoZero(topics: []) && !store.IsHeld(commit.TxnId);
+        var hasWaited = decidedOn.Mirror?.Sync is { Waits: true } && judged.HasRpoZero(topics: []);
         return !hasWaited && judged.HasRpoZero(decidedOn.TopicsOf(commit)) && (now.IsCopy || !decisions.IsComplete(commit.TxnId));
     }
 
@@ -180,7 +180,7 @@ internal sealed partial class TransactionFinisher(
 
         // After the markers, so that readers of the transaction's other topics go on without the secondary.
         var topics = request.Commit == true ? state.TopicsOf(decided) : [];
-        await store.WaitUntilDecisionKeptAsync(txnId, state.LastLsn, role.Snapshot(), topics);
+        await store.WaitUntilKeptAsync(state.LastLsn, role.Snapshot(), topics, CancellationToken.None);
 
         // It shares a write with the producer's next transaction. If it is lost, so is that, and the next leader repeats the markers.
         journal.Defer();

@@ -44,7 +44,8 @@ internal sealed class WriteBacklog(ChannelTable channels, MirrorRole role, IOpti
     }
 
     // A secondary that does not fetch is not overloaded, and has a problem of its own in the status.
-    private TimeSpan WaitFor(string secondary) => channels.Held().Select(led => led.Mirror.Secondaries)
+    private TimeSpan WaitFor(string secondary) => channels.Held().Where(led => !role.Snapshot().IsCopying(led.Name))
+        .Select(led => led.Mirror.Secondaries)
         .Where(progress => progress.ProblemOf(secondary) is null)
         .Select(progress => progress.LagOf(secondary)).DefaultIfEmpty().Max();
 }
