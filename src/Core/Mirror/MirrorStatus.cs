@@ -86,9 +86,9 @@ public sealed record MirrorLink(string ClusterId, bool IsConnected, bool IsEqual
     /// <summary>See <see cref="CutStatus.AddedTopics"/>.</summary>
     public IReadOnlyList<string>? AddedTopics { get; init; }
 
-    /// <summary>As <see cref="IsConnected"/>, without the topics in <see cref="Mirror.AddedTopics.Copying"/>.</summary>
+    /// <summary>It is not connected, but would be without the topics in <see cref="Mirror.AddedTopics.Copying"/>.</summary>
     [JsonIgnore]
-    public bool IsProtecting { get; init; }
+    public bool LacksOnlyAddedTopics { get; init; }
 
     /// <summary>The lowest <see cref="ChannelLink.TimeoutAgeMs"/> of all channels.</summary>
     public long? TimeoutAgeMs { get; init; }

@@ -209,7 +209,7 @@ public sealed class MirrorSurvey(
             TimeoutAgeMs = _said.Keys.Min(c => LinkOf(c, peer)?.TimeoutAgeMs),
             IncompleteTopics = incomplete,
             AddedTopics = added,
-            IsProtecting = everyNodeSaid && !isInterrupted,
+            LacksOnlyAddedTopics = everyNodeSaid && !isConnected && !isInterrupted,
             PartialPartitions = mirrored.Count(c => c.Link is { IsPartial: true }),
         };
     }

@@ -253,10 +253,10 @@ internal sealed class MetadataMirror(
             news = news with { Cut = null };
         }
 
-        // Nodes of 0.9.0 would not store it.
+        // All nodes of a cluster must have the same metadata.
         if (!role.Snapshot().KnowsAddedTopics)
         {
-            news = news with { State = news.State with { Added = null } };
+            news = news with { State = news.State.WithoutAddedTopics() };
         }
 
         if (own.Mirror?.Version > version)

@@ -24,8 +24,11 @@ internal static class MirrorMetrics
         IEnumerable<LedChannel> Mirrored() =>
             channels.Held().Where(c => MetadataChannel.Is(c.Name) || role.PlaceOf(c.Name).Kind == ChannelKind.Mirrored);
 
-        Sample Lag(string secondary) =>
-            new((long)Mirrored().Select(c => c.Mirror.Secondaries.LagOf(secondary)).DefaultIfEmpty().Max().TotalMilliseconds, secondary);
+        Sample Lag(string secondary)
+        {
+            var lags = Mirrored().Where(c => !role.Snapshot().IsCopying(c.Name)).Select(c => c.Mirror.Secondaries.LagOf(secondary));
+            return new((long)lags.DefaultIfEmpty().Max().TotalMilliseconds, secondary);
+        }
 
         IEnumerable<Sample> Stopped()
         {

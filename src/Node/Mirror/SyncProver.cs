@@ -33,7 +33,7 @@ internal sealed class SyncProver(
         // While it is alone, a primary waits until the secondary has heard that, so that no cut from before counts as synchronous.
         if (standing.Version != version || standing.Role?.Witness is not { } witness
             || !_backoff.Allows(witness.Phase, status.Links.Min(l => l.TimeoutAgeMs), time.GetElapsedTime(0))
-            || status.Links is not [{ IsProtecting: true, LagMs: < CloseWithinMs } link]
+            || status.Links is not [{ LagMs: < CloseWithinMs } link] || !(link.IsConnected || link.LacksOnlyAddedTopics)
             || state.Mirror?.Sync?.Phase != (witness.Phase == WitnessPhase.Alone ? SyncPhase.Off : SyncPhase.On)
             || secondaries.RequestUnder(channels.Led(MetadataChannel.Name).Metadata!, link.ClusterId, state.Mirror!) is not { } request
             || request.WitnessUri != witness.Uri)

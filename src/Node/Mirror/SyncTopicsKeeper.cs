@@ -115,7 +115,7 @@ internal sealed class SyncTopicsKeeper(
         var links = (await surveyor.OfClusterAsync(version, withPartitions: false, run.Token)).Links;
         foreach (var link in links)
         {
-            if (!link.IsProtecting || !await PassAsync(CutBarrier.Of(state, IsAwaited), link.ClusterId)
+            if (!(link.IsConnected || link.LacksOnlyAddedTopics) || !await PassAsync(CutBarrier.Of(state, IsAwaited), link.ClusterId)
                 || !await PassAsync(new CutBarrier([MetadataChannel.Name], []), link.ClusterId))
             {
                 return false;

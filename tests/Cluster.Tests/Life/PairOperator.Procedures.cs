@@ -32,8 +32,13 @@ internal sealed partial class PairOperator
             EventKind.RotateSecretWithoutPeer => RotateWithoutPeerAsync(primary, chosen),
             _ => throw new ArgumentOutOfRangeException(nameof(procedure), procedure.Kind, "It is no procedure."),
         });
-        return procedure.Kind is EventKind.RotateSecret or EventKind.RotateSecretWithoutPeer
-            || _lastMode == (procedure.Kind == EventKind.KeepAll ? PromotionMode.KeepAll : PromotionMode.Cut);
+        return procedure.Kind switch
+        {
+            EventKind.RotateSecret or EventKind.RotateSecretWithoutPeer => true,
+            EventKind.KeepAll => _lastMode == PromotionMode.KeepAll,
+            EventKind.LoseRegionAfterAddingTopic when shape == Shape.Rpo0 => _lastMode == PromotionMode.Lossless,
+            _ => _lastMode == PromotionMode.Cut,
+        };
     }
 
     private string RotateTokens(Region primary) => $"attach {cluster.PeerOf(primary)} --rotate-tokens -c {primary} --yes";

@@ -275,6 +275,23 @@ public sealed class AddedTopicTests
     });
 
     [Fact]
+    public Task A_failback_that_leaves_it_out_keeps_it_whole_on_the_former_primary() => RunAsync(async (cluster, a, _) =>
+    {
+        await AddAsync(cluster);
+        await CommitAsync(await ProducerAsync(cluster, "both"), "kept", ["extra", "pay"], reads: 1);
+        await cluster.AdvanceAsync(AWhile);
+        cluster.A.KillForNow();
+        await cluster.ExpectAsync("promote --force --primary-timeout 1 --yes -c b", 0, "attach it with an --exclude");
+        await cluster.A.StartAsync();
+        await cluster.AdvanceAsync(AWhile);
+
+        await cluster.Operator.InsistAsync("attach a --exclude extra --yes -c b");
+
+        await cluster.ExpectEventuallyAsync("status -c a", 0);
+        Assert.Equal(["old kept", "kept"], await ReadAsync(a, "extra", "pay"));
+    });
+
+    [Fact]
     public Task The_dry_run_names_the_topics_that_new_patterns_drop_or_retire() => RunAsync(async (cluster, _, b) =>
     {
         await cluster.ExpectAsync(Exclude);
@@ -325,7 +342,7 @@ public sealed class AddedTopicTests
         topic with { Partitions = [.. topic.Partitions.Select(p => p.Partition == 1 ? p with { Partition = 99 } : p)] };
 
     private static PortableMetadata WithoutAddedTopics(object request, PortableMetadata news) =>
-        news with { State = news.State with { Added = null } };
+        news with { State = news.State.WithoutAddedTopics() };
 
     private static async Task<(string Name, TransactionalProducer Client)> ProducerAsync(TestCluster cluster, string name) =>
         (name, await TransactionalProducer.InitAsync(new KafkaClient(cluster, name, new() { PinnedTo = cluster.A }), name));
