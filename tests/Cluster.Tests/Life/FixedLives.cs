@@ -31,7 +31,7 @@ internal static class FixedLives
             Event(LoseRegionAfterCommit, lasts: 15, choice: 1), Event(Settle),
             Event(LoseRegionAfterCommit, lasts: 15, choice: 2), Event(Settle),
             Event(CutRegionsApart, lasts: 26), Event(IsolateRegion, lasts: 20), Event(Replay),
-            Event(LoseRegionAfterAddingTopic, lasts: 2),
+            Event(LoseRegionAfterAddingTopic, lasts: 2), Event(LoseSecondary),
         ]) with { SetUp = Features.Since },
         Life(2, Shape.Rpo0, [],
         [

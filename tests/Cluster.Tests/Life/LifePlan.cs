@@ -145,6 +145,9 @@ internal enum EventKind
 
     /// <summary>The primary is lost during the copy of an <see cref="AddedTopic"/>.</summary>
     LoseRegionAfterAddingTopic,
+
+    /// <summary>Only the secondary is lost, and a monitor lists the groups at every broker that the primary names.</summary>
+    LoseSecondary,
 }
 
 /// <summary>One event.</summary>
@@ -252,6 +255,9 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
 
         // It ends with an operator's promotion.
         EventKind.LoseRegionAfterAddingTopic => Shape != Shape.Witness,
+
+        // With an RPO, the primary is not healthy without its secondary.
+        EventKind.LoseSecondary => Rpo == Features.RpoOff,
         _ => true,
     };
 

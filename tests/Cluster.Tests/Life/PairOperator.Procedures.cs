@@ -1,6 +1,9 @@
 using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Gateways;
+using Baton.Cluster.Tests.Runtime;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Mirror;
+using Baton.Kafka.Messages;
 
 namespace Baton.Cluster.Tests.Life;
 
@@ -9,6 +12,8 @@ internal sealed partial class PairOperator
 {
     /// <summary>Outlasts <c>baton rpo off</c>, and the writes after it.</summary>
     private static readonly TimeSpan Separation = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan UnlistedWithin = TimeSpan.FromSeconds(15);
 
     private PromotionMode? _lastMode;
 
@@ -26,6 +31,7 @@ internal sealed partial class PairOperator
             EventKind.LoseRegionAfterAddingTopic => AddTopicAndReplaceAsync(primary, procedure),
             EventKind.LoseRegionAfterRpoOff => EndRpoAndReplaceAsync(primary, procedure.Duration, pace),
             EventKind.OverrideWitness => OverrideWitnessAsync(chosen, procedure),
+            EventKind.LoseSecondary => LoseSecondaryAsync(primary),
             EventKind.TakeBack => TakeBackAsync(primary, procedure.Duration),
             EventKind.TakeBackUnheard => TakeBackUnheardAsync(primary, procedure.Duration),
             EventKind.RotateSecret => chosen.RotateReplicationSecretAsync(() => Baton.InsistAsync(RotateTokens(primary))),
@@ -34,7 +40,7 @@ internal sealed partial class PairOperator
         });
         return procedure.Kind switch
         {
-            EventKind.RotateSecret or EventKind.RotateSecretWithoutPeer => true,
+            EventKind.RotateSecret or EventKind.RotateSecretWithoutPeer or EventKind.LoseSecondary => true,
             EventKind.KeepAll => _lastMode == PromotionMode.KeepAll,
             EventKind.LoseRegionAfterAddingTopic when shape == Shape.Rpo0 => _lastMode == PromotionMode.Lossless,
             _ => _lastMode == PromotionMode.Cut,
@@ -58,6 +64,21 @@ internal sealed partial class PairOperator
         await added.AddAsync(primary);
         await ReplaceAsync(primary, "promote", procedure.Duration);
         await added.AuditAsync(cluster.PeerOf(primary));
+    }
+
+    private async Task LoseSecondaryAsync(Region primary)
+    {
+        var bringBack = cluster.PeerOf(primary).LoseUntilReleased();
+        await cluster.AdvanceAsync(UnlistedWithin);
+        using var monitor = await cluster.ConnectAsync(primary);
+        var metadata = await monitor.CallAsync<MetadataResponse>(new MetadataRequest([]));
+        if (metadata.Brokers.FirstOrDefault(broker => cluster.RegionAt(broker.Host) != primary) is { } lost)
+        {
+            throw new ViolationException(Promise.NoClientError, $"a monitor is sent to {lost.Host}, which is down");
+        }
+
+        Assert.NotEmpty((await monitor.CallAsync<ListGroupsResponse>(new ListGroupsRequest([], []))).Groups);
+        bringBack();
     }
 
     private async Task EndRpoAndReplaceAsync(Region primary, TimeSpan downtime, Pace pace)
