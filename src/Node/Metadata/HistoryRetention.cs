@@ -39,9 +39,11 @@ internal sealed class HistoryRetention(
         try
         {
             var manifest = metadata.Log.Storage.Manifest;
+            var archive = store.ArchiveOf(MetadataChannel.Name);
             if (mayHaveOrphans || _listedTerm != manifest.Term)
             {
-                (_stored, _listedTerm) = ([.. await store.ArchiveOf(MetadataChannel.Name).ListAsync(ct)], manifest.Term);
+                _stored = [.. await archive.ListAsync(ct)];
+                _listedTerm = manifest.Term;
             }
 
             var listed = manifest.Snapshots.Select(s => new SnapshotId(s.Lsn, s.Term)).ToList();
@@ -54,7 +56,7 @@ internal sealed class HistoryRetention(
             var kept = HistorySnapshots.Thin(replayable.SkipWhile(s => oldest is not null && s != oldest), node.Value.SnapshotEveryRecords);
             foreach (var id in settled.Except(kept).Except(listed).OrderBy(s => s.Lsn))
             {
-                await store.ArchiveOf(MetadataChannel.Name).DeleteAsync(id, ct);
+                await archive.DeleteAsync(id, ct);
                 _stored.Remove(id);
             }
 
