@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Gateway.Kafka.Mirror;
