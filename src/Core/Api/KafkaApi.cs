@@ -132,7 +132,7 @@ public sealed record DeleteMessagesRequest([property: JsonRequired] long BeforeL
 }
 
 /// <summary>Its 200.</summary>
-/// <param name="FirstLsn">Where the channel begins for its readers now.</param>
+/// <param name="FirstLsn">All records below it are deleted. The start that readers see may be lower.</param>
 public sealed record DeletedMessages(long FirstLsn)
 {
     /// <inheritdoc cref="MetadataCommandsResponse.Unaware"/>

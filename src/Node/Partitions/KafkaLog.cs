@@ -212,7 +212,7 @@ internal sealed class KafkaLog(
                 throw changed.ToException();
             }
 
-            return new DeletedMessages(Start.VisibleLsn);
+            return new DeletedMessages(log.StartLsn);
         }
         catch (Exception e) when (e is WalFencedException or ObjectDisposedException)
         {

@@ -56,7 +56,7 @@ public sealed class StartOffsetTests
         using var atB = await cluster.ConnectAsync(cluster.B);
         var first = (await WriteAsync(cluster, atB)).BaseOffset;
 
-        Assert.Equal(1, await DeleteAsync(atB, before: first));
+        Assert.Equal(first, await DeleteAsync(atB, before: first));
 
         await AssertStartAsync(atB, 1, firstMessage: first);
         Assert.Equal(1, (await WriteAsync(cluster, atB)).LogStartOffset);
