@@ -5192,6 +5192,7 @@ components:
         promotionBroadcastId: {type: integer, format: int64}
         servesConsumerProtocol: {type: boolean, description: Every node supports Kafka's consumer protocol (KIP-848).}
         syncPatterns: {type: array, items: {type: string}, description: 'The topics that wait for the secondaries, while others do not.'}
+        hasLagLimit: {type: boolean, description: The pair has a lag limit or RPO 0.}
         isPaced: {type: boolean, description: The node paces its writes.}
         leaseMs: {type: integer, format: int32, description: 'From a secondary: if it is promoted, it accepts no write for so long.'}
     MirrorRoute:

@@ -295,6 +295,10 @@ public sealed record MirrorRoleView(
     /// <summary>The patterns of the <see cref="SyncTopics"/>, while other topics wait for no secondary; else null.</summary>
     public IReadOnlyList<string>? SyncPatterns { get; init; }
 
+    /// <summary>The pair has a lag limit or RPO 0, so writes stop without a secondary. Versions up to 0.9.0 send none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasLagLimit { get; init; }
+
     /// <summary>The node paces its writes, so producers need more requests in flight.</summary>
     public bool IsPaced { get; init; }
 

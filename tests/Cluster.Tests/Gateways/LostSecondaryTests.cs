@@ -85,6 +85,21 @@ public sealed class LostSecondaryTests
         Assert.True(await IsShownAsync(cluster, Librdkafka, "rdkafka", NoTopics, first: c => c.FetchAsync(Topic)));
     });
 
+    [Theory]
+    [InlineData("0")]
+    [InlineData("5s")]
+    [InlineData($"0 --topic {Topic}")]
+    public Task A_client_whose_writes_wait_for_it_is_also_shown_it_on_a_new_connection(string rpo) => RunAsync(async (cluster, _, _) =>
+    {
+        await cluster.Operator.InsistAsync($"rpo {rpo} -c a --yes");
+        cluster.B.Isolate(Long);
+        await cluster.AdvanceAsync(Noticed);
+
+        Assert.True(await IsShownAsync(cluster, "kafka-python", "app", Wanted));
+        Assert.False(await IsShownAsync(cluster, "kafka-python", "app", AllTopics));
+        Assert.False(await IsShownAsync(cluster, Librdkafka, "rdkafka", Described));
+    });
+
     [Fact]
     public Task A_secondary_that_the_witness_has_unlisted_is_not_shown_to_the_admin_client_of_librdkafka() =>
         RunAsync(async (cluster, _, _) =>

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.Options;
@@ -50,6 +51,11 @@ internal sealed class ShownBrokers(Brokers brokers, PairRouter router, IOptions<
         // A producer may still take the secondary for a coordinator. Consumers and the admin API do not ask to create topics.
         _ when client.Has(Quirks.DropsUnlistedBrokers) =>
             request is { Topics: [_, ..], AllowAutoTopicCreation: true } && !settings.Value.ShowsOneBrokerTo(client.Software.ClientId),
-        _ => false,
+
+        // Clients whose writes wait for the secondary time out, and ask on a new connection. No new one could write either.
+        _ => request.Topics?.Any(topic => WaitsForSecondary(topic.Name)) == true,
     };
+
+    private bool WaitsForSecondary(string? topic) => brokers.Known?.Role is { } role
+        && (role.HasLagLimit || (topic is not null && TopicFilter.MatchesAny(role.SyncPatterns ?? [], topic)));
 }
