@@ -99,8 +99,13 @@ internal static class AttachCommand
         }
 
         var topics = TopicsOf(asked, mine, theirs);
-        var chosen = (await ClusterSight.MirrorAsync(asked.Cluster, mine.View, cancellationToken))?.SyncTopics;
-        mine = mine with { SyncPatterns = chosen?.Patterns ?? [] };
+        var status = await ClusterSight.MirrorAsync(asked.Cluster, mine.View, cancellationToken);
+        mine = mine with { SyncPatterns = status?.SyncTopics?.Patterns ?? [] };
+        if (topics is not null && IncompleteTopicsWarning.BeforeFailback(status, mine.View, theirs.Id, topics) is { } warning)
+        {
+            asked.Say(warning);
+        }
+
         var since = asked.Parsed.GetValue(Since)?.Invoke(asked.Cluster.Now) ?? mine.View.Configuration?.SinceOf(theirs.Id);
         if (asked.Parsed.GetValue(DryRun))
         {

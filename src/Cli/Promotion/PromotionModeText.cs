@@ -49,7 +49,7 @@ internal static class PromotionModeText
         if (loss.Cut?.IncompleteTopics is { } incomplete)
         {
             yield return $"Incomplete topics: {InWords.Few(incomplete)}. They were still being copied, and the rest is only on {source}. "
-                + $"A failback gives that up. To keep them whole on {source}, attach it with an --exclude for each.";
+                + $"An attach that includes them gives that up. To keep them whole on {source}, attach it with an --exclude for each.";
         }
 
         if (SetAside(loss) is { } offsets)

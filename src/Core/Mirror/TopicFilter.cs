@@ -35,6 +35,9 @@ public sealed record TopicFilter(IReadOnlyList<string> Include, IReadOnlyList<st
         return Matches(KafkaNames.Of(topic.Name, topic.Config));
     }
 
+    /// <summary>The filter that also excludes these topics.</summary>
+    public TopicFilter Without(IReadOnlyList<string> names) => this with { Exclude = [.. Exclude, .. names.Where(Matches)] };
+
     /// <summary>Null where the filter may be configured.</summary>
     public ApiError? Check()
     {

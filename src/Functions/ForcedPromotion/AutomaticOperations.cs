@@ -23,6 +23,7 @@ internal sealed class AutomaticOperations(
     ClusterStateStore states,
     CdcTaskStore tasks,
     TimelineStore timeline,
+    MirrorNodes mirror,
     PromotionVeto veto,
     ForceUpdateOptions forceUpdate,
     ClusterOptions cluster,
@@ -98,11 +99,27 @@ internal sealed class AutomaticOperations(
     /// <summary>The pair's configuration with the promoted cluster as the source; null unless this cluster is to apply it.</summary>
     private async Task<Configuration?> FailbackAsync(StoredConfiguration stored, CancellationToken ct) => stored.Role switch
     {
-        PairRole.Promoted { WonWitness.PromotionId: { } id } => await operations.ReadNoteAsync<Configuration>(id, PairNote, ct),
+        PairRole.Promoted { WonWitness.PromotionId: { } id } => await ReversedPairAsync(id, ct),
         PairRole.Replaced { Notice.By: var by, Witness.Phase: WitnessPhase.Replaced } =>
             PlannedSwitchover.Turned(stored.Meta.Configuration!, by),
         _ => null,
     };
+
+    /// <summary>
+    /// It leaves out the topics that were still being added: only the former primary has them whole, and would give them up.
+    /// Null until the metadata leader has begun the epoch, and can name those.
+    /// </summary>
+    private async Task<Configuration?> ReversedPairAsync(string promotionId, CancellationToken ct)
+    {
+        var pair = await operations.ReadNoteAsync<Configuration>(promotionId, PairNote, ct);
+        if (pair?.Topics is not { } topics)
+        {
+            return pair;
+        }
+
+        var status = await mirror.StatusAsync(withPartitions: false, ct);
+        return status.Cut is { } cut ? pair with { Topics = topics.Without(cut.AddedTopics ?? []) } : null;
+    }
 
     private async Task<ApiError?> CheckAsync(StoredConfiguration stored, Configuration wanted, CancellationToken ct)
     {

@@ -217,6 +217,25 @@ public sealed class AddedTopicTests
     });
 
     [Fact]
+    public Task The_automatic_failback_leaves_it_whole_on_the_former_primary() => RunAsync(async (cluster, a, b) =>
+    {
+        await cluster.ExpectAsync(RpoZero);
+        await cluster.Pair.SetWitnessAsync(TimeSpan.FromSeconds(10));
+        await AddAsync(cluster);
+        await CommitAsync(await ProducerAsync(cluster, "both"), "kept", ["extra", "pay"], reads: 1);
+        await cluster.AdvanceAsync(4 * AWhile);
+        cluster.A.KillForNow();
+        await cluster.EventuallyAsync("b is promoted", async () => (await b.MirrorAsync()).Transactions is { IsDone: true });
+
+        await cluster.A.StartAsync();
+
+        await cluster.EventuallyAsync("the pair is protected", async () => (await b.MirrorAsync()).Witness is { IsProtected: true });
+        await cluster.ExpectEventuallyAsync("status -c a", 0);
+        Assert.Equal(["old kept", "kept"], await ReadAsync(a, "extra", "pay"));
+        await cluster.ExpectAsync("attach a --include * --dry-run -c b", 0, "The copy of extra was incomplete at the promotion.");
+    });
+
+    [Fact]
     public Task Only_it_is_not_safe_among_the_chosen_topics() => RunAsync(async (cluster, a, _) =>
     {
         await cluster.ExpectAsync("rpo 0 --topic pay --topic extra --yes -c a");
@@ -285,6 +304,7 @@ public sealed class AddedTopicTests
         await cluster.A.StartAsync();
         await cluster.AdvanceAsync(AWhile);
 
+        await cluster.ExpectEventuallyAsync("attach a --dry-run -c b", 0, "The copy of extra was incomplete at the promotion.");
         await cluster.Operator.InsistAsync("attach a --exclude extra --yes -c b");
 
         await cluster.ExpectEventuallyAsync("status -c a", 0);

@@ -30,7 +30,7 @@ public sealed class KeptCutTests
         await a.AppendAsync("logs-0", "plain");
         await cluster.B.Nodes[0].RestartAsync();
 
-        await cluster.ExpectEventuallyAsync("status -c a", 1, "The cut of all topics waits for extra.");
+        await cluster.ExpectEventuallyAsync("status -c a", 1, "The cut of all topics may wait for extra.");
         await cluster.ExpectEventuallyAsync(DryRun, 0, "The cut would set aside");
         await cluster.ExpectAsync(DryRun, 0, "Incomplete topics: extra.");
         cluster.A.KillForNow();
