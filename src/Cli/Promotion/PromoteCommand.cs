@@ -112,7 +112,7 @@ internal static class PromoteCommand
             {
                 asked.Output.Line(SuccessorLoss(source));
             }
-            else if (witness is { Passed: true } && IsLossless(plan.Expected))
+            else if (witness is { Passed: true } && LosesNothing(plan.Expected))
             {
                 asked.Output.Line(NoLoss(source));
             }
@@ -241,7 +241,8 @@ internal static class PromoteCommand
             ? Printable.Plain(CommandRules.TakeBackAdvice(other, view.Configuration?.Witness is not null))
             : null;
 
-    private static bool IsLossless(PromotionReport? report) => report?.Topics?.Cut?.Mode == PromotionMode.Lossless;
+    private static bool LosesNothing(PromotionReport? report) =>
+        report?.Topics?.Cut is { Mode: PromotionMode.Lossless, IncompleteTopics: null };
 
     // The witness rules out the one doubt about a lossless promotion: that RPO 0 had ended unnoticed.
     private static string NoLoss(string source) =>
@@ -312,7 +313,7 @@ internal static class PromoteCommand
     public static void PrintResult(
         Output output, UpdateReplicateConfigurationResponse answer, string source, DateTimeOffset now, bool keepsAll, bool hasWonWitness)
     {
-        var losesNothing = hasWonWitness && IsLossless(answer.Promotion);
+        var losesNothing = hasWonWitness && LosesNothing(answer.Promotion);
         output.Console.MarkupLine($"[green]{Printable.Cell(answer.Meta.ClusterId)} accepts writes.[/]");
         if (answer.Promotion is { } report)
         {
@@ -349,7 +350,8 @@ internal static class PromoteCommand
         }
 
         var id = answer.Meta.ClusterId;
-        output.Line(losesNothing ? Printable.Plain($"{source} becomes the secondary when it is back.") : PartitionLoss.Exact(source));
+        var failsBack = hasWonWitness && answer.Promotion?.Topics?.Cut?.Mode == PromotionMode.Lossless;
+        output.Line(failsBack ? Printable.Plain($"{source} becomes the secondary when it is back.") : PartitionLoss.Exact(source));
         output.Line(Printable.Plain(answer.Promotion?.Topics is null ? $"Point writers at {id}." : ClientsSwitch(id)));
     }
 }

@@ -209,6 +209,7 @@ public sealed class AddedTopicTests
         await CommitAsync(await ProducerAsync(cluster, "both"), "kept", ["extra", "pay"], reads: 1);
         await cluster.AdvanceAsync(4 * AWhile);
         Assert.True((await a.MirrorAsync()).Witness!.IsProtected);
+        await cluster.ExpectAsync("promote --force --dry-run -c b", 0, "Incomplete topics: extra.");
 
         cluster.A.KillForNow();
 
