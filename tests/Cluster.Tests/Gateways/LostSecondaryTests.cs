@@ -42,7 +42,7 @@ public sealed class LostSecondaryTests
 
         Assert.Equal([A], await BrokersAsync(tool, NoTopics));
         Assert.Equal([A], await BrokersAsync(tool, AllTopics));
-        Assert.Equal([A], (await tool.MetadataAsync(Topic)).Topics[0].Partitions[0].Replicas.Distinct());
+        Assert.Equal([A], (await tool.CallAsync<MetadataResponse>(AllTopics)).Topics[0].Partitions[0].Replicas.Distinct());
         Assert.Equal(A, (await tool.CallAsync<DescribeClusterResponse>(new DescribeClusterRequest(false))).Brokers.Single().NodeId);
         await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
         await cluster.EventuallyAsync("b is listed again", async () => (await BrokersAsync(tool, NoTopics)).Contains(B));
@@ -72,8 +72,8 @@ public sealed class LostSecondaryTests
         Assert.True(await IsShownAsync(cluster, "", "app", Wanted, first: c => c.FetchAsync(Topic)));
         Assert.False(await IsShownAsync(cluster, "sarama", "app", Wanted, first: c => c.ProduceAsync(Topic)));
 
-        Assert.False(await IsShownAsync(cluster, Java, "monitor", NoTopics));
-        Assert.True(await IsShownAsync(cluster, Java, "producer-1", NoTopics));
+        Assert.False(await IsShownAsync(cluster, Java, "adminclient-1", NoTopics));
+        Assert.True(await IsShownAsync(cluster, Java, "app", NoTopics));
         Assert.True(await IsShownAsync(cluster, Java, "app", Described));
         Assert.True(await IsShownAsync(cluster, Java, "app", AllTopics));
 
@@ -83,6 +83,50 @@ public sealed class LostSecondaryTests
         Assert.False(await IsShownAsync(cluster, Librdkafka, "admin", Wanted));
         Assert.True(await IsShownAsync(cluster, Librdkafka, "rdkafka", Wanted));
         Assert.True(await IsShownAsync(cluster, Librdkafka, "rdkafka", NoTopics, first: c => c.FetchAsync(Topic)));
+    });
+
+    [Fact]
+    public Task A_member_without_partitions_that_was_connected_before_is_still_shown_it() => RunAsync(async (cluster, _, _) =>
+    {
+        using var spare = await cluster.ConnectAsync(cluster.A, new() { Software = "kafka-python" });
+        await BrokersAsync(spare, Wanted);
+
+        cluster.B.Isolate(Long);
+        await cluster.AdvanceAsync(Noticed);
+
+        Assert.Equal([A, B], await BrokersAsync(spare, Wanted));
+    });
+
+    [Fact]
+    public Task A_Java_client_that_turns_out_to_list_groups_finds_its_id_at_the_primary() => RunAsync(async (cluster, _, _) =>
+    {
+        cluster.B.Isolate(Long);
+        await cluster.AdvanceAsync(Noticed);
+        using var monitor = await cluster.ConnectAsync(cluster.A, new() { Software = Java });
+        monitor.ClientId = "monitor";
+        await ListGroupsAsync(monitor);
+
+        var metadata = await monitor.CallAsync<MetadataResponse>(NoTopics);
+
+        Assert.Equal([A, B], metadata.Brokers.Select(broker => broker.NodeId));
+        Assert.All(metadata.Brokers, broker => Assert.Equal(cluster.A.Address, broker.Host));
+    });
+
+    [Fact]
+    public Task A_running_monitor_is_disconnected_once_so_that_it_refreshes_its_brokers() => RunAsync(async (cluster, application, _) =>
+    {
+        using var monitor = await cluster.ConnectAsync(cluster.A);
+        await ListGroupsAsync(monitor);
+        await ListGroupsAsync(application);
+
+        cluster.B.Isolate(Long);
+        await cluster.UntilAsync("it is disconnected", () => monitor.IsClosed, Noticed);
+
+        using var reconnected = await cluster.ConnectAsync(cluster.A);
+        await ListGroupsAsync(reconnected);
+        await cluster.AdvanceAsync(Noticed);
+        Assert.False(reconnected.IsClosed);
+        Assert.False(application.IsClosed);
     });
 
     [Theory]
@@ -121,7 +165,7 @@ public sealed class LostSecondaryTests
         cluster.B.Lose(TimeSpan.FromMinutes(1), isSilent: false);
         await cluster.AdvanceAsync(Noticed);
         using var admin = await cluster.ConnectAsync(cluster.A, new() { Software = Java });
-        admin.ClientId = "monitor";
+        admin.ClientId = "adminclient-1";
         Assert.Equal([A], await BrokersAsync(admin, NoTopics));
 
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
@@ -168,6 +212,9 @@ public sealed class LostSecondaryTests
 
         return (await BrokersAsync(connection, request)).Contains(B);
     }
+
+    private static Task ListGroupsAsync(KafkaConnection connection) =>
+        connection.CallAsync<ListGroupsResponse>(new ListGroupsRequest([], []));
 
     private static async Task<List<int>> BrokersAsync(KafkaConnection connection, MetadataRequest request) =>
         [.. (await connection.CallAsync<MetadataResponse>(request)).Brokers.Select(broker => broker.NodeId).Order()];

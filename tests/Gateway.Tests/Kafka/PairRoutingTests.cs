@@ -126,6 +126,8 @@ public sealed class PairRoutingTests
         primary, isolated, peer down            serve    omit                  refuse    keep            serve     serve
         primary, misses peer, peer down         serve    omit                  keep      keep            serve     serve
         primary, misses peer, peer up           serve    omit                  keep      refuse          serve     serve
+        primary, lists at peer, peer up         serve    omit                  keep      keep            serve     serve
+        primary, lists at peer, peer down       serve    omit                  keep      refuse          serve     serve
         secondary                               copy     omit                  keep      keep            redirect  nodes
         secondary, no metadata leader           copy     omit                  keep      keep            redirect  copy
         secondary, unlisted                     copy     omit                  keep      keep            nodes     nodes
@@ -177,6 +179,7 @@ public sealed class PairRoutingTests
         "peer up" => s with { Peers = PeerState.Up },
         "redirected" => s with { WasRedirected = true },
         "misses peer" => s with { MissesPeer = true },
+        "lists at peer" => s with { ListsAtPeer = true },
         "needs addresses" => s with { NeedsAddresses = true },
         _ => throw new ArgumentOutOfRangeException(nameof(fact), fact, null),
     };

@@ -47,9 +47,6 @@ internal static partial class ClientQuirks
             "FrameworkTests.A_spare_consumer_and_an_idle_producer_get_keepalives_and_report_no_error"),
         new(Quirks.ForgetsBootstrapServers, IsJava, $"{Kafka}/pull/13277",
             "ClientMatrixTests.Java_follows_a_promotion_to_a_secondary_that_was_attached_after_it_connected"),
-        new(Quirks.ForgetsIdleTopics, IsJavaProducer,
-            $"{Kafka}/blob/3.6.0/clients/src/main/java/org/apache/kafka/clients/producer/internals/ProducerMetadata.java",
-            "LostSecondaryTests.Only_running_producers_and_consumers_are_shown_it", IsImitated: true),
         new(Quirks.PrefersIdleBrokers, c => c.Name == "sarama", "https://github.com/IBM/sarama/issues/546",
             "LostSecondaryTests.Only_running_producers_and_consumers_are_shown_it", IsImitated: true),
         new(Quirks.OversleepsThrottle, IsJavaBefore4, $"{Kafka}/pull/17527",
@@ -74,10 +71,6 @@ internal static partial class ClientQuirks
     private static bool IsJava(ClientSoftware client) => client.Name == "apache-kafka-java";
 
     private static bool IsJavaBefore4(ClientSoftware client) => IsJava(client) && client.Version is ['2' or '3', '.', ..];
-
-    // By default, in Spring, Streams and Connect, its client.id says so.
-    private static bool IsJavaProducer(ClientSoftware client) =>
-        IsJava(client) && client.ClientId.Contains("producer", StringComparison.OrdinalIgnoreCase);
 
     // Streams, and so ksqlDB, appends its thread's name to whatever client.id is configured.
     private static bool IsStreams(ClientSoftware client) => client.ClientId.Contains("-StreamThread-", StringComparison.Ordinal);

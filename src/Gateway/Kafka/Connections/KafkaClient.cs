@@ -34,6 +34,12 @@ internal sealed class KafkaClient(string host, ClientLogin login, IdSource ids) 
     /// <summary>This connection has carried a Produce or a Fetch, which no admin client sends.</summary>
     public bool HasCarriedRecords { get; set; }
 
+    /// <summary>This connection has carried a ListGroups, which only admin clients send.</summary>
+    public bool HasListedGroups { get; set; }
+
+    /// <summary>This connection had a response while another cluster was listed and up.</summary>
+    public bool HasSeenPeerUp { get; set; }
+
     /// <summary>When a secondary that stands in for its primary last refused it an end offset, as a timestamp.</summary>
     public long? EndRefusedAt { get; set; }
 

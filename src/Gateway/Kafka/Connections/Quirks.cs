@@ -48,12 +48,9 @@ internal enum Quirks
     /// <summary>It sends lookups to the broker with the fewest requests, so to a dead one. It keeps its bootstrap servers.</summary>
     PrefersIdleBrokers = 1 << 12,
 
-    /// <summary>After five idle minutes it asks for the metadata of no topic, as an admin client does.</summary>
-    ForgetsIdleTopics = 1 << 13,
-
     /// <summary>
     /// It retries a JoinGroup only within a session timeout of sending it. A later error costs it its partitions, and reaches the
     /// application. MEMBER_ID_REQUIRED just makes it join again.
     /// </summary>
-    LosesPartitionsOnLateJoinError = 1 << 14,
+    LosesPartitionsOnLateJoinError = 1 << 13,
 }

@@ -121,6 +121,7 @@ internal sealed class RequestAnswers(
         call.Client.HasWritten |= request is ProduceRequest or InitProducerIdRequest or DeleteRecordsRequest or JoinGroupRequest
             or ConsumerGroupHeartbeatRequest { MemberEpoch: 0 };
         call.Client.HasCarriedRecords |= request is ProduceRequest or FetchRequest;
+        call.Client.HasListedGroups |= request is ListGroupsRequest;
         var order = requests.Order;
         var footprint = RequestFootprint.Of(request, topic => directory.Cached(topic) is null || order.ChangesTopics);
         var answer = request switch

@@ -36,11 +36,16 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
     public IReadOnlyList<Broker> AllAndSpare =>
         [.. All.UnionBy(Role.Brokers.Select(Of).Prepend(Self).SelectMany(VirtualBrokers.OnePerReplica), b => b.NodeId)];
 
+    /// <summary><see cref="All"/> with the ids of the omitted secondaries, at this cluster's address.</summary>
+    public IReadOnlyList<Broker> AllAndOmitted => [.. All.Concat(OmittedIds.Select(id => Self with { NodeId = id }))];
+
     /// <summary>Whether clients have no other cluster to go to for writes.</summary>
     public bool IsPrimary => Primary.NodeId == Self.NodeId;
 
     /// <summary>Whether another cluster is listed, and serves clients.</summary>
     public bool HasReachablePeer => Role.Brokers.Any(IsReachable);
+
+    private IReadOnlyList<int> OmittedIds { get; init; } = [];
 
     /// <summary>
     /// <see cref="All"/> with the brokers that a client may still take for a coordinator: the lost clusters' first ones. At the pair's name
@@ -72,6 +77,7 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
     /// <summary>The view for <see cref="Verdict.Omit"/>. A former primary stays among the lost brokers.</summary>
     public BrokerView WithoutUnreachableSecondaries() => this with
     {
+        OmittedIds = [.. Role.Brokers.Where(broker => !IsReachable(broker)).Select(broker => broker.BrokerId)],
         Role = Role with
         {
             Brokers = [.. Role.Brokers.Where(IsReachable)],

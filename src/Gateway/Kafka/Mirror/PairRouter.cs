@@ -66,6 +66,7 @@ internal sealed class PairRouter(
             WasRedirected = client?.MisdirectedAt is { } at && time.GetElapsedTime(at) >= RedirectTime,
             MissesPeer = client is { KnowsOneBroker: true, ProducesWithoutIdempotence: false }
                 && client.Has(Quirks.ForgetsBootstrapServers),
+            ListsAtPeer = client is { HasListedGroups: true, HasSeenPeerUp: true, HasCarriedRecords: false, KnowsOneBroker: false },
         });
     }
 
@@ -81,9 +82,14 @@ internal sealed class PairRouter(
         }
     }
 
-    /// <summary>Notes whether the pair's name has led the client to another cluster than the primary.</summary>
+    /// <summary>Notes whether the other cluster is up, and whether the pair's name has led the client away from the primary.</summary>
     public void OnResponse(KafkaClient client)
     {
+        if (!client.HasSeenPeerUp && brokers.Known is { } view)
+        {
+            client.HasSeenPeerUp = PeersOf(view) == PeerState.Up;
+        }
+
         if (client.UsesPairName && DecideAsLastHeard(Ask.Name, client) == Verdict.Redirect)
         {
             client.MisdirectedAt ??= time.GetTimestamp();

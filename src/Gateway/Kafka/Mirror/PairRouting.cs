@@ -63,7 +63,10 @@ internal static class PairRouting
         { IsAtName: true } => AtName(s) is Refuse || (AtName(s) is Redirect && s.WasRedirected),
 
         // If the primary were lost before its next refresh, it would never find a secondary that was attached or has returned since.
-        _ => s is { MissesPeer: true, Peers: PeerState.Up },
+        { Peers: PeerState.Up } => s.MissesPeer,
+
+        // It would ask the lost cluster for groups until its next refresh, and refreshes when it connects.
+        _ => s.ListsAtPeer,
     };
 
     private static Verdict BrokersIn(in Situation s) => s switch

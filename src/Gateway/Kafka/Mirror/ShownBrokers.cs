@@ -44,17 +44,22 @@ internal sealed class ShownBrokers(Brokers brokers, PairRouter router, IOptions<
     {
         _ when client.Has(Quirks.PrefersIdleBrokers) => false,
         { HasCarriedRecords: true } => true,
+        { HasListedGroups: true } => false,
 
-        // Java's admin client takes its brokers only from a request without topics.
-        _ when client.Has(Quirks.ForgetsBootstrapServers) => request.Topics is not [] || client.Has(Quirks.ForgetsIdleTopics),
+        // Java's admin client takes its brokers only from a request without topics. An idle producer sends the same bytes.
+        _ when client.Has(Quirks.ForgetsBootstrapServers) => request.Topics is not [] || !IsTool(client),
 
         // A producer may still take the secondary for a coordinator. Consumers and the admin API do not ask to create topics.
-        _ when client.Has(Quirks.DropsUnlistedBrokers) =>
-            request is { Topics: [_, ..], AllowAutoTopicCreation: true } && !settings.Value.ShowsOneBrokerTo(client.Software.ClientId),
+        _ when client.Has(Quirks.DropsUnlistedBrokers) => request is { Topics: [_, ..], AllowAutoTopicCreation: true } && !IsTool(client),
+
+        // It has not just started, as a group's member without partitions.
+        { HasSeenPeerUp: true } => request.Topics is [_, ..],
 
         // Clients whose writes wait for the secondary time out, and ask on a new connection. No new one could write either.
         _ => request.Topics?.Any(topic => WaitsForSecondary(topic.Name)) == true,
     };
+
+    private bool IsTool(KafkaClient client) => settings.Value.ShowsOneBrokerTo(client.Software.ClientId);
 
     private bool WaitsForSecondary(string? topic) => brokers.Known?.Role is { } role
         && (role.HasLagLimit || (topic is not null && TopicFilter.MatchesAny(role.SyncPatterns ?? [], topic)));

@@ -147,6 +147,9 @@ internal readonly record struct Situation(ClusterRole Role, PrimaryState Primary
     /// <summary>The client was shown no other cluster, would not ask again for minutes, and loses nothing by a disconnect.</summary>
     public bool MissesPeer { get; init; }
 
+    /// <summary>It is an admin client that has listed groups, and may still have the other cluster among its brokers.</summary>
+    public bool ListsAtPeer { get; init; }
+
     /// <summary>The client is a running producer or consumer, which may need a secondary's address to follow a promotion.</summary>
     public bool NeedsAddresses { get; init; }
 }

@@ -86,6 +86,12 @@ internal sealed class MetadataHandler(
             return view.AllAndFormerCoordinators(atOwnAddress: !namesTopics);
         }
 
+        // Java was taken for a producer until it listed groups. Its call to the secondary's id now waits for an address.
+        if (client.Has(Quirks.ForgetsBootstrapServers) && client.HasListedGroups && !isTool)
+        {
+            return view.AllAndOmitted;
+        }
+
         return client.Has(Quirks.CountsBrokers) ? view.AllAndSpare : view.All;
     }
 
