@@ -9,8 +9,8 @@ namespace Baton.Cli.Import;
 internal sealed record ImportedGroup(SourceGroup State, IReadOnlyDictionary<SourcePartition, FetchedOffset> Offsets)
 {
     /// <summary>
-    /// Moves each offset below the source's start to that start, if the source still serves it. A Baton source does so for a group that has
-    /// missed no message. The imported partition cannot, because it does not know what lay below its start.
+    /// Moves each offset below the source's start to that start, if the source still serves it. Baton up to 0.9.0 does so for a group that
+    /// has missed no message. The imported partition cannot, because it does not know what lay below its start.
     /// </summary>
     public async Task<ImportedGroup> WithinStartsAsync(
         ImportSession session, IReadOnlyDictionary<SourcePartition, SourceBounds> bounds, CancellationToken ct)

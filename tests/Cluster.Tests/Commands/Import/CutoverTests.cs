@@ -1,5 +1,6 @@
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Interception;
+using Baton.Core.Api;
 using Baton.Kafka;
 
 namespace Baton.Cluster.Tests.Commands.Import;
@@ -146,6 +147,11 @@ public sealed class CutoverTests
         await move.CommitAsync(move.Source, "on-the-marker", Topic, start - 1);
         await move.DeleteRecordsAsync(Topic, 0, start);
 
+        // A source of 0.9.0 lists its first retained offset as the start.
+        Tap.Rewrite<OffsetsAnswer>(
+            move.Source.Nodes[0],
+            "POST /channels/offsets",
+            (_, listed) => new([.. listed.Channels.Select(found => found with { Lsn = found.RetainedLsn })]));
         await move.ExpectAsync(Cutover);
 
         Assert.Equal(start, (await move.CommittedAsync("on-the-marker", Topic)).Offset);
