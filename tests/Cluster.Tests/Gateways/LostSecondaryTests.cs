@@ -74,6 +74,7 @@ public sealed class LostSecondaryTests
 
         Assert.False(await IsShownAsync(cluster, Java, "adminclient-1", NoTopics));
         Assert.True(await IsShownAsync(cluster, Java, "app", NoTopics));
+        Assert.True(await IsShownAsync(cluster, Java, "wordcount-1f0c-admin", NoTopics));
         Assert.True(await IsShownAsync(cluster, Java, "app", Described));
         Assert.True(await IsShownAsync(cluster, Java, "app", AllTopics));
 

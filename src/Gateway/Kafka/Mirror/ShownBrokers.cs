@@ -21,6 +21,10 @@ internal sealed class ShownBrokers(Brokers brokers, PairRouter router, IOptions<
     /// <exception cref="ApiException">As above.</exception>
     public BrokerView For(MetadataRequest request, KafkaCall call) => Shown(call, NeedsAddresses(request, call.Client));
 
+    /// <summary>Whether a Java client that asks for no topic may be an idle producer, or the admin client of Streams or Connect.</summary>
+    public bool MayBeApplication(KafkaClient client) =>
+        !IsTool(client) || client.Software.ClientId.EndsWith("-admin", StringComparison.Ordinal);
+
     private BrokerView Shown(KafkaCall call, bool needsAddresses)
     {
         var client = call.Client;
@@ -47,7 +51,7 @@ internal sealed class ShownBrokers(Brokers brokers, PairRouter router, IOptions<
         { HasListedGroups: true } => false,
 
         // Java's admin client takes its brokers only from a request without topics. An idle producer sends the same bytes.
-        _ when client.Has(Quirks.ForgetsBootstrapServers) => request.Topics is not [] || !IsTool(client),
+        _ when client.Has(Quirks.ForgetsBootstrapServers) => request.Topics is not [] || MayBeApplication(client),
 
         // A producer may still take the secondary for a coordinator. Consumers and the admin API do not ask to create topics.
         _ when client.Has(Quirks.DropsUnlistedBrokers) => request is { Topics: [_, ..], AllowAutoTopicCreation: true } && !IsTool(client),

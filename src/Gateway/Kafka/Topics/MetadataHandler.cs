@@ -87,7 +87,7 @@ internal sealed class MetadataHandler(
         }
 
         // Java was taken for a producer until it listed groups. Its call to the secondary's id now waits for an address.
-        if (client.Has(Quirks.ForgetsBootstrapServers) && client.HasListedGroups && !isTool)
+        if (client.Has(Quirks.ForgetsBootstrapServers) && client.HasListedGroups && shown.MayBeApplication(client))
         {
             return view.AllAndOmitted;
         }
