@@ -214,7 +214,7 @@ public sealed class LostSecondaryTests
         return (await BrokersAsync(connection, request)).Contains(B);
     }
 
-    private static Task ListGroupsAsync(KafkaConnection connection) =>
+    private static Task<ListGroupsResponse> ListGroupsAsync(KafkaConnection connection) =>
         connection.CallAsync<ListGroupsResponse>(new ListGroupsRequest([], []));
 
     private static async Task<List<int>> BrokersAsync(KafkaConnection connection, MetadataRequest request) =>

@@ -22,6 +22,7 @@ public sealed class IdleLimitTests
     [InlineData("librdkafka", KafkaError.NotCoordinator)]
     [InlineData("", KafkaError.NotCoordinator)]
     [InlineData("kgo", KafkaError.MemberIdRequired)]
+    [InlineData("kafka-python", KafkaError.MemberIdRequired)]
     public Task A_waiting_member_is_told_to_join_again_and_keeps_its_place_beyond_its_session(string software, KafkaError told) =>
         KafkaScenario.RunAsync(Limit, async s =>
         {

@@ -48,8 +48,8 @@ public sealed class ClientQuirksTests
     [InlineData("", "", "kafkajs", Unnamed)]
     [InlineData("", "", "kafka-python-producer-1", Unnamed)]
     [InlineData("", "", "kafka-python-2.0.2", Unnamed)]
-    [InlineData("kafka-python", "2.2.15", "kafka-python-2.2.15", Quirks.KeepsDroppedCoordinator)]
-    [InlineData("kgo", "v1.20.0", "kgo", Quirks.KeepsDroppedCoordinator | Quirks.LosesPartitionsOnLateJoinError)]
+    [InlineData("kafka-python", "2.2.15", "kafka-python-2.2.15", Quirks.KeepsDroppedCoordinator | Quirks.MishandlesJoinError)]
+    [InlineData("kgo", "v1.20.0", "kgo", Quirks.KeepsDroppedCoordinator | Quirks.MishandlesJoinError)]
     [InlineData("sarama", "v1.46.0", "sarama", Quirks.KeepsDroppedCoordinator | Quirks.PrefersIdleBrokers)]
     internal void A_client_gets_the_quirks_of_its_library(string name, string version, string clientId, Quirks expected) =>
         Assert.Equal(expected, ClientQuirks.Of(new(name, version, clientId)));

@@ -52,8 +52,11 @@ internal static partial class ClientQuirks
         new(Quirks.OversleepsThrottle, IsJavaBefore4, $"{Kafka}/pull/17527",
             "SharedQuotaTests.Transactions_commit_their_quota", IsImitated: true),
 
-        new(Quirks.LosesPartitionsOnLateJoinError, c => c.Name == "kgo",
+        new(Quirks.MishandlesJoinError, c => c.Name == "kgo",
             "https://github.com/twmb/franz-go/blob/adb3a18abe14bdb230f1cd738d03623301013d42/pkg/kgo/consumer_group.go",
+            "IdleLimitTests.A_waiting_member_is_told_to_join_again_and_keeps_its_place_beyond_its_session", IsImitated: true),
+        new(Quirks.MishandlesJoinError, c => c.Name == "kafka-python",
+            "https://github.com/dpkp/kafka-python/blob/2.3.0/kafka/coordinator/base.py",
             "IdleLimitTests.A_waiting_member_is_told_to_join_again_and_keeps_its_place_beyond_its_session", IsImitated: true),
 
         // It would equally refuse at a Kafka cluster with too few brokers. Its client.id cannot be configured.

@@ -49,8 +49,8 @@ internal enum Quirks
     PrefersIdleBrokers = 1 << 12,
 
     /// <summary>
-    /// It retries a JoinGroup only within a session timeout of sending it. A later error costs it its partitions, and reaches the
-    /// application. MEMBER_ID_REQUIRED just makes it join again.
+    /// After a long wait, only MEMBER_ID_REQUIRED reliably makes it join again. On other errors franz-go gives up its partitions, and
+    /// kafka-python may keep them without joining, if a change of metadata was its reason to join.
     /// </summary>
-    LosesPartitionsOnLateJoinError = 1 << 13,
+    MishandlesJoinError = 1 << 13,
 }

@@ -251,7 +251,7 @@ internal sealed partial class GroupRequests(
     /// </summary>
     private static KafkaError AtIdleLimit(object request, KafkaCall call) => request switch
     {
-        JoinGroupRequest when call.Client.Has(Quirks.LosesPartitionsOnLateJoinError)
+        JoinGroupRequest when call.Client.Has(Quirks.MishandlesJoinError)
             && call.Header.Version >= FirstVersionWithMemberIdRequired => KafkaError.MemberIdRequired,
         SyncGroupRequest => KafkaError.RebalanceInProgress,
         _ => AtLast(request),
