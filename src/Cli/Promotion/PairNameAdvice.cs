@@ -45,7 +45,8 @@ internal static class PairNameAdvice
             + "unless its gateways have Kafka:PairNameShared=false.");
         if (acceptsWrites)
         {
-            asked.Say($"Restart the clients that have learnt the address of {detached}, from bootstrap.servers or in a switchover.");
+            asked.Say($"Before the detach, restart the clients that have learnt the address of {detached}, from bootstrap.servers or in "
+                + "a switchover. Otherwise they may write there.");
         }
     }
 

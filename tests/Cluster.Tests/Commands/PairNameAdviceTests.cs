@@ -61,7 +61,7 @@ public sealed class PairNameAdviceTests
     {
         var output = await pair.Cluster.ExpectAsync("detach b --yes -c a");
 
-        Assert.Matches($@"(?s)a keeps the pair's name, {Name}\..*Restart the clients .* address of b,.*a is standalone\.\s*$", output);
+        Assert.Matches($@"(?s)a keeps the pair's name, {Name}\..*restart the clients .* address of b,.*a is standalone\.\s*$", output);
     });
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class PairNameAdviceTests
         var writable = await pair.Cluster.ExpectAsync("detach --yes -c b", 0, "a keeps the pair's name");
 
         Assert.DoesNotContain("Restart", frozen, StringComparison.Ordinal);
-        Assert.Contains("Restart the clients that have learnt the address of b,", writable, StringComparison.Ordinal);
+        Assert.Contains("restart the clients that have learnt the address of b,", writable, StringComparison.Ordinal);
     });
 
     [Fact]
