@@ -55,7 +55,7 @@ internal static partial class ClientQuirks
         new(Quirks.MishandlesJoinError, c => c.Name == "kgo",
             "https://github.com/twmb/franz-go/blob/adb3a18abe14bdb230f1cd738d03623301013d42/pkg/kgo/consumer_group.go",
             "IdleLimitTests.A_waiting_member_is_told_to_join_again_and_keeps_its_place_beyond_its_session", IsImitated: true),
-        new(Quirks.MishandlesJoinError, c => c.Name == "kafka-python",
+        new(Quirks.MishandlesJoinError, IsKafkaPython,
             "https://github.com/dpkp/kafka-python/blob/2.3.0/kafka/coordinator/base.py",
             "IdleLimitTests.A_waiting_member_is_told_to_join_again_and_keeps_its_place_beyond_its_session", IsImitated: true),
 
@@ -74,6 +74,10 @@ internal static partial class ClientQuirks
     private static bool IsJava(ClientSoftware client) => client.Name == "apache-kafka-java";
 
     private static bool IsJavaBefore4(ClientSoftware client) => IsJava(client) && client.Version is ['2' or '3', '.', ..];
+
+    // It sends ApiVersions only on its first connection, so the others show it only by the default client.id.
+    private static bool IsKafkaPython(ClientSoftware client) =>
+        client.Name == "kafka-python" || client.ClientId.StartsWith("kafka-python-", StringComparison.Ordinal);
 
     // Streams, and so ksqlDB, appends its thread's name to whatever client.id is configured.
     private static bool IsStreams(ClientSoftware client) => client.ClientId.Contains("-StreamThread-", StringComparison.Ordinal);
