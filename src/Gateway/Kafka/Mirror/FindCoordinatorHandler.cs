@@ -14,7 +14,8 @@ internal sealed class FindCoordinatorHandler(ShownBrokers brokers, TimeProvider 
 
     public async Task<FindCoordinatorResponse> HandleAsync(FindCoordinatorRequest request, KafkaCall call)
     {
-        var (client, primary) = (call.Client, (await brokers.ReadAsync(call)).Primary);
+        var client = call.Client;
+        var primary = (await brokers.ReadAsync(call)).Primary;
         if (request.KeyType == Group && client.Has(Quirks.KeepsDroppedCoordinator))
         {
             client.GroupCoordinator = (primary.NodeId, time.GetTimestamp());
