@@ -92,6 +92,19 @@ public sealed class ReadReplicaTests
         });
 
     [Fact]
+    public Task No_consumer_is_sent_to_a_secondary_without_gateways() => RunAsync(async (cluster, atA, _) =>
+    {
+        await UntilReferredAsync(cluster, atA, "b");
+
+        cluster.B.Gateways[0].KillForNow();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(16));
+
+        using var next = await cluster.ConnectAsync(cluster.A);
+        await next.MetadataAsync(Topic);
+        Assert.True(await IsServedAsync(next, "b"));
+    });
+
+    [Fact]
     public Task No_consumer_is_sent_to_a_secondary_that_is_away() => RunAsync(async (cluster, atA, _) =>
     {
         await UntilReferredAsync(cluster, atA, "b");

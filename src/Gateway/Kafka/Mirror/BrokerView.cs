@@ -85,12 +85,12 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
         },
     };
 
-    /// <summary>The first broker of another cluster; null if that is not listed.</summary>
+    /// <summary>The first broker of another cluster; null if that is not listed, or serves no clients.</summary>
     public int? BrokerIdOf(string clusterId)
     {
         for (var i = 0; i < Role.Brokers.Count; i++)
         {
-            if (Role.Brokers[i].ClusterId == clusterId)
+            if (Role.Brokers[i].ClusterId == clusterId && IsReachable(Role.Brokers[i]))
             {
                 return Role.Brokers[i].BrokerId;
             }
