@@ -31,8 +31,8 @@ public sealed class FrameworkTests(KafkaCluster fixture) : IClassFixture<KafkaCl
         await producer.ProduceAsync(Topic, new() { Value = "first" });
 
         await UntilAsync(
-            "each has had three keepalives, or an error",
-            () => (Volatile.Read(ref keepAlives) >= 3 && one.KeepAlives >= 3 && other.KeepAlives >= 3) || !errors.IsEmpty);
+            "the producer and the spare consumer have had three keepalives, or an error",
+            () => (Volatile.Read(ref keepAlives) >= 3 && Math.Max(one.KeepAlives, other.KeepAlives) >= 3) || !errors.IsEmpty);
 
         await producer.ProduceAsync(Topic, new() { Value = "second" });
         await UntilAsync("the second message is committed", () => one.Committed.Concat(other.Committed).Contains("second"));

@@ -194,12 +194,12 @@ public sealed class RestoreWindowTests(NodeFixture fixture) : IClassFixture<Node
                 _ => Task.CompletedTask,
             });
             await _scene.CleanAfterAsync(random.NextDouble() * 2);
-            seen.Add((_scene.Mark(), await _scene.ConsumeAsync()));
+            seen.Add((_scene.Mark(), WithoutControlRecords(await _scene.ConsumeAsync())));
             seen.RemoveAll(s => _scene.Time.GetUtcNow() - s.At > TimeSpan.FromHours(23.9));
 
             foreach (var (at, log) in new[] { seen[0], seen[random.Next(seen.Count)] })
             {
-                var restored = await _scene.RestoreAsync(at);
+                var restored = WithoutControlRecords(await _scene.RestoreAsync(at));
                 Assert.Empty(log.Except(restored));
                 Assert.Equal(log.AsTable(), restored.AsTable());
             }
@@ -208,6 +208,9 @@ public sealed class RestoreWindowTests(NodeFixture fixture) : IClassFixture<Node
         _scene.Configure($"retention.ms=-1 {OneDay}");
         await _scene.CleanAfterAsync(hours: 25);
         Assert.Null(_scene.Led.Log.Removals.Kept);
+
+        // Clients skip them. One takes a consumer from the start to the first record that is not deleted.
+        static List<Message> WithoutControlRecords(List<Message> read) => read.FindAll(message => message.Key is ['k', ..]);
 
         Message NewMessage(string value) => new($"k{random.Next(12)}", random.Next(5) == 0 ? null : value);
 

@@ -99,7 +99,8 @@ public sealed class SettingsPageTests
     [Fact]
     public Task Every_listed_choice_is_accepted() => CheckRowsAsync(row => row.Choices.Length > 0, (row, programs) =>
     {
-        (string, string)[] partners = [("Cluster:GatewaySecret", "gateway-secret-0123456789")];
+        var own = Partners.Where(p => p.For == row.Name).Select(p => (p.Name, p.Value));
+        (string, string)[] partners = [("Cluster:GatewaySecret", "gateway-secret-0123456789"), .. own];
         var results = Array.ConvertAll(row.Choices, choice => programs.Apply(row.Name, choice, partners));
 
         AssertRejected(row, () => programs.Apply(row.Name, "other"));
