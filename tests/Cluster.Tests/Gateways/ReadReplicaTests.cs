@@ -78,7 +78,7 @@ public sealed class ReadReplicaTests
         });
 
     [Fact]
-    public Task A_consumer_that_got_nothing_at_the_secondary_is_served_for_a_minute_and_one_that_read_there_is_sent_back() =>
+    public Task A_consumer_that_returns_early_from_the_secondary_is_served_for_a_minute_and_one_whose_lease_ended_is_sent_back() =>
         RunAsync(async (cluster, atA, _) =>
         {
             await UntilReferredAsync(cluster, atA, "b");
@@ -88,6 +88,11 @@ public sealed class ReadReplicaTests
             Assert.Equal(-1, (await atA.FetchAsync(Topic, rack: "b", offset: 1))[0].PreferredReadReplica);
             await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
             Assert.Equal(B, (await atA.FetchAsync(Topic, rack: "b"))[0].PreferredReadReplica);
+            Assert.Equal(-1, (await atA.FetchAsync(Topic, rack: "b", offset: 1))[0].PreferredReadReplica);
+
+            await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+            Assert.Equal(B, (await atA.FetchAsync(Topic, rack: "b"))[0].PreferredReadReplica);
+            await cluster.AdvanceAsync(TimeSpan.FromMinutes(5));
             Assert.Equal(B, (await atA.FetchAsync(Topic, rack: "b", offset: 1))[0].PreferredReadReplica);
         });
 
