@@ -136,12 +136,14 @@ public sealed class ReadReplicaTests
     public Task An_incremental_fetch_carries_the_referral_of_an_idle_partition() => RunAsync(async (cluster, atA, _) =>
     {
         await UntilReferredAsync(cluster, atA, "b");
+        using var next = await cluster.ConnectAsync(cluster.A);
         var full = new FetchRequest(-1, 0, 1, 1_000, 0, 0, 0, [new(Topic, [new(0, -1, 1, -1, -1, 1_000)])], [], "");
-        var session = (await atA.CallAsync<FetchResponse>(full, version: 12)).SessionId;
+        var session = (await next.CallAsync<FetchResponse>(full, version: 12)).SessionId;
 
         var incremental = full with { SessionId = session, SessionEpoch = 1, Topics = [], RackId = "b" };
 
-        Assert.Equal(B, (await atA.CallAsync<FetchResponse>(incremental, version: 12)).Topics.Single().Partitions[0].PreferredReadReplica);
+        var response = await next.CallAsync<FetchResponse>(incremental, version: 12);
+        Assert.Equal(B, response.Topics.Single().Partitions[0].PreferredReadReplica);
     });
 
     private static async Task<bool> IsServedAsync(KafkaConnection broker, string rack) =>
