@@ -22,6 +22,7 @@ public sealed class ReleasedScriptTests
 
     [Theory]
     [InlineData("topics", 1, 1)]
+    [InlineData("restores", 1, 1)]
     [InlineData("groups-and-users", 1, 1)]
     [InlineData("nodes", 1, 3)]
     [InlineData("pair", 2, 1)]

@@ -5,7 +5,9 @@ using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Commands.Import;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
+using Baton.Core.HttpApi;
 using Baton.Kafka.Messages;
+using GroupMember = Baton.Cluster.Tests.Clients.GroupMember;
 
 namespace Baton.Cluster.Tests.ReleasedScripts;
 
@@ -15,6 +17,7 @@ internal sealed partial class ScriptRun(TestCluster cluster)
     public const string Prompt = "$ baton ";
 
     private const string Result = "  ";
+    private const string RestoreVariable = "$RESTORE";
 
     /// <summary>The transcript's own lines, with this build's results in place of the recorded ones.</summary>
     public static async Task<List<string>> RunAsync(ClusterPlan plan, IEnumerable<string> transcript)
@@ -42,7 +45,7 @@ internal sealed partial class ScriptRun(TestCluster cluster)
     private async Task<IEnumerable<string>> CallAsync(string line)
     {
         var parts = line.Split(" | grep ");
-        var result = await cluster.Operator.RunAsync(Expand(parts[0]));
+        var result = await cluster.Operator.RunAsync(await ExpandRestoreAsync(Expand(parts[0])));
         var rows = result.Rows.Select(Mask).Where(row => !Progress().IsMatch(row));
         if (parts is [_, var pattern])
         {
@@ -58,8 +61,20 @@ internal sealed partial class ScriptRun(TestCluster cluster)
         "$CONTROL_PLANE" => cluster.A.ControlPlaneUrl.ToString(),
         "$SOURCE" => Move.OptionFor(cluster, cluster.B),
         "$WITNESS" => cluster.WitnessUrl,
+        RestoreVariable => RestoreVariable,
         var other => throw new InvalidOperationException($"There is no variable {other}."),
     });
+
+    private async Task<string> ExpandRestoreAsync(string command)
+    {
+        if (!command.Contains(RestoreVariable, StringComparison.Ordinal))
+        {
+            return command;
+        }
+
+        var list = await cluster.Operator.GetAsync(cluster.A, RestoreRoutes.ListRestores);
+        return command.Replace(RestoreVariable, list!.Restores.MaxBy(restore => restore.StartedAt)!.Id, StringComparison.Ordinal);
+    }
 
     private async Task ActAsync(string[] words)
     {
@@ -78,6 +93,9 @@ internal sealed partial class ScriptRun(TestCluster cluster)
                 var producer = await TransactionalProducer.InitAsync(new KafkaClient(cluster, id, new()), id, timeoutMs: 3_600_000);
                 await producer.AddPartitionsAsync(new TopicPartitions(topic, [0]));
                 await producer.SendAsync(topic, 0, new Message(-1, "k", "uncommitted"));
+                break;
+            case ["join", var group, var topic]:
+                await new GroupMember(new KafkaClient(cluster, group, new()), group, topic) { SessionTimeoutMs = 300_000 }.JoinAsync();
                 break;
             default:
                 throw new InvalidOperationException($"There is no step '{string.Join(' ', words)}'.");
