@@ -12,7 +12,9 @@ if (args is not [var commit, var folder])
 Directory.CreateDirectory(folder);
 var data = Path.Combine(folder, "clusters");
 var scribe = new Scribe();
-#if JOURNAL
+#if UNDO
+await UndoScenario.WriteAsync(scribe, data);
+#elif JOURNAL
 await JournalScenario.WriteAsync(scribe, data);
 #elif RESTORE
 await RestoreScenario.WriteAsync(scribe, data);
