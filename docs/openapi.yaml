@@ -6,7 +6,7 @@ info:
   license:
     name: MIT
     identifier: MIT
-  version: 0.10.0
+  version: 0.11.0
 servers:
   - url: http://127.0.0.1:7071
     description: control plane
@@ -247,7 +247,7 @@ paths:
     post:
       tags:
         - nodes
-      summary: Makes the cluster refuse nodes of the previous release for good. From 0.10.0 on.
+      summary: Makes the cluster refuse nodes of 0.9.0 or older for good. From 0.10.0 on.
       description: The metadata leader calls it before it stores the first restore. 409 while such a node is a member.
       operationId: requireRelease
       responses:
@@ -5814,7 +5814,7 @@ paths:
       tags:
         - replication
       summary: Fetches all partitions that this node leads. For a node of a secondary.
-      description: '503 if this cluster is not that secondary''s primary in that epoch, or the secondary runs 0.8.0 or older.'
+      description: '503 if this cluster is not that secondary''s primary in that epoch, or the secondary runs 0.9.0 or older.'
       operationId: mirrorFetch
       requestBody:
         content:
@@ -8045,7 +8045,7 @@ components:
           description: Why the state and the partitions could not be read; null if they were.
         isOutdated:
           type: boolean
-          description: The problem is that it has nodes of 0.8.0 or older.
+          description: The problem is that it has nodes of 0.9.0 or older.
       description: 'Where a cluster''s mirrored topics came from and where they end: the input of `AttachRules`.'
     ClusterHistoryRequest:
       required:
@@ -11376,6 +11376,9 @@ components:
         instance:
           type: string
           description: A random id chosen at process start. It tells the caller which of two processes with the same node id responded.
+        programVersion:
+          type: string
+          description: Its version. Absent before 0.11.0.
       description: A node's health.
     NodeLoad:
       required:

@@ -3,7 +3,7 @@
 # previous one. A cluster whose nodes are stopped passes: azd replaces the control plane and the gateways before it starts a node.
 source "$(dirname "$0")/probe.sh"
 
-previous=0.9.0
+previous=0.10.0
 current=$(sed -n 's:.*<Version>\(.*\)</Version>.*:\1:p' "$(dirname "$0")/../../Directory.Build.props")
 
 [ -n "${BATON_CONTROL_PLANE_URL-}" ] && [ -n "$vault_url" ] || exit 0

@@ -32,4 +32,7 @@ public enum FeatureLevel
 
     /// <summary>0.10.0.</summary>
     Version10 = 10,
+
+    /// <summary>0.11.0.</summary>
+    Version11 = 11,
 }

@@ -13,16 +13,16 @@ namespace Baton.Core.Cluster;
 /// release would drop a field of its own. Raising is part of the join's one conditional write, so a crash leaves both or neither.
 /// That write precedes all that a new node writes. Old nodes are admitted until then, so that a control plane that was upgraded too far
 /// keeps the cluster running.
-/// <para>A cluster can return to the previous release until <see cref="RequireCurrent"/>, which precedes its first restore.</para>
+/// <para>A cluster can always return to the previous release.</para>
 /// </summary>
 /// <remarks>A join is refused with 503, which nodes log and retry. Every released node takes a 409 for its removal.</remarks>
 public static class Releases
 {
     /// <summary>The level with which a node of this release joins.</summary>
-    public const FeatureLevel Current = FeatureLevel.Version10;
+    public const FeatureLevel Current = FeatureLevel.Version11;
 
     /// <summary>The oldest release that runs beside this one.</summary>
-    public const FeatureLevel Previous = FeatureLevel.Version09;
+    public const FeatureLevel Previous = FeatureLevel.Version10;
 
     /// <summary>What an operator can do about old members.</summary>
     public static readonly string WaysUp =
@@ -32,33 +32,22 @@ public static class Releases
     public static ApiError? CheckNodes(ClusterState state) =>
         FindOldMembers(state) is [var nodeId, ..] ? ApiError.Conflict($"{DescribeOld(state, nodeId)} {WaysUp}") : null;
 
-    /// <summary>Whether nodes of the previous release are refused, so that what they cannot read may be written.</summary>
-    public static bool RequiresCurrent(ClusterState? state) => state?.RequiredLevel >= (int)Current;
+    /// <summary>Whether a server that names this version never runs beside an old node.</summary>
+    public static bool ExcludesOldNodes(string? version) => LevelOf(version) >= Current;
 
-    /// <summary>Why <see cref="RequireCurrent"/> must wait; null if every member has this release.</summary>
-    public static ApiError? CheckAllCurrent(ClusterState state)
+    /// <summary>Whether <see cref="RequirePrevious"/> has been stored.</summary>
+    public static bool RequiresPrevious(ClusterState? state) => state?.RequiredLevel >= (int)Previous;
+
+    /// <summary>The state in which old nodes are refused even by a control plane of the previous release.</summary>
+    /// <exception cref="ApiException">See <see cref="CheckNodes"/>.</exception>
+    public static ClusterState RequirePrevious(ClusterState state)
     {
-        var earlier = state.Nodes.Where(n => n.Value.RemovedAt is null && n.Value.FeatureLevel < Current).Select(n => n.Key);
-        if (earlier.Order(StringComparer.Ordinal).FirstOrDefault() is not { } nodeId)
-        {
-            return null;
-        }
-
-        return ApiError.Conflict(
-            $"Node {nodeId} has version {VersionOf(state, nodeId)}, and a restore needs {NameOf(Current)} on every node. "
-            + "Upgrade or remove that node first.");
-    }
-
-    /// <summary>The state in which nodes of the previous release are refused.</summary>
-    /// <exception cref="ApiException">See <see cref="CheckAllCurrent"/>.</exception>
-    public static ClusterState RequireCurrent(ClusterState state)
-    {
-        if (CheckAllCurrent(state) is { } refusal)
+        if (CheckNodes(state) is { } refusal)
         {
             throw refusal.ToException();
         }
 
-        return RequiresCurrent(state) ? state : state with { Version = state.Version + 1, RequiredLevel = (int)Current };
+        return RequiresPrevious(state) ? state : state with { Version = state.Version + 1, RequiredLevel = (int)Previous };
     }
 
     /// <summary>What is wrong with an old member, as a sentence.</summary>
@@ -81,11 +70,13 @@ public static class Releases
     public static ApiError? CheckJoin(ClusterState state, string nodeId, FeatureLevel level)
     {
         ArgumentNullException.ThrowIfNull(state);
-        if (level >= Previous && (int)level < state.RequiredLevel)
+
+        // A later release's control plane may have set it.
+        if (level >= Previous && (FeatureLevel?)state.RequiredLevel is { } required && level < required)
         {
             return Refusal(
-                $"Node {nodeId} has version {NameOf(level)}, but this cluster has stored a restore that only {NameOf(Current)} can read. "
-                + $"Start the node with {NameOf(Current)}.");
+                $"Node {nodeId} has version {NameOf(level)}, but this cluster has stored data that only {NameOf(required)} can read. "
+                + $"Start the node with {NameOf(required)}.");
         }
 
         // A control plane of the previous release may have admitted an old node beside one of this release.

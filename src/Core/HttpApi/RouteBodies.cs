@@ -51,7 +51,11 @@ public sealed record NodeFailedAccepted(string EventId);
 /// <param name="Instance">
 /// A random id chosen at process start. It tells the caller which of two processes with the same node id responded.
 /// </param>
-public sealed record NodeHealth(string Status, string NodeId, string ClusterId, long Incarnation, int ChannelsLed, string Instance);
+public sealed record NodeHealth(string Status, string NodeId, string ClusterId, long Incarnation, int ChannelsLed, string Instance)
+{
+    /// <summary>Its version. Absent before 0.11.0.</summary>
+    public string? ProgramVersion { get; init; }
+}
 
 /// <summary>The body of <c>POST /mirror/commit</c> and of its response.</summary>
 /// <param name="Kafka">Kafka's OffsetCommit request or response.</param>

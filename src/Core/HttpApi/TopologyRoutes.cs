@@ -98,7 +98,7 @@ public static class TopologyRoutes
         Responses = [RouteResponse.Accepted],
     };
 
-    /// <summary>Makes the cluster refuse nodes of the previous release for good. From 0.10.0 on.</summary>
+    /// <summary>Makes the cluster refuse nodes of 0.9.0 or older for good. From 0.10.0 on.</summary>
     /// <remarks>The metadata leader calls it before it stores the first restore. 409 while such a node is a member.</remarks>
     /// <response code="204">Such nodes are refused.</response>
     public static HttpRoute<NoBody> RequireRelease { get; } = new(

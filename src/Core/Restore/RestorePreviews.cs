@@ -14,15 +14,13 @@ namespace Baton.Core.Restore;
 /// <param name="Then">The metadata of the restore's time; null if an undo's is no longer kept.</param>
 /// <param name="Links">The applications that use transactions.</param>
 /// <param name="StartOffsets">The start of each partition in which a named group gets an offset, by its channel.</param>
-/// <param name="EndsRollback">It is the first restore that this cluster stores.</param>
 public sealed record RestoreFacts(
     string ClusterId,
     TopicFilter? Mirrored,
     TopicDefaults Defaults,
     MetadataState? Then,
     ApplicationLinks Links,
-    IReadOnlyDictionary<string, long> StartOffsets,
-    bool EndsRollback);
+    IReadOnlyDictionary<string, long> StartOffsets);
 
 /// <summary>Puts a plan into words. Every warning about a restore or an undo comes from here.</summary>
 public sealed class RestorePreviews(RestorePlan plan, RestoreFacts facts)
@@ -124,7 +122,6 @@ public sealed class RestorePreviews(RestorePlan plan, RestoreFacts facts)
         .. OfNamedGroups(),
         .. plan.SkippedInputs,
         .. new LeftBehind(plan, facts.Then, facts.Links).Warnings(),
-        .. OfRollback(),
         .. OfLocalState(),
     ];
 
@@ -136,9 +133,6 @@ public sealed class RestorePreviews(RestorePlan plan, RestoreFacts facts)
             yield return RestoreLines.StopApplication;
         }
     }
-
-    private IEnumerable<string> OfRollback() =>
-        facts.EndsRollback ? ["After its first restore with this version, a cluster and its secondaries cannot return to 0.9.0."] : [];
 
     private IEnumerable<string> OfMoment()
     {

@@ -9,22 +9,11 @@ namespace Baton.Functions.Topics;
 /// <summary>Sends the steps of a restore to the nodes that one cluster state names. Every failure is an ApiException.</summary>
 internal sealed class RestoreNodes(ClusterState state, NodeClient nodes, CancellationToken ct)
 {
-    /// <summary>Whether every node has this release, which restores need.</summary>
-    public bool IsUpgraded => Releases.CheckAllCurrent(state) is null;
-
     /// <summary>Whether a repeat of the step would fail too.</summary>
     public static bool IsFinal(ApiError error) => error.Code is not (ApiErrorCode.Unavailable or ApiErrorCode.SecondaryBehind);
 
-    /// <summary>A new restore is refused beside nodes of the previous release, where a running one waits.</summary>
-    public Task<RestorePreview> PreviewAsync(RestorePreviewStep step)
-    {
-        if (Releases.CheckAllCurrent(state) is { } refusal)
-        {
-            throw refusal.ToException();
-        }
-
-        return AtCoordinatorAsync(RestoreStepRoutes.RestoresPreview.Sending(step));
-    }
+    public Task<RestorePreview> PreviewAsync(RestorePreviewStep step) =>
+        AtCoordinatorAsync(RestoreStepRoutes.RestoresPreview.Sending(step));
 
     public Task<RestoreStatus> BeginAsync(RestoreBeginStep step) => AtCoordinatorAsync(RestoreStepRoutes.RestoresBegin.Sending(step));
 
@@ -35,9 +24,7 @@ internal sealed class RestoreNodes(ClusterState state, NodeClient nodes, Cancell
 
     public Task<RestoreStatus> EndAsync(RestoreIdStep step) => AtCoordinatorAsync(RestoreStepRoutes.RestoresEnd.Sending(step));
 
-    /// <summary>A cluster that still admits the previous release has stored none.</summary>
-    public Task<RestoreList> ListAsync() =>
-        IsUpgraded ? AtCoordinatorAsync(RestoreStepRoutes.RestoresList.WithEmptyBody()) : Task.FromResult(new RestoreList([]));
+    public Task<RestoreList> ListAsync() => AtCoordinatorAsync(RestoreStepRoutes.RestoresList.WithEmptyBody());
 
     public Task<PastPartition> PlanAsync(string channel, DateTimeOffset at, bool isWhole)
     {
@@ -50,7 +37,7 @@ internal sealed class RestoreNodes(ClusterState state, NodeClient nodes, Cancell
 
     private Task<T> AtCoordinatorAsync<T>(HttpRoute<T> route)
     {
-        if (Releases.CheckAllCurrent(state) is { } upgrading)
+        if (Releases.CheckNodes(state) is { } upgrading)
         {
             throw new ApiException(ApiErrorCode.Unavailable, upgrading.Detail);
         }

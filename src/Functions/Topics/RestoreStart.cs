@@ -50,17 +50,15 @@ internal sealed class RestoreStart(ClusterStateStore states, NodeClient nodes, O
     {
         var id = request.RouteId("id");
         var cluster = await NodesAsync(ct);
-        if (await operations.ReadHeadAsync(id, ct) is not { Running: true, Kind: RestoreOrchestration.Name } head)
+        if (await operations.ReadHeadAsync(id, ct) is not { Running: true, Kind: RestoreOrchestration.Name })
         {
             await FindAsync(cluster, id, ct);
             return Results.Json((await cluster.EndAsync(new RestoreIdStep(id))).View, BatonJson.Options);
         }
 
         var restore = (await operations.ReadInputAsync(id, ct)).Deserialize<RestoreInput>(BatonJson.Options)!.ToRequest();
-        var view = cluster.IsUpgraded
-            ? (await cluster.EndAsync(new RestoreIdStep(id) { Request = restore })).View
-            : await CancelDuringUpgradeAsync(head, restore, ct);
-        return Results.Json(view, BatonJson.Options);
+        var ended = await cluster.EndAsync(new RestoreIdStep(id) { Request = restore });
+        return Results.Json(ended.View, BatonJson.Options);
     }
 
     /// <summary><c>GET /api/restores</c>.</summary>
@@ -103,15 +101,6 @@ internal sealed class RestoreStart(ClusterStateStore states, NodeClient nodes, O
         var head = await starter.RequestAsync(
             client, input.OperationId, RestoreOrchestration.Name, input, OperationStarter.Always, CancellationToken.None);
         return Accepted.Of(request, head);
-    }
-
-    /// <summary>The previous release has begun it, and its operation waits for the upgrade. So no record can be on its way.</summary>
-    private async Task<RestoreView> CancelDuringUpgradeAsync(OperationHead head, RestoreRequest restore, CancellationToken ct)
-    {
-        const string Result = "The restore was cancelled. If it had put its topics in place already, the upgraded nodes still open them.";
-        await operations.FinishAsync(new OperationEnd(head.Id, head.InstanceId, ApiError.Conflict(Result)), ct);
-        var cancelled = RestoreRecord.CancelledEarly(head.Id, restore, head.StartedAt);
-        return new RestoreViews(MetadataState.Empty, clusterId: "").Of(cancelled, waitsFor: null) with { Summary = [Result] };
     }
 
     private async Task<RestoreView> FindAsync(RestoreNodes cluster, string id, CancellationToken ct)

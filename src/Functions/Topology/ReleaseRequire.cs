@@ -5,7 +5,7 @@ using Baton.Functions.Hosting;
 namespace Baton.Functions.Topology;
 
 /// <summary>
-/// <c>POST /api/release/require</c>: the metadata leader is about to write what the previous release cannot read. A join is a conditional
+/// <c>POST /api/release/require</c>: the metadata leader is about to write a record that old nodes cannot read. A join is a conditional
 /// write of the same row, so either that node is a member and this is refused, or its join is refused.
 /// </summary>
 internal sealed class ReleaseRequire(ClusterAccess access, ClusterStateStore states)
@@ -16,7 +16,7 @@ internal sealed class ReleaseRequire(ClusterAccess access, ClusterStateStore sta
         CancellationToken ct)
     {
         access.RequireNode(request);
-        await states.UpdateAsync(Releases.RequireCurrent, ct);
+        await states.UpdateAsync(Releases.RequirePrevious, ct);
         return Results.NoContent();
     }
 }

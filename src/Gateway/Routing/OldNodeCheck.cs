@@ -11,8 +11,8 @@ namespace Baton.Gateway.Routing;
 /// </summary>
 internal sealed class OldNodeCheck(RouteClient client)
 {
-    /// <summary>Nodes tell gateways no version. The previous release added this path, and responds to a GET of it with 405.</summary>
-    private static readonly HttpRoute RouteOfPreviousRelease = MetadataRoutes.EraseRemnants;
+    /// <summary>The previous release tells gateways no version. It added this path, and responds to a GET of it with 405.</summary>
+    private static readonly HttpRoute RouteOfPreviousRelease = RestoreStepRoutes.RestoresList;
 
     /// <summary>What the last check has found.</summary>
     public ServiceProblem? Problem { get; private set; }
@@ -29,6 +29,6 @@ internal sealed class OldNodeCheck(RouteClient client)
     private static ServiceProblem ProblemOf(string nodeId) => new(
         ServiceProblem.Node,
         nodeId,
-        $"Node {nodeId} runs 0.8.0 or older, which is too old for this gateway of {ProgramVersion.Number}.",
+        $"Node {nodeId} runs 0.9.0 or older, which is too old for this gateway of {ProgramVersion.Number}.",
         $"Upgrade one release at a time, or stop all nodes and gateways and start them with {ProgramVersion.Number}.");
 }

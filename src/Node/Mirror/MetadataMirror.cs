@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.HttpApi;
 using Baton.Core.Ids;
 using Baton.Core.Metadata;
@@ -198,8 +199,8 @@ internal sealed class MetadataMirror(
             succeeded();
             await DropOldAsync(coordinator);
 
-            // An older node may return to a cluster of 0.9.0.
-            if (route.ProgramVersion is null)
+            // An older node may return to a cluster of the previous release.
+            if (!Releases.ExcludesOldNodes(route.ProgramVersion))
             {
                 await CheckReleaseAsync(primary, route: null, ct);
             }

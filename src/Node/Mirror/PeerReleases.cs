@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.HttpApi;
 using Baton.Core.Mirror;
 using Baton.Node.Cluster;
@@ -7,18 +8,18 @@ using Baton.Node.Cluster;
 namespace Baton.Node.Mirror;
 
 /// <summary>
-/// Keeps this cluster from mirroring with one that runs servers of 0.8.0 or older. From 0.10.0 on, routes and requests name their version,
-/// and such a node never serves beside those servers. Earlier releases name none, so each live node of such a cluster is asked.
+/// Keeps this cluster from mirroring with one that runs servers of 0.9.0 or older, whose routes and requests name no version. A node of
+/// 0.10.0 names its own, but may serve beside those servers, so each live node of its cluster is asked.
 /// <para>
 /// The pause applies in both directions, and ends by itself after the upgrade. Meanwhile writes under RPO 0 or a lag limit wait, and a
 /// primary with a witness goes on alone. A promotion works from the last cut, and only a silent primary causes an automatic one. A
-/// secondary that its primary cannot reach is judged by its requests alone, which tell only 0.7.0 and older apart.
+/// secondary that its primary cannot reach is judged by its requests alone, each of which speaks only for its node.
 /// </para>
 /// </summary>
 internal sealed class PeerReleases(PeerClusters peers, MirrorRole role, TimeProvider time)
 {
-    /// <summary>0.9.0 added this path, for POST only. So a GET changes nothing, and gets 405 from it, and 404 from older nodes.</summary>
-    private static readonly HttpRoute<object> ProbeOfVersion09 = MetadataRoutes.EraseRemnants.AsProbe();
+    /// <summary>0.10.0 added this path, for POST only. So a GET changes nothing, and gets 405 from it, and 404 from older nodes.</summary>
+    private static readonly HttpRoute<object> ProbeOfVersion10 = RestoreStepRoutes.RestoresList.AsProbe();
 
     /// <summary>An older survey is repeated, while mirroring goes on by its result.</summary>
     private static readonly TimeSpan RefreshAfter = TimeSpan.FromSeconds(5);
@@ -40,7 +41,8 @@ internal sealed class PeerReleases(PeerClusters peers, MirrorRole role, TimeProv
     /// <param name="ct">Gives up.</param>
     public async Task<string?> CheckAsync(MirrorPeer peer, MirrorRoute? route, CancellationToken ct)
     {
-        var isOlder = route?.ProgramVersion is null && await IsOlderAsync(peer, route, ct);
+        // A node that has not joined yet names no version in its route.
+        var isOlder = !Releases.ExcludesOldNodes(route?.ProgramVersion) && await IsOlderAsync(peer, route, ct);
         _isPaused[peer.ClusterId] = isOlder;
         return isOlder ? Refusal(peer.ClusterId) : null;
     }
@@ -54,9 +56,7 @@ internal sealed class PeerReleases(PeerClusters peers, MirrorRole role, TimeProv
             return;
         }
 
-        // The request also speaks for members that are down.
-        var readsAll = request is { ReadsLargeGroups: true, ReadsConvertedGroups: true, ReadsSyncTopics: true, CutLsn: not null };
-        var isOlder = request.ProgramVersion is null && (!readsAll || await IsOlderAsync(secondary, route: null, ct));
+        var isOlder = await IsOlderSecondaryAsync(secondary, request.ProgramVersion, ct);
         _isPaused[secondary.ClusterId] = isOlder;
         ThrowIf(isOlder, secondary);
     }
@@ -64,11 +64,14 @@ internal sealed class PeerReleases(PeerClusters peers, MirrorRole role, TimeProv
     /// <inheritdoc cref="AdmitAsync(MirrorMetadataRequest, CancellationToken)"/>
     public async Task AdmitAsync(MirrorFetchRequest request, CancellationToken ct)
     {
-        if (request.ProgramVersion is null && role.Mirror?.Peer(request.ClusterId) is { } secondary)
+        if (role.Mirror?.Peer(request.ClusterId) is { } secondary)
         {
-            ThrowIf(!request.WantsStream || await IsOlderAsync(secondary, route: null, ct), secondary);
+            ThrowIf(await IsOlderSecondaryAsync(secondary, request.ProgramVersion, ct), secondary);
         }
     }
+
+    private async Task<bool> IsOlderSecondaryAsync(MirrorPeer secondary, string? version, CancellationToken ct) =>
+        version is null || (!Releases.ExcludesOldNodes(version) && await IsOlderAsync(secondary, route: null, ct));
 
     private void ThrowIf(bool isOlder, MirrorPeer secondary)
     {
@@ -79,8 +82,8 @@ internal sealed class PeerReleases(PeerClusters peers, MirrorRole role, TimeProv
     }
 
     private string Refusal(string clusterId) =>
-        $"Cluster {clusterId} has nodes of 0.8.0 or older, and cluster {role.ClusterId} runs {ProgramVersion.Number}, which mirrors only "
-        + $"with 0.9.0 or later. Upgrade cluster {clusterId}.";
+        $"Cluster {clusterId} has nodes of 0.9.0 or older, and cluster {role.ClusterId} runs {ProgramVersion.Number}, which mirrors only "
+        + $"with 0.10.0 or later. Upgrade cluster {clusterId}.";
 
     private async Task<bool> IsOlderAsync(MirrorPeer peer, MirrorRoute? route, CancellationToken ct)
     {
@@ -141,7 +144,7 @@ internal sealed class PeerReleases(PeerClusters peers, MirrorRole role, TimeProv
     {
         try
         {
-            await peers.CallAsync(peer, node, ProbeOfVersion09, PeerClusters.ShortTimeout, CancellationToken.None);
+            await peers.CallAsync(peer, node, ProbeOfVersion10, PeerClusters.ShortTimeout, CancellationToken.None);
             return null;
         }
         catch (PeerException e)

@@ -9,7 +9,7 @@ namespace Baton.Cluster.Tests.Gateways;
 /// <summary>What a gateway and <c>baton status</c> do beside servers that are older than the previous release.</summary>
 public sealed class OldServerTests
 {
-    private const string Probe = "GET /metadata/erase-remnants";
+    private const string Probe = "GET /restores/list";
 
     private static readonly ClusterPlan Plan = new() { Nodes = 2, Gateways = 1 };
 
@@ -24,7 +24,7 @@ public sealed class OldServerTests
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
 
         Assert.Equal(503, (await gateway.GetAsync<JsonNode>("health")).Status);
-        var status = await cluster.ExpectAsync("status", 1, $"Node {old.Host} runs 0.8.0 or older");
+        var status = await cluster.ExpectAsync("status", 1, $"Node {old.Host} runs 0.9.0 or older");
         Assert.Contains($"gateway of {ProgramVersion.Number}", status, StringComparison.Ordinal);
         Assert.Contains("one release at a time", status, StringComparison.Ordinal);
 
@@ -35,12 +35,12 @@ public sealed class OldServerTests
     });
 
     [Theory]
+    [InlineData("0.11.0", "0.10.0", "0.10.0", null)]
+    [InlineData("0.9.0", "0.9.0", "0.9.0", null)]
     [InlineData("0.10.0", "0.9.0", "0.9.0", null)]
-    [InlineData("0.8.0", "0.8.0", "0.8.0", null)]
-    [InlineData("0.9.0", "0.8.0", "0.8.0", null)]
-    [InlineData("0.10.0", "0.8.0", "0.9.0", "beside the control plane (0.10.0): node a-node1 (0.8.0)")]
-    [InlineData("0.10.0", "0.10.0", "0.8.0", "beside the control plane (0.10.0): the gateway (0.8.0)")]
-    [InlineData("0.9.0", "0.10.0", null, "beside node a-node1 (0.10.0): the gateway (0.3.0 or older)")]
+    [InlineData("0.11.0", "0.9.0", "0.10.0", "beside the control plane (0.11.0): node a-node1 (0.9.0)")]
+    [InlineData("0.11.0", "0.11.0", "0.9.0", "beside the control plane (0.11.0): the gateway (0.9.0)")]
+    [InlineData("0.10.0", "0.11.0", null, "beside node a-node1 (0.11.0): the gateway (0.3.0 or older)")]
     public Task Status_reports_servers_that_are_two_releases_apart(string controlPlane, string nodes, string? gateway, string? problem) =>
         TestCluster.RunAsync(Plan, async cluster =>
         {

@@ -13,7 +13,8 @@ namespace Baton.Cluster.Tests.Mirror;
 /// <summary>A pair of which one cluster runs an earlier release. Taps make it look like one to the other cluster.</summary>
 public sealed class OlderPeerTests
 {
-    private const string Survey = "GET /metadata/erase-remnants";
+    private const string Survey = "GET /restores/list";
+    private const string Previous = "0.10.0";
 
     /// <summary>A stream that is open goes on for a minute.</summary>
     private static readonly TimeSpan StreamAge = TimeSpan.FromSeconds(70);
@@ -29,15 +30,15 @@ public sealed class OlderPeerTests
             await a.RunAsync(new CreateTopic("t", 1));
             await a.AppendAsync("t-0", "before");
             await pair.AssertEqualAsync();
-            await AsVersion09Async(older.Region, newer.Region);
-            var oldNode = AsVersion08(older.Region.Nodes[1]);
+            await AsVersion10Async(older.Region, newer.Region);
+            var oldNode = AsVersion09(older.Region.Nodes[1]);
             await cluster.AdvanceAsync(StreamAge);
 
             await a.AppendAsync("t-0", "meanwhile");
             await a.RunAsync(new CreateTopic("later", 1));
             await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
 
-            await cluster.ExpectAsync($"status -c {newer}", 1, "0.8.0");
+            await cluster.ExpectAsync($"status -c {newer}", 1, "0.9.0");
             Assert.Equal(Refusal(older, newer), (await newer.MirrorAsync()).Problems[0]);
             Assert.Equal("before", await b.TextsAsync("t-0"));
             Assert.Single(await b.TopicsAsync());
@@ -59,7 +60,7 @@ public sealed class OlderPeerTests
             var surveys = Tap.Watch(older.Region.Nodes[0], Survey);
             await pair.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
             Assert.Equal(0, surveys.Count);
-            await AsVersion09Async(older.Region, newer.Region);
+            await AsVersion10Async(older.Region, newer.Region);
 
             await pair.Primary.RunAsync(new CreateTopic("t", 1));
             await pair.Primary.AppendAsync("t-0", "mirrored");
@@ -76,8 +77,8 @@ public sealed class OlderPeerTests
     [InlineData("attach a --discard --yes -c b")]
     public Task An_attach_is_refused_before_either_cluster_changes(string command) => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
-        await AsVersion09Async(cluster.B, cluster.A);
-        AsVersion08(cluster.B.Nodes[0]);
+        await AsVersion10Async(cluster.B, cluster.A);
+        AsVersion09(cluster.B.Nodes[0]);
 
         await cluster.ExpectAsync(command, 1, "Upgrade cluster b");
 
@@ -90,7 +91,7 @@ public sealed class OlderPeerTests
     {
         await PauseAsync(pair.Cluster.B, pair.Cluster.A);
 
-        await pair.Cluster.ExpectAsync("switchover b --yes -c a", 1, "0.8.0");
+        await pair.Cluster.ExpectAsync("switchover b --yes -c a", 1, "0.9.0");
 
         Assert.True((await pair.Primary.MirrorAsync()).TakesWrites);
     });
@@ -110,11 +111,11 @@ public sealed class OlderPeerTests
     });
 
     [Fact]
-    public Task A_secondary_with_an_older_member_that_is_down_gets_no_metadata() => Pair.RunAsync(Pair.Plan, async pair =>
+    public Task A_secondary_that_names_no_version_gets_no_metadata() => Pair.RunAsync(Pair.Plan, async pair =>
     {
-        MirrorTap.ChangeMetadata(pair.Cluster.A.Nodes[0], request => request with { ProgramVersion = null, ReadsSyncTopics = false });
+        MirrorTap.ChangeMetadata(pair.Cluster.A.Nodes[0], request => request with { ProgramVersion = null });
 
-        await pair.Cluster.ExpectEventuallyAsync("status -c a", 1, "0.8.0");
+        await pair.Cluster.ExpectEventuallyAsync("status -c a", 1, "0.9.0");
     });
 
     [Theory]
@@ -135,31 +136,31 @@ public sealed class OlderPeerTests
         });
 
     private static string Refusal(RegionClient older, RegionClient newer) =>
-        $"Cluster {older} has nodes of 0.8.0 or older, and cluster {newer} runs {ProgramVersion.Number}, which mirrors only with 0.9.0 "
+        $"Cluster {older} has nodes of 0.9.0 or older, and cluster {newer} runs {ProgramVersion.Number}, which mirrors only with 0.10.0 "
         + $"or later. Upgrade cluster {older}.";
 
-    /// <returns>The tap whose removal upgrades the older cluster to 0.9.0.</returns>
+    /// <returns>The tap whose removal upgrades the older cluster to 0.10.0.</returns>
     private static async Task<Tap> PauseAsync(Region older, Region newer)
     {
-        await AsVersion09Async(older, newer);
-        var oldNode = AsVersion08(older.Nodes[0]);
+        await AsVersion10Async(older, newer);
+        var oldNode = AsVersion09(older.Nodes[0]);
         await older.Client.Cluster.AdvanceAsync(StreamAge);
         return oldNode;
     }
 
-    /// <summary>Its routes and requests name no version.</summary>
-    private static async Task AsVersion09Async(Region older, Region newer)
+    /// <summary>Its routes and requests name that version.</summary>
+    private static async Task AsVersion10Async(Region older, Region newer)
     {
         foreach (var node in newer.Nodes)
         {
-            Tap.Intercept(node, MirrorTap.Route, MirrorTap.Change(request => request with { ProgramVersion = null }));
-            MirrorTap.ChangeMetadata(node, request => request with { ProgramVersion = null });
+            Tap.Intercept(node, MirrorTap.Route, MirrorTap.Change(request => request with { ProgramVersion = Previous }));
+            MirrorTap.ChangeMetadata(node, request => request with { ProgramVersion = Previous });
         }
 
         List<Tap> outages = [];
         foreach (var node in older.Nodes)
         {
-            Tap.Rewrite<MirrorRoute>(node, "GET /mirror/route", (_, route) => route with { ProgramVersion = null });
+            Tap.Rewrite<MirrorRoute>(node, "GET /mirror/route", (_, route) => route with { ProgramVersion = Previous });
             outages.Add(Tap.Reject(node, SyncTopicsTests.Metadata, StatusCodes.Status503ServiceUnavailable));
         }
 
@@ -169,7 +170,7 @@ public sealed class OlderPeerTests
     }
 
     // The response must have the node's own headers.
-    private static Tap AsVersion08(Server node) => Tap.Intercept(node, Survey, (http, next) =>
+    private static Tap AsVersion09(Server node) => Tap.Intercept(node, Survey, (http, next) =>
     {
         http.Response.OnStarting(() => Task.FromResult(http.Response.StatusCode = StatusCodes.Status404NotFound));
         return next(http);

@@ -5,7 +5,7 @@ namespace Baton.Core.Tests.Cluster;
 public sealed class ReleasesTests
 {
     private static readonly NodeState Old =
-        new(new Uri("http://old"), Incarnation: 3, Instance: "first") { Level = 8, KnowsJournal = true };
+        new(new Uri("http://old"), Incarnation: 3, Instance: "first") { Level = 9, KnowsJournal = true };
 
     [Theory]
     [InlineData("old", "first", 3, true)]
@@ -21,17 +21,17 @@ public sealed class ReleasesTests
     }
 
     [Theory]
-    [InlineData(null, 9, "version 0.3.0 or older, which is too old for a node of 0.10.0")]
-    [InlineData("0.8.0", 9, "version 0.8.0, which is too old for a node of 0.10.0")]
-    [InlineData("0.9.0", 8, "Upgrade that node to 0.9.0, or the control plane to 0.10.0")]
+    [InlineData(null, 10, "version 0.3.0 or older, which is too old for a node of 0.11.0")]
+    [InlineData("0.9.0", 10, "version 0.9.0, which is too old for a node of 0.11.0")]
+    [InlineData("0.10.0", 9, "Upgrade that node to 0.10.0, or the control plane to 0.11.0")]
     public void A_node_refuses_a_control_plane_that_cannot_keep_old_nodes_out(string? version, int level, string reason) => Assert.Contains(
         reason, Releases.CheckControlPlane(version, With(Old with { Level = level }))?.Detail, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("0.9.0", 9)]
-    [InlineData("0.10.0", 8)]
-    [InlineData("0.11.0-preview", 9)]
-    [InlineData("1.0.0", 9)]
+    [InlineData("0.10.0", 10)]
+    [InlineData("0.11.0", 9)]
+    [InlineData("0.12.0-preview", 10)]
+    [InlineData("1.0.0", 10)]
     public void A_node_asks_any_other_control_plane(string version, int level) =>
         Assert.Null(Releases.CheckControlPlane(version, With(Old with { Level = level })));
 
@@ -47,18 +47,22 @@ public sealed class ReleasesTests
     }
 
     [Fact]
-    public void The_previous_release_joins_until_the_current_one_is_required_and_blocks_that_while_it_is_a_member()
+    public void A_restore_keeps_old_nodes_out_and_leaves_the_way_back_to_the_previous_release()
     {
-        var upgraded = With(Old with { Level = (int)Releases.Current });
-        Assert.Null(Releases.CheckJoin(upgraded, "back", Releases.Previous));
+        var required = Releases.RequirePrevious(With(Old with { Level = (int)Releases.Current }));
 
-        var required = Releases.RequireCurrent(upgraded);
+        Assert.Equal((int)Releases.Previous, required.RequiredLevel);
+        Assert.Null(Releases.CheckJoin(required, "back", Releases.Previous));
+        Assert.Same(required, Releases.RequirePrevious(required));
+        Assert.Throws<Core.Api.ApiException>(() => Releases.RequirePrevious(With(Old with { Failed = true })));
+    }
 
-        Assert.Contains("has stored a restore", Releases.CheckJoin(required, "back", Releases.Previous)?.Detail, StringComparison.Ordinal);
-        Assert.Null(Releases.CheckJoin(required, "new", Releases.Current));
-        Assert.Same(required, Releases.RequireCurrent(required));
-        var mixed = With(Old with { Level = (int)Releases.Previous, Failed = true });
-        Assert.Throws<Core.Api.ApiException>(() => Releases.RequireCurrent(mixed));
+    [Fact]
+    public void A_level_that_a_later_release_has_required_keeps_this_one_out()
+    {
+        var later = With(Old with { Level = 99 }) with { RequiredLevel = 99 };
+
+        Assert.Contains("only 0.99.0 can read", Releases.CheckJoin(later, "back", Releases.Current)?.Detail, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -66,7 +70,7 @@ public sealed class ReleasesTests
     {
         var mixed = ClusterMembership.Join(With(Old), "new", new Uri("http://new"), null, null, level: (int)Releases.Current).State;
 
-        Assert.NotNull(Releases.CheckJoin(mixed, "old", FeatureLevel.Version08));
+        Assert.NotNull(Releases.CheckJoin(mixed, "old", FeatureLevel.Version09));
     }
 
     private static ClusterState With(NodeState old) =>

@@ -9,10 +9,10 @@ namespace Baton.DevHost.Tests.ReleasedPrograms;
 public sealed class UpgradeWithStopTestsFrom040() : UpgradeWithStopTests("799176bb", isSecondaryFirst: true);
 
 [Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
-public sealed class UpgradeWithStopTestsFrom080() : UpgradeWithStopTests("54813cd6", isSecondaryFirst: true);
+public sealed class UpgradeWithStopTestsFrom090() : UpgradeWithStopTests("a4d97aa0", isSecondaryFirst: true);
 
 [Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
-public sealed class UpgradeWithStopTestsFrom080PrimaryFirst() : UpgradeWithStopTests("54813cd6", isSecondaryFirst: false);
+public sealed class UpgradeWithStopTestsFrom090PrimaryFirst() : UpgradeWithStopTests("a4d97aa0", isSecondaryFirst: false);
 
 /// <summary>A running pair of an old release is upgraded with a stop, one cluster after the other. Clients write in between.</summary>
 /// <param name="release">The released commit.</param>
@@ -34,7 +34,7 @@ public abstract class UpgradeWithStopTests(string release, bool isSecondaryFirst
         var second = isSecondaryFirst ? Primary : Secondary;
         await UpgradeAsync(first);
         await topic.WriteAsync(Primary);
-        await UntilReportsAsync(first, $"Cluster {second.ClusterId} has nodes of 0.8.0 or older");
+        await UntilReportsAsync(first, $"Cluster {second.ClusterId} has nodes of 0.9.0 or older");
 
         await UpgradeAsync(second);
         await topic.WriteAsync(Primary);

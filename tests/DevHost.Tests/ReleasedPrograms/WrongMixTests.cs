@@ -4,7 +4,7 @@ using Baton.DevHost.Tests.EndToEnd;
 
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 
-/// <summary>An operator tries each wrong way from 0.8.0 to today's version, then the right one, and then the way back.</summary>
+/// <summary>An operator tries each wrong way from 0.9.0 to today's version, then the right one, and then the way back.</summary>
 [Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
 public sealed class WrongMixTests() : OneCluster("wrong-mix")
 {
@@ -15,15 +15,20 @@ public sealed class WrongMixTests() : OneCluster("wrong-mix")
     public async Task Each_wrong_mix_is_refused_and_clients_lose_nothing()
     {
         var topic = await NumberedTopic.CreateAsync(Cluster);
-        await AssertRefusedAsync(released: false, "The control plane has version 0.8.0, which is too old for a node of 0.10.0.");
+        await AssertRefusedAsync(released: false, "The control plane has version 0.9.0, which is too old for a node of 0.11.0.");
+        await using (var gateway = Cluster.StartFurtherGateway(2))
+        {
+            await gateway.WaitForLineAsync(line => line.Contains("runs 0.9.0 or older", StringComparison.Ordinal), Patience, default);
+        }
+
         await ReplaceNodeAsync(1, released: true);
 
         // The control plane goes too far.
         await ReplaceControlPlaneAsync(released: false);
-        await AssertRefusedAsync(released: false, "A node of 0.10.0 cannot join while node a-node1 runs 0.8.0");
+        await AssertRefusedAsync(released: false, "A node of 0.11.0 cannot join while node a-node1 runs 0.9.0");
         await ReplaceNodeAsync(1, released: true);
         await FailOverAsync(topic);
-        await AssertStatusSaysAsync("has version 0.8.0, which is too old for a control plane of 0.10.0.");
+        await AssertStatusSaysAsync("has version 0.9.0, which is too old for a control plane of 0.11.0.");
 
         await ReplaceControlPlaneAsync(released: true);
         await FailOverAsync(topic);
@@ -33,7 +38,7 @@ public sealed class WrongMixTests() : OneCluster("wrong-mix")
         await DevHost.Mirror.Mirroring.RestartAsync(Cluster, default);
         await topic.WriteAsync(Cluster);
 
-        await AssertRefusedAsync(released: true, "Node a-node2 has version 0.8.0, but this cluster has been upgraded and needs 0.9.0");
+        await AssertRefusedAsync(released: true, "Node a-node2 has version 0.9.0, but this cluster has been upgraded and needs 0.10.0");
         await topic.WriteAsync(Cluster);
         await ReplaceNodeAsync(1, released: false);
         await FailOverAsync(topic);
@@ -42,7 +47,7 @@ public sealed class WrongMixTests() : OneCluster("wrong-mix")
 
     public override async Task InitializeAsync()
     {
-        _released = await ReleasedProgram.PutAllTogetherAsync(Folder, "54813cd6");
+        _released = await ReleasedProgram.PutAllTogetherAsync(Folder, "a4d97aa0");
         await base.InitializeAsync();
     }
 

@@ -26,9 +26,9 @@ public sealed class ReleaseHookTests : IAsyncLifetime
     public async Task DisposeAsync() => await _host.DisposeAsync();
 
     [Theory, Needs(Tool.Shell)]
-    [InlineData("0.9.0", "0.8.0", "0.9.0", "but node node-0 runs 0.8.0.")]
-    [InlineData("0.8.0", "0.9.0", "0.9.0", "but the control plane runs 0.8.0.")]
-    [InlineData("0.10.0", "0.10.0", "0.4.0", "but the gateway runs 0.4.0.")]
+    [InlineData("0.10.0", "0.9.0", "0.10.0", "but node node-0 runs 0.9.0.")]
+    [InlineData("0.9.0", "0.10.0", "0.10.0", "but the control plane runs 0.9.0.")]
+    [InlineData("0.11.0", "0.11.0", "0.4.0", "but the gateway runs 0.4.0.")]
     [InlineData(null, null, null, "node-0 runs 0.3.0 or older, the control plane runs 0.3.0 or older, the gateway runs 0.3.0 or older.")]
     public async Task An_old_server_stops_provisioning_and_deployment(string? controlPlane, string? node, string? gateway, string expected)
     {

@@ -8,7 +8,7 @@ namespace Baton.Functions.Tests.Topology;
 /// <summary>Joins of, and beside, nodes that are older than the previous release.</summary>
 public sealed class OldNodeTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
-    private const FeatureLevel Old = FeatureLevel.Version08;
+    private const FeatureLevel Old = FeatureLevel.Version09;
 
     [Theory]
     [InlineData(Releases.Previous)]
@@ -21,7 +21,7 @@ public sealed class OldNodeTests(ModelAccounts storage) : IClassFixture<ModelAcc
 
         Answer[] responses = [await JoinAsync(plane, "n1", Old), await JoinAsync(plane, "n2", Old)];
 
-        Assert.All(responses, response => AssertRefused(response, "has version 0.8.0, but this cluster has been upgraded and needs 0.9.0"));
+        Assert.All(responses, r => AssertRefused(r, "has version 0.9.0, but this cluster has been upgraded and needs 0.10.0"));
         Assert.Equal(before.Version, (await plane.StateAsync()).Version);
         Assert.Equal(["n1"], (await plane.Get<HeartbeatStore>().ReadAllAsync(default)).Keys);
         Assert.Equal(200, (await JoinAsync(plane, "n2", Releases.Previous)).Status);
@@ -63,7 +63,7 @@ public sealed class OldNodeTests(ModelAccounts storage) : IClassFixture<ModelAcc
         plane.Network.TimesOut = request => request.NodeId == "n2";
         var before = await plane.StateAsync();
 
-        AssertRefused(await JoinAsync(plane, "n3", Releases.Current), "A node of 0.10.0 cannot join while node n2 runs 0.8.0");
+        AssertRefused(await JoinAsync(plane, "n3", Releases.Current), "A node of 0.11.0 cannot join while node n2 runs 0.9.0");
         Assert.Equal(before.Version, (await plane.StateAsync()).Version);
 
         await TestMachine.AdvanceAsync(plane.Get<FailoverOptions>().HeartbeatTimeout);

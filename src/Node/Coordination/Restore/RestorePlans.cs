@@ -20,7 +20,6 @@ internal sealed class RestorePlans(
     PastTopics pastTopics,
     PastLogs logs,
     MirrorRole role,
-    ICluster cluster,
     ControlPlaneClient controlPlane,
     TopicPolicies policies,
     TimeProvider time)
@@ -90,8 +89,7 @@ internal sealed class RestorePlans(
             policies.Defaults,
             then,
             links,
-            await ReadStartsAsync(plan, ct),
-            EndsRollback: plan.Now.Restores.IsEmpty && !Releases.RequiresCurrent(cluster.Known));
+            await ReadStartsAsync(plan, ct));
         return new RestorePreviews(plan, facts);
     }
 

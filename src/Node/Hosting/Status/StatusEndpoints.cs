@@ -54,7 +54,10 @@ internal static class StatusEndpoints
     private static IResult Health(
         IOptions<NodeSettings> node, IOptions<ClusterSettings> cluster, Membership membership, ChannelTable channels) =>
         Results.Json(
-            new NodeHealth("ok", node.Value.Id, cluster.Value.Id, membership.Incarnation, channels.Held().Count, membership.Instance),
+            new NodeHealth("ok", node.Value.Id, cluster.Value.Id, membership.Incarnation, channels.Held().Count, membership.Instance)
+            {
+                ProgramVersion = ProgramVersion.Number,
+            },
             BatonJson.Options);
 
     private static async Task<IResult> ScrapeAsync(MetricRegistry metrics, LagMetrics lag, CancellationToken ct)
