@@ -38,7 +38,7 @@ internal static class RestoreCommand
 
     private static readonly Option<bool> WholeTransactions = new("--whole-transactions")
     {
-        Description = "With --at and one topic: restore every transaction whole or not at all, as for several topics.",
+        Description = "Has no effect: every transaction always returns whole or not at all.",
     };
 
     private static readonly Option<string[]> Groups = new("--group")
@@ -138,7 +138,7 @@ internal static class RestoreCommand
             return RestoreTopicsAsync(asked, ct);
         }
 
-        List<string> others = [.. byId.Skip(1), .. Given(parsed, At, NewName, Id, Replace, Groups, WholeTransactions, WithGroups)];
+        List<string> others = [.. byId.Skip(1), .. Given(parsed, At, NewName, Id, Replace, Groups, WithGroups)];
         others.AddRange(parsed.GetValue(Topic) is null ? [] : ["a topic"]);
         others.AddRange(parsed.GetValue(Undo) is null ? Given(parsed, DryRun) : []);
         if (others.Count > 0)
@@ -175,10 +175,9 @@ internal static class RestoreCommand
         var parsed = asked.Parsed;
         var others = parsed.GetValue(OtherTopics) is [_, ..] more ? more : null;
         var groups = parsed.GetValue(Groups) is [_, ..] named ? named : null;
-        if (parsed.GetValue(At) is null && ((others ?? groups) is not null || parsed.GetValue(WholeTransactions)))
+        if (parsed.GetValue(At) is null && (others ?? groups) is not null)
         {
-            throw new CannotLookException(
-                "Several topics, --group and --whole-transactions need --at.", "Restore deleted topics one at a time.");
+            throw new CannotLookException("Several topics and --group need --at.", "Restore deleted topics one at a time.");
         }
 
         if (parsed.GetValue(At) is not { } at)
@@ -195,9 +194,11 @@ internal static class RestoreCommand
         {
             OtherTopics = others,
             Groups = groups,
-            WholeTransactions = parsed.GetValue(WholeTransactions),
             WithoutGroups = isCopy && !parsed.GetValue(WithGroups),
             DryRun = parsed.GetValue(DryRun),
+
+            // A control plane of 0.10.0 must be asked for it.
+            WholeTransactions = true,
         };
         return parsed.GetValue(Id) is null
             ? new PointInTimeRestore(asked, request).RunAsync(ct)

@@ -18,7 +18,9 @@ internal static class RestorePlanText
             asked.Say($"{prefix}Config {config.Name} returns to {config.Then ?? "the default"}. It is {config.Now ?? "the default"} now.");
         }
 
-        var groups = topic.Groups.Count == 0 ? "No group had offsets then." : $"Group offsets return for {InWords.Few(topic.Groups)}.";
+        var groups = topic.Groups.Count == 0
+            ? "No group had offsets in this topic then."
+            : $"Group offsets return for {InWords.Few(topic.Groups)}.";
         asked.Say(prefix + (withoutGroups ? "The copy gets no group offsets. --with-groups gives it those of that time." : groups));
     }
 

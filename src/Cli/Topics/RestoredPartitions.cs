@@ -24,21 +24,17 @@ internal sealed class RestoredPartitions(Asked asked, RestoreRequest request, Re
     /// <summary>Asks the leaders.</summary>
     public async Task ReadAsync(CallRetries retries, CancellationToken ct)
     {
+        // A control plane of 0.10.0 must be asked for whole transactions.
         var route = RestoreRoutes.ReadPastPartition
             .WithEscaped(InQuery.At, TimeText.Exact(request.At!.Value))
-            .WithFlag(InQuery.WholeTransactions, request.IsWhole);
+            .WithFlag(InQuery.WholeTransactions);
         foreach (var channels in preview.Channels.Chunk(PartitionsAtOnce))
         {
             _partitions.AddRange(await Task.WhenAll(channels.Select(channel => retries.RunAsync(
                 end => asked.Cluster.CallAsync(route.At(channel), end), ct))));
         }
 
-        if (preview.Replaces && await TopicListing.FindAsync(asked.Cluster, Target, ct) is { Topics: [var present] })
-        {
-            var kept = preview.ContinuesSource ? _partitions.ConvertAll(partition => partition.EndOffset) : [];
-            var undecided = _partitions.Take(kept.Count).Sum(partition => partition.Transactions?.Decisions?.UndecidedRecords ?? 0);
-            _leaving = undecided + await PartitionLogs.CountAsync(asked.Cluster, present, kept, ct);
-        }
+        _leaving = preview.Replaces ? await CountLeavingAsync(ct) : null;
     }
 
     public object ToJson() => new
@@ -71,8 +67,7 @@ internal sealed class RestoredPartitions(Asked asked, RestoreRequest request, Re
         }
 
         asked.Output.Console.Write(table);
-        asked.Say($"The committed records of {Lines.Count(_partitions.Sum(p => p.EndOffset - p.StartOffset), "offset")} return."
-            + (_partitions.Exists(p => p.Transactions is null) ? " A partition ends earlier if a transaction was open then." : ""));
+        asked.Say($"The committed records of {Lines.Count(_partitions.Sum(p => p.EndOffset - p.StartOffset), "offset")} return.");
         PrintOpenTransactions();
         RestorePlanText.Describe(asked, preview, request.WithoutGroups, namesTopic: false);
         if (preview.Replaces)
@@ -84,23 +79,41 @@ internal sealed class RestoredPartitions(Asked asked, RestoreRequest request, Re
     /// <summary>After <see cref="ReadAsync"/>. The count is of offsets outside gaps, so it includes markers and compacted ones.</summary>
     public string DescribeLoss() => _leaving switch
     {
-        null => "Some leaders did not report how many messages leave it.",
+        null => "The messages that leave it could not be counted.",
         0 => "No message leaves it.",
         { } count => $"Up to {Lines.Count(count, "message")} would leave it.",
     };
 
     private static string Range(long start, long end) => start < end ? $"{Lines.Number(start)}..{Lines.Number(end - 1)}" : "none";
 
+    /// <summary>Null if it is unknown. It is only advice, and needs the client secret and a gateway, unlike the restore.</summary>
+    private async Task<long?> CountLeavingAsync(CancellationToken ct)
+    {
+        try
+        {
+            if (await TopicListing.FindAsync(asked.Cluster, Target, ct) is not { Topics: [var present] })
+            {
+                return null;
+            }
+
+            var kept = preview.ContinuesSource ? _partitions.ConvertAll(partition => partition.EndOffset) : [];
+            var undecided = _partitions.Take(kept.Count).Sum(partition => partition.Transactions?.Decisions?.UndecidedRecords ?? 0);
+            return undecided + await PartitionLogs.CountAsync(asked.Cluster, present, kept, ct);
+        }
+        catch (Exception e) when (e is CannotLookException or RefusedException)
+        {
+            return null;
+        }
+    }
+
     private void PrintOpenTransactions()
     {
         foreach (var (index, p) in _partitions.Index())
         {
-            if (p.Transactions is { Open: [var first, ..] open, LogEndOffset: var logEnd })
+            if (p.Transactions is { Open: [_, ..] open })
             {
-                asked.Say(request.IsWhole
-                    ? $"Partition {index} lacks the transactions that were open then: {InWords.Few([.. open.Select(Names.Shown)])}."
-                    : $"Partition {index} ends before offset {p.EndOffset}, where transaction {Names.Shown(first)} was open. That holds "
-                        + $"back offsets {Range(p.EndOffset, logEnd)}.");
+                var names = InWords.Few([.. open.Select(Names.Shown)]);
+                asked.Say($"Partition {index} lacks the transactions that were open then: {names}.");
             }
         }
     }

@@ -391,7 +391,7 @@ public static class InQuery
 
     public static RouteParameter<bool> WholeTransactions { get; } = new("wholeTransactions", ParameterPlace.Query)
     {
-        Description = "As in a restore. From 0.9.0 on.",
+        Description = "Has no effect from 0.11.0 on: transactions are always whole.",
         Default = false,
     };
 }

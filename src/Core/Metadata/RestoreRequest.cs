@@ -14,8 +14,8 @@ public sealed record RestoreRequest(IReadOnlyList<string> Topics, DateTimeOffset
     /// <summary>Topics that have the results' names are deleted.</summary>
     public bool Replaces { get; init; }
 
-    /// <summary>The results have exactly the transactions that were committed by that time, so they agree with each other.</summary>
-    public bool IsWhole { get; init; }
+    /// <summary>False only if a release before 0.11.0 has begun it, and could tear transactions. It is no choice any more.</summary>
+    public bool IsWhole { get; init; } = true;
 
     /// <summary>The results get no group offsets.</summary>
     public bool WithoutGroups { get; init; }
@@ -27,7 +27,7 @@ public sealed record RestoreRequest(IReadOnlyList<string> Topics, DateTimeOffset
     public string? Undoes { get; init; }
 
     /// <summary>The request that takes a restore back.</summary>
-    public static RestoreRequest UndoOf(string id) => new([], At: null) { Undoes = id, Replaces = true, IsWhole = true };
+    public static RestoreRequest UndoOf(string id) => new([], At: null) { Undoes = id, Replaces = true };
 
     /// <summary>The Kafka name of a topic's result.</summary>
     public string TargetOf(string topic) => NewName?.Replace(Wildcard, topic, StringComparison.Ordinal) ?? topic;
@@ -36,12 +36,12 @@ public sealed record RestoreRequest(IReadOnlyList<string> Topics, DateTimeOffset
     public RestoreRun RunOf(string topic, long startedMs) =>
         new(topic, At!.Value, TargetOf(topic), Replaces, startedMs) { IsWhole = IsWhole };
 
-    /// <summary>Whether both ask for the same.</summary>
+    /// <summary>Whether both ask for the same. <see cref="IsWhole"/> does not count, so a repeat after an upgrade changes nothing.</summary>
     public bool Equals(RestoreRequest? other) => other is not null
         && Topics.SequenceEqual(other.Topics, StringComparer.Ordinal)
         && Groups.SequenceEqual(other.Groups, StringComparer.Ordinal)
         && (At, NewName, Undoes) == (other.At, other.NewName, other.Undoes)
-        && (Replaces, IsWhole, WithoutGroups) == (other.Replaces, other.IsWhole, other.WithoutGroups);
+        && (Replaces, WithoutGroups) == (other.Replaces, other.WithoutGroups);
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(At, NewName, Undoes);

@@ -16,7 +16,7 @@ public sealed record RestoreRun(string Topic, DateTimeOffset At, string Target, 
     /// <summary>Follows it instead, if only that name is mirrored.</summary>
     public const string StagingSuffix = ".baton-restore";
 
-    /// <summary>The result has exactly the transactions that were committed by that time, so it agrees with other such results.</summary>
+    /// <summary>See <see cref="RestoreRequest.IsWhole"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsWhole { get; init; }
 
@@ -30,8 +30,9 @@ public sealed record RestoreRun(string Topic, DateTimeOffset At, string Target, 
     /// <summary>Whether this run's staged copy has its final name.</summary>
     public bool HasSwapped(TopicState copy) => IsStaged() && copy.Name == KafkaNames.TopicOf(Target);
 
-    /// <summary>Whether both differ only in their start.</summary>
-    public bool HasSameRequest(RestoreRun? other) => other is not null && this == other with { StartedMs = StartedMs };
+    /// <summary>Whether both ask for the same, as <see cref="RestoreRequest.Equals(RestoreRequest)"/> has it.</summary>
+    public bool HasSameRequest(RestoreRun? other) =>
+        other is not null && this == other with { StartedMs = StartedMs, IsWhole = IsWhole };
 
     /// <summary>All its fields, in a form that no culture or version changes.</summary>
     public override string ToString() => TopicCodec.TextOf(this);

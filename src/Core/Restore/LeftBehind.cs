@@ -108,7 +108,6 @@ internal sealed class LeftBehind(RestorePlan plan, MetadataState? then, Applicat
         var whole = new RestoreRequest(InOrder(_topics.Concat(topics).Select(KafkaNameOf)), restore.Request.At ?? restore.Moment)
         {
             Replaces = true,
-            IsWhole = true,
             Groups = InOrder(RestoreViews.GroupsOf(restore).Concat(groupNames)),
         };
         var missing = topics.Select(KafkaNameOf).Concat(groupNames.Select(name => UndoCommands.Option("--group", name)));
@@ -119,7 +118,7 @@ internal sealed class LeftBehind(RestorePlan plan, MetadataState? then, Applicat
     /// <summary>Groups that read a restored topic and others, and that no transaction ties to it.</summary>
     private IEnumerable<string> OtherReaders(List<string> reported)
     {
-        if (then is null || plan.Restore.Request is not { IsWhole: true, Undoes: null })
+        if (then is null || plan.Restore.Request.Undoes is not null)
         {
             return [];
         }

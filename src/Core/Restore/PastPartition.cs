@@ -7,7 +7,7 @@ namespace Baton.Core.Restore;
 /// <param name="Channel">Its channel.</param>
 /// <param name="At">The time.</param>
 /// <param name="StartOffset">Its start then.</param>
-/// <param name="EndOffset">Where the copy ends. Without <see cref="Transactions"/>, it may end earlier.</param>
+/// <param name="EndOffset">Where the copy ends.</param>
 /// <param name="Bytes">The approximate size of those offsets.</param>
 /// <param name="CurrentStartOffset">Its start now.</param>
 /// <param name="CurrentEndOffset">The end of its log now.</param>
@@ -25,7 +25,7 @@ public sealed record PastPartition(
     /// <summary>They stay gaps in the copy. Nodes up to 0.8.0 omit them.</summary>
     public IReadOnlyList<LsnRange>? Gaps { get; init; }
 
-    /// <summary>Null if the plan had no <see cref="TransactionRule"/>, or the metadata of that time is gone.</summary>
+    /// <summary>Only plans of releases before 0.11.0 can lack it.</summary>
     public PastTransactions? Transactions { get; init; }
 
     /// <summary>Why a complete copy that ends at <paramref name="offset"/> is not what was planned; null if it is.</summary>
@@ -36,10 +36,10 @@ public sealed record PastPartition(
 }
 
 /// <summary>The Kafka transactions of a <see cref="PastPartition"/>.</summary>
-/// <param name="LogEndOffset">The end of the log at that time. Markers up to there decide which transactions were committed.</param>
+/// <param name="LogEndOffset">The end of the log at that time. Markers up to there decide which HTTP transactions count.</param>
 /// <param name="MinEndOffset">The least end of a complete copy. Behind it there may be only markers and gaps.</param>
-/// <param name="Open">The transactional ids of the first few that were open. The first has the lowest offset.</param>
-/// <param name="Decisions">With <see cref="TransactionRule.Whole"/>, it replaces the markers up to that end.</param>
+/// <param name="Open">The transactional ids of the first few that were open.</param>
+/// <param name="Decisions">Which Kafka transactions count. A plan of a release before 0.11.0 may leave that to the markers.</param>
 public sealed record PastTransactions(long LogEndOffset, long MinEndOffset, IReadOnlyList<string> Open, PastDecisions? Decisions = null);
 
 /// <summary>What the coordinator had decided at a time, for one partition.</summary>

@@ -19,13 +19,10 @@ namespace Baton.Core.Restore;
 public sealed record TopicRestoreRequest(string Topic, DateTimeOffset At, string? NewName = null, bool Replace = false, bool DryRun = false)
     : IRequestBody
 {
-    /// <summary>Topics of one request. They are swapped in one write of the metadata.</summary>
-    public const int MaxTopics = 50;
-
-    /// <summary>They imply wholeTransactions. From 0.9.0 on.</summary>
+    /// <summary>They return to the same moment. From 0.9.0 on.</summary>
     public IReadOnlyList<string>? OtherTopics { get; init; }
 
-    /// <summary>Each transaction returns whole or not at all. From 0.9.0 on.</summary>
+    /// <summary>Has no effect from 0.11.0 on: each transaction always returns whole or not at all.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WholeTransactions { get; init; }
 
@@ -40,27 +37,15 @@ public sealed record TopicRestoreRequest(string Topic, DateTimeOffset At, string
     /// <exception cref="ApiException">InvalidArgument: a name is invalid, or there are too many.</exception>
     public RestoreRequest ToRequest()
     {
-        var topics = InOrder([.. OtherTopics ?? [], Topic]);
-        var groups = InOrder(Groups ?? []);
-        if (topics.Count > MaxTopics)
-        {
-            throw Invalid($"One restore takes up to {MaxTopics} topics, not {topics.Count}. Run several with the same time.");
-        }
-
-        if (groups.Count > 0 && (NewName is not null || groups.Contains("")))
-        {
-            throw Invalid("--group takes a group's name, and returns it together with topics that keep their names. Leave --as out.");
-        }
-
+        var topics = RestoreRequestRules.InOrder([.. OtherTopics ?? [], Topic]);
         var request = new RestoreRequest(topics, DateTimeOffset.FromUnixTimeMilliseconds(At.ToUnixTimeMilliseconds()))
         {
             NewName = NewName,
             Replaces = Replace,
-            IsWhole = WholeTransactions || topics.Count > 1 || groups.Count > 0,
             WithoutGroups = WithoutGroups,
-            Groups = groups,
+            Groups = RestoreRequestRules.InOrder(Groups ?? []),
         };
-        CheckNames(request);
+        RestoreRequestRules.ThrowIfInvalid(request);
         if (topics.TrueForAll(topic => request.TargetOf(topic) == topic))
         {
             return request with { NewName = null };
@@ -68,39 +53,6 @@ public sealed record TopicRestoreRequest(string Topic, DateTimeOffset At, string
 
         return topics is [var only] ? request with { NewName = request.TargetOf(only) } : request;
     }
-
-    private static List<string> InOrder(IEnumerable<string?> names) =>
-        [.. names.Select(name => name ?? "").Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
-
-    private static void CheckNames(RestoreRequest request)
-    {
-        foreach (var topic in request.Topics)
-        {
-            var target = request.TargetOf(topic);
-            if (Array.Find([topic, target], name => !KafkaNames.IsValid(name)) is { } invalid)
-            {
-                throw Invalid(KafkaNames.InvalidTopic(invalid));
-            }
-
-            if (RestoreRun.IsStagingName(target))
-            {
-                throw Invalid($"The name {target} is reserved for unfinished restores. Give --as OTHER.");
-            }
-        }
-
-        if (request.Topics.DistinctBy(request.TargetOf, StringComparer.Ordinal).Count() < request.Topics.Count)
-        {
-            throw Invalid($"Several topics cannot all be called {request.NewName}. Use * for each name, as in --as 'before-*'.");
-        }
-
-        var renamed = request.Topics.Where(topic => request.TargetOf(topic) != topic);
-        if (renamed.FirstOrDefault(topic => request.Topics.Contains(request.TargetOf(topic), StringComparer.Ordinal)) is { } clash)
-        {
-            throw Invalid($"Topic {request.TargetOf(clash)} cannot be both restored and the new name of {clash}. Give another --as.");
-        }
-    }
-
-    private static ApiException Invalid(string detail) => ApiError.InvalidArgument(detail).ToException();
 }
 
 /// <summary>The plan of a restore or of an undo: what it would do to its first topic, and in <see cref="Others"/> to the rest.</summary>

@@ -12,9 +12,9 @@ public static class RestoreLines
     /// <summary>Lists the restores.</summary>
     public const string List = "baton topics restore --list";
 
-    /// <summary>The warning before topics of an application are replaced.</summary>
+    /// <summary>The warning before topics are replaced.</summary>
     public const string StopApplication =
-        "First stop the application, and delete its local state. Transactions that are open on these topics are aborted.";
+        "If an application has local state, first stop it and delete that state. Open transactions on a replaced topic are aborted.";
 
     private const string IdPrefix = "restore-";
 
@@ -35,7 +35,6 @@ public static class RestoreLines
 
         options.AddRange(request.Groups.Select(group => UndoCommands.Option("--group", group)));
         options.AddRange(request.Replaces ? ["--replace"] : []);
-        options.AddRange(request is { IsWhole: true, Topics.Count: 1, Groups.Count: 0 } ? ["--whole-transactions"] : []);
 
         // Valid topic names need no quotes, but one may look like an option.
         string[] words = request.Topics.Any(topic => topic.StartsWith('-'))

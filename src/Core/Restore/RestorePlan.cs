@@ -75,7 +75,7 @@ public sealed record RestorePlan(
 
     /// <summary>One state of the metadata defines whole transactions, and a secondary's is that of its cut.</summary>
     private static DateTimeOffset MomentOf(RestoreRequest request, MetadataState then) =>
-        request.IsWhole && then is { Mirror.IsCopy: true, Cut: { } cut } && cut.At < request.At ? cut.At : request.At!.Value;
+        then is { Mirror.IsCopy: true, Cut: { } cut } && cut.At < request.At ? cut.At : request.At!.Value;
 
     /// <summary>A group that has begun since loses its offsets. One that has none at either time is refused.</summary>
     private static IEnumerable<PastTopicOffsets> InputsOf(string group, RestoreRequest request, MetadataState then, MetadataState now)

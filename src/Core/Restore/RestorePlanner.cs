@@ -94,19 +94,6 @@ public sealed class RestorePlanner(MetadataState state, RestoreRecord restore, s
         return [.. restore.Topics.SelectMany(SwapOf), .. RestorePosition.Commands(state, restore.Positions), new PutRestore(swapped)];
     }
 
-    /// <summary>The open transactions that have lost records in a replaced topic. They must not commit others.</summary>
-    public IEnumerable<KafkaTransaction> Torn()
-    {
-        if (!restore.Request.IsWhole)
-        {
-            return [];
-        }
-
-        var names = restore.Topics.Select(member => KafkaNames.TopicOf(member.Name)).ToHashSet(StringComparer.Ordinal);
-        var replaced = state.Restorable.Undecided.Where(topic => names.Contains(topic.Name));
-        return replaced.SelectMany(topic => topic.Undecided).DistinctBy(txn => txn.TxnId);
-    }
-
     /// <summary>Opens all topics.</summary>
     /// <param name="unconfirmed">See <see cref="RestoreRecord.Unconfirmed"/>.</param>
     public IReadOnlyList<MetadataCommand> Open(IReadOnlyList<string> unconfirmed)

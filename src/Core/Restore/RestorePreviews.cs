@@ -3,7 +3,6 @@ using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.OffsetResets;
 using Baton.Core.Topics;
-using Baton.Core.Transactions;
 
 namespace Baton.Core.Restore;
 
@@ -77,7 +76,6 @@ public sealed class RestorePreviews(RestorePlan plan, RestoreFacts facts)
         [
             .. OfErasure(member, source.Config, today, replaced),
             .. OfLaterGroups(member, replaced, groups),
-            .. OfOpenTransactions(member, past),
             .. OfNewName(member),
             .. OfPair(member),
         ];
@@ -127,8 +125,7 @@ public sealed class RestorePreviews(RestorePlan plan, RestoreFacts facts)
 
     private IEnumerable<string> OfLocalState()
     {
-        var replaces = _restore.Request.Replaces && _restore.Topics.Any(member => member.HasSource && member.PresentIn(_now) is not null);
-        if (_restore.Request.IsWhole && replaces)
+        if (_restore.Request.Replaces && _restore.Topics.Any(member => member.HasSource && member.PresentIn(_now) is not null))
         {
             yield return RestoreLines.StopApplication;
         }
@@ -151,9 +148,8 @@ public sealed class RestorePreviews(RestorePlan plan, RestoreFacts facts)
         }
         else if (facts.Then is { Mirror.IsCopy: true, Cut: { } cut } && cut.At < _restore.Request.At)
         {
-            var what = _restore.Request.IsWhole ? "Transactions and group offsets" : "Group offsets";
-            yield return $"This cluster was a secondary at that time. {what} return to an older moment, {InWords.ExactTime(cut.At)}, "
-                + "the last that it had mirrored whole by then. Later commits are left out.";
+            yield return "This cluster was a secondary at that time. Transactions and group offsets return to an older moment, "
+                + $"{InWords.ExactTime(cut.At)}, the last that it had mirrored whole by then. Later commits are left out.";
         }
     }
 
@@ -231,19 +227,6 @@ public sealed class RestorePreviews(RestorePlan plan, RestoreFacts facts)
         if (present.Except(returning, StringComparer.Ordinal).ToList() is [_, ..] later)
         {
             yield return $"These groups get no offsets in {member.Name}, and will start by auto.offset.reset: {InWords.Few(later)}.";
-        }
-    }
-
-    private IEnumerable<string> OfOpenTransactions(RestoreMember member, PastTopic past)
-    {
-        var open = past.Then.Transactions.ById.Values
-            .Where(txn => txn.Phase == TransactionPhase.Ongoing && txn.Partitions.Any(partition => partition.Topic == past.Source.Name))
-            .Select(txn => Names.Shown(txn.TransactionalId))
-            .ToList();
-        if (open.Count > 0 && !_restore.Request.IsWhole)
-        {
-            yield return $"Partitions of {member.Name} end before the transactions that were open then, and lack all later messages: "
-                + $"{InWords.Few(open)}. --whole-transactions leaves out only those transactions, as a restore of several topics does.";
         }
     }
 

@@ -39,16 +39,10 @@ public sealed record RestoreStatus(RestoreView View, IReadOnlyList<RestoreCopy> 
 public sealed record RestoreCopy(long TopicId, TopicLogs Logs, RestoreLogs Source);
 
 /// <summary>Asks what a partition had at a time.</summary>
-public sealed record RestorePlanStep(string Channel, DateTimeOffset At, TransactionRule? Transactions = null) : IRequestBody;
-
-/// <summary>What a plan does about the transactions that were open. Without one, the copy finds out where it ends.</summary>
-public enum TransactionRule
+public sealed record RestorePlanStep(string Channel, DateTimeOffset At) : IRequestBody
 {
-    /// <summary>The partition ends before the first, as a <c>read_committed</c> consumer saw it.</summary>
-    EndBeforeOpen,
-
-    /// <summary>Their records are left out, and the partition has all of every transaction that was committed.</summary>
-    Whole,
+    /// <summary>Without it, a node of 0.10.0 tears transactions. Later ones ignore it.</summary>
+    public string Transactions { get; } = "whole";
 }
 
 /// <summary>Copies the next part of <paramref name="Source"/> into a channel of the topic <paramref name="TopicId"/>.</summary>

@@ -104,7 +104,6 @@ public static class RestoreUndo
         var request = new RestoreRequest(replaced, restore.SwappedAfter)
         {
             Replaces = true,
-            IsWhole = true,
             Groups = RestoreViews.GroupsOf(restore),
         };
         return replaced.Count == 0 ? "Nothing was changed." : $"`{RestoreLines.Of(request)}` returns to the moment before that restore.";

@@ -204,7 +204,7 @@ public sealed class TransactionCoordinator(MetadataState state, DateTimeOffset n
         return seenVersion != producer!.Version || !IsOngoing(open) ? Retry : Write(new DecideTransaction(open.TxnId, commit, _nextId));
     }
 
-    /// <summary>Aborts a transaction if it has timed out, and fences its producer, which may still be sending parts of it.</summary>
+    /// <summary>Aborts a transaction that <see cref="MustAbort"/>, and fences its producer, which may still send parts of it.</summary>
     public TransactionDecision Expire(long txnId)
     {
         if (_table.ById.GetValueOrDefault(txnId) is not { Phase: TransactionPhase.Ongoing } open || IsOngoing(open))
@@ -223,6 +223,10 @@ public sealed class TransactionCoordinator(MetadataState state, DateTimeOffset n
             LastEpoch = producer.Epoch,
         }));
     }
+
+    /// <summary>Whether an open transaction has timed out, or has lost its part in a topic that a restore has replaced.</summary>
+    public bool MustAbort(KafkaTransaction open) => now >= open.ExpiresAt
+        || state.Restorable.Undecided.Any(topic => topic.Undecided.Any(t => t.TxnId == open.TxnId) && IsReplaced(topic));
 
     /// <summary>The ongoing transaction of <paramref name="who"/>, or why there is none.</summary>
     public TransactionError Find(ProducerIdentity who, out KafkaTransaction? ongoing)
@@ -257,7 +261,10 @@ public sealed class TransactionCoordinator(MetadataState state, DateTimeOffset n
 
     private DecideTransaction Abort(KafkaTransaction open) => new(open.TxnId, Commit: false, _nextId);
 
-    private bool IsOngoing(KafkaTransaction open) => open.Phase == TransactionPhase.Ongoing && now < open.ExpiresAt;
+    private bool IsOngoing(KafkaTransaction open) => open.Phase == TransactionPhase.Ongoing && !MustAbort(open);
+
+    // Any other deletion lets the transaction go on, as in Kafka.
+    private bool IsReplaced(RestorableTopic deleted) => state.Topics.GetValueOrDefault(deleted.Name)?.Restored is not null;
 
     /// <summary>A secondary that still relies on RPO 0 would let this producer commit, so it may add nothing here.</summary>
     private bool IsFrozen(TransactionalProducer producer) => _fenceId is not null && producer.FenceId != _fenceId;

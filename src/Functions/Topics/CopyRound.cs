@@ -68,7 +68,7 @@ internal sealed class CopyRound(RestoreRequest request, RestoreCopy copy, TopicP
     }
 
     private async Task<PartitionProgress> PlanAsync(int index) =>
-        new(await nodes.PlanAsync(copy.Source.Logs.ChannelOf(index), request.At!.Value, request.IsWhole));
+        new(await nodes.PlanAsync(copy.Source.Logs.ChannelOf(index), request.At!.Value));
 
     private async Task<PartitionProgress> CopyAsync(int index)
     {

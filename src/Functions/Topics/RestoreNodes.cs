@@ -26,11 +26,10 @@ internal sealed class RestoreNodes(ClusterState state, NodeClient nodes, Cancell
 
     public Task<RestoreList> ListAsync() => AtCoordinatorAsync(RestoreStepRoutes.RestoresList.WithEmptyBody());
 
-    public Task<PastPartition> PlanAsync(string channel, DateTimeOffset at, bool isWhole)
+    public Task<PastPartition> PlanAsync(string channel, DateTimeOffset at)
     {
-        var rule = isWhole ? TransactionRule.Whole : TransactionRule.EndBeforeOpen;
         var reader = state.Channels.ContainsKey(channel) ? channel : MetadataChannel.Name;
-        return CallAsync(reader, RestoreStepRoutes.RestorePlan.Sending(new RestorePlanStep(channel, at, rule)));
+        return CallAsync(reader, RestoreStepRoutes.RestorePlan.Sending(new RestorePlanStep(channel, at)));
     }
 
     public Task<CopyProgress> CopyAsync(RestoreCopyStep step) => CallAsync(step.Channel, RestoreStepRoutes.RestoreCopy.Sending(step));

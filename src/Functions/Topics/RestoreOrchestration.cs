@@ -40,7 +40,6 @@ internal sealed record RestoreInput(string OperationId)
         var asked = new TopicRestoreRequest(first.Topic, first.At, first.Target == first.Topic ? null : newName, first.Replaces)
         {
             OtherTopics = Others?.Select(run => run.Topic).ToList(),
-            WholeTransactions = first.IsWhole,
             WithoutGroups = WithoutGroups,
             Groups = Groups,
         };

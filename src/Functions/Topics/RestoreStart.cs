@@ -6,7 +6,6 @@ using Baton.Core.HttpApi;
 using Baton.Core.Metadata;
 using Baton.Core.Operations;
 using Baton.Core.Restore;
-using Baton.Edge.Queries;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
 using Baton.Functions.Topology;
@@ -82,9 +81,8 @@ internal sealed class RestoreStart(ClusterStateStore states, NodeClient nodes, O
         CancellationToken ct)
     {
         var channel = request.RouteId("name");
-        var isWhole = QueryFlag.Read(request.Query, "wholeTransactions");
         return DateTimeOffset.TryParse(request.Query["at"], CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at)
-            ? Results.Json(await (await NodesAsync(ct)).PlanAsync(channel, at, isWhole), BatonJson.Options)
+            ? Results.Json(await (await NodesAsync(ct)).PlanAsync(channel, at), BatonJson.Options)
             : throw new ApiException(ApiErrorCode.InvalidArgument, "at must be a time such as 2026-12-24T08:00:00Z.");
     }
 

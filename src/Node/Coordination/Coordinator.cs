@@ -42,7 +42,7 @@ internal sealed class Coordinator
         Finisher = Create<TransactionFinisher>(Store, Transactions);
         TransactionAdmin = Create<TransactionAdmin>(Store, Transactions, Finisher);
         var secondaries = Create<RestoreSecondaries>(_cutover);
-        RestoreRunner = Create<RestoreRunner>(Store, Commands, initializer, skipper, fence, secondaries, GroupAdmin, TransactionAdmin);
+        RestoreRunner = Create<RestoreRunner>(Store, Commands, initializer, skipper, fence, secondaries, GroupAdmin);
         Restores = Create<RestoreRequests>(Store, Commands, RestoreRunner);
 
         T Create<T>(params object[] ofThisTerm) => ActivatorUtilities.CreateInstance<T>(services, ofThisTerm);

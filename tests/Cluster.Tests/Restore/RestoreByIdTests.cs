@@ -34,7 +34,7 @@ public sealed class RestoreByIdTests
 
         // The replaced topics have had more input since the first restore saved the group's offsets.
         var refusal = await cluster.ExpectAsync($"{undo} --yes", 1, "was in use again");
-        await cluster.ExpectAsync($"{Counter.CommandsIn(refusal)[0]} --yes", 0, "delete its local state");
+        await cluster.ExpectAsync($"{Counter.CommandsIn(refusal)[0]} --yes", 0, "delete that state");
         await app.AssertExactAsync(7);
     });
 
@@ -129,6 +129,21 @@ public sealed class RestoreByIdTests
         TestCluster.RunAsync(KafkaScenario.Smallest, cluster => cluster.ExpectAsync($"topics restore {arguments}", exitCode, text));
 
     [Fact]
+    public Task The_admin_key_is_enough_for_a_restore_and_its_undo() => RunAsync(async (cluster, app, restore) =>
+    {
+        cluster.Operator.SaveSecrets(cluster.A, secrets => secrets with { FunctionKey = null, ClientSecret = null });
+
+        await cluster.ExpectAsync($"{restore} --dry-run", 0, "could not be counted");
+        var undo = Counter.CommandsIn(await cluster.ExpectAsync(restore, 0, "could not be counted"))[^1];
+        await cluster.ExpectAsync("topics restore --list", 0, "done");
+        await cluster.ExpectAsync($"topics restore --follow {undo.Split(' ')[^1]}");
+        await cluster.ExpectAsync($"{undo} --dry-run");
+        await cluster.ExpectAsync($"{undo} --yes");
+
+        await app.AssertExactAsync(4);
+    });
+
+    [Fact]
     public Task A_control_plane_of_the_previous_release_still_gets_advice_that_works() => RunAsync(async (cluster, _, restore) =>
     {
         var controlPlane = cluster.A.ControlPlane;
@@ -136,7 +151,7 @@ public sealed class RestoreByIdTests
         Tap.Reject(controlPlane, "POST /cancel", 404);
         Tap.Rewrite<RestorePreview>(controlPlane, "POST /topics/restore", (_, plan) => plan with { Id = null, Warnings = [] });
 
-        await cluster.ExpectAsync($"{restore} --dry-run", 0, "First stop the application");
+        await cluster.ExpectAsync($"{restore} --dry-run", 0, "delete that state");
         await cluster.ExpectAsync("topics restore --cancel restore-0", 1, "To cancel the restore, delete that topic");
     });
 

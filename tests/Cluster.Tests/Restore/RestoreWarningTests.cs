@@ -124,14 +124,13 @@ public sealed class RestoreWarningTests
     });
 
     [Fact]
-    public Task One_topic_that_ends_before_an_open_transaction_says_so_with_yes() => RunAsync(async cluster =>
+    public Task A_group_that_returns_only_in_its_input_is_not_said_to_have_had_no_offsets() => RunAsync(async cluster =>
     {
-        var orders = await Orders.CreateAsync(cluster);
-        var slow = await TransactionalProducer.InitAsync(orders.NewClient(), "slow");
-        await slow.AddPartitionsAsync([new("orders", [0])]);
-        await slow.SendAsync("orders", 0, new Message(-1, "k", "open"));
+        var (_, at) = await Counter.CreateAsync(cluster);
 
-        await cluster.ExpectAsync($"topics restore orders --at {await orders.MarkAsync()} --replace --yes", 0, "all later messages: slow");
+        var plan = await cluster.ExpectAsync($"topics restore log --group app --at {at} --replace --dry-run", 0, "Group app also returns");
+
+        Assert.Contains("No group had offsets in this topic then.", plan, StringComparison.Ordinal);
     });
 
     [Fact]

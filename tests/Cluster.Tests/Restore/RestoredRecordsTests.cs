@@ -14,7 +14,7 @@ public sealed class RestoredRecordsTests
     private static readonly TimeSpan CleanupTime = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public Task Aborted_records_stay_hidden_and_an_open_transaction_ends_the_partition() => RunAsync([], async cluster =>
+    public Task Aborted_and_open_transactions_stay_hidden_and_later_messages_return() => RunAsync([], async cluster =>
     {
         var orders = await Orders.CreateAsync(cluster);
         var (aborted, committed) = (await BeginAsync(orders, "aborted"), await BeginAsync(orders, "committed"));
@@ -27,12 +27,12 @@ public sealed class RestoredRecordsTests
         var (after, whole) = (await orders.MarkAsync(), await orders.ReadAsync("orders"));
         await DeleteAsync(cluster, orders, last + 1);
 
-        var preview = await cluster.ExpectAsync($"topics restore orders --at {during} --as during --dry-run", 0, "of 7 offsets return");
-        Assert.Contains("ends before offset 7, where transaction open was open", preview, StringComparison.Ordinal);
+        var preview = await cluster.ExpectAsync($"topics restore orders --at {during} --as during --dry-run", 0, "of 9 offsets return");
+        Assert.Contains("lacks the transactions that were open then: open", preview, StringComparison.Ordinal);
         await cluster.ExpectAsync($"topics restore orders --at {during} --as during");
         await cluster.ExpectAsync($"topics restore orders --at {after} --as after");
 
-        Assert.Equal("0:a 1:b 2:c 4:committed", await orders.ReadAsync("during"));
+        Assert.Equal("0:a 1:b 2:c 4:committed 8:waiting", await orders.ReadAsync("during"));
         Assert.Equal(whole, await orders.ReadAsync("after"));
         Assert.EndsWith(":waiting", whole, StringComparison.Ordinal);
     });

@@ -4,16 +4,19 @@ using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Api;
+using Baton.Core.HttpApi;
 using Baton.Core.Metadata;
 using Baton.Core.Restore;
 using Baton.Kafka.Messages;
+using Baton.Node.Cluster;
 using Baton.Node.Metadata;
 using Baton.Node.Partitions.Restore;
 using GroupMember = Baton.Cluster.Tests.Clients.GroupMember;
 
 namespace Baton.Cluster.Tests.Restore;
 
-/// <summary>A restore of several topics. The application reads <c>orders</c>, and writes <c>pay</c> and <c>state</c>.</summary>
+/// <summary>Restores keep transactions whole. The application reads <c>orders</c>, and writes <c>pay</c> and <c>state</c>.</summary>
 public sealed class WholeRestoreTests
 {
     private const string All = "orders pay state";
@@ -28,6 +31,28 @@ public sealed class WholeRestoreTests
 
         await AssertRestoredAsync(orders);
         Assert.Equal(3, (await cluster.ExpectAsync("timeline")).Split("Undo: baton topics restore").Length - 1);
+    });
+
+    [Fact]
+    public Task One_topic_returns_whole_too_and_the_option_that_asks_for_that_changes_nothing() => RunAsync(async (cluster, orders, at) =>
+    {
+        await cluster.ExpectAsync($"topics restore pay --at {at} --replace --yes");
+
+        Assert.Equal("1:quick", await orders.ReadAsync("pay"));
+        await cluster.ExpectAsync($"topics restore pay --at {at} --replace --whole-transactions --yes", 0, "Nothing was changed");
+    });
+
+    [Fact]
+    public Task An_HTTP_request_cannot_ask_for_torn_transactions() => RunAsync(async (cluster, orders, at) =>
+    {
+        var request = new TopicRestoreRequest("pay", DateTimeOffset.Parse(at, CultureInfo.InvariantCulture), "copy");
+
+        var past = await cluster.Operator.GetAsync(cluster.A, RestoreRoutes.ReadPastPartition.At("pay-0").WithEscaped(InQuery.At, at));
+        var begun = await cluster.Operator.GetAsync(cluster.A, RestoreRoutes.RestoreTopic.Sending(request).As<OperationAccepted>());
+        await cluster.ExpectAsync($"topics restore --follow {begun!.OperationId}");
+
+        Assert.NotNull(past!.Transactions!.Decisions);
+        Assert.Equal("1:quick", await orders.ReadAsync("copy"));
     });
 
     [Fact]
@@ -75,7 +100,7 @@ public sealed class WholeRestoreTests
     [Fact]
     public Task A_request_that_overlaps_an_earlier_one_is_restored_whole_and_says_so() => RunAsync(async (cluster, orders, at) =>
     {
-        await cluster.ExpectAsync($"topics restore pay --at {at} --replace --whole-transactions --yes");
+        await cluster.ExpectAsync($"topics restore pay --at {at} --replace --yes");
         await orders.WriteAsync("pay", "new");
 
         await cluster.ExpectAsync($"topics restore {All} --at {at} --replace --yes", 0, "This overlaps restore-");
@@ -111,6 +136,41 @@ public sealed class WholeRestoreTests
     });
 
     [Theory]
+    [InlineData("pay")]
+    [InlineData(All)]
+    public Task A_transaction_cannot_commit_between_the_swap_and_the_opening(string topics) => RunAsync(async (cluster, orders, at) =>
+    {
+        await orders.Primary.RunAsync(new CreateTopic("receipts", 1));
+        var open = await BeginAsync(orders, "late", "pay", "receipts");
+        var unrelated = await BeginAsync(orders, "unrelated", "receipts");
+        var command = $"topics restore {topics} --at {at} --replace --yes";
+        var (restore, copying) = await RestoreCommandTests.HoldAsync(cluster, command, "copy");
+        var placing = Tap.Reject(cluster.A.ControlPlane, $"POST /{TopologyRoutes.CreateTopicChannelsPath}", 503);
+        var metadata = cluster.A.Nodes[0].Service<MetadataCopy>();
+        copying.Remove();
+        await cluster.UntilAsync("it has swapped", () => metadata.State.Restores is [{ State: RestoreState.Swapped }]);
+
+        await Assert.ThrowsAsync<KafkaException>(() => open.EndAsync(commits: true));
+        await unrelated.EndAsync(commits: true);
+
+        placing.Remove();
+        Assert.True((await restore).Succeeded);
+        await cluster.EventuallyAsync("both have ended", async () => await orders.ReadAsync("receipts") == "1:unrelated");
+    });
+
+    [Fact]
+    public Task A_transaction_fails_if_a_deleted_topic_replaces_one_of_its_topics() => RunAsync(async (cluster, orders, _) =>
+    {
+        await orders.Primary.RunAsync(new DeleteTopic("pay"), new CreateTopic("pay", 1));
+        var open = await BeginAsync(orders, "late", "pay", "state");
+
+        await cluster.ExpectAsync("topics restore pay --replace --yes");
+
+        await Assert.ThrowsAsync<KafkaException>(() => open.EndAsync(commits: true));
+        Assert.DoesNotContain(":late ", $"{await orders.ReadAsync("state")} ", StringComparison.Ordinal);
+    });
+
+    [Theory]
     [InlineData(-4)]
     [InlineData(4)]
     public Task A_partition_whose_leaders_clock_is_wrong_has_the_same_transactions(int seconds) => RunAsync(async (cluster, _, text) =>
@@ -119,7 +179,7 @@ public sealed class WholeRestoreTests
         var (logs, then) = (node.Service<PastLogs>(), await node.Service<MetadataHistory>().AtAsync(at, default));
         var (copied, end) = (new List<long>(), 0L);
 
-        var plan = await logs.PlanAsync(new("pay-0", at.AddSeconds(seconds), TransactionRule.Whole), then, default);
+        var plan = await logs.PlanAsync(new("pay-0", at.AddSeconds(seconds)), then, default);
         await logs.CopyAsync(
             plan,
             (batches, offset, _) =>
@@ -131,6 +191,19 @@ public sealed class WholeRestoreTests
 
         Assert.Equal([1], copied);
         Assert.Null(plan.CheckCopy(end));
+    });
+
+    [Fact]
+    public Task A_plan_of_the_previous_release_that_ends_before_an_open_transaction_is_copied() => RunAsync(async (cluster, orders, _) =>
+    {
+        Tap.Rewrite<PastPartition>(
+            cluster.A.Nodes[0],
+            "POST /restore/plan",
+            (_, plan) => plan with { EndOffset = 4, Transactions = new PastTransactions(plan.EndOffset, MinEndOffset: 2, ["later"]) });
+
+        await cluster.ExpectAsync($"topics restore pay --at {await orders.MarkAsync()} --as copy");
+
+        Assert.Equal("0:slow 1:quick", await orders.ReadAsync("copy"));
     });
 
     [Theory]

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
@@ -112,6 +113,32 @@ public sealed class RestorePlannerTests
     }
 
     [Fact]
+    public void A_restore_that_an_earlier_release_began_without_whole_transactions_finishes_and_a_repeat_changes_nothing()
+    {
+        var ready = Ready(Request with { IsWhole = false });
+        Assert.Equal(Id, new RestoreTable(ready, "a").FindRunning(Request)?.Id);
+        Assert.IsType<RestoreAction.Swap>(Next(ready));
+
+        var swapped = Write(ready, PlannerOf(ready).Swap([]));
+        var done = Write(swapped, PlannerOf(swapped).Open([]));
+
+        // A node of that release finds a restore's topics by this flag, and may lead again.
+        Assert.False(done.Restores[0].Request.IsWhole);
+        Assert.Equal(Id, new RestoreTable(done, "a").FindDone(Request)?.Id);
+        Assert.Equal(StartedAt, new RestoreTable(done.With(new ForgetRestore(Id)), "a").FindDoneWithoutRecord(Request));
+    }
+
+    [Fact]
+    public void Nodes_of_the_previous_release_are_asked_for_whole_transactions()
+    {
+        var request = new TopicRestoreRequest("out", StartedAt).ToRequest();
+
+        Assert.Contains("\"isWhole\":true", JsonSerializer.Serialize(request, BatonJson.Options), StringComparison.Ordinal);
+        var step = JsonSerializer.Serialize(new RestorePlanStep("out-0", StartedAt), BatonJson.Options);
+        Assert.Contains("\"transactions\":\"whole\"", step, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_oldest_ended_records_make_room_and_running_ones_stay()
     {
         var ready = Ready();
@@ -141,10 +168,10 @@ public sealed class RestorePlannerTests
         Assert.Equal($"baton topics restore {expected}", command.Replace(InWords.ExactTime(StartedAt), "TIME", StringComparison.Ordinal));
     }
 
-    private static MetadataState Ready()
+    private static MetadataState Ready(RestoreRequest? request = null)
     {
         var sources = Request.Topics.Select(topic => new PastTopic(Then, Then.Topics[topic])).ToList();
-        var plan = RestorePlan.OfTime(Now, new RestoreBeginStep(Id, Request, StartedAt), sources, "a");
+        var plan = RestorePlan.OfTime(Now, new RestoreBeginStep(Id, request ?? Request, StartedAt), sources, "a");
         var created = Write(Now, plan.Commands(mirrored: null, "a"));
         var placed = created.Importing().Select(copy => new AssignPartition(copy.Name, 0, copy.ChannelOf(0), ["n1"], "n1", 1));
         return Write(created, [.. placed, new PutRestore(plan.Restore.In(RestoreState.Ready, StartedAt))]);

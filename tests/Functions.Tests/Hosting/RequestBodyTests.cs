@@ -25,7 +25,6 @@ public sealed partial class RequestBodyTests
         ["RestoreRequest.at"] = "it is an undo",
         ["RestorePreviewStep.ranBeforeRecords"] = "no earlier version is known to have completed the request",
         ["RestoreIdStep.problem"] = "an operator cancels the restore",
-        ["RestorePlanStep.transactions"] = "the copy ends at the first open one",
         ["EraseRemnantsRequest.topicIds"] = "the remnants are only listed",
         ["EraseRemnantsRequest.onlyMirrored"] = "this cluster's own topics count too",
         ["EraseRemnantsRequest.id"] = "it joins a running erasure that has none either",

@@ -43,7 +43,7 @@ internal static class PastScene
     {
         var logs = scene.Leader.Services.GetRequiredService<PastLogs>();
         var (messages, endOffset) = (new List<Message>(), 0L);
-        var plan = await logs.PlanAsync(new(scene.Channel, at, TransactionRule.EndBeforeOpen), MetadataState.Empty, default);
+        var plan = await logs.PlanAsync(new(scene.Channel, at), MetadataState.Empty, default);
         Assert.True((await logs.CopyAsync(plan, AppendAsync, default)).IsComplete);
         Assert.Null(plan.CheckCopy(endOffset));
         return messages;

@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Metadata;
 using Baton.Core.Restore;
 using Baton.Node.Metadata;
 using Baton.Node.Partitions.Restore;
@@ -18,14 +17,6 @@ internal sealed class PastPartitions(MetadataHistory history, PastLogs logs, Tim
             await Task.Delay(ahead + TimeSpan.FromMilliseconds(1), time, ct);
         }
 
-        return await logs.PlanAsync(step, await ReadMetadataAsync(step, ct), ct);
+        return await logs.PlanAsync(step, await history.AtAsync(step.At, ct), ct);
     }
-
-    /// <summary>Null if the plan can do without, and it is not there. The copy then finds the first open transaction by itself.</summary>
-    private async Task<MetadataState?> ReadMetadataAsync(RestorePlanStep step, CancellationToken ct) => step.Transactions switch
-    {
-        null => null,
-        TransactionRule.EndBeforeOpen when step.At > time.GetUtcNow() || step.At < await history.EarliestAsync(ct) => null,
-        _ => await history.AtAsync(step.At, ct),
-    };
 }

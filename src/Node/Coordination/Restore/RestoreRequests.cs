@@ -28,6 +28,7 @@ internal sealed class RestoreRequests(
     public async Task<RestorePreview> PreviewAsync(RestorePreviewStep step, CancellationToken ct)
     {
         var request = step.Request;
+        RestoreRequestRules.ThrowIfInvalid(request);
         var state = await ReadAtPrimaryAsync(RestoreLines.Of(request), ct);
         var table = new RestoreTable(state, ClusterId);
         var begin = new RestoreBeginStep(table.NextId(request), request, time.GetUtcNow());
@@ -44,6 +45,7 @@ internal sealed class RestoreRequests(
     /// <summary>Returns once the restore has its record, and is past <see cref="RestoreState.Creating"/>.</summary>
     public async Task<RestoreStatus> BeginAsync(RestoreBeginStep step, CancellationToken ct)
     {
+        RestoreRequestRules.ThrowIfInvalid(step.Request);
         var state = await ReadAtPrimaryAsync(RestoreLines.Of(step.Request), ct);
         if (state.FindRestore(step.Id) is null)
         {
@@ -87,6 +89,7 @@ internal sealed class RestoreRequests(
         var state = await ReadAtPrimaryAsync(command, ct);
         if (state.FindRestore(step.Id) is null && step.Request is { } request)
         {
+            RestoreRequestRules.ThrowIfInvalid(request);
             await CancelEarlyAsync(RestoreRecord.CancelledEarly(step.Id, request, time.GetUtcNow()), ct);
         }
 

@@ -10,7 +10,6 @@ using Baton.Node.Cluster;
 using Baton.Node.Coordination.Groups;
 using Baton.Node.Coordination.Store;
 using Baton.Node.Coordination.Topics;
-using Baton.Node.Coordination.Transactions;
 using Baton.Node.Metadata;
 using Baton.Node.Runtime;
 
@@ -37,7 +36,6 @@ internal sealed class RestoreRunner(
     RestoreFence fence,
     RestoreSecondaries secondaries,
     GroupAdmin groups,
-    TransactionAdmin transactions,
     TopicRestorer restorer,
     MirrorRole role,
     AuditTrail audit,
@@ -197,11 +195,6 @@ internal sealed class RestoreRunner(
         await initializer.InitializeAsync(names, PlacementWait, ct);
         await skipper.ClosePredecessorsAsync(names, ct);
         var planner = PlannerOf(store.Cached, restore);
-        foreach (var torn in planner.Torn())
-        {
-            await transactions.FenceAsync(new(torn.TransactionalId, torn.TxnId), ct);
-        }
-
         foreach (var topic in planner.Closed().Where(topic => !_skipped.Contains(topic.TopicId)))
         {
             await skipper.SkipAsync(topic, RestoreTarget.Predecessors(store.Cached, topic));

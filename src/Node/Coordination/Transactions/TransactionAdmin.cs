@@ -39,9 +39,8 @@ internal sealed class TransactionAdmin(MetadataStore store, TransactionDecisions
         return new(wasOpen, await finisher.FinishPreviousAsync(id, ct));
     }
 
-    /// <summary>Only the decision of <see cref="AbortAsync"/>, and the state that it was made on. The sweep writes the markers.</summary>
-    /// <exception cref="ApiException">As a metadata write.</exception>
-    public async Task<(bool WasOpen, CoordinatorState Before)> FenceAsync(AbortTransactionRequest request, CancellationToken ct)
+    /// <summary>Only the decision of <see cref="AbortAsync"/>, and the state that it was made on.</summary>
+    private async Task<(bool WasOpen, CoordinatorState Before)> FenceAsync(AbortTransactionRequest request, CancellationToken ct)
     {
         if (await decisions.CheckAsync(ct) is { } refusal)
         {

@@ -57,7 +57,7 @@ internal sealed partial class TransactionFinisher(
                 return null;
             }
 
-            return (open.NeedsMarkers || open.ExpiresAt <= time.GetUtcNow()) && !decisions.IsComplete(open.TxnId) ? open : null;
+            return (open.NeedsMarkers || MustAbort(open)) && !decisions.IsComplete(open.TxnId) ? open : null;
         }
     }
 
@@ -158,15 +158,17 @@ internal sealed partial class TransactionFinisher(
     private bool IsMirrored(MetadataState state, string topic) =>
         state.Topics.TryGetValue(topic, out var known) && role.Mirror?.Topics!.Matches(known) == true;
 
-    private bool IsDue(KafkaTransaction transaction) =>
-        transaction.Phase != TransactionPhase.Ongoing || transaction.ExpiresAt <= time.GetUtcNow();
+    private bool IsDue(KafkaTransaction transaction) => transaction.Phase != TransactionPhase.Ongoing || MustAbort(transaction);
+
+    private bool MustAbort(KafkaTransaction open) => new TransactionCoordinator(store.Cached, time.GetUtcNow()).MustAbort(open);
 
     private async Task MarkAndCompleteAsync(long txnId)
     {
         if (store.Cached.Transactions.ById.GetValueOrDefault(txnId) is { Phase: TransactionPhase.Ongoing } open && IsDue(open)
             && (await decisions.DecideAsync((rules, _) => rules.Expire(txnId), default)).Decision.Commands.Count > 0)
         {
-            LogTimedOut(log, txnId, Names.Shown(open.TransactionalId));
+            var reason = open.ExpiresAt <= time.GetUtcNow() ? "timed out" : "was open on a topic that a restore has replaced";
+            LogAborted(log, txnId, Names.Shown(open.TransactionalId), reason);
         }
 
         var state = store.Cached;
@@ -238,8 +240,8 @@ internal sealed partial class TransactionFinisher(
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Aborted transaction {TxnId} of {TransactionalId}, which timed out")]
-    private static partial void LogTimedOut(ILogger log, long txnId, string transactionalId);
+    [LoggerMessage(Level = LogLevel.Information, Message = "Aborted transaction {TxnId} of {TransactionalId}, which {Reason}")]
+    private static partial void LogAborted(ILogger log, long txnId, string transactionalId, string reason);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

@@ -49,6 +49,8 @@ internal sealed class PartitionCopy(ReadLog source, LogStart start, PastPartitio
                 WalRecordType.Message or WalRecordType.KafkaBatch when record.TxnId == 0 => true,
                 WalRecordType.KafkaBatch when plan.Transactions?.Decisions is { } decisions =>
                     decisions.IsCommitted(record.TxnId) ?? await laterOutcomes.IsCommittedAsync(entry, ct),
+
+                // A running restore has stored this plan under 0.10.0.
                 WalRecordType.KafkaBatch => await outcomes.IsCommittedAsync(entry, ct),
 
                 // An HTTP transaction can expire without a record, so one without an end stops nothing.
@@ -57,16 +59,10 @@ internal sealed class PartitionCopy(ReadLog source, LogStart start, PastPartitio
             };
             if (isShown is null)
             {
-                // Only a plan without transactions ends here. Any other has missed this one.
-                if (plan.Transactions is not null)
-                {
-                    throw new ApiException(
-                        ApiErrorCode.Conflict,
-                        $"channel {plan.Channel} has a transaction at offset {entry.FirstLsn - 1} that had not ended, so the copy would "
-                        + $"lack the offsets up to {plan.EndOffset}. Nothing was replaced. Try a time a few seconds earlier");
-                }
-
-                break;
+                throw new ApiException(
+                    ApiErrorCode.Conflict,
+                    $"channel {plan.Channel} has a transaction at offset {entry.FirstLsn - 1} that had not ended, so the copy would "
+                    + $"lack the offsets up to {plan.EndOffset}. Nothing was replaced. Try a time a few seconds earlier");
             }
 
             // An aborted Kafka transaction counts for the end offset, as in the source.

@@ -48,11 +48,11 @@ internal sealed class PastLogs(WalStore store, ILogEnds ends) : IDisposable
     /// node must scan the leader's whole journal, here and in each step of the copy.
     /// </summary>
     /// <param name="step">The partition and the time.</param>
-    /// <param name="then">The metadata of that time; null for a plan without transactions.</param>
+    /// <param name="then">The metadata of that time.</param>
     /// <param name="ct">Gives up.</param>
-    public Task<PastPartition> PlanAsync(RestorePlanStep step, MetadataState? then, CancellationToken ct)
+    public Task<PastPartition> PlanAsync(RestorePlanStep step, MetadataState then, CancellationToken ct)
     {
-        var (channel, at, rule) = step;
+        var (channel, at) = step;
         return ReadAsync(_plans, channel, at, FindAsync, ct);
 
         async Task<PastPartition> FindAsync(PastLog past)
@@ -64,13 +64,10 @@ internal sealed class PastLogs(WalStore store, ILogEnds ends) : IDisposable
             {
                 Gaps = gaps.Count > 0 ? gaps : null,
             };
-            if (then is not null && rule is not null)
-            {
-                var transactions = new TransactionPlan(log, plan, then);
-                var from = transactions.ReadFrom()?.ToUnixTimeMilliseconds();
-                var fromLsn = from is { } fromMs ? await FindEndAsync(past, log, endLsn, fromMs, ct) : endLsn;
-                plan = await transactions.MakeAsync(rule.Value, fromLsn, ct);
-            }
+            var transactions = new TransactionPlan(log, plan, then);
+            var from = transactions.ReadFrom()?.ToUnixTimeMilliseconds();
+            var fromLsn = from is { } fromMs ? await FindEndAsync(past, log, endLsn, fromMs, ct) : endLsn;
+            plan = await transactions.MakeAsync(fromLsn, ct);
 
             var isInOpenSegment = plan.EndOffset >= past.Manifest.FirstLsnAfterSealed;
             return plan with { Bytes = past.EstimateBytes(plan.EndOffset) + (isInOpenSegment ? openBytes : 0) };
