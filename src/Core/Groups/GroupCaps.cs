@@ -9,13 +9,14 @@ public static class GroupCaps
     /// <summary>The highest <c>Metadata:GroupMaxSize</c>. The ids of so many members take about half of one metadata write.</summary>
     public const int MaxMembers = 5_000;
 
-    private const string StopUnused = "Stop the applications that are not needed: their groups are then evicted.";
+    private const string DeleteUnused = "Reuse group ids. Delete unused groups with `baton groups delete`, "
+        + "or set Metadata:OffsetsRetentionMinutes to let them expire sooner.";
 
-    /// <summary>Groups of a cluster. Idle ones are evicted.</summary>
-    public static Limit Groups { get; } = new("groups", MetadataLimits.MaxGroups, StopUnused);
+    /// <summary>Groups of a cluster. <see cref="IdleState"/> says which make room.</summary>
+    public static Limit Groups { get; } = new("groups", MetadataLimits.MaxGroups, DeleteUnused);
 
-    /// <summary>Offsets of all groups. Idle groups are evicted.</summary>
-    public static Limit Offsets { get; } = new("offsets", MetadataLimits.MaxOffsets, StopUnused);
+    /// <summary>Offsets of all groups. <see cref="IdleState"/> says which make room.</summary>
+    public static Limit Offsets { get; } = new("offsets", MetadataLimits.MaxOffsets, DeleteUnused);
 
     /// <summary>Groups that have configs of their own. Configs outlive their group, and are never evicted.</summary>
     public static Limit Configured { get; } =

@@ -17,6 +17,9 @@ public sealed record IdleEntry(string Name, DateTimeOffset? Since, int Offsets, 
 /// <param name="isJoining">Whether a group, by its id, has members that are not in the metadata yet.</param>
 public sealed class IdleState(MetadataState state, Func<string, bool> isJoining)
 {
+    /// <summary>How long a group is idle before its offsets make room, unless a retention is set. It is Kafka's default.</summary>
+    public static readonly TimeSpan MinOffsetAge = TimeSpan.FromDays(7);
+
     /// <summary>A full table evicts one idle entry in this many, so that one scan serves many requests.</summary>
     private const int EvictOneIn = 100;
 
@@ -50,30 +53,36 @@ public sealed class IdleState(MetadataState state, Func<string, bool> isJoining)
         .. next.Members.IsEmpty ? Recommit(state, groupId) : [],
     ];
 
-    /// <summary>What to evict, oldest first. Empty if there is room, and null if even all idle entries would not make enough.</summary>
+    /// <summary>What to evict, oldest first. Empty if there is room, and null if all that may go would not make enough.</summary>
     /// <param name="table">One of the <see cref="Tables"/>.</param>
     /// <param name="wanted">The groups and offsets to make room for; they stay. Transactional ids come one at a time.</param>
-    public IReadOnlyList<IdleEntry>? MakeRoom(Limit table, IReadOnlyList<MetadataCommand> wanted)
+    /// <param name="now">The time.</param>
+    /// <param name="minOffsetAge">A group that has been idle for no longer keeps its offsets.</param>
+    public IReadOnlyList<IdleEntry>? MakeRoom(Limit table, IReadOnlyList<MetadataCommand> wanted, DateTimeOffset now, TimeSpan minOffsetAge)
     {
         var groups = wanted.Select(GroupOf).OfType<string>().ToHashSet(StringComparer.Ordinal);
-        var isOffsets = table == GroupCaps.Offsets;
-        var added = isOffsets ? NewOffsets(wanted) : table == GroupCaps.Groups ? groups.Count(g => !state.Groups.ContainsKey(g)) : 1;
+        var added = table == GroupCaps.Offsets ? NewOffsets(wanted)
+            : table == GroupCaps.Groups ? groups.Count(g => !state.Groups.ContainsKey(g))
+            : 1;
         var missing = Used(state, table) + added - table.Max;
         if (missing <= 0)
         {
             return [];
         }
 
-        var idle = (table == TransactionCaps.Ids ? Ids : Groups(g => !groups.Contains(g.GroupId) && (!isOffsets || g.OffsetCount > 0)))
-            .OrderBy(e => e.Since).ToList();
+        var idle = Evictable(table, groups, now, minOffsetAge).OrderBy(e => e.Since).ToList();
         var count = 0;
         for (; count < idle.Count && (missing > 0 || count < idle.Count / EvictOneIn); count++)
         {
-            missing -= isOffsets ? idle[count].Offsets : 1;
+            missing -= SizeIn(table, idle[count]);
         }
 
         return missing > 0 ? null : idle[..count];
     }
+
+    /// <summary>The entries in one of the <see cref="Tables"/> that <see cref="MakeRoom"/> would not evict.</summary>
+    public int Kept(Limit table, DateTimeOffset now, TimeSpan minOffsetAge) =>
+        Used(state, table) - Evictable(table, spared: [], now, minOffsetAge).Sum(entry => SizeIn(table, entry));
 
     /// <summary>The transactional ids that have been idle for longer than <paramref name="expiration"/>.</summary>
     public IEnumerable<IdleEntry> ExpiredIds(DateTimeOffset now, TimeSpan expiration) => Ids.Where(e => now - e.Since > expiration);
@@ -136,6 +145,8 @@ public sealed class IdleState(MetadataState state, Func<string, bool> isJoining)
         return [new CommitOffset(groupId, topic, partition, offset.Offset, offset.Note)];
     }
 
+    private static int SizeIn(Limit table, IdleEntry entry) => table == GroupCaps.Offsets ? entry.Offsets : 1;
+
     private static string? GroupOf(MetadataCommand command) =>
         (command as CommitOffset)?.GroupId ?? (command as SetGroupMembership)?.GroupId ?? (command as CreateConsumerGroup)?.GroupId
         ?? (command as UpdateModernGroup)?.GroupId;
@@ -145,6 +156,12 @@ public sealed class IdleState(MetadataState state, Func<string, bool> isJoining)
         wanted.OfType<CommitOffset>().Where(c => c is { GroupId: not null, Topic: not null }).Select(c => (c.GroupId, c.Topic, c.Partition))
             .Union(state.Transactions.ById.Values.SelectMany(t => t.Offsets).Select(o => o.Key))
             .Count(o => state.Groups.GetValueOrDefault(o.GroupId)?.OffsetOf(o.Topic, o.Partition) is null);
+
+    private IEnumerable<IdleEntry> Evictable(Limit table, HashSet<string> spared, DateTimeOffset now, TimeSpan minOffsetAge) =>
+        table == TransactionCaps.Ids
+            ? Ids
+            : Groups(g => !spared.Contains(g.GroupId))
+                .Where(e => e.Offsets == 0 ? table == GroupCaps.Groups : now - e.Since > minOffsetAge);
 
     private IEnumerable<IdleEntry> Groups(Func<ConsumerGroup, bool> filter) =>
         state.Groups.Values.Where(filter).Select(Of).OfType<IdleEntry>();

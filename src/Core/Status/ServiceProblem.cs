@@ -4,8 +4,8 @@ namespace Baton.Core.Status;
 
 /// <summary>Something that a node or gateway knows it cannot serve now.</summary>
 /// <param name="Kind">
-/// channel, group, limit, overloaded, storage, node, queue, job, import, restore, transaction, or pending for what is normal for some
-/// seconds. It is text, so that a reader can show a kind of a later version.
+/// channel, group, limit, capacity, overloaded, storage, node, queue, job, import, restore, transaction, or pending for what is normal for
+/// some seconds. It is text, so that a reader can show a kind of a later version.
 /// </param>
 /// <param name="Subject">The channel, topic, group, transaction, limit, node, gateway, queue or storage service.</param>
 /// <param name="Cause">What fails and why, as a sentence that names the subject.</param>
@@ -23,6 +23,9 @@ public sealed record ServiceProblem(string Kind, string Subject, string Cause, s
 
     /// <summary>A table is full, or a limit rejects requests.</summary>
     public const string Limit = "limit";
+
+    /// <summary>A table is nearly full. Clients are still served.</summary>
+    public const string Capacity = "capacity";
 
     /// <summary>Clients ask for more than a node or gateway carries, and are slowed down.</summary>
     public const string Overloaded = "overloaded";

@@ -13,7 +13,8 @@ namespace Baton.Edge.Limits;
 /// <summary>Makes limits visible: how near each is, in a metric, and each that is hit, in the log, a counter and the status.</summary>
 public sealed partial class LimitMonitor : IProblemSource
 {
-    private const double NearlyFull = 0.8;
+    /// <summary>The usage from which a table counts as nearly full, as in the alert rules.</summary>
+    public const double NearlyFull = 0.8;
 
     /// <summary>A limit is logged once in this time, because a client may repeat a rejected request in a loop.</summary>
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);

@@ -10,7 +10,27 @@ public sealed class IdleStateTests
     private static readonly GroupMembership Nobody = new(2, "consumer", null, null, []);
     private static readonly GroupMembership One = new(1, "consumer", "range", "m", [new("m", null, "c", "h", 6_000, 6_000, [], [])]);
 
+    private static readonly TimeSpan Week = IdleState.MinOffsetAge;
+    private static readonly DateTimeOffset Later = Catalogue.At(0).AddYears(1);
+
     private readonly TestCoordinator _a = new();
+
+    [Fact]
+    public void Offsets_make_room_only_after_a_week_and_a_group_without_any_at_once()
+    {
+        var state = _a.State.With([new DeleteConsumerGroup("g"), .. Group("billing", 3), .. Group("empty", 0)]);
+        state = state.With(Enumerable.Range(0, MetadataLimits.MaxGroups - state.Groups.Count).SelectMany(i => Group($"joining{i}", 0)));
+        var due = state.Groups["billing"].OffsetOf("in", 2)!.At + TimeSpan.FromDays(7);
+        var late = due.AddSeconds(1);
+        MetadataCommand[] two = [.. Group("a", 0), .. Group("b", 0)];
+
+        Assert.Equal(["empty"], Idle(state).MakeRoom(GroupCaps.Groups, two[..1], due, Week)!.Select(e => e.Name));
+        Assert.Null(Idle(state).MakeRoom(GroupCaps.Groups, two, due, Week));
+        Assert.Equal(["empty", "billing"], Idle(state).MakeRoom(GroupCaps.Groups, two, late, Week)!.Select(e => e.Name));
+
+        Assert.Equal(MetadataLimits.MaxGroups - 1, Idle(state).Kept(GroupCaps.Groups, due, Week));
+        Assert.Equal(3, Idle(state).Kept(GroupCaps.Offsets, due, Week) - Idle(state).Kept(GroupCaps.Offsets, late, Week));
+    }
 
     [Fact]
     public void A_full_table_evicts_the_oldest_idle_groups_and_none_that_is_in_use()
@@ -22,11 +42,12 @@ public sealed class IdleStateTests
         state = state.With(Enumerable.Range(1, MetadataLimits.MaxGroups - state.Groups.Count - 1).SelectMany(i => Group($"joining{i}", 0)));
         var (last, more) = (new CreateConsumerGroup("last"), new CreateConsumerGroup("more"));
         Assert.Null(MetadataRules.Check(state, last));
-        Assert.Empty(Idle(state).MakeRoom(GroupCaps.Groups, [last])!);
+        Assert.Empty(Idle(state).MakeRoom(GroupCaps.Groups, [last], Later, Week)!);
 
         Assert.Equal(GroupCaps.Groups, MetadataRules.CheckAll(state, [last, more])?.Limit);
-        Assert.Equal(["without-offsets", "pod-999", "pod-998"], Idle(state).MakeRoom(GroupCaps.Groups, [last, more])!.Select(e => e.Name));
-        Assert.Null(new IdleState(state, _ => true).MakeRoom(GroupCaps.Groups, [last, more]));
+        var evicted = Idle(state).MakeRoom(GroupCaps.Groups, [last, more], Later, Week)!;
+        Assert.Equal(["without-offsets", "pod-999", "pod-998"], evicted.Select(e => e.Name));
+        Assert.Null(new IdleState(state, _ => true).MakeRoom(GroupCaps.Groups, [last, more], Later, Week));
         Assert.Null(MetadataRules.CheckAll(state.With(new SetMirrorState(state.Mirror! with { Source = "b" })), [last, more]));
     }
 
@@ -39,8 +60,9 @@ public sealed class IdleStateTests
 
         Assert.Null(MetadataRules.CheckAll(state, Commit(2)));
         Assert.Equal(GroupCaps.Offsets, MetadataRules.CheckAll(state, Commit(3))?.Limit);
-        Assert.Equal(["z", "y"], Idle(state).MakeRoom(GroupCaps.Offsets, Commit(12))!.Select(e => e.Name));
-        Assert.Null(Idle(state).MakeRoom(GroupCaps.Offsets, Commit(18)));
+        Assert.Equal(["z", "y"], Idle(state).MakeRoom(GroupCaps.Offsets, Commit(12), Later, Week)!.Select(e => e.Name));
+        Assert.Null(Idle(state).MakeRoom(GroupCaps.Offsets, Commit(18), Later, Week));
+        Assert.Null(Idle(state).MakeRoom(GroupCaps.Offsets, Commit(3), Catalogue.At(0) + Week, Week));
 
         static MetadataCommand[] Commit(int offsets) => [.. Group("own", offsets).Skip(1)];
     }

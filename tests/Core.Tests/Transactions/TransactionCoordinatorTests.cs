@@ -52,7 +52,7 @@ public sealed class TransactionCoordinatorTests
 
         Assert.Equal(TransactionCaps.Ids, _a.Rules.Init(new("x", -1, -1), 1, 1, 0).Exceeded);
         Assert.Equal(1, _a.Init("0").Epoch);
-        var oldest = new IdleState(_a.State, _ => false).MakeRoom(TransactionCaps.Ids, [])!;
+        var oldest = new IdleState(_a.State, _ => false).MakeRoom(TransactionCaps.Ids, [], _a.Now, IdleState.MinOffsetAge)!;
         Assert.Equal(Enumerable.Range(1, 999).Select(i => $"{i}"), oldest.Select(e => e.Name));
     }
 

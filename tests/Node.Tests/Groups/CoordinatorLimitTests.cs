@@ -116,6 +116,50 @@ public sealed class CoordinatorLimitTests(NodeFixture fixture) : IClassFixture<N
         await Eventually.HoldsAsync(() => a.State.Groups["g"].Members.IsEmpty, "the member has expired");
     }
 
+    [Fact, Tier(Tier.Gate)]
+    public async Task Status_warns_of_many_recent_groups_and_at_the_limit_newcomers_are_rejected_for_a_week()
+    {
+        await using var a = await StartAsync(fixture, 1, ("Node:SnapshotEveryRecords", "1000000"));
+        await a.CreateTopicsAsync(1);
+        await AddGroupsUntilAsync(79_000);
+        Assert.Empty(await SweepAsync());
+        await AddGroupsUntilAsync(80_000);
+        Assert.Equal([(ServiceProblem.Capacity, GroupCaps.Groups.Fix)], await SweepAsync());
+        await AddGroupsUntilAsync(MetadataLimits.MaxGroups);
+        a.Time.Skew += TimeSpan.FromDays(6);
+
+        Assert.Equal(KafkaError.PolicyViolation, await a.CommitAsync(Commit(1, 1)));
+        var member = await a.JoinAsync(Join());
+        Assert.Equal(KafkaError.PolicyViolation, (await a.SyncAsync(member)).Error);
+        Assert.Equal(KafkaError.PolicyViolation, (await a.JoinAsync(Join())).Error);
+        Assert.Equal(KafkaError.None, await a.CommitAsync(Commit(1, 1) with { GroupId = "pod-0" }));
+        Assert.Equal([(ServiceProblem.Limit, GroupCaps.Groups.Fix)], await SweepAsync());
+        Assert.Equal(MetadataLimits.MaxGroups, a.State.OffsetCount);
+        await AssertReportedAsync(a, GroupCaps.Groups);
+
+        a.Time.Skew += TimeSpan.FromDays(2);
+        await a.Time.PauseAsync(TimeSpan.FromSeconds(5));
+        Assert.Equal(KafkaError.None, await a.CommitAsync(Commit(1, 1)));
+        Assert.Contains("pod-0", a.State.Groups.Keys);
+        Assert.Empty(await SweepAsync());
+
+        async Task AddGroupsUntilAsync(int count)
+        {
+            var ids = Enumerable.Range(a.State.Groups.Count, count - a.State.Groups.Count).Select(i => $"pod-{i}");
+            foreach (var batch in ids.Chunk(5_000))
+            {
+                await a.Coordinator.StoreAsync(
+                    [.. batch.Select(id => new CreateConsumerGroup(id)), .. batch.Select(id => new CommitOffset(id, Topic(0), 0, 1))]);
+            }
+        }
+
+        async Task<List<(string, string)>> SweepAsync()
+        {
+            await a.Coordinator.SweepAsync();
+            return [.. a.Problems.Where(p => p.Subject == GroupCaps.Groups.Name).Select(p => (p.Kind, p.Fix))];
+        }
+    }
+
     [Fact, Tier(Tier.Nightly)]
     public async Task Full_tables_evict_once_for_many_new_groups_and_producers_and_the_secondary_follows()
     {

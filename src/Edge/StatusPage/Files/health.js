@@ -86,11 +86,12 @@ function ofCluster(cluster, service, topics) {
   const [, grade, title] = [
     [nodes.length === 0, 'quiet', 'No node has joined yet'],
     [offlineCount > 0, 'bad', 'Some partitions have no leader'],
-    [problems.some(p => !['pending', 'job', 'transaction'].includes(p.kind)), 'bad', 'Not everything is being served'],
+    [problems.some(p => !['pending', 'job', 'transaction', 'capacity'].includes(p.kind)), 'bad', 'Not everything is being served'],
     [unmirrored.length > 0, 'bad', 'Not everything is being mirrored'],
     [superseded, 'part', 'This cluster was superseded'],
     [problems.some(p => p.kind === 'transaction'), 'part', 'An open transaction blocks consumers'],
     [problems.some(p => p.kind === 'job'), 'part', 'Background work is failing'],
+    [problems.some(p => p.kind === 'capacity'), 'part', 'A limit is near'],
     [problems.length > 0, 'part', 'Not everything is being served yet'],
     [failed.length > 0, 'part', `${count(failed.length, 'node')} failed, and every partition has a leader`],
     [lagging.some(r => !isStarting(r)), 'part', 'Some replicas are not in sync'],

@@ -178,7 +178,7 @@ internal sealed class RestoreRequests(
             while (Missing(store.Cached).Any())
             {
                 var commits = MetadataWrite.Decided(head => MetadataBatches.Of(Missing(head)).FirstOrDefault() ?? []);
-                await store.WriteAsync(commits with { Level = WriteLevel.Durable }, ct);
+                await store.WriteAsync(commits with { Level = WriteLevel.Durable, RoomFor = [.. Missing(store.Cached)] }, ct);
             }
 
             IEnumerable<MetadataCommand> Missing(MetadataState state) =>

@@ -32,15 +32,27 @@ internal sealed partial class IdleEviction(
 
     private static readonly TimeSpan ProblemLifetime = TimeSpan.FromMinutes(5);
 
+    /// <summary>After a scan that made no room. A scan reads every offset, and rejected clients retry.</summary>
+    private static readonly TimeSpan ScanBackoff = TimeSpan.FromSeconds(5);
+
     /// <summary>The tables in which the last attempt to make room failed, with its time and their size then.</summary>
     private readonly ConcurrentDictionary<Limit, (long At, int Used)> _stuck = new();
+
+    /// <summary>The <see cref="IdleState.Kept"/> entries of each table at the last sweep; 0 unless it was nearly full.</summary>
+    private readonly ConcurrentDictionary<Limit, int> _kept = new();
     private readonly SemaphoreSlim _scanning = new(1, 1);
+
+    /// <summary>Null if offsets never expire.</summary>
+    private TimeSpan? Retention =>
+        settings.Value.OffsetsRetentionMinutes is < int.MaxValue and var minutes ? TimeSpan.FromMinutes(minutes) : null;
+
+    private TimeSpan MinOffsetAge => Retention ?? IdleState.MinOffsetAge;
 
     /// <summary>Runs a write. If a table is full, evicts and runs it again.</summary>
     /// <param name="wanted">See <see cref="IdleState.MakeRoom"/>.</param>
     /// <param name="writeAsync">The write.</param>
     /// <param name="ct">Gives up.</param>
-    /// <exception cref="ApiException">The write's own, if too little is idle; Unavailable if others took the room.</exception>
+    /// <exception cref="ApiException">The write's own, if too little may be evicted; Unavailable if others took the room.</exception>
     public async Task<T> WithRoomAsync<T>(
         IReadOnlyList<MetadataCommand> wanted, Func<Task<T>> writeAsync, CancellationToken ct)
     {
@@ -71,22 +83,52 @@ internal sealed partial class IdleEviction(
         var (idle, now, set) = (new IdleState(store.Cached, isInUse), time.GetUtcNow(), settings.Value);
         var ids = idle.ExpiredIds(now, TimeSpan.FromMilliseconds(set.TransactionalIdExpirationMs));
         await DeleteAsync(ids, TransactionCaps.Ids, "expired");
-        if (set.OffsetsRetentionMinutes < int.MaxValue)
+        if (Retention is { } retention)
         {
-            var retention = TimeSpan.FromMinutes(set.OffsetsRetentionMinutes);
             await DeleteAsync(idle.ExpiredGroups(now, retention), GroupCaps.Groups, "expired");
             await ExpireOffsetsAsync(subscribed, now, retention);
         }
 
         ObserveTables();
+        CountKept(now);
     }
 
-    public IEnumerable<ServiceProblem> Problems() =>
-        from stuck in _stuck
-        let table = stuck.Key
-        where time.GetElapsedTime(stuck.Value.At) < ProblemLifetime && IdleState.Used(store.Cached, table) >= stuck.Value.Used
-        select new ServiceProblem(
-            ServiceProblem.Limit, table.Name, $"The limit {table.Name} of {table.Max} is reached, and too little is idle.", table.Fix);
+    public IEnumerable<ServiceProblem> Problems() => IdleState.Tables.Select(ProblemOf).OfType<ServiceProblem>();
+
+    private static bool IsNearlyFull(Limit table, int used) => used >= table.Max * LimitMonitor.NearlyFull;
+
+    private ServiceProblem? ProblemOf(Limit table)
+    {
+        var limit = FormattableString.Invariant($"The limit {table.Name} of {table.Max:N0}");
+        if (HasFailedWithin(table, ProblemLifetime))
+        {
+            return new(ServiceProblem.Limit, table.Name, $"{limit} is reached, and new {table.Name} are rejected.", table.Fix);
+        }
+
+        var kept = Math.Min(_kept.GetValueOrDefault(table), IdleState.Used(store.Cached, table));
+        if (!IsNearlyFull(table, kept) || store.CheckRole() is not null)
+        {
+            return null;
+        }
+
+        var usage = FormattableString.Invariant($"{kept:N0} are in use or too recent to make room");
+        return new(ServiceProblem.Capacity, table.Name, $"{limit} is near: {usage}. At the limit, new ones are rejected.", table.Fix);
+    }
+
+    /// <summary>Whether an attempt to make room has failed in this time, and the table has not shrunk since.</summary>
+    private bool HasFailedWithin(Limit table, TimeSpan period) => _stuck.TryGetValue(table, out var stuck)
+        && time.GetElapsedTime(stuck.At) < period
+        && IdleState.Used(store.Cached, table) >= stuck.Used;
+
+    private void CountKept(DateTimeOffset now)
+    {
+        var state = store.Cached;
+        foreach (var table in IdleState.Tables)
+        {
+            var isNearlyFull = IsNearlyFull(table, IdleState.Used(state, table));
+            _kept[table] = isNearlyFull ? new IdleState(state, isInUse).Kept(table, now, MinOffsetAge) : 0;
+        }
+    }
 
     // Observed and not tracked: a full table that can evict is not a problem for status to report.
     private void ObserveTables()
@@ -103,7 +145,13 @@ internal sealed partial class IdleEviction(
         await _scanning.WaitAsync(ct);
         try
         {
-            var oldest = new IdleState(await store.ReadQueuedAsync(), isInUse).MakeRoom(table, wanted);
+            if (HasFailedWithin(table, ScanBackoff))
+            {
+                return false;
+            }
+
+            var idle = new IdleState(await store.ReadQueuedAsync(), isInUse);
+            var oldest = idle.MakeRoom(table, wanted, time.GetUtcNow(), MinOffsetAge);
             if (oldest is null)
             {
                 _stuck[table] = (time.GetTimestamp(), IdleState.Used(store.Cached, table));

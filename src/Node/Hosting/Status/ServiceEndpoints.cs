@@ -18,7 +18,7 @@ namespace Baton.Node.Hosting.Status;
 /// <summary>What this node cannot serve, and what the cluster cannot.</summary>
 internal static class ServiceEndpoints
 {
-    /// <summary>Jobs, transactions and overload have metrics of their own.</summary>
+    /// <summary>Jobs, transactions, capacity and overload have metrics of their own.</summary>
     private static readonly string[] Kinds =
     [
         ServiceProblem.Channel, ServiceProblem.Group, ServiceProblem.Limit, ServiceProblem.Storage, ServiceProblem.Import,
