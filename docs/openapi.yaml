@@ -1142,7 +1142,7 @@ paths:
             format: date-time
         - name: wholeTransactions
           in: query
-          description: As in a restore. From 0.9.0 on.
+          description: 'Has no effect from 0.11.0 on: transactions are always whole.'
           schema:
             type: boolean
             default: false
@@ -12260,7 +12260,7 @@ components:
           format: int64
         endOffset:
           type: integer
-          description: 'Where the copy ends. Without `Transactions`, it may end earlier.'
+          description: Where the copy ends.
           format: int64
         bytes:
           type: integer
@@ -12285,7 +12285,7 @@ components:
             $ref: '#/components/schemas/LsnRange'
           description: They stay gaps in the copy. Nodes up to 0.8.0 omit them.
         transactions:
-          description: 'Null if the plan had no `TransactionRule`, or the metadata of that time is gone.'
+          description: Only plans of releases before 0.11.0 can lack it.
           $ref: '#/components/schemas/PastTransactions'
       description: A partition as it was at a time.
     PastTopicOffsets:
@@ -12319,7 +12319,7 @@ components:
       properties:
         logEndOffset:
           type: integer
-          description: The end of the log at that time. Markers up to there decide which transactions were committed.
+          description: The end of the log at that time. Markers up to there decide which HTTP transactions count.
           format: int64
         minEndOffset:
           type: integer
@@ -12329,9 +12329,9 @@ components:
           type: array
           items:
             type: string
-          description: The transactional ids of the first few that were open. The first has the lowest offset.
+          description: The transactional ids of the first few that were open.
         decisions:
-          description: 'With `Whole`, it replaces the markers up to that end.'
+          description: Which Kafka transactions count. A plan of a release before 0.11.0 may leave that to the markers.
           $ref: '#/components/schemas/PastDecisions'
       description: The Kafka transactions of a `PastPartition`.
     PauseRequest:
@@ -14323,10 +14323,8 @@ components:
           type: string
           format: date-time
         transactions:
-          enum:
-            - endBeforeOpen
-            - whole
           type: string
+          description: 'Without it, a node of 0.10.0 tears transactions. Later ones ignore it.'
       description: Asks what a partition had at a time.
     RestorePosition:
       required:
@@ -14523,7 +14521,7 @@ components:
           description: Topics that have the results' names are deleted.
         isWhole:
           type: boolean
-          description: 'The results have exactly the transactions that were committed by that time, so they agree with each other.'
+          description: 'False only if a release before 0.11.0 has begun the restore, and could tear transactions.'
         withoutGroups:
           type: boolean
           description: The results get no group offsets.
@@ -14564,7 +14562,7 @@ components:
           format: int64
         isWhole:
           type: boolean
-          description: 'The result has exactly the transactions that were committed by that time, so it agrees with other such results.'
+          description: 'False only if a release before 0.11.0 has begun the restore, and could tear transactions.'
       description: 'Ties a topic to the restore that has made it or brought it back, in its `TopicLifecycle`.'
     RestoreSkipStep:
       required:
@@ -15089,7 +15087,7 @@ components:
       properties:
         kind:
           type: string
-          description: 'channel, group, limit, overloaded, storage, node, queue, job, import, restore, transaction, or pending for what is normal for some seconds. It is text, so that a reader can show a kind of a later version.'
+          description: 'channel, group, limit, capacity, overloaded, storage, node, queue, job, import, restore, transaction, or pending for what is normal for some seconds. It is text, so that a reader can show a kind of a later version.'
         subject:
           type: string
           description: 'The channel, topic, group, transaction, limit, node, gateway, queue or storage service.'
@@ -16426,10 +16424,10 @@ components:
           type: array
           items:
             type: string
-          description: They imply wholeTransactions. From 0.9.0 on.
+          description: They return to the same moment. From 0.9.0 on.
         wholeTransactions:
           type: boolean
-          description: Each transaction returns whole or not at all. From 0.9.0 on.
+          description: 'Has no effect from 0.11.0 on: each transaction always returns whole or not at all.'
           default: false
         withoutGroups:
           type: boolean

@@ -14,7 +14,8 @@ public sealed record RestoreRequest(IReadOnlyList<string> Topics, DateTimeOffset
     /// <summary>Topics that have the results' names are deleted.</summary>
     public bool Replaces { get; init; }
 
-    /// <summary>False only if a release before 0.11.0 has begun it, and could tear transactions. It is no choice any more.</summary>
+    /// <summary>False only if a release before 0.11.0 has begun the restore, and could tear transactions.</summary>
+    /// <remarks>Nodes of 0.10.0 find a restore's topics by it, so a stored value stays.</remarks>
     public bool IsWhole { get; init; } = true;
 
     /// <summary>The results get no group offsets.</summary>
@@ -36,7 +37,7 @@ public sealed record RestoreRequest(IReadOnlyList<string> Topics, DateTimeOffset
     public RestoreRun RunOf(string topic, long startedMs) =>
         new(topic, At!.Value, TargetOf(topic), Replaces, startedMs) { IsWhole = IsWhole };
 
-    /// <summary>Whether both ask for the same. <see cref="IsWhole"/> does not count, so a repeat after an upgrade changes nothing.</summary>
+    /// <summary>Whether both ask for the same. <see cref="IsWhole"/> does not count, so that no upgrade repeats a restore.</summary>
     public bool Equals(RestoreRequest? other) => other is not null
         && Topics.SequenceEqual(other.Topics, StringComparer.Ordinal)
         && Groups.SequenceEqual(other.Groups, StringComparer.Ordinal)

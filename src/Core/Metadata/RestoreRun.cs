@@ -16,7 +16,7 @@ public sealed record RestoreRun(string Topic, DateTimeOffset At, string Target, 
     /// <summary>Follows it instead, if only that name is mirrored.</summary>
     public const string StagingSuffix = ".baton-restore";
 
-    /// <summary>See <see cref="RestoreRequest.IsWhole"/>.</summary>
+    /// <summary>False only if a release before 0.11.0 has begun the restore, and could tear transactions.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsWhole { get; init; }
 

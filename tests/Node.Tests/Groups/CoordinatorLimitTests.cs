@@ -139,7 +139,7 @@ public sealed class CoordinatorLimitTests(NodeFixture fixture) : IClassFixture<N
 
         a.Time.Skew += TimeSpan.FromDays(2);
         await a.Time.PauseAsync(TimeSpan.FromSeconds(5));
-        Assert.Equal(KafkaError.None, await a.CommitAsync(Commit(1, 1)));
+        Assert.Equal(KafkaError.None, await a.CommitAsync(Commit(1, 1) with { GroupId = "new" }));
         Assert.Contains("pod-0", a.State.Groups.Keys);
         Assert.Empty(await SweepAsync());
 
