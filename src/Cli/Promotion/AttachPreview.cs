@@ -76,8 +76,8 @@ internal sealed record AttachPreview(int Leaders, DateTimeOffset? Since)
             }
 
             var copy = copied.GetValueOrDefault(OriginOf(topic, mine))?.ElementAtOrDefault(partition.Partition);
-            var mayOmit = copy is null or { SizeBytes: 0 } || copy.RetainedLsn > all.RetainedLsn;
-            if (mayOmit && recent?.Find(partition) is { SizeBytes: { } recentBytes } found && found.Lsn > all.RetainedLsn)
+            var mayOmit = copy is null or { SizeBytes: 0 } || copy.Lsn > all.Lsn;
+            if (mayOmit && recent?.Find(partition) is { SizeBytes: { } recentBytes } found && found.Lsn > all.Lsn)
             {
                 lastOmitted[(topic.Name, partition.Partition)] = found.PreviousMessageLsn ?? found.Lsn - 1;
                 preview.OmittedBytes += Math.Max(0, bytes - recentBytes);

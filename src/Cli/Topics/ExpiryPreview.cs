@@ -75,7 +75,7 @@ internal sealed record ExpiryPreview(
         }
     }
 
-    private static long Between(FoundOffset start, FoundOffset end) => LogGaps.Between(start.RetainedLsn, end.Lsn, start.Gaps ?? []);
+    private static long Between(FoundOffset start, FoundOffset end) => LogGaps.Between(start.Lsn, end.Lsn, start.Gaps ?? []);
 
     private static long? IfLower(long? limit, long? previous) => limit < (previous ?? long.MaxValue) ? limit : null;
 

@@ -45,7 +45,7 @@ internal sealed class PartitionLogs
             : null);
 
         static long Count(long fromLsn, FoundOffset start, long endLsn) =>
-            LogGaps.Between(Math.Clamp(fromLsn, start.RetainedLsn, endLsn), endLsn, start.Gaps ?? []);
+            LogGaps.Between(Math.Clamp(fromLsn, start.Lsn, endLsn), endLsn, start.Gaps ?? []);
     }
 
     private static async Task<PartitionLogs> ReadAsync(

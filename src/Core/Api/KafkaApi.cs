@@ -45,7 +45,7 @@ public sealed record FetchHead(IReadOnlyList<FetchedChannel> Channels);
 /// NotLeader, Unavailable, CorruptMessage where it is damaged, RangeNotSatisfiable where it has no such LSN, or NotFound where it carries
 /// another topic.
 /// </param>
-/// <param name="FirstLsn">Its start. A fetch gives <see cref="Topics.LogStart.VisibleLsn"/>.</param>
+/// <param name="FirstLsn">The first LSN that is retained.</param>
 /// <param name="EndLsn">Behind the last message.</param>
 /// <param name="StableLsn">Behind the last message that readers of what is committed are shown.</param>
 /// <param name="Bytes">How many bytes of the answer are its batches.</param>
@@ -118,10 +118,6 @@ public sealed record FoundOffset(string Channel, ApiErrorCode? Error, long Lsn =
     /// <summary>With Unavailable: the lookup is still running, and a retry gets its result</summary>
     public bool? IsSlow { get; init; }
 
-    /// <summary>With timestamp −2: the first LSN that is not deleted. <see cref="Lsn"/> may be lower, with no message in between.</summary>
-    [JsonIgnore]
-    public long RetainedLsn => Math.Max(Lsn, Position?.StartLsn ?? 0);
-
     /// <summary>A lookup that has not finished yet.</summary>
     public static FoundOffset Slow(string channel) => new(channel, ApiErrorCode.Unavailable) { IsSlow = true };
 }
@@ -136,7 +132,7 @@ public sealed record DeleteMessagesRequest([property: JsonRequired] long BeforeL
 }
 
 /// <summary>Its 200.</summary>
-/// <param name="FirstLsn">All records below it are deleted. The start that readers see may be lower.</param>
+/// <param name="FirstLsn">The new start. All records below it are deleted.</param>
 public sealed record DeletedMessages(long FirstLsn)
 {
     /// <summary>The secondaries whose promotion would undo this removal.</summary>

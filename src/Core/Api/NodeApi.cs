@@ -57,7 +57,7 @@ public sealed record ProducerStamp(string Id, long? Sequence = null)
 /// <summary>A durable write.</summary>
 public sealed record AppendResponse(long FirstLsn, long LastLsn, long TimeTick, long Term)
 {
-    /// <summary>For a Kafka batch: the lowest LSN that a fetch accepts.</summary>
+    /// <summary>For a Kafka batch: the first LSN that is retained.</summary>
     public long? StartLsn { get; init; }
 
     /// <summary>For a Kafka batch in a topic with LogAppendTime: the timestamp of its records, in Unix milliseconds.</summary>

@@ -5,7 +5,7 @@ namespace Baton.Core.Api;
 /// <summary>Messages of a partition, as a <c>read_committed</c> consumer gets them.</summary>
 /// <param name="Messages">In the order of their offsets, which may leave some out.</param>
 /// <param name="NextOffset">Where the next read continues.</param>
-/// <param name="StartOffset">The lowest offset that is in range.</param>
+/// <param name="StartOffset">The first offset that is retained.</param>
 /// <param name="EndOffset">The last stable offset.</param>
 public sealed record MessagePage(IReadOnlyList<TopicMessage> Messages, long NextOffset, long StartOffset, long EndOffset)
 {

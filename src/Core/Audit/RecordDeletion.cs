@@ -15,9 +15,9 @@ namespace Baton.Core.Audit;
 /// </summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="Partition">Its partition.</param>
-/// <param name="FromLsn">The old start.</param>
+/// <param name="From">The old start.</param>
 /// <param name="ToLsn">The new start.</param>
-public sealed record RecordDeletion(TopicState Topic, int Partition, long FromLsn, long ToLsn)
+public sealed record RecordDeletion(TopicState Topic, int Partition, LogStart From, long ToLsn)
 {
     /// <summary>The kind of its timeline entries.</summary>
     public const string Kind = "recordsDeleted";
@@ -43,11 +43,11 @@ public sealed record RecordDeletion(TopicState Topic, int Partition, long FromLs
     {
         ArgumentNullException.ThrowIfNull(state);
         var isUnread = state.Groups.Values.Any(group =>
-            group.OffsetOf(Topic.Name, Partition)?.Offset is { } lsn && lsn >= FromLsn && start.HasMissed(lsn));
-        return new("Deleted records of", "partition", $"{Name}-{Partition} (start from {FromLsn - 1} to {ToLsn - 1})")
+            group.OffsetOf(Topic.Name, Partition)?.Offset is { } lsn && !From.HasMissed(lsn) && start.HasMissed(lsn));
+        return new("Deleted records of", "partition", $"{Name}-{Partition} (start from {From.Lsn - 1} to {ToLsn - 1})")
         {
             Kind = Kind,
-            Was = $"{Name}-{Partition} (start {FromLsn - 1})",
+            Was = $"{Name}-{Partition} (start {From.Lsn - 1})",
             Undo = [UndoCommands.RestoreBefore(Name, at)],
             RisksRecords = isUnread,
             Series = isUnread ? null : new($"partition {Topic.TopicId}-{Partition}", ShownDeletions),

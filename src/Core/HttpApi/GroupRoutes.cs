@@ -68,8 +68,14 @@ public static class GroupRoutes
         [
             InQuery.ClientId with { Description = "Identifies the client, for `/groups/starts`." },
             InQuery.VersionNumber with { Description = "The API version of both bodies.", Minimum = 8, Maximum = 9, Default = 8 },
+            InQuery.Copy,
         ],
     };
+
+    /// <summary>Moves groups' positions over what cannot be read, in the partitions that this node leads.</summary>
+    /// <response code="200">The result.</response>
+    public static HttpRoute<ResumeRequest, ResumeResponse> ResumeGroups { get; } =
+        new(HttpMethod.Post, "/groups/resume", Caller.Control, RouteTag.BetweenNodes);
 
     /// <summary>Records where a consumer without committed offsets has begun to fetch. Its group's lag counts from there.</summary>
     /// <response code="200">How many starts were attributed to a group.</response>

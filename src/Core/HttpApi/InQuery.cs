@@ -33,6 +33,11 @@ public static class InQuery
 
     public static RouteParameter<string> ClientId { get; } = new("clientId", ParameterPlace.Query) { Description = "The Kafka client id." };
 
+    public static RouteParameter<bool> Copy { get; } = new("copy", ParameterPlace.Query)
+    {
+        Description = "A read-only copy gives its own offsets, instead of naming its former primary.",
+    };
+
     public static RouteParameter<int> Count { get; } = new("count", ParameterPlace.Query)
     {
         Description = "How many of them.",

@@ -8,8 +8,8 @@ namespace Baton.Core.Mirror;
 /// <para>
 /// After <c>attach --since</c>, the gap for omitted history ends before the first open transaction and at a range of the time index, so the
 /// secondary may get some older records. As with retention, it may lack the beginning of a finished transaction, and does not know
-/// producers that wrote only before the gap. Clients see the start right after the last omitted message, so a group that stands on a commit
-/// marker stays in range. A topic that becomes compacted later lacks its older keys on the secondary.
+/// producers that wrote only before the gap. The gap names the last omitted message, so a group that stands on a commit marker continues at
+/// the start. A topic that becomes compacted later lacks its older keys on the secondary.
 /// </para>
 /// </summary>
 /// <param name="targetLsn">The secondary's last LSN.</param>

@@ -4,7 +4,7 @@ namespace Baton.Core.Topics;
 
 /// <summary>
 /// Where a partition starts. The LSNs just below its first record may have held no message: markers, holes, gaps, aborted records.
-/// A consumer that stands on one of them has missed nothing, so for clients the partition starts at <see cref="VisibleLsn"/>.
+/// A consumer that stands on one of them has missed nothing, and continues at the start instead of being out of range.
 /// </summary>
 /// <param name="Lsn">The first LSN that is not deleted.</param>
 /// <param name="LastDeletedLsn">What versions up to 0.9.0 use for <c>read_uncommitted</c>. They count aborted messages too.</param>
@@ -15,18 +15,15 @@ public sealed record LogStart(long Lsn, long LastDeletedLsn, long LastDeletedCom
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPartial { get; init; }
 
-    /// <summary>
-    /// The start that every API gives clients, and the lowest LSN that a fetch accepts. Some clients compare their position with it
-    /// instead of fetching. It is the same for both isolation levels, because Sarama always asks with <c>read_uncommitted</c>.
-    /// </summary>
-    [JsonIgnore]
-    public long VisibleLsn => LastDeletedCommittedLsn + 1;
-
     /// <summary>A start below which every LSN may have been a message.</summary>
     public static LogStart At(long lsn) => new(lsn, lsn - 1, lsn - 1);
 
     /// <summary>Whether a consumer whose next LSN is <paramref name="lsn"/> has missed a message.</summary>
-    public bool HasMissed(long lsn) => lsn < VisibleLsn;
+    public bool HasMissed(long lsn) => lsn <= LastDeletedCommittedLsn;
+
+    /// <summary>Where a group resumes whose next LSN is <paramref name="lsn"/>; 0 stands for the start.</summary>
+    /// <remarks>A group that has missed a message stays out of range, so that its <c>auto.offset.reset</c> applies.</remarks>
+    public long Resume(long lsn) => lsn > 0 && HasMissed(lsn) ? lsn : Math.Max(lsn, Lsn);
 
     /// <summary>This start for a secondary whose log ends at <paramref name="lastLsn"/>.</summary>
     public LogStart Within(long lastLsn) => Lsn <= lastLsn + 1

@@ -325,6 +325,8 @@ internal static class NodeServices
         services.AddSingleton<CommitRelay>();
         services.AddSingleton<TopicRelay>();
         services.AddSingleton<CoordinatorRoutes>();
+        services.AddSingleton<LedPositions>();
+        services.AddSingleton<ResumePositions>();
         services.AddSingleton<IKafkaHandler<JoinGroupRequest>, JoinGroupHandler>();
         services.AddSingleton<IKafkaHandler<SyncGroupRequest>, SyncGroupHandler>();
         services.AddSingleton<IKafkaHandler<HeartbeatRequest>, HeartbeatHandler>();

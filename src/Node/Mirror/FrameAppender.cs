@@ -151,7 +151,7 @@ internal sealed class FrameAppender(
         var (led, topic, partition) = partitions[part.Index];
         if (part.Deletion is { } note && earlier.Lsn < note.StartLsn && note.StartLsn <= led.Log.StartLsn && topic.CreatedAt <= note.At)
         {
-            var deletion = new RecordDeletion(topic, partition, earlier.VisibleLsn, note.StartLsn);
+            var deletion = new RecordDeletion(topic, partition, earlier, note.StartLsn);
             var author = new Author($"{note.By} at cluster {source.Primary.ClusterId}");
             source.Audit.Record([deletion.Describe(source.Role.Metadata, led.Kafka.Start, note.At)], author);
         }

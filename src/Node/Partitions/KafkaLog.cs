@@ -73,7 +73,7 @@ internal sealed class KafkaLog(
     public Task<KafkaRead> FetchAsync(long from, int maxBytes, Isolation isolation, CancellationToken ct) => ReadAsync(from, async () =>
     {
         var start = Start;
-        var ends = await VisibleEndsAsync(start.Lsn, from, ct) with { FirstLsn = start.VisibleLsn };
+        var ends = await VisibleEndsAsync(start.Lsn, from, ct);
         if (start.HasMissed(from) || await IsBeyondEndAsync(from, ct))
         {
             return new KafkaRead(ends with { Error = ApiErrorCode.RangeNotSatisfiable }, from, []);
@@ -92,14 +92,14 @@ internal sealed class KafkaLog(
     public async Task<KafkaRead> RefreshAsync(KafkaRead earlier, long from, Isolation isolation, CancellationToken ct)
     {
         var start = Start;
-        var ends = await ReadAsync(from, () => VisibleEndsAsync(start.Lsn, from, ct).AsTask()) with { FirstLsn = start.VisibleLsn };
+        var ends = await ReadAsync(from, () => VisibleEndsAsync(start.Lsn, from, ct).AsTask());
         var hasMore = earlier.NextLsn < (isolation == Isolation.All ? ends.EndLsn : ends.StableLsn);
         return start.HasMissed(from) || (earlier.Found.Error is not null && from > log.LastDurableLsn + 1)
             ? new KafkaRead(ends with { Error = ApiErrorCode.RangeNotSatisfiable }, from, [])
             : earlier with { Found = ends with { Bytes = earlier.Found.Bytes, HasMore = hasMore } };
     }
 
-    /// <summary>The first LSN that can be read, and the ends that clients see. Their start is <see cref="LogStart.VisibleLsn"/>.</summary>
+    /// <summary>The start and end offsets that clients see.</summary>
     /// <exception cref="ApiException">As <see cref="FetchAsync"/> has it.</exception>
     public Task<FetchedChannel> EndsAsync(CancellationToken ct) =>
         ReadAsync(log.LastDurableLsn, () => VisibleEndsAsync(log.StartLsn, fromLsn: long.MaxValue, ct).AsTask());
@@ -169,6 +169,11 @@ internal sealed class KafkaLog(
         var (confirmed, end) = (log.ConfirmedLsn, log.LastDurableLsn);
         return await ReaderOf(Isolation.Committed).LastMessageAsync(log.StartLsn, end, confirmed, ct) ?? 0;
     });
+
+    /// <summary>The last message through a durable LSN, even if it is aborted or open; 0 if there is none.</summary>
+    /// <exception cref="ApiException">As <see cref="FetchAsync"/> has it.</exception>
+    public Task<long> LastRecordLsnAsync(long throughLsn, CancellationToken ct) =>
+        ReadAsync(throughLsn, async () => await ReaderOf(Isolation.All).LastMessageAsync(log.StartLsn, throughLsn, throughLsn, ct) ?? 0);
 
     /// <summary>The records of a durable write; null if retention or compaction has removed any of its messages.</summary>
     /// <exception cref="ApiException">As <see cref="FetchAsync"/> has it.</exception>

@@ -35,6 +35,7 @@ internal sealed class Partition
         Visible = new VisibleLog(log, mirror, _role);
         Transactions = new PartitionTransactionLog(log, mirror, writes, recovered.Aborts, _role);
         Kafka = new KafkaLog(log, mirror, Visible, Transactions, recovered.Ends, _role);
+        Gaps = new PartitionGaps(log, mirror, Kafka);
         Salvage = new PartitionSalvage(log, mirror, Transactions, _role, dependencies.Limits.SalvageScans);
         var hold = new SalvageHold(log, Salvage, dependencies);
         var compaction = new PartitionCompaction(log, mirror, Kafka, Transactions, dependencies);
@@ -65,6 +66,9 @@ internal sealed class Partition
 
     /// <summary>Fetches and offset lookups.</summary>
     public KafkaLog Kafka { get; }
+
+    /// <summary>The offsets that it has skipped.</summary>
+    public PartitionGaps Gaps { get; }
 
     /// <summary>Its part in Kafka transactions.</summary>
     public PartitionTransactionLog Transactions { get; }
@@ -121,7 +125,7 @@ internal sealed class Partition
         Writes.ThrowIfFenced(batch.TxnId, written.LastLsn);
         return new AppendResponse(written.FirstLsn, written.LastLsn, written.TimeTick, Log.Term)
         {
-            StartLsn = Kafka.Start.VisibleLsn,
+            StartLsn = Log.StartLsn,
             AppendTimeMs = batch.UsesAppendTime ? KafkaAppends.AppendTimeMs(written) : null,
         };
 

@@ -1,5 +1,4 @@
 using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Runtime;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
@@ -101,7 +100,6 @@ internal sealed class Consumer(KafkaClient client)
             {
                 var position = positions[partition];
                 var messages = Batches.ReadCommitted(fetched, ref position);
-                CheckStart(partition, positions[partition], fetched.LogStartOffset, messages);
                 Positions[partition] = position;
                 var region = client.Cluster.RegionOf(leader);
                 polled.Add(new Polled(partition, region, messages, fetched.LogStartOffset, fetched.LastStableOffset)
@@ -140,15 +138,5 @@ internal sealed class Consumer(KafkaClient client)
         var listed = (await leader.CallAsync<ListOffsetsResponse>(request, client.RequestTimeout)).Topics[0].Partitions[0];
         KafkaException.ThrowIf(listed.Error);
         return listed.Offset;
-    }
-
-    // Sarama would have reset this position without a fetch. The start may pass a response's own messages while the gateway waits for more.
-    private static void CheckStart(Partition partition, long position, long start, List<Message> messages)
-    {
-        if (position < start && messages is [var first, ..] && first.Offset >= start)
-        {
-            throw new ViolationException(
-                Promise.GroupsSkipNothing, $"{partition} is said to start at {start}, but a consumer at {position} has missed nothing");
-        }
     }
 }

@@ -1,20 +1,29 @@
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Kafka;
 using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
 namespace Baton.Cluster.Tests.Gateways;
 
 /// <summary>
-/// Every API gives the lowest offset that Fetch accepts as the start. Sarama compares its committed offset with that start, and resets
-/// without a fetch if it is lower.
+/// Every API gives the same start, and OffsetFetch moves a group that has missed nothing there and over gaps. Sarama resets without a fetch
+/// if its committed offset is outside the start and the end.
 /// </summary>
 public sealed class StartOffsetTests
 {
     private const string Topic = "t";
+    private const string Group = "g";
+    private const string Note = "note";
     private const long Earliest = -2;
+    private const long Latest = -1;
+
+    private static readonly ClusterPlan TwoNodes = new() { Nodes = 2, Gateways = 1 };
 
     [Fact]
     public Task A_partition_that_was_empty_at_two_promotions_starts_at_0() => RunAsync(async (cluster, _) =>
@@ -26,11 +35,11 @@ public sealed class StartOffsetTests
         using var atA = await cluster.ConnectAsync(cluster.A);
         await cluster.EventuallyAsync("a gives an end", async () => (await atA.ListOffsetAsync(Topic)).Error == KafkaError.None);
         Assert.Equal(0, (await atA.ListOffsetAsync(Topic)).Offset);
-        await AssertStartAsync(atA, 0);
+        await AssertStartAsync(atA, 0, readThrough: 0);
 
         var written = await WriteAsync(cluster, atA);
 
-        await AssertStartAsync(atA, 0, firstMessage: written.BaseOffset);
+        await AssertStartAsync(atA, 0, readThrough: 0, firstMessage: written.BaseOffset);
     });
 
     [Fact]
@@ -48,7 +57,7 @@ public sealed class StartOffsetTests
     });
 
     [Fact]
-    public Task Deleting_up_to_the_first_message_after_a_gap_leaves_the_start_before_the_gap() => RunAsync(async (cluster, atA) =>
+    public Task Deleting_up_to_the_first_message_after_a_gap_keeps_a_group_that_had_read_all() => RunAsync(async (cluster, atA) =>
     {
         await WriteAsync(cluster, atA);
         await cluster.Pair.AttachAndVerifyAsync();
@@ -58,34 +67,36 @@ public sealed class StartOffsetTests
 
         Assert.Equal(first, await DeleteAsync(atB, before: first));
 
-        await AssertStartAsync(atB, 1, firstMessage: first);
-        Assert.Equal(1, (await WriteAsync(cluster, atB)).LogStartOffset);
+        await AssertStartAsync(atB, first, readThrough: 1, firstMessage: first);
+        Assert.Equal(first, (await WriteAsync(cluster, atB)).LogStartOffset);
 
         await cluster.Pair.ReattachAsync();
         await cluster.Pair.SwitchOverAsync();
         await WriteAsync(cluster, atA);
-        await AssertStartAsync(atA, 1, firstMessage: first);
+        await AssertStartAsync(atA, first, readThrough: 1, firstMessage: first);
 
         Assert.Equal(first + 1, await DeleteAsync(atA, before: first + 1));
-        await AssertStartAsync(atA, first + 1, firstMessage: first + 1);
+        await AssertStartAsync(atA, first + 1, readThrough: first + 1, firstMessage: first + 1);
     });
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task Expired_markers_and_aborted_records_do_not_move_the_start(bool hasAbortedTail) => RunAsync(async (cluster, atA) =>
+    [InlineData(false, 2)]
+    [InlineData(true, 4)]
+    public Task An_expired_partition_starts_at_its_end(bool hasAbortedTail, long end) => RunAsync(async (cluster, atA) =>
     {
         await TransactAsync(cluster, hasAbortedTail);
         await cluster.Operator.InsistAsync($"topics alter {Topic} --config retention.ms=20000 -c a");
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(40));
 
-        var written = await WriteAsync(cluster, atA);
+        Assert.Equal((end, end), (await ListAsync(atA, Latest, isolation: 0), await ListAsync(atA, Latest, isolation: 1)));
+        await AssertStartAsync(atA, end, readThrough: 1);
 
-        await AssertStartAsync(atA, 1, firstMessage: written.BaseOffset);
+        Assert.Equal(end, (await WriteAsync(cluster, atA)).BaseOffset);
+        await AssertStartAsync(atA, end, readThrough: 1, firstMessage: end);
     });
 
     [Fact]
-    public Task A_partial_history_starts_after_the_last_message_that_it_lacks() => RunAsync(async (cluster, _) =>
+    public Task A_partial_history_keeps_a_group_that_has_read_what_it_lacks() => RunAsync(async (cluster, _) =>
     {
         await TransactAsync(cluster, hasAbortedTail: true);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
@@ -95,7 +106,7 @@ public sealed class StartOffsetTests
 
         var written = await WriteAsync(cluster, atB);
 
-        await AssertStartAsync(atB, 1, firstMessage: written.BaseOffset);
+        await AssertStartAsync(atB, written.BaseOffset, readThrough: 1, firstMessage: written.BaseOffset);
     });
 
     [Fact]
@@ -104,15 +115,146 @@ public sealed class StartOffsetTests
         await TransactAsync(cluster, hasAbortedTail: true);
         var first = (await WriteAsync(cluster, atA)).BaseOffset;
         await DeleteAsync(atA, before: first);
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
-        var at = VirtualClock.Start + cluster.Now;
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        var at = await PauseAsync(cluster);
         await DeleteAsync(atA, before: first + 1);
 
-        await cluster.Operator.InsistAsync($"topics restore {Topic} --at {at:yyyy-MM-ddTHH:mm:ss}Z --replace -c a --yes");
+        await cluster.Operator.InsistAsync($"topics restore {Topic} --at {at} --replace -c a --yes");
 
         await WriteAsync(cluster, atA);
-        await AssertStartAsync(atA, 1, firstMessage: first);
+        await AssertStartAsync(atA, first, readThrough: 1, firstMessage: first);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_group_passes_a_gap_once_a_message_follows_and_none_lies_before(bool hasAbortedTail) => RunAsync(async (cluster, _) =>
+    {
+        await TransactAsync(cluster, hasAbortedTail);
+        await cluster.Pair.AttachAndVerifyAsync();
+        await cluster.Pair.SupersedeAsync();
+        using var atB = await cluster.ConnectAsync(cluster.B);
+        var producer = await InitAsync(cluster, cluster.B);
+        var readThrough = hasAbortedTail ? 3 : 1;
+        Assert.Equal(readThrough, await ResumeAsync(atB, readThrough));
+
+        await producer.AddPartitionsAsync(new TopicPartitions(Topic, [0]));
+        await producer.SendAsync(Topic, 0, new Message(-1, "k", "new"));
+        Assert.Equal(readThrough, await ResumeAsync(atB, readThrough));
+
+        await producer.EndAsync(true);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+        var first = await ListAsync(atB, Latest, isolation: 1) - 1;
+        Assert.InRange(first, 1_000_000, long.MaxValue);
+        Assert.Equal(first, await ResumeAsync(atB, readThrough));
+
+        // A group that had read lost messages is inside the gap.
+        Assert.Equal(first, await ResumeAsync(atB, 100));
+        Assert.Equal(readThrough - 1, await ResumeAsync(atB, readThrough - 1));
+        Assert.Equal(first + 1, await ResumeAsync(atB, first + 1));
+        Assert.Equal(0, await ResumeAsync(atB, CommittedOffset.LogStart));
+    });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public Task A_group_passes_the_gap_of_a_restore(int kept) => RunAsync(async (cluster, atA) =>
+    {
+        await Task.WhenAll(Enumerable.Range(0, kept).Select(_ => WriteAsync(cluster, atA)));
+        var at = await PauseAsync(cluster);
+        await WriteAsync(cluster, atA);
+        await cluster.Operator.InsistAsync($"topics restore {Topic} --at {at} --replace -c a --yes");
+        Assert.InRange(await ResumeAsync(atA, kept), kept, await ListAsync(atA, Latest, isolation: 1));
+        Assert.InRange(await ResumeAsync(atA, CommittedOffset.LogStart), 0, await ListAsync(atA, Latest, isolation: 1));
+
+        var first = (await WriteAsync(cluster, atA)).BaseOffset;
+
+        Assert.NotEqual(kept, first);
+        Assert.Equal(first, await ResumeAsync(atA, kept));
+        Assert.Equal(kept == 0 ? first : 0, await ResumeAsync(atA, CommittedOffset.LogStart));
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_copy_moves_its_groups_too(bool isDetached) => RunAsync(async (cluster, atA) =>
+    {
+        await TransactAsync(cluster, hasAbortedTail: false);
+        await DeleteAsync(atA, before: (await WriteAsync(cluster, atA)).BaseOffset);
+        await CommitAsync(atA, new CommittedOffset(1, Note, -1), "caught-up");
+        await CommitAsync(atA, CommittedOffset.LogStart, "new");
+        await cluster.Pair.AttachAndVerifyAsync();
+        await (isDetached ? cluster.Operator.InsistAsync("detach b --read-only -c a --yes") : cluster.Pair.SwitchOverAsync());
+        await cluster.UntilAsync("b has its role", () => cluster.B.Role.IsReadOnlyCopy == isDetached);
+        using var atB = await cluster.ConnectAsync(cluster.B);
+        atB.ClientId = CopyReaders.ClientId;
+
+        Assert.Equal(new FetchedOffset(0, 2, -1, Note, KafkaError.None), await FetchOffsetAsync(atB, "caught-up"));
+        Assert.Equal(new FetchedOffset(0, 2, -1, "", KafkaError.None), await FetchOffsetAsync(atB, "new"));
+    });
+
+    [Fact]
+    public Task A_partition_without_a_log_resumes_at_0() => KafkaScenario.RunAsync(async s =>
+    {
+        await s.CreateTopicAsync(Topic);
+        s.Cluster.A.ControlPlane.KillForNow();
+        await CommitAsync(s.Client, new CommittedOffset(0, "", -1));
+        await s.Http.RunAsync(new GrowTopic(Topic, 2));
+
+        await s.Http.RunAsync(OffsetState.Committed(CommittedOffset.LogStart).StoreIn(Group, Topic, 1));
+
+        Assert.Equal(new FetchedOffset(1, 0, -1, "", KafkaError.None), await FetchOffsetAsync(s.Client, partition: 1));
+    });
+
+    [Fact]
+    public Task Neither_a_silent_leader_nor_a_slow_table_holds_up_a_group() => KafkaScenario.RunAsync(TwoNodes, async s =>
+    {
+        await s.CreateTopicAsync(Topic);
+        var coordinator = await s.Http.LeaderAsync(MetadataChannel.Name);
+        var leader = s.Cluster.A.Nodes.Single(node => node != coordinator);
+        await s.Http.UntilReplicatedAsync("t-0");
+        await s.Http.MoveAsync("t-0", leader);
+        await TransactAsync(s.Cluster, hasAbortedTail: false);
+        await DeleteAsync(s.Client, before: (await WriteAsync(s.Cluster, s.Client)).BaseOffset);
+        await CommitAsync(s.Client, new CommittedOffset(1, Note, -1));
+        await CommitAsync(s.Client, CommittedOffset.LogStart, "new");
+
+        SlowDownManifests(TimeSpan.FromSeconds(20));
+        Assert.Equal((2, 2), (await WithinAsync(0.1, Group), await WithinAsync(0.1, "new")));
+
+        Tap.Intercept(leader, "POST /groups/resume", ResponseFaults.LoseRequestAsync);
+        Assert.Equal(1, await WithinAsync(2, Group));
+        Assert.Contains(KafkaError.CoordinatorLoadInProgress, await s.Client.ErrorsAsync(FetchOf("new", 0)));
+
+        SlowDownManifests(TimeSpan.Zero);
+        Assert.Equal((2, 2), (await WithinAsync(1, Group), await WithinAsync(1, "new")));
+
+        void SlowDownManifests(TimeSpan delay) => s.Cluster.A.Storage.Delay = request =>
+            request.RequestUri!.AbsolutePath.Contains("WalManifests", StringComparison.Ordinal) ? delay : TimeSpan.Zero;
+
+        async Task<long> WithinAsync(double seconds, string group)
+        {
+            var began = s.Cluster.Now;
+            var fetched = await FetchOffsetAsync(s.Client, group);
+            Assert.InRange((s.Cluster.Now - began).TotalSeconds, 0, seconds);
+            return fetched.Offset;
+        }
+    });
+
+    [Fact]
+    public Task Many_offsets_cost_one_call_to_each_leader_and_none_to_a_table() => KafkaScenario.RunAsync(TwoNodes, async s =>
+    {
+        await s.CreateTopicAsync(Topic, 100);
+        var offsets = Enumerable.Range(0, 100).Select(p => new OffsetCommitPartition(p, 0));
+        Assert.Empty(await s.Client.ErrorsAsync(new OffsetCommitRequest(Group, -1, "", null, -1, [new(Topic, [.. offsets])])));
+        await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        var calls = s.Cluster.A.Nodes.Select(node => Tap.Watch(node, "POST /groups/resume")).ToList();
+        var reads = 0;
+        s.Cluster.A.Storage.OnServed = (request, _) =>
+            reads += request.RequestUri!.AbsolutePath.Contains("WalManifests", StringComparison.Ordinal) ? 1 : 0;
+
+        Assert.Empty(await s.Client.ErrorsAsync(new OffsetFetchRequest("", null, [new(Group, null)], false)));
+
+        Assert.Equal((1, 0), (calls.Sum(tap => tap.Count), reads));
     });
 
     private static Task RunAsync(Func<TestCluster, KafkaConnection, Task> test) => TestCluster.RunAsync(Pair.Plan, async cluster =>
@@ -122,10 +264,22 @@ public sealed class StartOffsetTests
         await test(cluster, atA);
     });
 
+    private static Task<TransactionalProducer> InitAsync(TestCluster cluster, Region region) =>
+        TransactionalProducer.InitAsync(new KafkaClient(cluster, $"payer-{region.Id}", new() { PinnedTo = region }), $"payer-{region.Id}");
+
+    /// <summary>A time to restore, with no write near it.</summary>
+    private static async Task<string> PauseAsync(TestCluster cluster)
+    {
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        var at = VirtualClock.Start + cluster.Now;
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        return $"{at:yyyy-MM-ddTHH:mm:ss}Z";
+    }
+
     /// <summary>Commits the message at offset 0.</summary>
     private static async Task TransactAsync(TestCluster cluster, bool hasAbortedTail)
     {
-        var producer = await TransactionalProducer.InitAsync(new KafkaClient(cluster, "payer", new() { PinnedTo = cluster.A }), "payer");
+        var producer = await InitAsync(cluster, cluster.A);
         bool[] outcomes = hasAbortedTail ? [true, false] : [true];
         foreach (var commits in outcomes)
         {
@@ -155,22 +309,64 @@ public sealed class StartOffsetTests
         return response.Topics[0].Partitions[0].LowWatermark;
     }
 
-    private static async Task AssertStartAsync(KafkaConnection broker, long start, long? firstMessage = null)
+    /// <param name="broker">The connection.</param>
+    /// <param name="start">The expected start.</param>
+    /// <param name="readThrough">The position after the last deleted message.</param>
+    /// <param name="firstMessage">The offset of the first message, if there is one.</param>
+    private static async Task AssertStartAsync(KafkaConnection broker, long start, long readThrough, long? firstMessage = null)
     {
         foreach (var isolation in (sbyte[])[0, 1])
         {
-            var request = new ListOffsetsRequest(-1, isolation, [new(Topic, [new(0, -1, Earliest)])]);
-            var listed = await broker.CallAsync<ListOffsetsResponse>(request);
-            Assert.Equal(start, listed.Topics[0].Partitions[0].Offset);
+            Assert.Equal(start, await ListAsync(broker, Earliest, isolation));
 
-            var fetched = await FetchAsync(broker, start, isolation);
+            var fetched = await FetchAsync(broker, readThrough, isolation);
             Assert.Equal((KafkaError.None, start), (fetched.Error, fetched.LogStartOffset));
-            Assert.Equal(firstMessage, RecordCalls.BatchesOf(fetched).Select(batch => (long?)batch.BaseOffset).FirstOrDefault());
-            if (start > 0)
+            var batches = RecordCalls.BatchesOf(fetched).Where(batch => !batch.IsControl);
+            Assert.Equal(firstMessage, batches.Select(batch => (long?)batch.BaseOffset).FirstOrDefault());
+            if (readThrough > 0)
             {
-                Assert.Equal(KafkaError.OffsetOutOfRange, (await FetchAsync(broker, start - 1, isolation)).Error);
+                Assert.Equal(KafkaError.OffsetOutOfRange, (await FetchAsync(broker, readThrough - 1, isolation)).Error);
+                Assert.Equal(readThrough - 1, await ResumeAsync(broker, readThrough - 1));
             }
         }
+
+        Assert.Equal(firstMessage ?? start, await ResumeAsync(broker, readThrough));
+        Assert.Equal(firstMessage ?? start, await ResumeAsync(broker, CommittedOffset.LogStart));
+    }
+
+    private static async Task<long> ListAsync(KafkaConnection broker, long timestamp, sbyte isolation)
+    {
+        var request = new ListOffsetsRequest(-1, isolation, [new(Topic, [new(0, -1, timestamp)])]);
+        var listed = await broker.CallAsync<ListOffsetsResponse>(request);
+        Assert.Equal(KafkaError.None, listed.Topics[0].Partitions[0].Error);
+        return listed.Topics[0].Partitions[0].Offset;
+    }
+
+    private static Task<long> ResumeAsync(KafkaConnection broker, long offset) =>
+        ResumeAsync(broker, new CommittedOffset(offset, Note, -1));
+
+    /// <summary>What OffsetFetch gives a group that has committed this.</summary>
+    private static async Task<long> ResumeAsync(KafkaConnection broker, CommittedOffset committed)
+    {
+        await CommitAsync(broker, committed);
+        var fetched = await FetchOffsetAsync(broker);
+        Assert.Equal(committed == CommittedOffset.LogStart ? "" : Note, fetched.Metadata);
+        return fetched.Offset;
+    }
+
+    private static async Task CommitAsync(KafkaConnection broker, CommittedOffset committed, string group = Group)
+    {
+        var offset = new OffsetCommitPartition(0, committed.Offset, committed.LeaderEpoch, committed.Metadata);
+        Assert.Empty(await broker.ErrorsAsync(new OffsetCommitRequest(group, -1, "", null, -1, [new(Topic, [offset])])));
+    }
+
+    private static OffsetFetchRequest FetchOf(string group, int partition) => new("", null, [new(group, [new(Topic, [partition])])], true);
+
+    private static async Task<FetchedOffset> FetchOffsetAsync(KafkaConnection broker, string group = Group, int partition = 0)
+    {
+        var fetched = (await broker.CallAsync<OffsetFetchResponse>(FetchOf(group, partition))).Groups[0];
+        Assert.Equal(KafkaError.None, fetched.Error);
+        return fetched.Topics[0].Partitions[0];
     }
 
     private static async Task<FetchedPartition> FetchAsync(KafkaConnection broker, long offset, sbyte isolation) =>

@@ -123,7 +123,7 @@ public sealed class ImportWriteTests
         await topic.AssertHasAsync(0, 2 * Far, 5, Far + 7);
         await scenario.Cluster.ExpectAsync("topics alter t --config cleanup.policy=delete --config retention.ms=1000");
         await scenario.Cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
-        await topic.AssertHasAsync(Far + 8, 2 * Far);
+        await topic.AssertHasAsync(2 * Far, 2 * Far);
     });
 
     [Fact]

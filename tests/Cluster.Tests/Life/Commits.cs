@@ -7,7 +7,7 @@ namespace Baton.Cluster.Tests.Life;
 
 /// <summary>
 /// Every OffsetCommit for <see cref="Topics.Orders"/>, and the check of each OffsetFetch: it returns the last commit that was acknowledged,
-/// or one that may have followed that.
+/// or one that may have followed that. It may move that offset, but over no message.
 /// </summary>
 internal sealed class Commits(TestCluster cluster, Ledger ledger)
 {
@@ -72,7 +72,8 @@ internal sealed class Commits(TestCluster cluster, Ledger ledger)
 
         // An attempt that has failed may take effect at any later time.
         var possible = attempts.Where(a => !(a.AcknowledgedAt < last?.SentAt));
-        var isKnown = possible.Any(a => (a.Offset, a.Metadata) == (fetched.Offset, fetched.Metadata));
+        var isKnown = possible.Any(a => a.Metadata == fetched.Metadata
+            && (a.Offset == fetched.Offset || ledger.HasNoMessage(Topics.Orders, fetched.Index, a.Offset, fetched.Offset)));
         if (IsNone(fetched, ledger) ? last is not null : !isKnown)
         {
             throw new ViolationException(Promise.CommittedOffsets, $"group {group} has {fetched}, and its last commit is [{last}]");

@@ -130,6 +130,12 @@ internal sealed partial class Ledger(TestCluster cluster)
     public bool MayBeLost(TimeSpan at, params string[] topics) =>
         at >= _securedUntil && _lostSince.Values.Any(since => at >= since) && !topics.Any(topic => SafeTopics.MustKeep(topic, at));
 
+    /// <summary>Whether the offsets are a range in which no message must have survived.</summary>
+    public bool HasNoMessage(string topic, int index, long from, long to) => from < to && !_facts
+        .Where(known => known.Key.Topic == topic && known.Key.Index == index)
+        .SelectMany(known => known.Value.Values)
+        .Any(fact => fact.Message.Offset >= from && fact.Message.Offset < to && !IsExcused(fact));
+
     /// <summary>Call it when a message is handed to its producer. It returns what takes the delivery report.</summary>
     public Action<Delivery> Expect(Sent sent, Topics topics)
     {

@@ -49,7 +49,7 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
         "GET /status/transactions", "GET /status/http-transactions", "POST /metadata/abort-transaction",
         "POST /groups/join", "POST /groups/sync", "POST /groups/heartbeat", "POST /groups/leave", "POST /groups/commit",
         "POST /groups/offsets", "POST /groups/forget", "POST /groups/describe", "POST /groups/list", "POST /groups/delete",
-        "POST /groups/consumer-heartbeat", "POST /groups/consumer-describe",
+        "POST /groups/consumer-heartbeat", "POST /groups/consumer-describe", "POST /groups/resume",
         "POST /transactions/init", "POST /transactions/add-partitions", "POST /transactions/add-offsets", "POST /transactions/end",
         "POST /transactions/commit-offsets", "POST /transactions/describe", "POST /transactions/list", "POST /transactions/lookup",
         "POST /transactions/partitions", "POST /transactions/producer-id", "GET /channels/{channel}/producers",

@@ -20,7 +20,7 @@ public sealed class PositionProperties(NodeFixture fixture) : IClassFixture<Node
 
     [Theory]
     [MemberData(nameof(Runs))]
-    public async Task A_consumer_is_below_the_start_only_if_it_missed_a_message_and_otherwise_stops_exactly_at_the_end(int seed)
+    public async Task A_consumer_is_out_of_range_only_if_it_missed_a_message_and_otherwise_stops_exactly_at_the_end(int seed)
     {
         await using var scene = await PartitionScene.StartAsync(fixture);
         var history = new History(scene, new Random(Seeds.First + seed));
@@ -70,8 +70,8 @@ public sealed class PositionProperties(NodeFixture fixture) : IClassFixture<Node
             _ends[isolation] = end;
             var visible = _messages.FindAll(m => isolation == Isolation.All || !m.IsAborted);
             var lastDeleted = _messages.FindLast(m => m.Offset < Start && !m.IsAborted)?.Offset ?? -1;
-            Assert.Equal(lastDeleted + 1, await _log.OffsetAsync(ChannelTime.Earliest, isolation));
-            Assert.Equal(lastDeleted + 1, (await scene.FetchAsync(end, isolation)).Head.FirstLsn - 1);
+            Assert.Equal(Start, await _log.OffsetAsync(ChannelTime.Earliest, isolation));
+            Assert.Equal(Start, (await scene.FetchAsync(end, isolation)).Head.FirstLsn - 1);
             Assert.Equal(ApiErrorCode.RangeNotSatisfiable, (await scene.FetchAsync(lastDeleted, isolation)).Head.Error);
 
             var stable = isolation == Isolation.All || _open.Count == 0 ? long.MaxValue : _open.Values.Min(t => t.FirstLsn - 1);

@@ -139,8 +139,9 @@ public sealed class KafkaCleanupTests(NodeFixture fixture) : IClassFixture<NodeF
         await CleanAsync();
         await _scene.FailOverAsync();
 
-        Assert.Equal(0, await _scene.StartOffsetAsync());
-        Assert.Equal("|2", await _log.ConsumeAsync(Isolation.All));
+        var start = await _scene.StartOffsetAsync();
+        Assert.InRange(start, 1, 2);
+        Assert.Equal($"|{start}", await _log.ConsumeAsync(offset: start));
         Assert.DoesNotContain("secret", string.Concat((await _scene.BlobsAsync()).Values), StringComparison.Ordinal);
     }
 

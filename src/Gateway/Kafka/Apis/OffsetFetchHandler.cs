@@ -1,4 +1,3 @@
-using Baton.Core.Api;
 using Baton.Core.HttpApi;
 using Baton.Core.Users;
 using Baton.Gateway.Kafka.Connections;
@@ -12,8 +11,7 @@ using static Baton.Gateway.Kafka.Requests.Denials;
 namespace Baton.Gateway.Kafka.Apis;
 
 /// <summary>OffsetFetch: the committed offsets of groups.</summary>
-internal sealed class OffsetFetchHandler(GroupForwarder coordinator, FrozenOffsets frozen)
-    : IGroupHandler<OffsetFetchRequest, OffsetFetchResponse>
+internal sealed class OffsetFetchHandler(GroupForwarder coordinator) : IGroupHandler<OffsetFetchRequest, OffsetFetchResponse>
 {
     /// <summary>As <see cref="KafkaApi.BodyVersion"/>, for a request that names a member. It must never change.</summary>
     public const short BodyVersionWithMember = 9;
@@ -75,15 +73,13 @@ internal sealed class OffsetFetchHandler(GroupForwarder coordinator, FrozenOffse
 
     public async Task<OffsetFetchResponse> AtReadOnlyCopyAsync(OffsetFetchRequest request, RequestContext context)
     {
-        try
+        // The copy's open transactions never end, and it does not know the members that the gateway has admitted.
+        var how = new GroupCall(GroupRoutes.OffsetsGroup, WhenUnavailable: KafkaError.CoordinatorLoadInProgress)
         {
-            return ResponseOf(await request.Groups.ToAsyncEnumerable().Select(frozen.FetchAsync).ToListAsync(context.Aborted));
-        }
-        catch (ApiException)
-        {
-            // The metadata has no leader. Clients retry.
-            return ErrorResponse(request, KafkaError.CoordinatorLoadInProgress);
-        }
+            Query = QueryString.Create("copy", "true"),
+        };
+        var response = await coordinator.SendAsync(this, request with { RequireStable = false }, how, context.Call);
+        return ResponseOf(response.Groups);
     }
 
     public async Task<OffsetFetchResponse> HandleAsync(OffsetFetchRequest request, RequestContext context)

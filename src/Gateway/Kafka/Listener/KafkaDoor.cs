@@ -134,7 +134,6 @@ internal static partial class KafkaDoor
         services.AddSingleton<ClientSessions>();
         services.AddSingleton<ConfigPropagation>();
         services.AddSingleton<GroupForwarder>();
-        services.AddSingleton<FrozenOffsets>();
         services.AddSingleton<TransactionForwarder>();
         services.AddSingleton<AclChanges>();
         ApiRegistry.AddTo(services);

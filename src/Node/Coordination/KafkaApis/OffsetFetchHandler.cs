@@ -1,24 +1,26 @@
 using Baton.Core.Api;
 using Baton.Core.Groups;
+using Baton.Core.Lag;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Transactions;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;
+using Baton.Node.Coordination.Groups;
 using Baton.Node.Coordination.Store;
-using Baton.Storage.Wal;
-using Baton.Storage.Wal.Store;
 
 namespace Baton.Node.Coordination.KafkaApis;
 
-/// <summary>OffsetFetch. With RequireStable, an offset that an open transaction may change is UNSTABLE_OFFSET_COMMIT.</summary>
-internal sealed class OffsetFetchHandler(MirrorRole role, WalStore logs) : IKafkaHandler<OffsetFetchRequest>
+/// <summary>
+/// OffsetFetch. It returns committed offsets as <see cref="ResumePositions"/> moves them. With RequireStable, an offset that an open
+/// transaction may change is UNSTABLE_OFFSET_COMMIT.
+/// </summary>
+internal sealed class OffsetFetchHandler(MirrorRole role, ResumePositions resume) : IKafkaHandler<OffsetFetchRequest>
 {
-    private const int ReadsInFlight = 32;
-
+    // Whether the client wants a read-only copy's offsets is known only when the request is handled.
     public ValueTask<ApiError?> CheckRoleAsync(Coordinator coordinator, OffsetFetchRequest request, CancellationToken ct) =>
-        new(MirrorAccess.ServesOffsets(role.Mirror, role.Metadata.Mirror) ? null : coordinator.Store.CheckRole());
+        new(CheckRole(coordinator, readsCopy: true));
 
     public async Task<object> HandleAsync(Coordinator coordinator, OffsetFetchRequest request, RequestContext context, CancellationToken ct)
     {
@@ -31,7 +33,7 @@ internal sealed class OffsetFetchHandler(MirrorRole role, WalStore logs) : IKafk
         }
 
         await coordinator.Store.ReadConfirmedAsync(proof, ct);
-        if (await CheckRoleAsync(coordinator, request, ct) is { } refusal)
+        if (CheckRole(coordinator, context.ReadsCopy) is { } refusal)
         {
             throw refusal.ToException();
         }
@@ -48,46 +50,53 @@ internal sealed class OffsetFetchHandler(MirrorRole role, WalStore logs) : IKafk
             }
         }
 
-        var groups = new List<FetchedGroup>();
-        foreach (var asked in request.Groups)
-        {
-            var (group, topics) = (Fetch(state, asked, [.. pending[KafkaNames.GroupOf(asked.GroupId)]]), new List<FetchedOffsets>());
-            foreach (var topic in group.Topics)
-            {
-                topics.Add(topic.Partitions.Any(IsLogStart) ? await WithLogStartsAsync(state, topic, ct) : topic);
-            }
-
-            groups.Add(group with { Topics = topics });
-        }
-
-        return new OffsetFetchResponse(0, [], KafkaError.None, groups);
+        var groups = request.Groups.Select(asked => Fetch(state, asked, [.. pending[KafkaNames.GroupOf(asked.GroupId)]])).ToList();
+        return new OffsetFetchResponse(0, [], KafkaError.None, await ResumeAsync(state, groups, ct));
     }
 
     private static bool IsLogStart(FetchedOffset offset) =>
         new CommittedOffset(offset.Offset, offset.Metadata, -1) == CommittedOffset.LogStart;
 
-    // The start is read now and not at the promotion: retention moves it, and a consumer below it would be reset to the end.
-    private async Task<FetchedOffsets> WithLogStartsAsync(MetadataState state, FetchedOffsets fetched, CancellationToken ct)
+    /// <summary>Null unless the offset is a place in the log. kafkajs commits negative ones, which read back unchanged.</summary>
+    private static (GroupPosition Position, MetadataNode? Leader)? PositionOf(MetadataState state, string topicName, FetchedOffset offset)
     {
-        var (topic, offsets) = (state.Topics[KafkaNames.TopicOf(fetched.Name)], fetched.Partitions.ToArray());
-        var options = new ParallelOptions { MaxDegreeOfParallelism = ReadsInFlight, CancellationToken = ct };
-        try
+        if (!IsLogStart(offset) && (offset.Offset < 0 || !CommittedOffset.FitsLsn(offset.Offset)))
         {
-            await Parallel.ForAsync(0, offsets.Length, options, async (i, token) =>
-            {
-                if (IsLogStart(offsets[i]))
-                {
-                    var manifest = await logs.ReadManifestAsync(topic.ChannelOf(offsets[i].Index), token);
-                    offsets[i] = offsets[i] with { Offset = (manifest?.Start.VisibleLsn ?? 1) - 1, Metadata = "" };
-                }
-            });
-        }
-        catch (WalFaultedException e)
-        {
-            throw new ApiException(ApiErrorCode.Unavailable, $"the start of topic {fetched.Name} cannot be read: {e.Message}");
+            return null;
         }
 
-        return fetched with { Partitions = offsets };
+        var topic = state.Topics[KafkaNames.TopicOf(topicName)];
+        var leader = topic.Partitions.GetValueOrDefault(offset.Index)?.Leader;
+        var position = new GroupPosition(topic.ChannelOf(offset.Index), topic.TopicId, IsLogStart(offset) ? 0 : offset.Offset + 1);
+        return (position, leader is null ? null : state.Nodes.GetValueOrDefault(leader));
+    }
+
+    private ApiError? CheckRole(Coordinator coordinator, bool readsCopy) =>
+        (readsCopy && role.Mirror is PairRole.ReadOnlyCopy) || MirrorAccess.ServesOffsets(role.Mirror, role.Metadata.Mirror)
+            ? null
+            : coordinator.Store.CheckRole();
+
+    private async Task<List<FetchedGroup>> ResumeAsync(MetadataState state, List<FetchedGroup> groups, CancellationToken ct)
+    {
+        var positions = groups.SelectMany(g => g.Topics).SelectMany(t => t.Partitions.Select(p => PositionOf(state, t.Name, p)));
+        var lsns = await resume.FindAsync(positions.OfType<(GroupPosition, MetadataNode?)>(), ct);
+        return groups.ConvertAll(group => group with { Topics = [.. group.Topics.Select(ResumeTopic)] });
+
+        FetchedOffsets ResumeTopic(FetchedOffsets topic) =>
+            topic with { Partitions = [.. topic.Partitions.Select(p => Resume(topic.Name, p))] };
+
+        FetchedOffset Resume(string topic, FetchedOffset offset)
+        {
+            if (PositionOf(state, topic, offset) is var (position, _) && lsns.TryGetValue(position, out var lsn))
+            {
+                return offset with { Offset = lsn - 1, Metadata = IsLogStart(offset) ? "" : offset.Metadata };
+            }
+
+            // No guess is safe: a consumer below the start would be reset to the end.
+            return IsLogStart(offset)
+                ? throw new ApiException(ApiErrorCode.Unavailable, $"the start of partition {topic}-{offset.Index} cannot be read")
+                : offset;
+        }
     }
 
     private static FetchedGroup Fetch(MetadataState state, OffsetFetchGroup asked, HashSet<PartitionKey> pending)

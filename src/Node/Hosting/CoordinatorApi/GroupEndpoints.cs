@@ -7,6 +7,7 @@ using Baton.Edge.Hosting;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination;
+using Baton.Node.Coordination.Groups;
 using Baton.Node.Coordination.KafkaApis;
 using Baton.Node.Hosting.Access;
 using Baton.Node.Hosting.Requests;
@@ -36,6 +37,7 @@ internal static class GroupEndpoints
         CoordinatorRoutes.Map<ConsumerGroupHeartbeatRequest>(routes, GroupRoutes.HeartbeatConsumerGroup, ClientOf);
         CoordinatorRoutes.Map<ConsumerGroupDescribeRequest>(routes, GroupRoutes.DescribeConsumerGroup);
         routes.For(GroupRoutes.RecordFetchStarts).Map("", RecordStartsAsync);
+        routes.For(GroupRoutes.ResumeGroups).Map("", ResumeAsync);
         routes.For(MirrorRoutes.MirrorCommit).Map("", CommitRelayedAsync);
     }
 
@@ -45,6 +47,18 @@ internal static class GroupEndpoints
         var request = JsonBody.Parse<FetchStartsRequest>(body.Span, maxObjects: FetchStartsRequest.MaxStarts + 1);
         return await adapter.AtCoordinatorAsync(http, body, async (coordinator, ct) =>
             Results.Json(new FetchStartsResponse(await coordinator.Starts.RecordAsync(request, ct)), BatonJson.Options));
+    }
+
+    private static async Task<IResult> ResumeAsync(HttpRequest http, LedPositions led, CancellationToken ct)
+    {
+        var request = await JsonBody.ReadAsync<ResumeRequest>(http);
+        if (request.Positions is not { Count: <= Core.Api.FetchRequest.MaxChannels } positions || positions.Any(p => p?.Channel is null))
+        {
+            throw new ApiException(
+                ApiErrorCode.InvalidArgument, $"give at most {Core.Api.FetchRequest.MaxChannels} positions, each with a channel");
+        }
+
+        return Results.Json(await led.ResumeAsync(positions, ct), BatonJson.Options);
     }
 
     /// <summary>The other end of <see cref="CommitRelay"/>. It forwards nothing.</summary>
@@ -80,6 +94,7 @@ internal static class GroupEndpoints
         ClientHost = request.Query["clientHost"].ToString(),
         RequiresMemberId = VersionOf(request) is null or >= FirstVersionWithMemberIdRequired,
         CanSkipAssignment = VersionOf(request) >= FirstVersionWithSkipAssignment,
+        ReadsCopy = request.Query["copy"] == "true",
         Principals = [.. request.Query["principal"].OfType<string>()],
     };
 }

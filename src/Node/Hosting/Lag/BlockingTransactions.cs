@@ -84,6 +84,6 @@ internal sealed class BlockingTransactions(
 
     private sealed record BlockedPartition(Partition Partition, TransactionSession Session, TimeSpan For)
     {
-        public long Offsets => LogGaps.Between(Session.BeginLsn, Partition.Log.LastDurableLsn + 1, TailReader.GapsOf(Partition));
+        public long Offsets => LogGaps.Between(Session.BeginLsn, Partition.Log.LastDurableLsn + 1, Partition.Gaps.Ranges());
     }
 }

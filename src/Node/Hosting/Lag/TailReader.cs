@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Core.Lag;
-using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
 using Baton.Kafka.Records;
@@ -21,17 +20,13 @@ internal sealed class TailReader(Partition led, Isolation isolation)
     // Compaction and a failback remove messages that the tail may have.
     private (WalExtent? Compacted, IReadOnlyList<LsnRange> Voids) _rewrites;
 
-    /// <inheritdoc cref="LogGaps.Of"/>
-    public static IReadOnlyList<LsnRange> GapsOf(Partition partition) => LogGaps.Of(
-        partition.Mirror.DurableEnd.Epochs, partition.Log.Machine.Skipped.Concat(partition.Log.Storage.Manifest.RepairGaps ?? []));
-
     /// <summary>The lag at each position. A call that fails keeps what it has read.</summary>
     /// <exception cref="ApiException">The log cannot be read.</exception>
     public async Task<ConsumerLag[]> MeasureAsync(FetchedChannel ends, long[] positions, TimeProvider time, CancellationToken ct)
     {
         var rewrites = (led.Log.Storage.Manifest.Compacted?.Segments[^1], led.Log.Voids);
         var (end, lowest) = (isolation == Isolation.All ? ends.EndLsn : ends.StableLsn, Math.Max(positions.Min(), ends.FirstLsn));
-        var gaps = GapsOf(led);
+        var gaps = led.Gaps.Ranges();
         if (!rewrites.Equals(_rewrites) || lowest > _tail.EndLsn || end - _tail.EndLsn is < 0 or > LogTail.MaxRuns)
         {
             (_tail, _rewrites) = (LogTail.At(end), rewrites);

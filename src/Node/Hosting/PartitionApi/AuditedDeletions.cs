@@ -27,10 +27,9 @@ internal sealed class AuditedDeletions(MetadataCopy copy, AuditTrail audit, Time
         }
 
         var toLsn = beforeLsn == DeleteMessagesRequest.All ? (await led.Kafka.EndsAsync(ct)).EndLsn : beforeLsn;
-        var start = led.Kafka.Start;
-        var deletion = new RecordDeletion(topic, partition, start.VisibleLsn, toLsn);
+        var deletion = new RecordDeletion(topic, partition, led.Kafka.Start, toLsn);
         var wait = now - at < CommitWait ? CommitWait - (now - at) : TimeSpan.Zero;
-        if (toLsn <= start.Lsn || (deletion.HasOwner(copy.State) && await copy.WaitAsync(deletion.IsRoutinePurge, wait, ct)))
+        if (toLsn <= deletion.From.Lsn || (deletion.HasOwner(copy.State) && await copy.WaitAsync(deletion.IsRoutinePurge, wait, ct)))
         {
             return await led.Kafka.DeleteMessagesAsync(toLsn, ct);
         }

@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Time;
 using Baton.Node.Channels;
-using Baton.Node.Hosting.Lag;
 using Baton.Node.Partitions;
 using Baton.Storage.Wal;
 
@@ -50,11 +49,11 @@ internal sealed class ListOffsetsHandler(
         {
             if (timestamp == ChannelTime.Earliest)
             {
-                return new FoundOffset(channel, null, led.Kafka.Start.VisibleLsn)
+                return new FoundOffset(channel, null, led.Log.StartLsn)
                 {
                     SizeBytes = led.Cleanup.SizeBytes,
                     UpgradedAt = led.Cleanup.UpgradedAt,
-                    Gaps = TailReader.GapsOf(led),
+                    Gaps = led.Gaps.Ranges(),
                     Position = led.DurablePosition(),
                 };
             }

@@ -3,7 +3,6 @@ using Baton.Core.Lag;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
 using Baton.Kafka.Records;
-using Baton.Node.Hosting.Lag;
 using Baton.Node.Log;
 using Baton.Node.Partitions;
 using Baton.Node.Readers;
@@ -51,7 +50,7 @@ internal sealed class MessageSeeker(Partition led)
         : [.. Enumerable.Range(0, (int)entry.Record.Positions).Select(index => entry.FirstLsn + index)];
 
     private MessageSearch Begin(FetchedChannel ends, long lsn, int count) =>
-        new(lsn, count, new LsnRange(ends.FirstLsn, ends.EndLsn - 1), TailReader.GapsOf(led));
+        new(lsn, count, new LsnRange(ends.FirstLsn, ends.EndLsn - 1), led.Gaps.Ranges());
 
     private async Task<SeekResult> RunAsync(MessageSearch search, long budget, Func<WalRecord, bool, int> costOf, CancellationToken ct)
     {

@@ -151,7 +151,7 @@ public sealed class CutoverTests
         Tap.Rewrite<OffsetsAnswer>(
             move.Source.Nodes[0],
             "POST /channels/offsets",
-            (_, listed) => new([.. listed.Channels.Select(found => found with { Lsn = found.RetainedLsn })]));
+            (_, listed) => new([.. listed.Channels.Select(found => found with { Lsn = found.Lsn })]));
         await move.ExpectAsync(Cutover);
 
         Assert.Equal(start, (await move.CommittedAsync("on-the-marker", Topic)).Offset);
