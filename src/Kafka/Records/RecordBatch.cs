@@ -172,8 +172,11 @@ public readonly struct RecordBatch
     /// A control batch, which moves a consumer past <paramref name="offset"/> without showing it anything. It says commit, because clients
     /// ignore that whatever transaction they are in.
     /// </summary>
-    public static byte[] Control(long offset, long timestamp) => RecordBatchBuilder.Build(
-        [new KafkaRecord(offset, timestamp, new byte[] { 0, 0, 0, 1 }, new byte[6], [])], TransactionalBit | ControlBit);
+    /// <param name="offset">Its record's offset.</param>
+    /// <param name="timestamp">Its record's timestamp.</param>
+    /// <param name="version">The version of its record's key. Kafka writes 0, and clients accept later ones.</param>
+    public static byte[] Control(long offset, long timestamp, byte version = 0) => RecordBatchBuilder.Build(
+        [new KafkaRecord(offset, timestamp, new byte[] { 0, version, 0, 1 }, new byte[6], [])], TransactionalBit | ControlBit);
 
     /// <summary>Its records, read while they are asked for.</summary>
     /// <param name="maxUnpackedBytes">The most that they may take, unpacked.</param>

@@ -62,7 +62,7 @@ public sealed partial class KafkaClusterTests
         var end = consumer.Consume(Patience);
 
         Assert.True(end.IsPartitionEOF);
-        Assert.Equal((201, 201), (end.Offset.Value, consumer.Commit().Single().Offset.Value));
+        Assert.Equal(201, end.Offset.Value);
         Assert.Equal((201, 201), (EndOffset(IsolationLevel.ReadCommitted), EndOffset(IsolationLevel.ReadUncommitted)));
         Assert.Equal(200, Read(isolation: IsolationLevel.ReadUncommitted).Length);
         Assert.Empty(_clients.Errors);

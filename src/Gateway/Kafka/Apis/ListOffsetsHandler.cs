@@ -90,6 +90,11 @@ internal sealed class ListOffsetsHandler(TopicDirectory topics, ChannelReads rea
         var found = new Queue<FoundOffset?>(await reads.LookUpAsync(lookups, options, ct));
         var stale = known.Zip(found).Where(pair => pair.Second?.Error == ApiErrorCode.NotFound).ToList();
         stale.ForEach(pair => topics.Forget(pair.First.Partition!));
+        foreach (var (asked, end) in known.Zip(found).Where(pair => pair is ({ Asked.Timestamp: ChannelTime.Latest }, { Error: null })))
+        {
+            reader?.AwaitedEnds.Add(asked.Partition!, end!.Lsn);
+        }
+
         var answers = new Queue<ListedOffset>(wanted.Select(w => (w.Partition is null ? null : found.Dequeue()) switch
         {
             null => new ListedOffset(w.Asked.Index, w.Error),

@@ -86,6 +86,8 @@ internal sealed class KafkaClient(string host, ClientLogin login, IdSource ids) 
     /// <summary>The end LSNs in its last fetch response. Its fetches run one at a time.</summary>
     public Dictionary<KnownPartition, long?> ToldEnds { get; } = [];
 
+    public AwaitedEnds AwaitedEnds { get; } = new();
+
     public FetchRotation Rotation => field ??= new();
 
     public ReplicaReferrals Referrals => field ??= new();

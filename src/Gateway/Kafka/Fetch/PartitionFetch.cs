@@ -1,6 +1,7 @@
 using System.Buffers;
 using Baton.Core.Api;
 using Baton.Gateway.Forwarding;
+using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Metadata;
 using Baton.Kafka;
@@ -62,8 +63,9 @@ internal sealed class PartitionFetch(FetchPartition asked, KnownPartition? parti
     /// <param name="ends">The result.</param>
     /// <param name="batches">Its batches. Only the last may be a control batch.</param>
     /// <param name="hidesControl">The batch before a control batch is extended over it. Without one, reading goes on behind it.</param>
+    /// <param name="awaited">Decides the version of a control batch that is not hidden.</param>
     /// <returns>Whether it has passed a control batch, and has to be read again.</returns>
-    public bool Add(KnownEnds ends, ReadOnlyMemory<byte> batches, bool hidesControl)
+    public bool Add(KnownEnds ends, ReadOnlyMemory<byte> batches, bool hidesControl, AwaitedEnds awaited)
     {
         var found = ends.Found;
         if (found.Error is ApiErrorCode.NotLeader or ApiErrorCode.Unavailable)
@@ -89,6 +91,7 @@ internal sealed class PartitionFetch(FetchPartition asked, KnownPartition? parti
         for (var (lastAt, at) = (0, 0); at < batches.Length;)
         {
             var batch = RecordBatch.First(batches[at..]);
+            var fromLsn = NextLsn;
             NextLsn = batch.BaseOffset + batch.LastOffsetDelta + 2;
             if (batch.IsControl && hidesControl)
             {
@@ -100,6 +103,10 @@ internal sealed class PartitionFetch(FetchPartition asked, KnownPartition? parti
                 var before = batches[..at].ToArray();
                 RecordBatch.ExtendThrough(before.AsSpan(lastAt), batch.BaseOffset);
                 batches = before;
+            }
+            else if (batch.IsControl && !awaited.AnyWithin(partition!, fromLsn, NextLsn))
+            {
+                batches = (byte[])[.. batches.Span[..at], .. RecordBatch.Control(batch.BaseOffset, batch.MaxTimestamp, version: 1)];
             }
 
             (lastAt, at) = (at, at + batch.Bytes.Length);

@@ -175,7 +175,8 @@ internal sealed class PendingFetch(
         var (hidesControl, hasSkipped) = (call.Header.Version <= VersionWithoutControl && _isolation == Isolation.All, false);
         foreach (var ((fetch, channel, route, session), read) in stale.Zip(response?.Reads ?? []))
         {
-            hasSkipped |= fetch.Add(session.EndsOf(channel, route, read, response!.Position), read.Batches[0], hidesControl);
+            var ends = session.EndsOf(channel, route, read, response!.Position);
+            hasSkipped |= fetch.Add(ends, read.Batches[0], hidesControl, call.Client.AwaitedEnds);
         }
 
         await (Array.Exists(stale, p => !p.Fetch.Records.IsEmpty) ? _hasRecords.CancelAsync()
