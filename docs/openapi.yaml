@@ -4566,6 +4566,11 @@ paths:
             type: integer
             format: int32
             default: 8
+        - name: copy
+          in: query
+          description: 'A read-only copy gives its own offsets, instead of naming its former primary.'
+          schema:
+            type: boolean
       requestBody:
         description: 'Kafka''s request, in the highest version served.'
         content:
@@ -4580,6 +4585,32 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - clientSecret: [ ]
+    servers:
+      - url: http://127.0.0.1:7301
+        description: node
+  /groups/resume:
+    post:
+      tags:
+        - between nodes
+      summary: 'Moves groups'' positions over what cannot be read, in the partitions that this node leads.'
+      operationId: resumeGroups
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ResumeRequest'
+        required: true
+      responses:
+        '200':
+          description: The result.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ResumeResponse'
+        default:
+          $ref: '#/components/responses/Problem'
+      security:
+        - controlSecret: [ ]
     servers:
       - url: http://127.0.0.1:7301
         description: node
@@ -6924,7 +6955,7 @@ components:
           format: int64
         startLsn:
           type: integer
-          description: 'For a Kafka batch: the lowest LSN that a fetch accepts.'
+          description: 'For a Kafka batch: the first LSN that is retained.'
           format: int64
         appendTimeMs:
           type: integer
@@ -8583,7 +8614,7 @@ components:
       properties:
         firstLsn:
           type: integer
-          description: All records below it are deleted. The start that readers see may be lower.
+          description: The new start. All records below it are deleted.
           format: int64
         unaware:
           type: array
@@ -10237,7 +10268,7 @@ components:
           format: int64
         startOffset:
           type: integer
-          description: The lowest offset that is in range.
+          description: The first offset that is retained.
           format: int64
         endOffset:
           type: integer
@@ -14718,6 +14749,28 @@ components:
         from:
           type: string
       description: 'Records, and the node or cluster that has them.'
+    ResumeRequest:
+      type: object
+      properties:
+        positions:
+          maxItems: 1000
+          type: array
+          items:
+            $ref: '#/components/schemas/GroupPosition'
+          description: At most `MaxChannels`.
+      description: '`POST /groups/resume`: asks a leader where groups resume in its partitions.'
+    ResumeResponse:
+      required:
+        - lsns
+      type: object
+      properties:
+        lsns:
+          type: array
+          items:
+            type: integer
+            format: int64
+          description: 'For each position, the LSN at which its group resumes; 0 if the node does not lead the partition.'
+      description: The response to a `ResumeRequest`.
     RetireTopic:
       required:
         - type

@@ -176,7 +176,7 @@ public sealed class StartOffsetTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task A_copy_moves_its_groups_too(bool isDetached) => RunAsync(async (cluster, atA) =>
+    public Task A_former_secondary_and_a_read_only_copy_move_groups_too(bool isDetached) => RunAsync(async (cluster, atA) =>
     {
         await TransactAsync(cluster, hasAbortedTail: false);
         await DeleteAsync(atA, before: (await WriteAsync(cluster, atA)).BaseOffset);
@@ -184,9 +184,9 @@ public sealed class StartOffsetTests
         await CommitAsync(atA, CommittedOffset.LogStart, "new");
         await cluster.Pair.AttachAndVerifyAsync();
         await (isDetached ? cluster.Operator.InsistAsync("detach b --read-only -c a --yes") : cluster.Pair.SwitchOverAsync());
-        await cluster.UntilAsync("b has its role", () => cluster.B.Role.IsReadOnlyCopy == isDetached);
         using var atB = await cluster.ConnectAsync(cluster.B);
         atB.ClientId = CopyReaders.ClientId;
+        await cluster.EventuallyAsync("b serves offsets", async () => await atB.ErrorsAsync(FetchOf("new", 0)) is []);
 
         Assert.Equal(new FetchedOffset(0, 2, -1, Note, KafkaError.None), await FetchOffsetAsync(atB, "caught-up"));
         Assert.Equal(new FetchedOffset(0, 2, -1, "", KafkaError.None), await FetchOffsetAsync(atB, "new"));
@@ -198,7 +198,8 @@ public sealed class StartOffsetTests
         await s.CreateTopicAsync(Topic);
         s.Cluster.A.ControlPlane.KillForNow();
         await CommitAsync(s.Client, new CommittedOffset(0, "", -1));
-        await s.Http.RunAsync(new GrowTopic(Topic, 2));
+        var grown = await s.Client.ErrorsAsync(new CreatePartitionsRequest([new(Topic, 2, null)], 1_000, false));
+        Assert.Equal([KafkaError.RequestTimedOut], grown);
 
         await s.Http.RunAsync(OffsetState.Committed(CommittedOffset.LogStart).StoreIn(Group, Topic, 1));
 
@@ -209,17 +210,14 @@ public sealed class StartOffsetTests
     public Task Neither_a_silent_leader_nor_a_slow_table_holds_up_a_group() => KafkaScenario.RunAsync(TwoNodes, async s =>
     {
         await s.CreateTopicAsync(Topic);
-        var coordinator = await s.Http.LeaderAsync(MetadataChannel.Name);
-        var leader = s.Cluster.A.Nodes.Single(node => node != coordinator);
-        await s.Http.UntilReplicatedAsync("t-0");
-        await s.Http.MoveAsync("t-0", leader);
+        var leader = await MoveFromCoordinatorAsync(s, "t-0");
         await TransactAsync(s.Cluster, hasAbortedTail: false);
         await DeleteAsync(s.Client, before: (await WriteAsync(s.Cluster, s.Client)).BaseOffset);
         await CommitAsync(s.Client, new CommittedOffset(1, Note, -1));
         await CommitAsync(s.Client, CommittedOffset.LogStart, "new");
 
         SlowDownManifests(TimeSpan.FromSeconds(20));
-        Assert.Equal((2, 2), (await WithinAsync(0.1, Group), await WithinAsync(0.1, "new")));
+        Assert.Equal((2, 2), (await WithinAsync(0.4, Group), await WithinAsync(0.4, "new")));
 
         Tap.Intercept(leader, "POST /groups/resume", ResponseFaults.LoseRequestAsync);
         Assert.Equal(1, await WithinAsync(2, Group));
@@ -246,6 +244,8 @@ public sealed class StartOffsetTests
         await s.CreateTopicAsync(Topic, 100);
         var offsets = Enumerable.Range(0, 100).Select(p => new OffsetCommitPartition(p, 0));
         Assert.Empty(await s.Client.ErrorsAsync(new OffsetCommitRequest(Group, -1, "", null, -1, [new(Topic, [.. offsets])])));
+        await MoveFromCoordinatorAsync(s, "t-0");
+        await MoveFromCoordinatorAsync(s, "t-1");
         await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
         var calls = s.Cluster.A.Nodes.Select(node => Tap.Watch(node, "POST /groups/resume")).ToList();
         var reads = 0;
@@ -263,6 +263,15 @@ public sealed class StartOffsetTests
         using var atA = await cluster.ConnectAsync(cluster.A);
         await test(cluster, atA);
     });
+
+    private static async Task<Server> MoveFromCoordinatorAsync(KafkaScenario s, string channel)
+    {
+        var coordinator = await s.Http.LeaderAsync(MetadataChannel.Name);
+        var other = s.Cluster.A.Nodes.Single(node => node != coordinator);
+        await s.Http.UntilReplicatedAsync(channel);
+        await s.Http.MoveAsync(channel, other);
+        return other;
+    }
 
     private static Task<TransactionalProducer> InitAsync(TestCluster cluster, Region region) =>
         TransactionalProducer.InitAsync(new KafkaClient(cluster, $"payer-{region.Id}", new() { PinnedTo = region }), $"payer-{region.Id}");

@@ -97,7 +97,7 @@ public sealed partial class KafkaClusterTests
     {
         using var producer = Transactional();
         producer.BeginTransaction();
-        var aborted = await producer.ProduceAsync(new TopicPartition(topic, 0), Clients.Message("aborted"));
+        var aborted = await producer.ProduceAsync(new TopicPartition(topic, 0), new() { Key = [1], Value = [1] });
         producer.AbortTransaction(Patience);
         using var observer = _clients.Consumer();
         await Eventually.HoldsAsync(
