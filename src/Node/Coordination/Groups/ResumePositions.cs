@@ -6,7 +6,6 @@ using Baton.Core.Metadata;
 using Baton.Core.Time;
 using Baton.Core.Topics;
 using Baton.Edge.Peers;
-using Baton.Node.Cluster;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;
