@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Restore;
 using Baton.Node.Cluster;
