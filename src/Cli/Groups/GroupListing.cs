@@ -16,6 +16,9 @@ internal static class GroupListing
     /// <summary>The offset as the consumer has committed it; −1 if it was deleted.</summary>
     public static long Committed(this GroupOffsetView offset) => offset.KafkaOffset ?? Offsets.Of(offset.Offset);
 
+    /// <summary>A committed offset for a table.</summary>
+    public static string Show(long committed) => committed == CommittedOffset.LogStart.Offset ? "start" : Lines.Number(committed);
+
     /// <summary>The offsets of a group that were not deleted, by the stored name of their topic and by partition.</summary>
     public static Dictionary<(string Topic, int Partition), GroupOffsetView> CommittedOffsets(this GroupView? group) =>
         (group?.Offsets ?? []).Where(o => o.Committed() != CommittedOffset.None.Offset).ToDictionary(o => (o.Topic, o.Partition));

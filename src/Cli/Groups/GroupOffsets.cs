@@ -55,7 +55,7 @@ internal sealed class GroupOffsets(GroupView group, Dictionary<string, TopicView
                 table.AddRow(
                     Printable.Cell(name),
                     Lines.Number(partition.Partition),
-                    offset is null ? "-" : Lines.Number(offset.Committed()),
+                    offset is null ? "-" : GroupListing.Show(offset.Committed()),
                     lag.FindEnd(name, partition.Partition) is { } end ? Lines.Number(end) : ends.Show(partition),
                     lag.HasLeft(name) ? "-" : GroupLag.Messages(behind),
                     lag.HasLeft(name) ? "-" : GroupLag.Age(behind),

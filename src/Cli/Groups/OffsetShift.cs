@@ -5,6 +5,7 @@ using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.HttpApi;
 using Baton.Core.Lag;
+using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 
 namespace Baton.Cli.Groups;
@@ -24,7 +25,8 @@ internal sealed class OffsetShift(ClusterApi cluster)
     public async Task<(long Offset, string? Note)> FindAsync(
         SelectedPartition partition, long committed, long count, FoundOffset start, long endLsn, CancellationToken ct)
     {
-        var (lsn, remaining) = (committed + 1, Math.Clamp(count, -MaxCount, MaxCount));
+        var lsn = committed == CommittedOffset.LogStart.Offset ? start.Lsn : committed + 1;
+        var remaining = Math.Clamp(count, -MaxCount, MaxCount);
         var gaps = start.Gaps ?? [];
         if (remaining < 0)
         {

@@ -80,7 +80,7 @@ internal sealed class PastGroup(DateTimeOffset at, IReadOnlyList<PastTopicOffset
         var (offset, note) = ResetTarget.Limit(past.Offset, Offsets.Of(start.Lsn), end);
         if (past.CommittedAt is null)
         {
-            return committed == none && offset == end ? null : new(reset with { Offset = offset }, end, "no commit then: where it began");
+            return new(reset with { Offset = offset }, end, "no commit then: the start");
         }
 
         // An offset is the LSN of the last message that was read.

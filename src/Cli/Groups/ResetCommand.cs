@@ -119,12 +119,12 @@ internal static class ResetCommand
         var committed = group.CommittedOffsets();
         if (target.IsShift)
         {
-            if (named.Length > 0 && partitions.Find(p => OffsetIn(p) < 0) is { } without)
+            if (named.Length > 0 && partitions.Find(p => !CanShift(OffsetIn(p))) is { } without)
             {
                 throw new RefusedException($"the group has no offset in {without} to shift. Leave it out, or give another target.");
             }
 
-            partitions.RemoveAll(p => OffsetIn(p) < 0);
+            partitions.RemoveAll(p => !CanShift(OffsetIn(p)));
         }
 
         if (partitions.Count == 0)
@@ -155,6 +155,8 @@ internal static class ResetCommand
 
         long OffsetIn(SelectedPartition p) => committed.GetValueOrDefault(p.Key)?.Committed() ?? CommittedOffset.None.Offset;
     }
+
+    private static bool CanShift(long committed) => committed >= 0 || committed == CommittedOffset.LogStart.Offset;
 
     private static async Task<Dictionary<(string Topic, int Partition), FoundOffset>> LookUpAsync(
         ClusterApi cluster, List<SelectedPartition> partitions, long timestamp, CancellationToken ct)
@@ -208,7 +210,7 @@ internal static class ResetCommand
             table.AddRow(
                 Printable.Cell(reset.Topic),
                 Lines.Number(reset.Partition),
-                reset.IfOffset is { } old && old != CommittedOffset.None.Offset ? Lines.Number(old) : "-",
+                reset.IfOffset is { } old && old != CommittedOffset.None.Offset ? GroupListing.Show(old) : "-",
                 reset.Delete ? "-" : Lines.Number(reset.Offset),
                 Lines.Number(end),
                 GroupLag.Messages(lag.Find(reset.Topic, reset.Partition)),

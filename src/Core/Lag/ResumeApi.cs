@@ -15,4 +15,5 @@ public sealed record GroupPosition(string Channel, long TopicId, long Lsn);
 
 /// <summary>The response to a <see cref="ResumeRequest"/>.</summary>
 /// <param name="Lsns">For each position, the LSN at which its group resumes; 0 if the node does not lead the partition.</param>
-public sealed record ResumeResponse(IReadOnlyList<long> Lsns);
+/// <param name="Empty">The indexes of those positions at the start whose partitions have no message.</param>
+public sealed record ResumeResponse(IReadOnlyList<long> Lsns, IReadOnlyList<int> Empty);

@@ -9,7 +9,7 @@ public readonly record struct CommittedOffset(long Offset, string? Metadata, int
     /// <summary>What a partition without a committed offset reads as.</summary>
     public static CommittedOffset None { get; } = new(-1, null, -1);
 
-    /// <summary>What a promotion commits for <see cref="OffsetKind.Lost"/>: "earliest". OffsetFetch returns the log's start.</summary>
+    /// <summary>What <see cref="GroupPositions"/> commits for a group: "earliest". OffsetFetch returns the log's start.</summary>
     public static CommittedOffset LogStart { get; } = new(-2, OffsetCodec.LogStartText, -1);
 
     /// <summary>Whether the stored LSN alone tells the offset.</summary>

@@ -33,6 +33,10 @@ public sealed record ConsumerGroup(string GroupId, string? Protocol, GroupState 
     /// <summary>Its offset on <paramref name="partition"/> of <paramref name="topic"/>, or null.</summary>
     public GroupOffset? OffsetOf(string topic, int partition) => Offsets.TryGetValue(topic, out var partitions) ? partitions.GetValueOrDefault(partition) : null;
 
+    /// <summary>Its offsets in <paramref name="topic"/>.</summary>
+    public IReadOnlyList<SavedOffset> OffsetsIn(string topic) =>
+        [.. Offsets.GetValueOrDefault(topic)?.Select(o => new SavedOffset(o.Key, o.Value.Offset, o.Value.Note)) ?? []];
+
     /// <summary>With this offset.</summary>
     internal ConsumerGroup With(string topic, int partition, GroupOffset offset)
     {

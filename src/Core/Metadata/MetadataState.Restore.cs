@@ -64,10 +64,7 @@ public sealed partial record MetadataState
 
     /// <summary>The groups that have offsets on a topic, with those offsets.</summary>
     internal IReadOnlyList<SavedGroup> SavedGroupsOf(string topic) =>
-    [
-        .. GroupsOfTopic.GetValueOrDefault(topic, NoNames).Select(
-            id => Saved(id, Groups[id].Offsets[topic].Select(o => new SavedOffset(o.Key, o.Value.Offset, o.Value.Note)))),
-    ];
+        [.. GroupsOfTopic.GetValueOrDefault(topic, NoNames).Select(id => Saved(id, Groups[id].OffsetsIn(topic)))];
 
     private SavedGroup Saved(string groupId, IEnumerable<SavedOffset> offsets) =>
         new(groupId, Groups.GetValueOrDefault(groupId)?.Name, Groups.GetValueOrDefault(groupId)?.Protocol, [.. offsets]);

@@ -163,7 +163,8 @@ public static class MetadataViews
     internal static GroupOffsetView Of(string topic, int partition, GroupOffset stored)
     {
         var committed = CommittedOffset.Of(stored) ?? CommittedOffset.None;
-        return new(topic, partition, stored.Offset, committed.Metadata, stored.At)
+        var metadata = committed.Metadata == OffsetCodec.LogStartText ? null : committed.Metadata;
+        return new(topic, partition, stored.Offset, metadata, stored.At)
         {
             KafkaOffset = CommittedOffset.FitsLsn(committed.Offset) ? null : committed.Offset,
         };

@@ -23,7 +23,7 @@ internal static class OffsetCodec
     /// <summary>The start that stands for <see cref="OffsetKind.Lost"/>.</summary>
     public const long UnknownStart = 0;
 
-    /// <summary>The metadata of <see cref="CommittedOffset.LogStart"/>.</summary>
+    /// <summary>The metadata that marks <see cref="CommittedOffset.LogStart"/> in the stored form. Nobody is shown it.</summary>
     public const string LogStartText = "its first commit was lost in a promotion";
 
     /// <summary>Room for an offset and a leader epoch with their marks.</summary>

@@ -16,7 +16,7 @@ public enum OffsetKind
     Started,
 
     /// <summary>
-    /// On a secondary: the group has committed at the primary, and the cut lacks that commit. Clients see no offset. A lossy promotion
+    /// On a secondary: the group has committed at the primary, and the cut lacks that commit. Clients see no offset. A promotion
     /// commits <see cref="CommittedOffset.LogStart"/> in its place.
     /// </summary>
     Lost,
@@ -40,6 +40,15 @@ public readonly record struct OffsetState
     /// <summary>See <see cref="OffsetKind.Lost"/>.</summary>
     public static OffsetState Lost { get; } = new(0, OffsetCodec.StartNote(OffsetCodec.UnknownStart));
 
+    /// <summary>See <see cref="CommittedOffset.LogStart"/>.</summary>
+    public static OffsetState LogStart { get; } = Committed(CommittedOffset.LogStart);
+
+    /// <summary>
+    /// <see cref="LogStart"/> in an added partition, for a running group that has never committed. It is deleted if the group's last member
+    /// leaves before any commit. Only the leader epoch tells the two apart.
+    /// </summary>
+    public static OffsetState ProvisionalStart { get; } = Committed(CommittedOffset.LogStart with { LeaderEpoch = 0 });
+
     /// <summary>The LSN to store.</summary>
     public long Lsn { get; }
 
@@ -58,11 +67,20 @@ public readonly record struct OffsetState
     /// <summary>Whether it is started or lost: the group reads the partition, but views list no offset.</summary>
     public bool AwaitsCommit => Kind is OffsetKind.Started or OffsetKind.Lost;
 
+    /// <summary>Whether the group would get an offset here, at the latest after a promotion.</summary>
+    public bool IsPosition => Kind is OffsetKind.Committed or OffsetKind.Lost;
+
+    /// <summary>Whether it shows that the group is one that commits.</summary>
+    public bool ProvesCommits => IsPosition && this != ProvisionalStart;
+
     /// <summary>The characters that count against the limit on a commit's metadata.</summary>
     public int TextLength => OffsetCodec.TextLength(Note);
 
     /// <summary>The state of a stored offset, or of none.</summary>
     public static OffsetState Of(GroupOffset? stored) => stored is null ? Deleted : new(stored.Offset, stored.Note);
+
+    /// <summary>The state with this stored form.</summary>
+    public static OffsetState Of(long lsn, string? note) => new(lsn, note);
 
     /// <summary>The state that a command stores.</summary>
     public static OffsetState After(CommitOffset command) => new(command.Offset, command.Note);
@@ -77,6 +95,9 @@ public readonly record struct OffsetState
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(lsn);
         return new(0, OffsetCodec.StartNote(lsn));
     }
+
+    /// <summary>It as the offset of a partition.</summary>
+    public SavedOffset SaveFor(int partition) => new(partition, Lsn, Note);
 
     /// <summary>The command that stores it.</summary>
     public CommitOffset StoreIn(string groupId, string topic, int partition, long? topicId = null) =>

@@ -70,7 +70,11 @@ public sealed record RestorableTopic(
 public sealed record SavedGroup(string GroupId, string? Name, string? Protocol, IReadOnlyList<SavedOffset> Offsets);
 
 /// <summary>A committed offset on a deleted topic.</summary>
-public sealed record SavedOffset(int Partition, long Offset, string? Note);
+public sealed record SavedOffset(int Partition, long Offset, string? Note)
+{
+    /// <summary>What it stands for.</summary>
+    public OffsetState State() => OffsetState.Of(Offset, Note);
+}
 
 /// <summary>A topic's logs, by the name and generation under which they were created. A restore does not rename them.</summary>
 public sealed record TopicLogs(string Name, long Generation)

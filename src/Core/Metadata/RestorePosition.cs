@@ -7,7 +7,7 @@ namespace Baton.Core.Metadata;
 /// <param name="GroupId">Its id.</param>
 /// <param name="Topic">The topic's name in the metadata.</param>
 /// <param name="Origin">The topic that has the offsets.</param>
-/// <param name="To">The offsets as they are stored. The group's others in the topic are deleted.</param>
+/// <param name="To">The offsets that return, as they are stored.</param>
 public sealed record RestorePosition(string Group, string GroupId, string Topic, TopicOrigin Origin, IReadOnlyList<SavedOffset> To)
 {
     /// <summary>The offsets before the swap.</summary>
@@ -22,18 +22,13 @@ public sealed record RestorePosition(string Group, string GroupId, string Topic,
     }
 
     /// <summary>The group's offsets in the topic, in <paramref name="state"/>.</summary>
-    public IReadOnlyList<SavedOffset> OffsetsIn(MetadataState state)
-    {
-        var offsets = state.Groups.GetValueOrDefault(GroupId)?.Offsets.GetValueOrDefault(Topic);
-        return offsets is null ? [] : [.. offsets.Select(o => new SavedOffset(o.Key, o.Value.Offset, o.Value.Note))];
-    }
+    public IReadOnlyList<SavedOffset> OffsetsIn(MetadataState state) => state.Groups.GetValueOrDefault(GroupId)?.OffsetsIn(Topic) ?? [];
 
     /// <summary>The commits among <see cref="Commands"/>.</summary>
     public IEnumerable<CommitOffset> Commits(MetadataState state)
     {
         var partitions = state.Topics.GetValueOrDefault(Topic)?.PartitionCount ?? 0;
-        var others = OffsetsIn(state).ExceptBy(To.Select(o => o.Partition), o => o.Partition);
-        var commits = To.Where(o => o.Partition < partitions).Select(o => new CommitOffset(GroupId, Topic, o.Partition, o.Offset, o.Note));
-        return commits.Concat(others.Select(o => OffsetState.Deleted.StoreIn(GroupId, Topic, o.Partition)));
+        return GroupPositions.After(To, OffsetsIn(state), partitions, firstNew: partitions)
+            .Select(offset => offset.State().StoreIn(GroupId, Topic, offset.Partition));
     }
 }

@@ -15,6 +15,11 @@ public static class Subscribers
             && names.Overlaps(SubscriptionOf(g)?.Select(KafkaNames.TopicOf) ?? g.Offsets.Keys));
     }
 
+    /// <summary>The ids of the groups whose members subscribe to a topic, by its name in the metadata.</summary>
+    internal static ILookup<string, string> ByTopic(MetadataState state) =>
+        state.Groups.Values.SelectMany(group => SubscriptionOf(group) ?? [], (group, name) => (group.GroupId, Name: name))
+            .ToLookup(entry => KafkaNames.TopicOf(entry.Name), entry => entry.GroupId, StringComparer.Ordinal);
+
     /// <summary>Kafka names, by the stored members. Null without members, or if they do not say what they read.</summary>
     internal static IEnumerable<string>? SubscriptionOf(ConsumerGroup group)
     {

@@ -58,9 +58,12 @@ public static class EpochChange
             Added = mirror.IsCopy ? mirror.Added : null,
         };
         var begin = new SetMirrorState(next with { Promotion = promotion, Sync = next.Sync is null ? null : SyncState.Off });
+
+        // The commits follow the members: a group that loses those is dated by writing one of its offsets again.
         return
         [
-            .. mode == PromotionMode.Lossless ? [] : RewindGroups(state),
+            .. mode == PromotionMode.Lossless ? [] : EndMembers(state),
+            .. GroupPositions.OfPromotion(state),
             .. mirror.IsCopy ? RestoreSync.AtPromotion(state, clusterId) : [],
             begin,
         ];
@@ -72,10 +75,6 @@ public static class EpochChange
 
     // A former primary has every record of its own state. Its clients have been at its successor since, and must return to that state.
     private static bool IsOwnCut(MetadataState state) => state.Mirror is { IsCopy: false } && (state.IsRecovered() || state.IsCutting());
-
-    // The commits come last: a group that loses its members is dated by writing one of its offsets again.
-    private static IEnumerable<MetadataCommand> RewindGroups(MetadataState state) =>
-        [.. EndMembers(state), .. FirstCommitSync.Commits(state)];
 
     private static IEnumerable<MetadataCommand> FenceModernGroups(MetadataState state) =>
         state.Groups.Values.Where(g => g.Modern is not null)

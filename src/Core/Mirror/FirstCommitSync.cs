@@ -10,10 +10,6 @@ namespace Baton.Core.Mirror;
 /// </summary>
 public static class FirstCommitSync
 {
-    /// <summary>The commits with which a lossy promotion returns marked groups to the log's start.</summary>
-    public static IEnumerable<CommitOffset> Commits(MetadataState state) => Marks(state).Select(
-        mark => OffsetState.Committed(CommittedOffset.LogStart).StoreIn(mark.Group.GroupId, mark.Topic, mark.Partition));
-
     /// <summary>The commands of <paramref name="cut"/>, with those for the marks.</summary>
     /// <param name="cut">The staged commands and their <see cref="SetCut"/>, or none.</param>
     /// <param name="state">The secondary's metadata before them.</param>

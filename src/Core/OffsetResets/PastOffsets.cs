@@ -11,7 +11,7 @@ public static class PastOffsets
     public static PastOffsetsResponse Of(PastOffsetsRequest request, MetadataState then, MetadataState now)
     {
         var group = then.Groups.GetValueOrDefault(OffsetResetPlan.GroupIdOf(then, request.Group));
-        var read = (group?.Offsets.Keys ?? []).Where(name => PositionsIn(group!, name).Any()).ToHashSet(StringComparer.Ordinal);
+        var read = (group?.Offsets.Keys ?? []).Where(name => Reads(group!, name)).ToHashSet(StringComparer.Ordinal);
         if (group is null || read.Count == 0)
         {
             throw new ApiException(
@@ -28,7 +28,7 @@ public static class PastOffsets
             var namesake = then.Topics.GetValueOrDefault(topic.Name);
             var earlier = namesake is not null && IsCopyOf(topic, namesake) ? namesake : byLogs[topic.Logs].FirstOrDefault();
             var wasRead = read.Contains((earlier ?? topic).Name);
-            if (!wasRead && (present is null || !PositionsIn(present, topic.Name).Any()))
+            if (!wasRead && (present is null || !Reads(present, topic.Name)))
             {
                 continue;
             }
@@ -39,10 +39,10 @@ public static class PastOffsets
                 continue;
             }
 
-            // The group had read nothing of a later partition. Without an offset, auto.offset.reset=latest would skip all of it.
-            var added = Enumerable.Range(0, wasRead ? topic.PartitionCount : 0).Skip(earlier.PartitionCount);
-            var positions = PositionsIn(group, earlier.Name).Where(p => p.Partition < topic.PartitionCount);
-            topics.Add(new(NameOf(topic), topic.TopicId, [.. positions, .. added.Select(partition => new PastOffset(partition, 0))]));
+            var dropped = present?.OffsetsIn(topic.Name) ?? [];
+            var positions = GroupPositions.After(group.OffsetsIn(earlier.Name), dropped, topic.PartitionCount, earlier.PartitionCount);
+            var offsets = positions.Select(position => PastOf(position, group.OffsetOf(earlier.Name, position.Partition)?.At));
+            topics.Add(new(NameOf(topic), topic.TopicId, [.. offsets.OfType<PastOffset>()]));
             deleted.Remove(earlier.Name);
         }
 
@@ -53,21 +53,20 @@ public static class PastOffsets
     internal static IEnumerable<TopicState> TopicsReadBy(string name, MetadataState state)
     {
         var group = state.Groups.GetValueOrDefault(OffsetResetPlan.GroupIdOf(state, name));
-        return (group?.Offsets.Keys ?? []).Where(topic => PositionsIn(group!, topic).Any()).Select(topic => state.Topics[topic]);
+        return (group?.Offsets.Keys ?? []).Where(topic => Reads(group!, topic)).Select(topic => state.Topics[topic]);
     }
 
     /// <summary>Whether restores have made one topic from the other.</summary>
     internal static bool IsCopyOf(TopicState topic, TopicState source) => topic.Properties.Continues.Contains(source.Logs);
 
-    private static IEnumerable<PastOffset> PositionsIn(ConsumerGroup group, string topic) =>
-        group.Offsets.GetValueOrDefault(topic)?.Select(p => PositionOf(p.Key, p.Value)).OfType<PastOffset>() ?? [];
+    private static bool Reads(ConsumerGroup group, string topic) =>
+        group.OffsetsIn(topic).Select(offset => offset.State())
+            .Any(state => state.AwaitsCommit || state.Commit is { Offset: >= 0 or ChannelTime.Earliest });
 
-    private static PastOffset? PositionOf(int partition, GroupOffset stored) => OffsetState.Of(stored) switch
+    private static PastOffset? PastOf(SavedOffset position, DateTimeOffset? committedAt) => position.State().Commit switch
     {
-        { Commit: { Offset: >= 0 } commit } => new(partition, commit.Offset, commit.Metadata is "" ? null : commit.Metadata, stored.At),
-        { Commit.Offset: ChannelTime.Earliest } => new(partition, 0, null, stored.At),
-        { StartLsn: { } lsn } => new(partition, lsn - 1),
-        { Kind: OffsetKind.Lost } => new(partition, 0),
+        { Offset: >= 0 } commit => new(position.Partition, commit.Offset, commit.Metadata is "" ? null : commit.Metadata, committedAt),
+        { Offset: ChannelTime.Earliest } => new(position.Partition, 0),
         _ => null,
     };
 

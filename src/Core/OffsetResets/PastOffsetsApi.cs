@@ -17,7 +17,7 @@ public sealed record PastOffsetsResponse(IReadOnlyList<PastTopicOffsets>? Topics
 /// <summary>A group's earlier offsets in one topic.</summary>
 /// <param name="Topic">Its present Kafka name.</param>
 /// <param name="TopicId">Its present id, unless it is skipped.</param>
-/// <param name="Offsets">Only the partitions in which the group had a position.</param>
+/// <param name="Offsets">The partitions in which the group had a commit, has one now, or that were added since.</param>
 /// <param name="Skipped">Why no offset of that time applies to the topic.</param>
 public sealed record PastTopicOffsets(string Topic, long? TopicId, IReadOnlyList<PastOffset> Offsets, string? Skipped = null);
 
@@ -25,5 +25,5 @@ public sealed record PastTopicOffsets(string Topic, long? TopicId, IReadOnlyList
 /// <param name="Partition">The partition.</param>
 /// <param name="Offset">Kafka's offset. It may be outside the log by now.</param>
 /// <param name="Metadata">The consumer's text.</param>
-/// <param name="CommittedAt">Absent if it is no commit, but where the group began.</param>
+/// <param name="CommittedAt">Absent if the group returns to the log's start, for lack of a commit.</param>
 public sealed record PastOffset(int Partition, long Offset, string? Metadata = null, DateTimeOffset? CommittedAt = null);

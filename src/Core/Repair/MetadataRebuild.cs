@@ -19,6 +19,7 @@ namespace Baton.Core.Repair;
 /// raised a producer's epoch          gives each transactional id a new producer id, as a forced promotion does
 /// added to a transaction             has no undecided one, so partitions abort them
 /// changed a group's members          has groups without members
+/// committed an offset                has the log's start where a group that reads a topic has no offset
 /// changed users                      dates them anew, so that gateways drop what they have cached
 /// </code>
 /// <para>
@@ -94,12 +95,15 @@ public sealed class MetadataRebuild(MetadataState start, long startTick, Cluster
         state = state with { Cut = null, Staged = [], UserTable = UserTable.Of(state.UserTable.ToView() with { Lsn = state.LastLsn }) };
         var undecided = state.Transactions.ById.Values.Where(t => t.Phase == TransactionPhase.Ongoing).ToList();
         var isCopy = state.Mirror is { IsCopy: true };
+        var starts = isCopy ? [] : GroupPositions.OfRepair(state, _lost[0].FirstLsn).ToList();
+        state = starts.Aggregate(state, (next, commit) => next.ApplyAt(next.LastLsn, now, commit));
         return new RebuiltMetadata(isCopy ? state : WithoutSessions(state, undecided), TickAboveLost())
         {
             Lost = lost,
             Skipped = hasUnknownEnd ? new LsnRange(knownLsn + 1, state.LastLsn) : null,
             LostAfter = _lostAfter,
             Topics = _topics.Found,
+            Rewound = [.. starts.Select(commit => state.Groups[commit.GroupId].Name ?? commit.GroupId).Distinct(StringComparer.Ordinal)],
             Aborted = isCopy ? [] : [.. undecided.Select(t => t.TransactionalId)],
         };
     }

@@ -23,6 +23,9 @@ public sealed record RebuiltMetadata(MetadataState State, long Tick)
     /// <summary>The topics whose creation, restore or deletion is lost.</summary>
     public IReadOnlyList<LostTopic> Topics { get; init; } = [];
 
+    /// <summary>The groups that it gives the log's start in some partitions, because their commits there may be lost.</summary>
+    public IReadOnlyList<string> Rewound { get; init; } = [];
+
     /// <summary>The transactional ids whose transactions it aborts.</summary>
     public IReadOnlyList<string> Aborted { get; init; } = [];
 
@@ -45,17 +48,22 @@ public sealed record RebuiltMetadata(MetadataState State, long Tick)
         else
         {
             yield return $"Offset commits {since} may be lost, so groups may read messages again. Their members rejoin.";
-            yield return "A group that loses all its offsets starts by its auto.offset.reset, and with 'latest' SKIPS messages. "
-                + $"Stop such consumers first if their first commit is {since}. After the repair, run `baton groups reset` for them.";
+            yield return $"A group that began to read a topic {since} may have left no trace of that. It then starts by its "
+                + "auto.offset.reset, and with 'latest' SKIPS messages. Stop such consumers first, and run `baton groups reset` for them.";
             yield return $"Changes of users, passwords, ACLs and quotas {since} may be lost: a removed user may be able to log in again, "
                 + "and a new one not. Check them with `baton users list`.";
             yield return $"Changes of topics {since} may be lost: check their configs, above all retention.";
             yield return $"Transactions {since} may be incomplete, or lack their offsets. Restart transactional producers that fail.";
         }
 
+        if (Rewound.Count > 0)
+        {
+            yield return $"These groups read from the start where they have no offset: {InWords.Few([.. Rewound.Select(Shown)])}.";
+        }
+
         if (Aborted.Count > 0)
         {
-            yield return $"The open transactions of {InWords.Few([.. Aborted.Select(id => Names.Shown(id))])} are aborted.";
+            yield return $"The open transactions of {InWords.Few([.. Aborted.Select(Shown)])} are aborted.";
         }
 
         foreach (var topic in Topics.Take(TopicsListed))
@@ -68,6 +76,8 @@ public sealed record RebuiltMetadata(MetadataState State, long Tick)
             yield return $"The commands of {Topics.Count - TopicsListed} more topics are lost. Their logs are kept in the same way.";
         }
     }
+
+    private static string Shown(string name) => Names.Shown(name);
 
     private static string Describe(LostTopic topic)
     {

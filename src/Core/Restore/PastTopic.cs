@@ -19,7 +19,7 @@ public sealed record PastTopic(MetadataState Then, TopicState Source)
     /// <summary>The groups that have committed on the topic with this name in the metadata.</summary>
     public static IEnumerable<ConsumerGroup> GroupsOf(MetadataState state, string topic) =>
         (state.GroupsOfTopic.GetValueOrDefault(topic) ?? []).Select(id => state.Groups[id])
-            .Where(group => group.Offsets[topic].Values.Any(offset => CommittedOffset.Of(offset) is not null));
+            .Where(group => group.Offsets[topic].Values.Any(offset => OffsetState.Of(offset).ProvesCommits));
 
     /// <summary>The configs of the topic that has its logs now, deleted or not. Null if the logs are no longer retained.</summary>
     public IReadOnlyDictionary<string, string>? ConfigIn(MetadataState now) =>
@@ -49,11 +49,11 @@ public sealed record PastTopic(MetadataState Then, TopicState Source)
                     : new SetGroupMembership(group.GroupId, group.Name, new Groups.GroupMembership(0, group.Protocol, null, null, []));
             }
 
-            foreach (var (partition, offset) in group.Offsets[Source.Name].Where(o => CommittedOffset.Of(o.Value) is not null))
+            foreach (var offset in GroupPositions.After(group.OffsetsIn(Source.Name), dropped: [], copy.PartitionCount, firstNew: 0))
             {
-                if (now.Groups.GetValueOrDefault(group.GroupId)?.OffsetOf(copy.Name, partition) is null)
+                if (now.Groups.GetValueOrDefault(group.GroupId)?.OffsetOf(copy.Name, offset.Partition) is null)
                 {
-                    yield return new CommitOffset(group.GroupId, copy.Name, partition, offset.Offset, offset.Note, copy.TopicId);
+                    yield return offset.State().StoreIn(group.GroupId, copy.Name, offset.Partition, copy.TopicId);
                 }
             }
         }

@@ -77,7 +77,7 @@ public sealed record RestorePlan(
     private static DateTimeOffset MomentOf(RestoreRequest request, MetadataState then) =>
         then is { Mirror.IsCopy: true, Cut: { } cut } && cut.At < request.At ? cut.At : request.At!.Value;
 
-    /// <summary>A group that has begun since loses its offsets. One that has none at either time is refused.</summary>
+    /// <summary>A group that has begun since returns to the start. One that has none at either time is refused.</summary>
     private static IEnumerable<PastTopicOffsets> InputsOf(string group, RestoreRequest request, MetadataState then, MetadataState now)
     {
         var today = PastOffsets.TopicsReadBy(group, now).Select(topic => new PastTopicOffsets(topic.KafkaName, topic.TopicId, [])).ToList();
@@ -97,9 +97,10 @@ public sealed record RestorePlan(
             return position.OffsetsIn(now).Count == 0 ? null : position;
         }
 
-        var resets = input.Offsets.Select(o => new OffsetReset(input.Topic, o.Partition, o.Offset, null, input.TopicId, o.Metadata));
-        var commits = OffsetResetPlan.Of(now, new OffsetResetRequest(group, [.. resets])).Commands.OfType<CommitOffset>();
-        return position with { To = [.. commits.Select(commit => new SavedOffset(commit.Partition, commit.Offset, commit.Note))] };
+        var offsets = input.Offsets.Select(past => past.CommittedAt is null
+            ? OffsetState.LogStart.SaveFor(past.Partition)
+            : OffsetState.Committed(new CommittedOffset(past.Offset, past.Metadata, LeaderEpoch: -1)).SaveFor(past.Partition));
+        return position with { To = [.. offsets] };
     }
 
     private static string Skipped(string group, string topic, string reason) =>

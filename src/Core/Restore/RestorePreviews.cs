@@ -44,9 +44,16 @@ public sealed class RestorePreviews(RestorePlan plan, RestoreFacts facts)
     public static string PatternWarning(string name) =>
         $"A group that subscribes by a pattern which matches {name} reads it too, and so gets the same messages again.";
 
-    /// <summary>The plan, with the scope that its warnings have named.</summary>
-    public RestorePlan WithScope() =>
-        plan with { Restore = _restore with { Scope = new LeftBehind(plan, facts.Then, facts.Links).Scope() } };
+    /// <summary>The plan with the scope that its warnings have named, and with the log's start for each position below that.</summary>
+    public RestorePlan ToStore()
+    {
+        var positions = _restore.Positions.Select(position => position with
+        {
+            To = [.. position.To.Select(to => Expired(position, to) > 0 ? OffsetState.LogStart.SaveFor(to.Partition) : to)],
+        });
+        var scope = new LeftBehind(plan, facts.Then, facts.Links).Scope();
+        return plan with { Restore = _restore with { Scope = scope, Positions = [.. positions] } };
+    }
 
     /// <summary>The response.</summary>
     public RestorePreview ToPreview()
@@ -72,10 +79,11 @@ public sealed class RestorePreviews(RestorePlan plan, RestoreFacts facts)
         var replaced = _restore.Request.Replaces ? member.PresentIn(_now) : null;
         var today = replaced?.Config ?? past.ConfigIn(_now) ?? source.Config;
         List<string> groups = _restore.Request.WithoutGroups ? [] : [.. PastTopic.GroupsOf(past.Then, source.Name).Select(NameOf)];
+        var saved = _restore.Request.WithoutGroups ? [] : past.Then.SavedGroupsOf(source.Name);
         List<string> warnings =
         [
             .. OfErasure(member, source.Config, today, replaced),
-            .. OfLaterGroups(member, replaced, groups),
+            .. OfRepeatingGroups(member, replaced, saved, source.PartitionCount),
             .. OfNewName(member),
             .. OfPair(member),
         ];
@@ -104,7 +112,11 @@ public sealed class RestorePreviews(RestorePlan plan, RestoreFacts facts)
 
         var today = replaced?.Config ?? returning.Config;
         var groups = returning.Groups.Select(group => group.Name ?? group.GroupId).Distinct(StringComparer.Ordinal).ToList();
-        List<string> warnings = [.. OfErasure(member, returning.Config, today, replaced), .. OfLaterGroups(member, replaced, groups)];
+        List<string> warnings =
+        [
+            .. OfErasure(member, returning.Config, today, replaced),
+            .. OfRepeatingGroups(member, replaced, returning.Groups, returning.Partitions),
+        ];
         if (replaced?.PartitionCount > returning.Partitions)
         {
             warnings.Add($"Topic {member.Name} returns to {InWords.Count(returning.Partitions, "partition")}. Restart its clients.");
@@ -185,13 +197,13 @@ public sealed class RestorePreviews(RestorePlan plan, RestoreFacts facts)
         foreach (var position in _restore.Positions)
         {
             var topic = _now.Topics[position.Topic];
-            if (position.To.Count == 0)
+            if (position.Commits(_now).Any(commit => IsReturnToStart(_now, commit)))
             {
-                yield return $"Group {Names.Shown(position.Group)} had no offsets in {topic.KafkaName} then, and will start by "
-                    + "auto.offset.reset. With latest, it skips the messages that are there.";
+                yield return $"Group {Names.Shown(position.Group)} lacked offsets in {topic.KafkaName} then, and will read those "
+                    + "partitions from their start.";
             }
 
-            if (position.To.Sum(offset => Expired(topic, offset)) is > 0 and var expired)
+            if (position.To.Sum(offset => Expired(position, offset)) is > 0 and var expired)
             {
                 yield return FormattableString.Invariant(
                     $"Group {Names.Shown(position.Group)} no longer finds up to {expired} messages of its input ")
@@ -200,11 +212,13 @@ public sealed class RestorePreviews(RestorePlan plan, RestoreFacts facts)
         }
     }
 
-    private long Expired(TopicState topic, SavedOffset stored)
+    private static bool IsReturnToStart(MetadataState state, CommitOffset commit) => OffsetState.After(commit) == OffsetState.LogStart
+        && state.Groups.GetValueOrDefault(commit.GroupId)?.OffsetOf(commit.Topic, commit.Partition)?.Offset > 0;
+
+    private long Expired(RestorePosition position, SavedOffset stored)
     {
-        var start = facts.StartOffsets.GetValueOrDefault(topic.ChannelOf(stored.Partition));
-        var committed = OffsetState.Of(new GroupOffset(stored.Offset, stored.Note, default)).Commit;
-        return committed is { Offset: >= 0 and var offset } ? Math.Max(0, start - offset) : 0;
+        var start = facts.StartOffsets.GetValueOrDefault(_now.Topics[position.Topic].ChannelOf(stored.Partition));
+        return stored.State().Commit is { Offset: >= 0 and var offset } ? Math.Max(0, start - offset) : 0;
     }
 
     private IEnumerable<string> OfErasure(
@@ -221,12 +235,21 @@ public sealed class RestorePreviews(RestorePlan plan, RestoreFacts facts)
         ];
     }
 
-    private IEnumerable<string> OfLaterGroups(RestoreMember member, TopicState? replaced, List<string> returning)
+    /// <summary>The groups that will read a returning partition from its start, for lack of an offset.</summary>
+    private IEnumerable<string> OfRepeatingGroups(
+        RestoreMember member, TopicState? replaced, IReadOnlyList<SavedGroup> returning, int partitions)
     {
-        var present = replaced is null ? [] : PastTopic.GroupsOf(_now, replaced.Name).Select(NameOf);
-        if (present.Except(returning, StringComparer.Ordinal).ToList() is [_, ..] later)
+        var kept = returning.SelectMany(saved => saved.Offsets, (saved, offset) => (saved.GroupId, Offset: offset))
+            .ToLookup(entry => entry.GroupId, entry => entry.Offset, StringComparer.Ordinal);
+        var dropped = replaced is null ? [] : _now.SavedGroupsOf(replaced.Name);
+        var repeating = from saved in returning.Concat(dropped)
+                        let offsets = kept[saved.GroupId].ToList()
+                        where GroupPositions.After(offsets, saved.Offsets, partitions, firstNew: 0).Except(offsets).Any()
+                        select saved.Name ?? saved.GroupId;
+        if (repeating.Distinct(StringComparer.Ordinal).ToList() is [_, ..] names)
         {
-            yield return $"These groups get no offsets in {member.Name}, and will start by auto.offset.reset: {InWords.Few(later)}.";
+            yield return $"These groups lacked offsets in {member.Name} then, and will read those partitions from their start: "
+                + $"{InWords.Few(names)}.";
         }
     }
 

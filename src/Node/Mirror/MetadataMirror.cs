@@ -118,7 +118,8 @@ internal sealed class MetadataMirror(
             var commands = EpochChange.Commands(head, next, role.ClusterId, standing.Role.Basis.Origin, cutAt);
             await coordinator.Mirrored.WriteAsync(commands, standing.Version);
             log.LogInformation("This cluster writes the mirrored topics ({Topics}) in epoch {Epoch}", next.Topics, next.Epoch);
-            var rewound = FirstCommitSync.Commits(head).Intersect(commands.OfType<CommitOffset>()).Select(c => head.Groups[c.GroupId]);
+            var rewound = GroupPositions.OfPromotion(head).Intersect(commands.OfType<CommitOffset>())
+                .Select(c => head.Groups[c.GroupId]);
             if (rewound.Select(g => g.Name ?? g.GroupId).Distinct(StringComparer.Ordinal).ToList() is [_, ..] groups)
             {
                 log.LogInformation("Groups whose first commit is lost return to the log's start: {Groups}", InWords.Few(groups));

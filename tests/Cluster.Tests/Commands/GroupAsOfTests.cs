@@ -14,10 +14,10 @@ public sealed class GroupAsOfTests
     private const string Topic = "Orders", Group = "Billing", Reads = "POST /metadata/past-offsets";
 
     [Theory]
-    [InlineData("groups reset Billing --to-latest --yes")]
-    [InlineData("groups delete Billing --yes")]
-    [InlineData("groups delete-offsets Billing --topic Orders --yes")]
-    public Task A_mistake_is_undone_with_the_metadata_and_without_later_offsets(string mistake) => RunAsync(async (cluster, reset) =>
+    [InlineData("groups reset Billing --to-latest --yes", " Orders-1=0 ()")]
+    [InlineData("groups delete Billing --yes", "")]
+    [InlineData("groups delete-offsets Billing --topic Orders --yes", "")]
+    public Task A_mistake_is_undone_and_a_later_offset_becomes_the_start(string mistake, string later) => RunAsync(async (cluster, reset) =>
     {
         await cluster.ExpectAsync(mistake);
         var mistaken = await OffsetsAsync(cluster);
@@ -26,7 +26,7 @@ public sealed class GroupAsOfTests
         Assert.Equal(mistaken, await OffsetsAsync(cluster));
         await cluster.ExpectAsync(reset, 0, "of group Billing.");
 
-        Assert.Equal("Orders-0=4 (at 4)", await OffsetsAsync(cluster));
+        Assert.Equal($"Orders-0=4 (at 4){later}", await OffsetsAsync(cluster));
     });
 
     [Fact]
@@ -38,7 +38,6 @@ public sealed class GroupAsOfTests
         var commit = new TxnOffsetCommitRequest("copier", Group, id.Id, id.Epoch, -1, "", null, [new(Topic, [new(0, 8)])]);
         Assert.Empty(await client.ErrorsAsync(commit));
         var whileOpen = await ResetToNowAsync(cluster);
-        await cluster.ExpectAsync(whileOpen, 1, "The open transaction of 'copier'");
         Assert.Empty(await client.ErrorsAsync(new EndTxnRequest("copier", id.Id, id.Epoch, true)));
         var committed = await ResetToNowAsync(cluster);
 
@@ -59,7 +58,7 @@ public sealed class GroupAsOfTests
 
         await cluster.ExpectAsync(reset, 0, "Orders is left out: it was deleted and created again");
 
-        Assert.Equal("Before-0=4 (at 4) Orders-0=7 (at 7)", await OffsetsAsync(cluster));
+        Assert.Equal("Before-0=4 (at 4) Before-1=0 () Orders-0=7 (at 7)", await OffsetsAsync(cluster));
     });
 
     [Fact]

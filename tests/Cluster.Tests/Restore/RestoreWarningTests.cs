@@ -51,7 +51,7 @@ public sealed class RestoreWarningTests
         await app.FeedAndRunAsync(2);
 
         var plan = await cluster.ExpectAsync($"topics restore log --at {at} --replace --dry-run", 0, "also write out");
-        await cluster.ExpectAsync($"{Counter.CommandsIn(plan)[0]} --yes", 0, "will start by auto.offset.reset");
+        await cluster.ExpectAsync($"{Counter.CommandsIn(plan)[0]} --yes", 0, "from their start");
 
         Assert.Equal(new CounterState(Consumed: "", Counted: 0, Output: "0 1"), await app.StateAsync());
     });

@@ -21,11 +21,12 @@ public sealed class PastOffsetsTests
     }
 
     [Fact]
-    public void A_partition_without_a_commit_gets_where_the_group_began_and_a_later_one_its_start()
+    public void A_partition_without_a_commit_gets_its_start_if_it_was_added_or_committed_since()
     {
         var then = After(Then, OffsetState.Started(8).StoreIn("g", "orders", 1));
 
-        Assert.Equal("orders 0=4 1=7 2=0", Describe(then, After(then, new GrowTopic("orders", 3))));
+        Assert.Equal("orders 0=4 2=0", Describe(then, After(then, new GrowTopic("orders", 3))));
+        Assert.Equal("orders 0=4 1=0", Describe(then, After(then, new CommitOffset("g", "orders", 1, 10))));
     }
 
     [Theory]

@@ -55,6 +55,42 @@ public sealed class MetadataRebuildTests
     }
 
     [Fact]
+    public void A_group_gets_the_start_of_partitions_whose_addition_or_first_commit_is_lost()
+    {
+        var log = new Log();
+        log.Add(new CreateTopic("t", 2, 1));
+        log.Add(new CreateConsumerGroup("g"));
+        log.Add(new CreateConsumerGroup("stranger"));
+        log.Add(new CommitOffset("g", "t", 0, 7));
+        var kept = log.Commands.Count;
+        log.Add(new CommitOffset("g", "t", 1, 7));
+        log.Add(new GrowTopic("t", 3));
+
+        var rebuilt = log.Rebuild(lsn => lsn <= kept);
+
+        SavedOffset[] expected = [new(0, 7, null), OffsetState.LogStart.SaveFor(1), OffsetState.LogStart.SaveFor(2)];
+        Assert.Equal(expected, rebuilt.State.Groups["g"].OffsetsIn("t"));
+        Assert.Equal(["g"], rebuilt.Rewound);
+    }
+
+    [Fact]
+    public void A_group_gets_the_start_of_a_topic_that_has_replaced_its_own_in_the_lost_commands()
+    {
+        var log = new Log();
+        log.Add(new CreateTopic("t", 1, 1));
+        log.Add(new CreateConsumerGroup("g"));
+        log.Add(new CommitOffset("g", "t", 0, 7));
+        var kept = log.Commands.Count;
+        log.Add(new SoftDeleteTopic("t", "a"));
+        log.Add(new CreateTopic("t", 1, 1));
+        log.Add(new CommitOffset("g", "t", 0, 3));
+
+        var rebuilt = log.Rebuild(lsn => lsn <= kept);
+
+        Assert.Equal([OffsetState.LogStart.SaveFor(0)], rebuilt.State.Groups["g"].OffsetsIn("t"));
+    }
+
+    [Fact]
     public void Commits_after_the_lost_creation_of_their_topic_and_group_are_kept()
     {
         var log = new Log();

@@ -17,6 +17,9 @@ const REFUSALS = {
 /** So many topics, and ranges of a topic's partitions, are shown for a member. The table of partitions has them all. */
 const MOST_ASSIGNED = 10;
 
+// The committed offset that stands for the start of the log.
+const LOG_START = -2;
+
 /** Younger transactions are routine, and get no card. */
 const NOTABLE_AGE_MS = 5_000;
 
@@ -126,7 +129,9 @@ function partitionTable(list, { at, members: all, partitions, partitionCount }) 
   const clients = new Map(all.map(member => [member.memberId, clientOf(member)]));
   const hasCommitted = p => (p.committedOffset ?? null) !== null;
   const ifKnowable = (p, cell) => (p.lag || hasCommitted(p) ? cell : none());
-  const toMessages = p => topicLink(p.topic, { partition: p.partition, offset: p.lag?.messages > 0 ? p.committedOffset : null });
+  const toMessages = p => topicLink(p.topic, { partition: p.partition, offset: p.lag?.messages > 0 ? nextOffset(p) : null });
+  const nextOffset = p => (p.committedOffset === LOG_START ? 0 : p.committedOffset);
+  const committed = p => (p.committedOffset === LOG_START ? 'start' : number(p.committedOffset));
   return table(list, {
     rows: partitions,
     total: partitionCount,
@@ -137,7 +142,7 @@ function partitionTable(list, { at, members: all, partitions, partitionCount }) 
       { title: 'Partition', kind: 'numeric', cell: p => p.partition },
       { title: 'Lag', kind: 'numeric', cell: p => [ifKnowable(p, measured(p.lag?.messages, number)), held(p.lag)] },
       { title: 'Oldest', kind: 'numeric minor', cell: p => ifKnowable(p, oldestUnread(p.lag)) },
-      { title: 'Committed', kind: 'numeric', cell: p => (hasCommitted(p) ? number(p.committedOffset) : none()) },
+      { title: 'Committed', kind: 'numeric', cell: p => (hasCommitted(p) ? committed(p) : none()) },
       { title: 'End offset', kind: 'numeric minor', cell: p => measured(p.endOffset, number) },
       { title: 'Last commit', kind: 'numeric extra', cell: p => (p.committedAt ? `${elapsed(p.committedAt, at)} ago` : none()) },
       { title: 'Client', kind: 'extra', cell: p => (p.memberId ? name(clients.get(p.memberId) ?? p.memberId) : none()) },

@@ -18,27 +18,30 @@ internal sealed partial class LedPositions(ChannelTable channels, TopicGuard top
         using var limit = new Deadline(ReadTimeout, time, ct);
         var lsns = new long[positions.Count];
         var options = new ParallelOptions { MaxDegreeOfParallelism = ReadsInFlight, CancellationToken = ct };
-        await Parallel.ForAsync(0, lsns.Length, options, async (i, _) => lsns[i] = await ResumeAsync(positions[i], limit.Token));
-        return new ResumeResponse(lsns);
+        var isEmpty = new bool[positions.Count];
+        await Parallel.ForAsync(
+            0, lsns.Length, options, async (i, _) => (lsns[i], isEmpty[i]) = await ResumeAsync(positions[i], limit.Token));
+        return new ResumeResponse(lsns, [.. Enumerable.Range(0, isEmpty.Length).Where(i => isEmpty[i])]);
     }
 
-    private async ValueTask<long> ResumeAsync(GroupPosition position, CancellationToken limit)
+    private async ValueTask<(long Lsn, bool IsEmpty)> ResumeAsync(GroupPosition position, CancellationToken limit)
     {
         if (channels.FindPartition(position.Channel) is not { } led || topics.Check(position.Channel, led, position.TopicId) is not null)
         {
-            return 0;
+            return (0, false);
         }
 
         var start = led.Kafka.Start;
         var lsn = start.Resume(position.Lsn);
         try
         {
-            return start.HasMissed(lsn) ? lsn : await led.Gaps.PassAsync(lsn, limit);
+            var resumed = start.HasMissed(lsn) ? lsn : await led.Gaps.PassAsync(lsn, limit);
+            return (resumed, position.Lsn == 0 && (await led.Kafka.EndsAsync(limit)).EndLsn <= resumed);
         }
         catch (Exception e) when (e is ApiException || (e is OperationCanceledException && limit.IsCancellationRequested))
         {
             LogFailed(log, position.Channel, e.Message);
-            return lsn;
+            return (lsn, false);
         }
     }
 

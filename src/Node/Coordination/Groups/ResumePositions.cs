@@ -40,10 +40,13 @@ internal sealed partial class ResumePositions(
     {
         var wanted = positions.Distinct().ToList();
         var found = new ConcurrentDictionary<GroupPosition, long>();
-        await Task.WhenAll(
-            from ofLeader in wanted.Where(p => p.Leader is not null).GroupBy(p => p.Leader!, p => p.Position)
-            from some in ofLeader.Chunk(FetchRequest.MaxChannels)
-            select AskLeaderAsync(ofLeader.Key, some, found, ct));
+        foreach (var (asked, response) in await AskLeadersAsync(wanted, ct))
+        {
+            foreach (var (position, lsn) in asked.Zip(response.Lsns).Where(pair => pair.Second > 0))
+            {
+                found[position] = lsn;
+            }
+        }
 
         // A position at the start comes first: it has no other value.
         var rest = wanted.Select(p => p.Position).Where(p => !found.ContainsKey(p)).OrderBy(p => p.Lsn).ToList();
@@ -55,20 +58,28 @@ internal sealed partial class ResumePositions(
         return found;
     }
 
-    private async Task AskLeaderAsync(
-        MetadataNode leader, GroupPosition[] positions, ConcurrentDictionary<GroupPosition, long> found, CancellationToken ct)
+    /// <summary>Those of the positions at the start whose leaders say in time that the partition has no message.</summary>
+    public async Task<IEnumerable<GroupPosition>> FindEmptyAsync(
+        IEnumerable<(GroupPosition Position, MetadataNode? Leader)> positions, CancellationToken ct) =>
+        (await AskLeadersAsync(positions, ct)).SelectMany(call => call.Response.Empty.Select(index => call.Asked[index]));
+
+    private Task<(GroupPosition[] Asked, ResumeResponse Response)[]> AskLeadersAsync(
+        IEnumerable<(GroupPosition Position, MetadataNode? Leader)> positions, CancellationToken ct) => Task.WhenAll(
+            from ofLeader in positions.Where(p => p.Leader is not null).GroupBy(p => p.Leader!, p => p.Position)
+            from some in ofLeader.Chunk(FetchRequest.MaxChannels)
+            select AskLeaderAsync(ofLeader.Key, some, ct));
+
+    private async Task<(GroupPosition[] Asked, ResumeResponse Response)> AskLeaderAsync(
+        MetadataNode leader, GroupPosition[] positions, CancellationToken ct)
     {
         try
         {
-            var response = leader.NodeId == self.Value.Id ? await led.ResumeAsync(positions, ct) : await CallAsync();
-            foreach (var (position, lsn) in positions.Zip(response.Lsns).Where(pair => pair.Second > 0))
-            {
-                found[position] = lsn;
-            }
+            return (positions, leader.NodeId == self.Value.Id ? await led.ResumeAsync(positions, ct) : await CallAsync());
         }
         catch (PeerCallException e)
         {
             LogLeaderFailed(log, leader.NodeId, e.Message);
+            return (positions, new ResumeResponse(Lsns: [], Empty: []));
         }
 
         async Task<ResumeResponse> CallAsync()

@@ -91,6 +91,10 @@ internal sealed class OffsetCommitHandler(LimitMonitor limits) : IKafkaHandler<O
             }
 
             coordinator.Commits.Acknowledged(producer);
+            if (isOfMember)
+            {
+                await coordinator.EmptyPartitions.CommitStartsAsync(groupId, commits, ct);
+            }
         }
 
         GroupError CheckMember(MetadataState at) =>

@@ -23,6 +23,11 @@ internal sealed class TxnOffsetCommitHandler(LimitMonitor limits) : IProducerHan
             who.TransactionalId, Decide, ct, roomFor: commits, ifTooLarge: TransactionError.InvalidCommitOffsetSize);
         await coordinator.Starts.StoreHeldAsync(groupId, ct);
         var error = decision.Error != TransactionError.None ? decision.Error.ToKafka() : refusal.ToKafka();
+        if (error == KafkaError.None && request.Generation >= 0)
+        {
+            await coordinator.EmptyPartitions.CommitStartsAsync(groupId, commits, ct);
+        }
+
         return error == KafkaError.None ? new TxnOffsetCommitResponse(0, errors) : TransactionResponses.With(request, error);
 
         // The member is checked under the log's lock. So its offsets are pending before a rebalance gives its partitions to another.

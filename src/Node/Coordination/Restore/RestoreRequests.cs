@@ -55,7 +55,7 @@ internal sealed class RestoreRequests(
             }
 
             var plan = await plans.MakeAsync(state, step, ct);
-            plan = (await plans.ExamineAsync(plan, ct)).WithScope();
+            plan = (await plans.ExamineAsync(plan, ct)).ToStore();
             await release.RequireAsync(ct);
             await commands.WriteAsync(plan.Commands(role.Mirror?.Topics, ClusterId), producer: null, author: null, ct, CheckUnchanged);
             runner.Wake();

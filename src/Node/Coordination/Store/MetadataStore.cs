@@ -222,8 +222,21 @@ internal sealed class MetadataStore
                 throw refusal.ToExceptionWithRetryAfter();
             }
 
-            return encoded ?? new EncodedCommands(commands, write.Producer);
+            var implied = ImpliedBy(write, commands, head);
+            return implied.Count == 0 && encoded is not null ? encoded : new EncodedCommands([.. commands, .. implied], write.Producer);
         }
+    }
+
+    /// <summary>The changes of groups' offsets that belong into the same append. A secondary gets those from its primary.</summary>
+    private static IReadOnlyList<MetadataCommand> ImpliedBy(
+        MetadataWrite write, IReadOnlyList<MetadataCommand> commands, MetadataState head)
+    {
+        if (write.MirroredUnder is not null)
+        {
+            return [];
+        }
+
+        return GroupPositions.ImpliedBy(head, commands);
     }
 
     private ApiError? CheckRole(MetadataWrite write, IReadOnlyList<MetadataCommand> commands, MetadataState head)
