@@ -31,7 +31,7 @@ public static class MetadataRoutes
     };
 
     /// <summary>Sets the offsets of a group that has no members.</summary>
-    /// <remarks>409 if it has members, if an open transaction has one of these offsets, or if an <c>ifOffset</c> does not hold.</remarks>
+    /// <remarks>409 if it has members, or if an <c>ifOffset</c> does not hold.</remarks>
     /// <response code="200">The offsets are durable, unless it was a dry run.</response>
     public static HttpRoute<OffsetResetRequest, OffsetResetResponse> ResetOffsets { get; } = new(
         HttpMethod.Post, "/metadata/reset-offsets", Caller.Client, RouteTag.Catalogue)

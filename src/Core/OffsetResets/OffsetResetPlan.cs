@@ -52,7 +52,7 @@ public sealed class OffsetResetPlan
         var groupId = GroupIdOf(state, name);
         var group = state.Groups.GetValueOrDefault(groupId);
         var changes = offsets.Select(o => (Reset: o, Command: CommandOf(state, groupId, o, request.Delete || o.Delete)))
-            .Where(o => o.Reset.Offset >= 0 || group?.OffsetOf(o.Command.Topic, o.Command.Partition) is not null)
+            .Where(o => o.Reset.Offset >= 0 || PendingOffsets.IsStoredOrPending(state, o.Command))
             .ToList();
         return changes.Count > 0
             ? new(name, groupId, changes, isNew: group is null) { Deletes = request.Delete }
@@ -77,18 +77,8 @@ public sealed class OffsetResetPlan
             return HasMembers(Name, group.Members.Length);
         }
 
-        var pending = head.Transactions.ById.Values.Where(t => t.Phase == TransactionPhase.Ongoing)
-            .SelectMany(t => t.Offsets.Where(o => o.GroupId == GroupId).Select(o => (o.Topic, o.Partition, t.TransactionalId)))
-            .ToLookup(o => (o.Topic, o.Partition), o => o.TransactionalId);
         foreach (var (reset, command) in _offsets)
         {
-            if (pending[(command.Topic, command.Partition)].FirstOrDefault() is { } producer)
-            {
-                return ApiError.Conflict(
-                    $"The open transaction of '{Names.Shown(producer)}' has an offset for {NameOf(reset)}, which would replace the reset. "
-                    + "Retry when it has ended or timed out.");
-            }
-
             // The new offset passes too, so that a request may come twice.
             var committed = OffsetIn(group, command);
             if (reset.IfOffset is { } expected && committed != expected && committed != reset.Offset)

@@ -91,7 +91,10 @@ public sealed class RestorePlanner(MetadataState state, RestoreRecord restore, s
             SwappedAfter = DateTimeOffset.FromUnixTimeMilliseconds(now.ToUnixTimeMilliseconds() - 1),
             Unconfirmed = unconfirmed,
         };
-        return [.. restore.Topics.SelectMany(SwapOf), .. RestorePosition.Commands(state, restore.Positions), new PutRestore(swapped)];
+        List<MetadataCommand> resets = [.. RestorePosition.Commands(state, restore.Positions)];
+
+        // Pending offsets are replaced first: those commands have each transaction's header as of this state.
+        return [.. PendingOffsets.SupersededBy(state, resets), .. restore.Topics.SelectMany(SwapOf), .. resets, new PutRestore(swapped)];
     }
 
     /// <summary>Opens all topics.</summary>
@@ -156,20 +159,8 @@ public sealed class RestorePlanner(MetadataState state, RestoreRecord restore, s
         return RestoreUndo.Check(state, restore.Request.Undoes!, clusterId)?.Detail;
     }
 
-    private string? CheckStopped(RestorePosition position, Func<string, int> membersOf)
-    {
-        if (membersOf(position.GroupId) is > 0 and var members)
-        {
-            return OffsetResets.OffsetResetPlan.HasMembers(position.Group, members).Detail;
-        }
-
-        var pending = state.Transactions.ById.Values.FirstOrDefault(txn => txn.Phase == TransactionPhase.Ongoing
-            && txn.Offsets.Any(offset => offset.GroupId == position.GroupId && offset.Topic == position.Topic));
-        return pending is null
-            ? null
-            : $"The open transaction of '{Names.Shown(pending.TransactionalId)}' has offsets of group '{Names.Shown(position.Group)}'. "
-                + "It must end or time out first.";
-    }
+    private static string? CheckStopped(RestorePosition position, Func<string, int> membersOf) =>
+        membersOf(position.GroupId) is > 0 and var members ? OffsetResets.OffsetResetPlan.HasMembers(position.Group, members).Detail : null;
 
     private IEnumerable<MetadataCommand> SwapOf(RestoreMember member)
     {

@@ -70,9 +70,13 @@ public sealed record KafkaTransaction(long TxnId, string TransactionalId, long P
     [
         new PutTransaction(Header() with { Groups = Groups, Partitions = [.. Partitions.Take(PartitionsPerCommand)] }),
         .. Partitions.Chunk(PartitionsPerCommand).Skip(1).Select(some => new PutTransaction(Header() with { Partitions = some })),
-        .. MetadataBatches.Split(Offsets, o => OffsetBytes + (NoteCharBytes * (o.Note?.Length ?? 0)), OffsetBytesPerCommand)
-            .Select(some => new PutTransaction(Header() with { Offsets = some })),
+        .. ToAdd(Offsets),
     ];
+
+    /// <summary>The commands that add offsets to it, or replace those of the same partitions.</summary>
+    public IEnumerable<MetadataCommand> ToAdd(IEnumerable<TransactionOffset> offsets) =>
+        MetadataBatches.Split(offsets, o => OffsetBytes + (NoteCharBytes * (o.Note?.Length ?? 0)), OffsetBytesPerCommand)
+            .Select(some => new PutTransaction(Header() with { Offsets = some }));
 
     /// <summary>With the header of <paramref name="later"/>, and its entries in place of those with the same key or behind them.</summary>
     public KafkaTransaction Merge(KafkaTransaction later) => later with
@@ -142,10 +146,13 @@ public sealed record TransactionPartition(string Topic, int Partition, long Last
 /// <param name="Previous">From the decision on, the offset that it replaced. Only versions before 0.4.0 read it.</param>
 public sealed record TransactionOffset(string GroupId, string Topic, int Partition, long Offset, string? Note = null, long Previous = 0)
 {
-    /// <summary>The version of the decision that applied it; 0 if none has.</summary>
+    /// <summary>The version of the request that sent it, and then of the decision that applied it; 0 if it is not known.</summary>
     public long Version { get; init; }
 
     /// <summary>Which offset it is.</summary>
     [JsonIgnore]
     public (string GroupId, string Topic, int Partition) Key => (GroupId, Topic, Partition);
+
+    /// <summary>What it commits.</summary>
+    public OffsetState State() => OffsetState.Of(Offset, Note);
 }

@@ -151,11 +151,12 @@ public sealed class TransactionCoordinator(MetadataState state, DateTimeOffset n
 
         var producer = _table.Producers[who.TransactionalId];
         var next = producer with { Version = _nextId, CommitsOffsets = true };
-        var changed = open!.Header() with { Offsets = [.. offsets.Except(open.Offsets)] };
+        var sent = PendingOffsets.ChangesIn(_table, open!, offsets).Select(offset => offset with { Version = _nextId });
+        var changed = open!.Header() with { Offsets = [.. sent] };
         return !open.Groups.Contains(groupId, StringComparer.Ordinal) ? TransactionDecision.Of(TransactionError.InvalidTxnState)
             : changed.Offsets.Count == 0 ? Done
             : seenVersion != producer.Version ? Retry
-            : Write([.. changed.ToCommands().Skip(1), new PutTransactionalProducer(next)])
+            : Write([.. open.ToAdd(changed.Offsets), new PutTransactionalProducer(next)])
                 .Within(UsageOf(open.Merge(changed).Offsets, groupId));
     }
 
@@ -201,7 +202,13 @@ public sealed class TransactionCoordinator(MetadataState state, DateTimeOffset n
             return producer!.Committed == commit ? Done : TransactionDecision.Of(TransactionError.InvalidTxnState);
         }
 
-        return seenVersion != producer!.Version || !IsOngoing(open) ? Retry : Write(new DecideTransaction(open.TxnId, commit, _nextId));
+        if (seenVersion != producer!.Version || !IsOngoing(open))
+        {
+            return Retry;
+        }
+
+        var superseded = commit ? PendingOffsets.SupersededBy(_table, open) : [];
+        return Write([new DecideTransaction(open.TxnId, commit, _nextId), .. superseded]);
     }
 
     /// <summary>Aborts a transaction that <see cref="MustAbort"/>, and fences its producer, which may still send parts of it.</summary>

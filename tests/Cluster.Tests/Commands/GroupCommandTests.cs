@@ -193,7 +193,6 @@ public sealed class GroupCommandTests
     [InlineData("classic", "has 1 active member", 4)]
     [InlineData("consumer", "has 1 active member", 4)]
     [InlineData("commit", "in Orders-0 has changed from 4 to 6", 6)]
-    [InlineData("transaction", "The open transaction of 'copier' has an offset for Orders-0", 4)]
     public Task What_a_client_does_after_the_preview_wins(string act, string refusal, long offset) => RunAsync(async cluster =>
     {
         await CommitAsync(cluster, 4);
@@ -215,7 +214,6 @@ public sealed class GroupCommandTests
         Task ActAsync() => act switch
         {
             "commit" => CommitAsync(cluster, 6),
-            "transaction" => CommitInOpenTransactionAsync(cluster),
             _ => MemberOf(cluster, new() { UsesConsumerProtocol = act == "consumer" }).JoinAsync(),
         };
     });
@@ -276,15 +274,6 @@ public sealed class GroupCommandTests
     {
         using var client = await cluster.ConnectAsync(cluster.A);
         Assert.Empty(await client.ErrorsAsync(new OffsetCommitRequest(Group, -1, "", null, -1, [new(Topic, [new(0, offset)])])));
-    }
-
-    private static async Task CommitInOpenTransactionAsync(TestCluster cluster)
-    {
-        var (_, id) = await Producer.InitAsync(new KafkaClient(cluster, "copier", new()), "copier");
-        using var client = await cluster.ConnectAsync(cluster.A);
-        Assert.Empty(await client.ErrorsAsync(new AddOffsetsToTxnRequest("copier", id.Id, id.Epoch, Group)));
-        var commit = new TxnOffsetCommitRequest("copier", Group, id.Id, id.Epoch, -1, "", null, [new(Topic, [new(0, 8)])]);
-        Assert.Empty(await client.ErrorsAsync(commit));
     }
 
     private static async Task<long> OffsetAsync(TestCluster cluster)

@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Transactions;
 using BitFaster.Caching.Lru;
 
 namespace Baton.Node.Coordination.Groups;
@@ -27,7 +28,9 @@ internal sealed class UnchangedCommits(TimeProvider time)
     {
         var oldest = time.GetUtcNow() - RewriteAfter;
         return producer?.Sequence is { } sequence && _sequences.TryGet(producer.Id, out var last)
-            && (sequence <= last || (sequence == last + 1 && commits.TrueForAll(IsStored)));
+            && (sequence <= last || (sequence == last + 1 && commits.TrueForAll(IsStored) && !SupersedesPending()));
+
+        bool SupersedesPending() => PendingOffsets.SupersededBy(state, commits).Count > 0;
 
         bool IsStored(CommitOffset c) => state.Groups.GetValueOrDefault(c.GroupId)?.OffsetOf(c.Topic, c.Partition) is { } stored
             && (stored.Offset, stored.Note) == (c.Offset, c.Note) && stored.At > oldest;

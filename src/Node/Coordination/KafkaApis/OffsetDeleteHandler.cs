@@ -1,5 +1,6 @@
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
+using Baton.Core.Transactions;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Coordination.Groups;
@@ -43,8 +44,9 @@ internal sealed class OffsetDeleteHandler : IKafkaHandler<OffsetDeleteRequest>
                 .ToList();
             errors.Add(new PartitionErrors(topic.Name, partitions));
             commands.AddRange(partitions
-                .Where(p => p.Error == KafkaError.None && group?.OffsetOf(known!.Name, p.Index) is not null)
-                .Select(p => OffsetState.Deleted.StoreIn(groupId, known!.Name, p.Index, known.TopicId)));
+                .Where(p => p.Error == KafkaError.None && group is not null)
+                .Select(p => OffsetState.Deleted.StoreIn(groupId, known!.Name, p.Index, known.TopicId))
+                .Where(deletion => PendingOffsets.IsStoredOrPending(state, deletion)));
         }
 
         if (commands.Count > 0)

@@ -40,7 +40,7 @@ internal sealed class OffsetFetchHandler(MirrorRole role, ResumePositions resume
 
         var state = hasTransactions ? await coordinator.Transactions.ReadCompletedAsync() : coordinator.Store.Cached;
         var open = request.RequireStable ? state.Transactions.ById.Values.Where(t => t.Phase != TransactionPhase.Committed) : [];
-        var pending = open.SelectMany(t => t.Offsets)
+        var pending = open.SelectMany(t => t.Offsets).Where(o => o.State().Kind != OffsetKind.Deleted)
             .ToLookup(o => o.GroupId, o => new PartitionKey(o.Topic, o.Partition), StringComparer.Ordinal);
         foreach (var asked in context.ClientId.Length > 0 ? request.Groups : [])
         {

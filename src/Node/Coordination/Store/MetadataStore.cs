@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Ids;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
+using Baton.Core.Transactions;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Metadata;
@@ -236,7 +237,8 @@ internal sealed class MetadataStore
             return [];
         }
 
-        return GroupPositions.ImpliedBy(head, commands);
+        var superseded = write.Commands is null ? [] : PendingOffsets.SupersededBy(head, commands);
+        return [.. superseded, .. GroupPositions.ImpliedBy(head, commands)];
     }
 
     private ApiError? CheckRole(MetadataWrite write, IReadOnlyList<MetadataCommand> commands, MetadataState head)

@@ -56,7 +56,7 @@ internal sealed record MetadataWrite
     /// <summary>Work that follows the write, and must not wait for a quorum or a secondary that is away.</summary>
     public Func<MetadataAppend, Task>? WhenDurable { get; init; }
 
-    /// <summary>A write of at least one command.</summary>
+    /// <summary>A write of at least one command. Its offsets supersede those of open transactions.</summary>
     public static MetadataWrite Of(params IReadOnlyList<MetadataCommand> commands) =>
         new(commands, _ => commands) { WaitsForLag = true, RoomFor = commands };
 
