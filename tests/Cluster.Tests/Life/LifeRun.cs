@@ -53,6 +53,7 @@ internal sealed partial class LifeRun
     private readonly History _history;
     private readonly Archive? _archive;
     private readonly Mistakes? _mistakes;
+    private readonly Mailer _mailer;
     private readonly NewGroups _newGroups;
     private readonly NewConsumers _newConsumers;
     private readonly PromotionReaders _promotionReaders;
@@ -80,6 +81,7 @@ internal sealed partial class LifeRun
         _history = new History(cluster, plan);
         _archive = plan.SetUp.HasFlag(Features.Since) ? new Archive(cluster, plan.SetUp) : null;
         _mistakes = plan.SetUp.HasFlag(Features.Undo) ? new Mistakes(cluster, _ledger, _topics, _applications.Payments) : null;
+        _mailer = new Mailer(cluster, ledger: _ledger, restores: _mistakes is not null);
         _newGroups = new NewGroups(cluster, _topics);
         _newConsumers = new NewConsumers(cluster, _ledger, _topics, _pace);
         _promotionReaders = new PromotionReaders(cluster, _ledger, _topics);
@@ -240,6 +242,8 @@ internal sealed partial class LifeRun
         var primary = await UntilHealthyAsync();
         _waitingFor = "the undoing of a mistake";
         await (_mistakes?.UndoAndRepeatAsync(primary, mark) ?? Task.CompletedTask);
+        _waitingFor = "the group with the clients' defaults";
+        await _mailer.AuditAndChangeAsync(primary);
         _waitingFor = "a transaction in the archive";
         await (_archive?.WriteAsync(primary) ?? Task.CompletedTask);
         _waitingFor = "`baton verify`";

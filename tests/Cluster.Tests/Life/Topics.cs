@@ -48,7 +48,8 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
     public static bool IsTransactional(string name) => name is Copy or Payments or Balances;
 
     /// <summary><see cref="History"/>, <see cref="Archive"/>, <see cref="Mistakes"/> and others check their own topics.</summary>
-    public static bool IsInLedger(TopicMetadata topic) => topic.Name is not (AgedTopic.Name or Mistakes.Table) && !Archive.Has(topic.Name!)
+    public static bool IsInLedger(TopicMetadata topic) => topic.Name is not (AgedTopic.Name or Mistakes.Table or Mailer.Topic)
+        && !Archive.Has(topic.Name!)
         && !Array.Exists([Mistakes.Earlier, AddedTopic.Prefix], prefix => topic.Name!.StartsWith(prefix, StringComparison.Ordinal));
 
     public async Task SetUpAsync()

@@ -1,3 +1,4 @@
+using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Metadata;
@@ -6,7 +7,8 @@ namespace Baton.Cluster.Tests.Restore;
 
 /// <summary>
 /// Random restores, undos, cancellations and pasted commands, with kills and promotions during them. After each, the counter is exact, or
-/// the command had warned of that. <c>BATON_SEED</c> chooses other sequences.
+/// the command had warned of that. A group with the clients' defaults, whose topic also grows, misses nothing.
+/// <c>BATON_SEED</c> chooses other sequences.
 /// </summary>
 public sealed class RestoreSequenceTests
 {
@@ -32,11 +34,15 @@ public sealed class RestoreSequenceTests
         return Pair.RunAsync(Pair.Plan with { Nodes = 2, Seed = seed, Timeout = TimeSpan.FromHours(1) }, async pair =>
         {
             var (app, at) = await Counter.CreateAsync(pair.Cluster);
-            var sequence = new Sequence(pair, app, new Random(seed), at);
+            var reader = new DefaultGroup("reader", "out");
+            await reader.BeginAsync(app.NewClient(), feed: () => app.FeedAndRunAsync(1));
+            var sequence = new Sequence(pair, app, reader, new Random(seed), at);
             for (var step = 0; step < Steps; step++)
             {
                 await sequence.StepAsync();
             }
+
+            Assert.Empty(await reader.FindMissedAsync(app.NewClient()));
 
             // Refused commands alone would keep the counter exact too.
             var done = (await app.RestoresAsync()).Where(restore => restore.State == RestoreState.Done).ToList();
@@ -45,9 +51,10 @@ public sealed class RestoreSequenceTests
         });
     }
 
-    private sealed class Sequence(Pair pair, Counter app, Random random, string firstMark)
+    private sealed class Sequence(Pair pair, Counter app, DefaultGroup reader, Random random, string firstMark)
     {
         private readonly TestCluster _cluster = pair.Cluster;
+        private readonly Random _readerRandom = pair.Cluster.Streams.Next("reader");
 
         /// <summary>Times at which the counter was exact.</summary>
         private readonly List<string> _marks = [firstMark];
@@ -77,6 +84,27 @@ public sealed class RestoreSequenceTests
                 Assert.True((await app.StateAsync()).IsExact, string.Join('\n', _history));
                 _marks.Add(await app.MarkAsync());
             }
+
+            await StepReaderAsync();
+        }
+
+        /// <summary>The group is stopped for some steps, and is a member during others.</summary>
+        private async Task StepReaderAsync()
+        {
+            var client = app.NewClient();
+            if (_readerRandom.Next(4) == 0)
+            {
+                await reader.GrowAsync(client);
+            }
+
+            await reader.FeedAsync(client, firstPartition: 1);
+            if (_readerRandom.Next(2) == 0)
+            {
+                var missed = await reader.FindMissedAsync(client, leaves: _readerRandom.Next(2) == 0);
+                Assert.True(missed.Count == 0, $"The reader has missed {string.Join(", ", missed)}:\n{string.Join('\n', _history)}");
+            }
+
+            client.Process.Kill();
         }
 
         private T Any<T>(IReadOnlyList<T> items) => items[random.Next(items.Count)];
