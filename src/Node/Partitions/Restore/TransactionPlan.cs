@@ -3,7 +3,6 @@ using Baton.Core.Restore;
 using Baton.Core.Transactions;
 using Baton.Core.Wal;
 using Baton.Node.Log;
-using Baton.Node.Readers;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Partitions.Restore;
