@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Groups;
 
 namespace Baton.Core.Metadata;
 
@@ -54,12 +53,11 @@ public static class GroupPositions
         var grown = commands.OfType<GrowTopic>().SelectMany(grow => OfGrown(state, after, grow.Name));
         var restored = commands.OfType<RestoreTopic>().SelectMany(restore => OfRestored(after, restore));
         var commits = restored.Concat(grown).DistinctBy(c => (c.GroupId, c.Topic, c.Partition)).Take(MaxCommits + 1).ToList();
-        var room = Math.Clamp(GroupCaps.Offsets.Max - after.OffsetCount, 0, MaxCommits);
-        if (commits.Count > room)
+        if (commits.Count > MaxCommits)
         {
             throw new ApiException(
                 ApiErrorCode.InvalidArgument,
-                $"The groups that read topic {after.Topics[commits[0].Topic].KafkaName} need more than {room} offsets in its new "
+                $"The groups that read topic {after.Topics[commits[0].Topic].KafkaName} need more than {MaxCommits} offsets in its new "
                 + "partitions, or they would skip messages. Delete unused groups with `baton groups delete`, or add fewer partitions.");
         }
 

@@ -48,6 +48,19 @@ public sealed class GroupPositionTests
     });
 
     [Fact]
+    public Task The_most_offsets_that_added_partitions_may_need_fit_one_append() => RunAsync(async app =>
+    {
+        const int groups = 1_000;
+        var names = Enumerable.Range(0, groups).Select(n => $"{n}".PadLeft(40, 'g')).ToList();
+        await app.Cluster.A.Client.RunAsync([.. names.Select(name => new CreateConsumerGroup(name))]);
+        await app.Cluster.A.Client.RunAsync([.. names.Select(name => new CommitOffset(name, "t", 0, 1))]);
+
+        await new AdminClient(app.Client).GrowTopicAsync("t", 102);
+
+        Assert.Equal(0, (await new GroupMember(app.Client, names[^1], "t").FetchCommitsAsync([101]))[0].Offset);
+    });
+
+    [Fact]
     public Task A_new_group_does_not_get_the_history_of_its_quiet_partitions_when_the_topic_grows() => RunAsync(async app =>
     {
         await app.Group.FeedAsync(app.Client);

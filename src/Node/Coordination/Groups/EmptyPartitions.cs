@@ -42,16 +42,18 @@ internal sealed class EmptyPartitions(MetadataStore store, ResumePositions leade
         }
 
         var topics = uncommitted.Values.Select(partition => partition.Topic).Distinct(StringComparer.Ordinal);
-        var write = MetadataWrite.Decided(head => [.. topics.SelectMany(topic => GroupPositions.OfEmpty(head, groupId, topic, empty))]);
         try
         {
-            await store.WriteAsync(write with { Level = WriteLevel.Durable }, ct);
+            await store.WriteAsync(MetadataWrite.Decided(Starts) with { Level = WriteLevel.Durable, RoomFor = Starts(state) }, ct);
         }
         catch (ApiException e) when (e.Error.Limit is { } limit)
         {
             // The member's own commit has succeeded.
             limits.Rejected(limit, $"the offsets of group {Names.Shown(state.Groups[groupId].Name ?? groupId)} in empty partitions");
         }
+
+        IReadOnlyList<MetadataCommand> Starts(MetadataState at) =>
+            [.. topics.SelectMany(topic => GroupPositions.OfEmpty(at, groupId, topic, empty))];
     }
 
     private IEnumerable<Uncommitted> FindUncommitted(MetadataState state, string groupId, IGrouping<string, int> committed)

@@ -49,24 +49,23 @@ internal sealed partial class IdleEviction(
     private TimeSpan MinOffsetAge => Retention ?? IdleState.MinOffsetAge;
 
     /// <summary>Runs a write. If a table is full, evicts and runs it again.</summary>
-    /// <param name="wanted">See <see cref="IdleState.MakeRoom"/>.</param>
+    /// <param name="wanted">After a refusal, what to make room for: see <see cref="IdleState.MakeRoom"/>.</param>
     /// <param name="writeAsync">The write.</param>
     /// <param name="ct">Gives up.</param>
     /// <exception cref="ApiException">The write's own, if too little may be evicted; Unavailable if others took the room.</exception>
     public async Task<T> WithRoomAsync<T>(
-        IReadOnlyList<MetadataCommand> wanted, Func<Task<T>> writeAsync, CancellationToken ct)
+        Func<IReadOnlyList<MetadataCommand>> wanted, Func<Task<T>> writeAsync, CancellationToken ct)
     {
         for (var attempt = 0; attempt < Attempts; attempt++)
         {
             try
             {
-                var written = await writeAsync();
-                ObserveTables();
-                return written;
+                return await writeAsync();
             }
             catch (ApiException e) when (e.Error.Limit is { } table && IdleState.Tables.Contains(table))
             {
-                if (!await MakeRoomAsync(table, wanted, ct))
+                var commands = wanted();
+                if ((commands.Count == 0 && table != TransactionCaps.Ids) || !await MakeRoomAsync(table, commands, ct))
                 {
                     throw;
                 }
@@ -130,8 +129,8 @@ internal sealed partial class IdleEviction(
         }
     }
 
-    // Observed and not tracked: a full table that can evict is not a problem for status to report.
-    private void ObserveTables()
+    /// <summary>Observed and not tracked: a full table that can evict is not a problem for status to report.</summary>
+    public void ObserveTables()
     {
         foreach (var table in IdleState.Tables)
         {

@@ -146,7 +146,8 @@ internal sealed class MetadataStore
             await _log.Mirror.Secondaries.AdmitAsync(isAwaited);
         }
 
-        var append = await Eviction.WithRoomAsync(write.RoomFor, () => AppendAsync(write, awaitedBy, ct), ct);
+        var append = await AppendAsync(write, awaitedBy, ct);
+        Eviction.ObserveTables();
         _metrics.Written(append.Commands);
         if (write.WhenDurable is { } whenDurable)
         {
@@ -189,10 +190,11 @@ internal sealed class MetadataStore
     private async Task<MetadataAppend> AppendAsync(MetadataWrite write, RoleSnapshot? awaitedBy, CancellationToken ct)
     {
         var encoded = write.Commands is { } known ? new EncodedCommands(known, write.Producer) : null;
+        IReadOnlyList<MetadataCommand> implied = [];
         MetadataAppend append;
         try
         {
-            append = await _log.AppendAsync(Decide, ct);
+            append = await Eviction.WithRoomAsync(Wanted, () => _log.AppendAsync(Decide, ct), ct);
         }
         catch (ApiException e) when (awaitedBy?.Mirror is not null
             && e.Error is { Code: ApiErrorCode.Conflict or ApiErrorCode.NotFound, Limit: null })
@@ -210,6 +212,8 @@ internal sealed class MetadataStore
 
         return append;
 
+        IReadOnlyList<MetadataCommand> Wanted() => write.MirroredUnder is null ? [.. write.RoomFor, .. implied] : [];
+
         EncodedCommands? Decide(MetadataState head)
         {
             var commands = write.Decide(head);
@@ -223,7 +227,7 @@ internal sealed class MetadataStore
                 throw refusal.ToExceptionWithRetryAfter();
             }
 
-            var implied = ImpliedBy(write, commands, head);
+            implied = ImpliedBy(write, commands, head);
             return implied.Count == 0 && encoded is not null ? encoded : new EncodedCommands([.. commands, .. implied], write.Producer);
         }
     }
