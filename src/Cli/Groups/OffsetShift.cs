@@ -1,9 +1,7 @@
 using System.Globalization;
-using Baton.Cli.Catalogue;
 using Baton.Cli.Clusters;
 using Baton.Cli.Text;
 using Baton.Core.Api;
-using Baton.Core.HttpApi;
 using Baton.Core.Lag;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
@@ -56,7 +54,7 @@ internal sealed class OffsetShift(ClusterApi cluster)
             var query = string.Create(CultureInfo.InvariantCulture, $"offset={Offsets.Of(lsn)}&shift={remaining}&max=0");
             try
             {
-                var page = await _retries.RunAsync(end => ReadAsync(partition, query, end), ct);
+                var page = await _retries.RunAsync(end => PartitionPages.ReadAsync(cluster, partition, query, end), ct);
                 (lsn, remaining) = (page.NextOffset + 1, page.RemainingShift ?? 0);
             }
             catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.CorruptMessage))
@@ -65,18 +63,5 @@ internal sealed class OffsetShift(ClusterApi cluster)
                 return (Offsets.Of(estimate), "counted in offsets: the log is damaged");
             }
         }
-    }
-
-    private async Task<MessagePage> ReadAsync(SelectedPartition partition, string query, CancellationToken ct)
-    {
-        if (cluster.Cluster.Profile.Gateway is { } gateway)
-        {
-            var route = MessageRoutes.ConsumeMessages.At(partition.TopicName).At(partition.Number).WithQuery(query);
-            return await cluster.NodeAsync(gateway, route, ct);
-        }
-
-        var leader = await MetadataClient.AskAsync(cluster, MetadataRoutes.ReadNode.At(partition.Partition.Leader!), ct);
-        var records = MessageRoutes.ReadRecords.At(partition.Partition.Channel).WithQuery(query);
-        return await cluster.NodeAsync(leader.Node!.Endpoint, records, ct);
     }
 }

@@ -72,6 +72,7 @@ internal static class ResetCommand
         }
 
         var (isDryRun, subject) = (asked.Parsed.GetValue(DryRun), $"{Lines.Count(rows.Count, "offset")} of group {name}");
+        await PrintSkippedAsync(asked, rows, ct);
         if (!isDryRun)
         {
             if (!await Confirmation.AskAsync(asked, name, $"This resets {subject}.", ct))
@@ -90,6 +91,7 @@ internal static class ResetCommand
             NewOffset = row.Reset.Offset,
             EndOffset = row.End,
             Lag = lag.Find(row.Reset.Topic, row.Reset.Partition)?.Messages,
+            MaxSkipped = row.Skipped?.MaxMessages,
             row.Note,
         });
         asked.Print(
@@ -104,7 +106,8 @@ internal static class ResetCommand
         var (partitions, committed) = (past.Select((await TopicListing.ReadAsync(cluster, ct)).Topics, named), group.CommittedOffsets());
         var starts = await LookUpAsync(cluster, partitions, ChannelTime.Earliest, ct);
         var ends = await LookUpAsync(cluster, partitions, ChannelTime.Latest, ct);
-        var rows = partitions.Select(p => past.RowOf(p, OffsetIn(p), starts[p.Key], Offsets.Of(ends[p.Key].Lsn)));
+        var rows = partitions.Select(
+            p => past.RowOf(p, OffsetIn(p), starts[p.Key], Offsets.Of(ends[p.Key].Lsn))?.WithSkipped(p, starts[p.Key]));
         return rows.OfType<ResetRow>().ToList() is [_, ..] some
             ? some
             : throw new RefusedException("the group had no offset in these partitions then, and has none now.");
@@ -150,7 +153,8 @@ internal static class ResetCommand
             (long, string?)? shifted = target.IsShift ? await shift.FindAsync(p, OffsetIn(p), target.Offset, start, endLsn, ct) : null;
             long? found = atTime is null ? null : Offsets.Of(atTime[p.Key].Lsn);
             var (offset, note) = target.Resolve(shifted, Offsets.Of(start.Lsn), Offsets.Of(endLsn), found);
-            return new ResetRow(new OffsetReset(p.TopicName, p.Number, offset, OffsetIn(p), p.Topic.TopicId), Offsets.Of(endLsn), note);
+            var reset = new OffsetReset(p.TopicName, p.Number, offset, OffsetIn(p), p.Topic.TopicId);
+            return new ResetRow(reset, Offsets.Of(endLsn), note).WithSkipped(p, start);
         }
 
         long OffsetIn(SelectedPartition p) => committed.GetValueOrDefault(p.Key)?.Committed() ?? CommittedOffset.None.Offset;
@@ -200,6 +204,15 @@ internal static class ResetCommand
         {
             throw new CannotLookException(e.Message, "The change may have been made: check with `baton groups` before you retry.");
         }
+    }
+
+    // Messages are shown only to someone who still decides, and stay out of the logs of a script that resets.
+    private static Task PrintSkippedAsync(Asked asked, List<ResetRow> rows, CancellationToken ct)
+    {
+        var isDecided = asked.Parsed.GetValue(Confirmation.Yes) && !asked.Parsed.GetValue(DryRun);
+        var ranges = rows.Select(row => row.Skipped).OfType<SkippedRange>().ToList();
+        asked.Output.Flush();
+        return asked.Json ? Task.CompletedTask : SkipPreview.PrintAsync(asked.Cluster, ranges, readsMessages: !isDecided, ct);
     }
 
     private static void Print(Output output, List<ResetRow> rows, GroupLag lag)

@@ -164,6 +164,64 @@ public sealed class GroupCommandTests
     });
 
     [Fact]
+    public Task The_preview_counts_and_shows_the_messages_that_a_reset_skips() => RunAsync(async cluster =>
+    {
+        await CommitAsync(cluster, 2);
+
+        var one = await cluster.Operator.RunAsync("groups reset Billing --shift-by 1");
+        var all = await cluster.Operator.RunAsync("groups reset Billing --to-latest --dry-run");
+        var back = await cluster.Operator.RunAsync("groups reset Billing --to-earliest --dry-run");
+        var json = await cluster.ExpectAsync("groups reset Billing --to-offset 5 --topic Orders-0 --dry-run --json");
+
+        Assert.Matches(@"^This skips 1 message of Orders-0, at offset 2\.\n  2 .* k  m2\n.*Type Billing", one.Error);
+        Assert.Matches(@"^This skips 8 messages of Orders-0, at offsets 2 to 9\.(\n  [2-6] .* m[2-6]){5}\n  …$", all.Error);
+        Assert.Empty(back.Error);
+        Assert.Equal(3, (int?)JsonNode.Parse(json)!["offsets"]![0]!["maxSkipped"]);
+    });
+
+    [Fact]
+    public Task Deleted_and_aborted_records_and_markers_are_not_counted_as_skipped() => RunAsync(async cluster =>
+    {
+        await CommitAsync(cluster, 2);
+        using var admin = await cluster.ConnectAsync(cluster.A);
+        Assert.Empty(await admin.ErrorsAsync(new DeleteRecordsRequest([new(Topic, [new(0, 8)])], 10_000)));
+        var (producer, id) = await Producer.InitAsync(new KafkaClient(cluster, "aborter", new()), "aborter");
+        Assert.Empty(await admin.ErrorsAsync(new AddPartitionsToTxnRequest("aborter", id.Id, id.Epoch, [new(Topic, [0])])));
+        await producer.SendAsync(Topic, 0, new Message(-1, "k", "aborted"));
+        Assert.Empty(await admin.ErrorsAsync(new EndTxnRequest("aborter", id.Id, id.Epoch, false)));
+
+        await cluster.ExpectEventuallyAsync("groups reset Billing --to-latest --dry-run", 0, "2 messages of Orders-0, at offsets 8 to 11");
+    });
+
+    [Fact]
+    public Task A_confirmed_reset_reads_no_message_and_one_that_may_not_read_them_goes_on() => RunAsync(async cluster =>
+    {
+        await CommitAsync(cluster, 2);
+        var reads = Tap.Reject(cluster.A.Gateways[0], "GET /topics/Orders/partitions/0/messages", 403);
+
+        await cluster.ExpectAsync("groups reset Billing --topic Orders-0 --to-offset 4 --yes", 0, "skips up to 2 messages of Orders-0");
+        Assert.Empty(reads.Requests);
+
+        cluster.Operator.Typed = Group;
+        var printed = await cluster.ExpectAsync("groups reset Billing --topic Orders-0 --to-offset 7", 0, "skips up to 3 messages");
+        Assert.Contains("They cannot be shown", printed, StringComparison.Ordinal);
+        Assert.Equal(7, await OffsetAsync(cluster));
+    });
+
+    [Fact]
+    public Task Beyond_the_first_partitions_the_skipped_messages_are_added_up() => RunAsync(async cluster =>
+    {
+        await cluster.ExpectAsync("topics create Wide --partitions 7");
+        await cluster.ExpectAsync("groups reset Billing --topic Wide --to-earliest --yes");
+        for (var partition = 0; partition < 7; partition++)
+        {
+            await cluster.ExpectAsync($"topics produce Wide a b -p {partition}");
+        }
+
+        await cluster.ExpectAsync("groups reset Billing --to-latest --dry-run", 0, "skips up to 4 messages of 2 more partitions");
+    });
+
+    [Fact]
     public Task A_mistaken_or_unconfirmed_change_says_why_and_changes_nothing() => RunAsync(async cluster =>
     {
         await CommitAsync(cluster, 4);

@@ -1,0 +1,27 @@
+using Baton.Cli.Text;
+using Baton.Core.Api;
+using Baton.Core.Mirror;
+using Baton.Core.OffsetResets;
+
+namespace Baton.Cli.Groups;
+
+/// <summary>The retained offsets that a reset moves a group past.</summary>
+/// <param name="Partition">Where.</param>
+/// <param name="From">The first of them.</param>
+/// <param name="End">The new offset.</param>
+/// <param name="MaxMessages">How many lie outside the gaps. Markers, and aborted or compacted records, are among them.</param>
+internal sealed record SkippedRange(SelectedPartition Partition, long From, long End, long MaxMessages)
+{
+    /// <summary>Null if nothing is skipped, or the group has no offset: then its consumers' settings decide what it reads.</summary>
+    public static SkippedRange? Of(SelectedPartition partition, OffsetReset reset, FoundOffset start)
+    {
+        if (reset is not { Delete: false, IfOffset: >= 0 and var committed })
+        {
+            return null;
+        }
+
+        var from = Math.Max(committed, Offsets.Of(start.Lsn));
+        var count = LogGaps.Between(from + 1, reset.Offset + 1, start.Gaps ?? []);
+        return count > 0 ? new SkippedRange(partition, from, reset.Offset, count) : null;
+    }
+}
