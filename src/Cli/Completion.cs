@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Baton.Cli.Text;
+using Baton.Core.Settings;
 
 namespace Baton.Cli;
 
@@ -36,7 +37,15 @@ internal static class Completion
 
     public static Command Create()
     {
-        Shell.AcceptOnlyFromAmong("bash", "zsh", "fish");
+        string[] shells = ["bash", "zsh", "fish"];
+        Shell.CompletionSources.Add(shells);
+        Shell.Validators.Add(given =>
+        {
+            if (given.Tokens is [var token] && !shells.Contains(token.Value, StringComparer.Ordinal))
+            {
+                given.AddError(SettingText.Line(Shell.Name, token.Value, "give bash, zsh or fish."));
+            }
+        });
         var command = new Command("completion", "Print a shell completion script: source <(baton completion bash)");
         command.Arguments.Add(Shell);
         command.SetAction((parsed, _) => ExitCode.OfAsync(() => Output.ToAsync(

@@ -2,6 +2,7 @@ extern alias cli;
 
 using System.CommandLine;
 using System.Reflection;
+using Baton.DevHost.Commands;
 using cli::Baton.Cli;
 
 namespace Baton.Cli.Tests;
@@ -42,6 +43,47 @@ public sealed class CommandTreeTests
 
         Assert.NotEmpty(factories);
         Assert.True(missing.Count == 0, $"Add these to CommandLine.Root, or to their parent command: {string.Join(", ", missing)}");
+    }
+
+    /// <summary>DevHost's commands are those below <c>local</c>.</summary>
+    [Theory]
+    [InlineData("2,147")]
+    [InlineData("99999999999999999999")]
+    [InlineData("many")]
+    public void An_error_in_any_typed_value_has_its_name_the_value_and_what_is_expected(string value)
+    {
+        var lines = TypedValues(CommandLine.Root, [], value).ToList();
+
+        Assert.Contains(lines, line => line.Name == "--to-offset");
+        Assert.Contains(lines, line => line.Name == "--nodes");
+        Assert.All(lines, line =>
+        {
+            var errors = TypedLine.Parse(CommandLine.Root, line.Words).Errors;
+            Assert.Contains(errors, error => error.StartsWith($"{line.Name} is \"{value}\": give ", StringComparison.Ordinal));
+            Assert.DoesNotContain(errors, error => error.Contains("System.", StringComparison.Ordinal));
+        });
+    }
+
+    private static IEnumerable<(string Name, string[] Words)> TypedValues(Command command, string[] path, string value)
+    {
+        string[] required = [.. command.Arguments.Where(a => a.Arity.MinimumNumberOfValues > 0).Select(_ => "x")];
+        required = command.Name == "pause" ? ["--reason", "x"] : required;
+        foreach (var option in command.Options.Where(o => IsTyped(o.ValueType) && o.Action is null))
+        {
+            yield return (option.Name, [.. path, .. required, $"{option.Name}={value}"]);
+        }
+
+        foreach (var (index, argument) in command.Arguments.Index().Where(a => IsTyped(a.Item.ValueType)))
+        {
+            yield return (argument.Name, [.. path, .. Enumerable.Repeat("x", index), value]);
+        }
+
+        foreach (var line in command.Subcommands.SelectMany(inner => TypedValues(inner, [.. path, inner.Name], value)))
+        {
+            yield return line;
+        }
+
+        static bool IsTyped(Type type) => type != typeof(string) && type != typeof(string[]) && type != typeof(DirectoryInfo);
     }
 
     private static IEnumerable<Command> WithSubcommands(Command command) =>

@@ -32,9 +32,9 @@ public sealed record TypedLine(ParseResult Parsed, IReadOnlyList<string> Errors)
             return new(root.Parse([.. rest, "--help"], Literal), Mistake(root.Parse(rest, Literal), rest) is { } wrong ? [wrong] : []);
         }
 
-        if (SplitWord(parsed, args) is { } split)
+        if ((SplitWord(parsed, args) ?? ValueErrors.OfFlag(parsed, OptionWords(args))) is { } misread)
         {
-            return new(parsed, [split]);
+            return new(parsed, [misread]);
         }
 
         // With --help or --version, the parser reports no errors and chooses their action.
@@ -50,7 +50,19 @@ public sealed record TypedLine(ParseResult Parsed, IReadOnlyList<string> Errors)
 
         return parsed.Errors.Count > 0 && parsed.CommandResult.Command is { Action: null } parent
             ? new(parsed, [$"Give a command: {string.Join(", ", parent.Subcommands.Select(c => c.Name))}."])
-            : new(parsed, [.. parsed.Errors.Select(e => e.Message)]);
+            : new(parsed, [.. parsed.Errors.Select(ValueErrors.TextOf)]);
+    }
+
+    /// <summary>The command's options, and those that it inherits.</summary>
+    internal static List<Option> OptionsInScope(CommandResult typed)
+    {
+        var options = typed.Command.Options.ToList();
+        for (var parent = typed.Parent as CommandResult; parent is not null; parent = parent.Parent as CommandResult)
+        {
+            options.AddRange(parent.Command.Options.Where(o => o.Recursive));
+        }
+
+        return options;
     }
 
     // The parser takes an unknown option for an argument if the command has room for one.
@@ -111,14 +123,6 @@ public sealed record TypedLine(ParseResult Parsed, IReadOnlyList<string> Errors)
     // Without the value, which may be a secret.
     private static string NameIn(string option) => option.Split('=', 2)[0];
 
-    private static List<string> OptionsOf(CommandResult typed)
-    {
-        var options = typed.Command.Options.ToList();
-        for (var parent = typed.Parent as CommandResult; parent is not null; parent = parent.Parent as CommandResult)
-        {
-            options.AddRange(parent.Command.Options.Where(o => o.Recursive));
-        }
-
-        return [.. options.Where(o => !o.Hidden).SelectMany(o => o.Aliases.Prepend(o.Name))];
-    }
+    private static List<string> OptionsOf(CommandResult typed) =>
+        [.. OptionsInScope(typed).Where(o => !o.Hidden).SelectMany(o => o.Aliases.Prepend(o.Name))];
 }
