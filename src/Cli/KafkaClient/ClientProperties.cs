@@ -1,3 +1,4 @@
+using Baton.Cli.Text;
 using Baton.Core.Mirror;
 using Baton.Core.Settings;
 
@@ -11,6 +12,8 @@ internal sealed class ClientProperties : IDisposable
 
     private static readonly string[] Supported =
         [Protocol, "sasl.mechanism", "sasl.mechanisms", "sasl.jaas.config", "sasl.username", "sasl.password", .. ClientTls.Properties];
+
+    private static readonly string[] Known = ["bootstrap.servers", "metadata.broker.list", "client.id", .. Supported];
 
     /// <summary>Prefixes of settings for brokers, for other mechanisms, or for the JVM. None makes this connection safer.</summary>
     private static readonly string[] Irrelevant =
@@ -62,8 +65,21 @@ internal sealed class ClientProperties : IDisposable
     public SaslLogin? Login { get; }
 
     /// <summary>Reads the file and the stores that it names. Without a file, there is neither TLS nor a login.</summary>
-    /// <exception cref="CannotLookException">A file cannot be read, or a security setting is invalid or not supported.</exception>
-    public static ClientProperties Load(string? path) => new(path is null ? new(StringComparer.Ordinal) : PropertiesFile.Read(path));
+    /// <exception cref="CannotLookException">
+    /// A file cannot be read or has no known property, or a security setting is invalid or not supported.
+    /// </exception>
+    public static ClientProperties Load(string? path)
+    {
+        var loaded = new ClientProperties(path is null ? new(StringComparer.Ordinal) : PropertiesFile.Read(path));
+        if (path is null || Array.Exists(Known, name => loaded.Find(name) is not null))
+        {
+            return loaded;
+        }
+
+        // The connection would go without the TLS and the login that the file was meant to give.
+        loaded.Dispose();
+        throw WrongFile(path, loaded._properties.Values);
+    }
 
     /// <summary>A property, unless it is absent or empty.</summary>
     /// <exception cref="CannotLookException">Its value comes from a config provider.</exception>
@@ -84,6 +100,26 @@ internal sealed class ClientProperties : IDisposable
     public bool IsBlank(string name) => _properties.GetValueOrDefault(name) is { Raw: "" };
 
     public void Dispose() => Tls?.Dispose();
+
+    private static CannotLookException WrongFile(string path, ICollection<Property> lines)
+    {
+        const string Example = "lines such as bootstrap.servers=HOST:9093 and security.protocol=SASL_SSL";
+        const string Otherwise = "For a source without TLS or a login, leave out --command-config.";
+        var problem = $"--command-config {Printable.Plain(path)} sets no property that the import knows";
+        if (lines.Count == 0)
+        {
+            return new($"{problem}: it is empty, or has only comments.", $"Add {Example}. {Otherwise}");
+        }
+
+        if (lines.First().Name.StartsWith('{'))
+        {
+            return new($"{problem}: it looks like JSON.", $"Write its settings with Kafka's names, in {Example}.");
+        }
+
+        return lines.Any(line => $"{line.Name} {line.Raw}".Contains("LoginModule", StringComparison.Ordinal))
+            ? new($"{problem}: it looks like a JAAS file.", $"Write {Example}, and its login module as the value of sasl.jaas.config.")
+            : new($"{problem}.", $"Give a client.properties file, with {Example}. {Otherwise}");
+    }
 
     private (bool Tls, bool Sasl) ReadProtocol()
     {

@@ -76,6 +76,13 @@ public sealed class ClientPropertiesTests : IDisposable
     [InlineData("security.protocol=SSL\nssl.truststore.location=C:\\users\\t.jks", "names no file: 'C:\\users\\t.jks'")]
     [InlineData("security.protocol=SSL\nssl.truststore.certificates=hunter2", "holds no certificate")]
     [InlineData("security.protocol=SSL\nssl.keystore.key=hunter2", "gives no certificate with its key")]
+    [InlineData("", "it is empty")]
+    [InlineData("# security.protocol=SSL\n\n", "has only comments")]
+    [InlineData("{\n  \"Kafka\": {\n    \"SecurityProtocol\": \"SaslSsl\",\n    \"SaslPassword\": \"hunter2\"\n  }\n}", "looks like JSON")]
+    [InlineData("{\"Kafka\":{\"SaslPassword\":\"hunter2\"}}", "looks like JSON")]
+    [InlineData("KafkaClient {\n  a.PlainLoginModule required\n  password=\"hunter2\";\n};", "as the value of sasl.jaas.config")]
+    [InlineData("KafkaClient\n{ a.ScramLoginModule required password=\"hunter2\"; };", "looks like a JAAS file")]
+    [InlineData("spring.kafka.bootstrap-servers=a:9093\nsecurity.protocol=", "sets no property that the import knows")]
     [InlineData("binary\0\0", "is not a text file")]
     public void An_error_says_what_to_change_and_shows_no_secret(string text, string expected)
     {
@@ -83,6 +90,18 @@ public sealed class ClientPropertiesTests : IDisposable
 
         Assert.Contains(expected, $"{failure.Message} {failure.Advice}", StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", $"{failure.Message} {failure.Advice}", StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("bootstrap.servers=a:1\nacks=all")]
+    [InlineData("metadata.broker.list=a:1")]
+    [InlineData("security.protocol=PLAINTEXT")]
+    [InlineData("client.id=import")]
+    public void One_known_property_is_enough(string text)
+    {
+        using var properties = Load(Encoding.UTF8.GetBytes(text));
+
+        Assert.Null(properties.Login);
     }
 
     [Fact]

@@ -227,6 +227,6 @@ public sealed class SourceClusterTests
     {
         var file = s.Cluster.Operator.PathOf("client.properties");
         File.WriteAllText(file, text);
-        return ClientProperties.Load(file);
+        return ClientProperties.Load(text.Length == 0 ? null : file);
     }
 }
