@@ -1,3 +1,4 @@
+using Baton.Cli.Text;
 using Baton.Core.Ids;
 using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
@@ -28,7 +29,8 @@ internal sealed record MachinePorts(
 internal static class Machine
 {
     private static readonly AsyncLocal<MachinePorts?> Ports = new();
-    private static readonly Lazy<Stream> StandardInput = new(() => new BufferedStream(Utf8Console.OpenInput()));
+    private static readonly Lazy<Stream> StandardInput = new(Utf8Console.OpenInput);
+    private static readonly AsyncLocal<Lazy<InputLines>> Lines = new();
 
     public static TimeProvider Time => Ports.Value?.Time ?? TimeProvider.System;
 
@@ -45,6 +47,9 @@ internal static class Machine
 
     public static Stream Input => Ports.Value?.Input ?? StandardInput.Value;
 
+    /// <summary>One reader for all of a command's questions, since it reads ahead.</summary>
+    public static InputLines Answers => Lines.Value!.Value;
+
     /// <summary>Whether a question would be seen, and could be answered.</summary>
     public static bool IsTerminal => Ports.Value?.IsTerminal ?? !(Console.IsInputRedirected || Console.IsErrorRedirected);
 
@@ -52,5 +57,9 @@ internal static class Machine
         Ports.Value is { } ports ? ports.Variable(name) : Environment.GetEnvironmentVariable(name);
 
     /// <summary>Holds until the calling asynchronous method returns.</summary>
-    public static void Use(MachinePorts? ports) => Ports.Value = ports;
+    public static void Use(MachinePorts? ports)
+    {
+        Ports.Value = ports;
+        Lines.Value = new(() => new InputLines(Input));
+    }
 }

@@ -56,6 +56,11 @@ public sealed class CommandLineTests : IDisposable
     [InlineData("topics produce t -header a=b", "Unknown option '-header'. Did you mean '--header'?")]
     [InlineData("topics produce t -hooray", "Unknown option '-hooray'.")]
     [InlineData("--cluster a status", "Option '--cluster' belongs after the command's name.")]
+    [InlineData(
+        "groups reset g --to-offset 2,147", "--to-offset is \"2,147\": give a whole number of at most 18 digits, without separators.")]
+    [InlineData("groups delete g --yes=no", "--yes is \"no\": give true or false.")]
+    [InlineData("drill --kafka-tls off", "--kafka-tls is \"off\": give true or false.")]
+    [InlineData("completion pwsh", "shell is \"pwsh\": give bash, zsh or fish.")]
     [InlineData("status now", "Unexpected argument 'now'.")]
     public async Task A_mistyped_line_gets_one_sentence_and_a_suggestion(string line, string expected)
     {
@@ -73,6 +78,8 @@ public sealed class CommandLineTests : IDisposable
     [InlineData("doctor", "--probe-timeout", "90")]
     [InlineData("topics", "--", "--jsno")]
     [InlineData("topics", "tail", "t", "-n5")]
+    [InlineData("topics", "delete", "t", "--yes=false")]
+    [InlineData("topics", "produce", "t", "--", "--json=maybe")]
     [InlineData("users", "ann")]
     [InlineData("users", "delete", "ann")]
     [InlineData("users", "remove", "delete")]
@@ -114,6 +121,7 @@ public sealed class CommandLineTests : IDisposable
 
     [Theory]
     [InlineData("orders\n", true, "Type orders to go on: ")]
+    [InlineData("\uFEFForders\r\n", true, "Type orders to go on: ")]
     [InlineData("y\n", false, "the name does not match")]
     [InlineData("", false, "Use --yes")]
     public async Task Only_the_typed_name_confirms(string input, bool isConfirmed, string error)

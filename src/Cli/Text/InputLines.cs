@@ -1,42 +1,68 @@
+using System.Text;
 using Baton.Core.Channels;
 
 namespace Baton.Cli.Text;
 
-/// <summary>The lines of standard input, as bytes. No encoding is assumed.</summary>
-internal static class InputLines
+/// <summary>
+/// The lines of an input, as bytes. Text that begins with a byte order mark becomes UTF-8 without it. All other input keeps its bytes.
+/// </summary>
+/// <param name="input">It is read ahead, and not closed.</param>
+/// <param name="isRaw">A byte order mark and the CR of a CR LF are data too.</param>
+internal sealed class InputLines(Stream input, bool isRaw = false)
 {
-    private const int MaxBytes = ChannelLimits.LargestKafkaBatchBytes;
+    private const int MaxLength = ChannelLimits.LargestKafkaBatchBytes;
 
-    /// <summary>Blocks for each line, and reads no further than its end: LF, or CR LF unless <paramref name="keepsCr"/>.</summary>
-    /// <exception cref="CannotLookException">A line is longer than any message can be.</exception>
-    public static IEnumerable<byte[]> Read(bool keepsCr = false)
+    // Latin-1 has one character for each byte, so it returns any input unchanged.
+    private readonly StreamReader _reader = new(input, Encoding.Latin1, detectEncodingFromByteOrderMarks: !isRaw, leaveOpen: true);
+    private long _number;
+
+    /// <summary>Blocks for each line, and waits for nothing after its end.</summary>
+    /// <exception cref="CannotLookException">A line is longer than any message can be, or does not fit the byte order mark.</exception>
+    public IEnumerable<byte[]> Read()
     {
-        var (input, line) = (Machine.Input, new List<byte>());
-        while (input.ReadByte() is >= 0 and var next)
+        var line = new StringBuilder();
+        while (_reader.Read() is >= 0 and var next)
         {
             if (next == '\n')
             {
-                if (!keepsCr && line is [.., (byte)'\r'])
+                if (!isRaw && line is [.., '\r'])
                 {
-                    line.RemoveAt(line.Count - 1);
+                    line.Length--;
                 }
 
-                yield return [.. line];
+                yield return Encode(line.ToString());
                 line.Clear();
             }
-            else if (line.Count < MaxBytes)
+            else if (line.Length < MaxLength)
             {
-                line.Add((byte)next);
+                line.Append((char)next);
             }
             else
             {
-                throw new CannotLookException($"A line of standard input has over {MaxBytes} bytes.", "Check what is redirected.");
+                throw new CannotLookException($"A line of standard input has over {MaxLength} bytes.", "Check what is redirected.");
             }
         }
 
-        if (line.Count > 0)
+        if (line.Length > 0)
         {
-            yield return [.. line];
+            yield return Encode(line.ToString());
         }
+    }
+
+    private byte[] Encode(string line)
+    {
+        _number++;
+        var encoding = _reader.CurrentEncoding;
+        if (encoding.Equals(Encoding.Latin1))
+        {
+            return encoding.GetBytes(line);
+        }
+
+        // The reader has left U+FFFD for what it could not decode.
+        return line.Contains('\uFFFD', StringComparison.Ordinal)
+            ? throw new CannotLookException(
+                $"Standard input has the byte order mark of {encoding.WebName}, but line {_number} has U+FFFD or other bytes.",
+                "Save it as UTF-8 without a mark. `topics produce --raw` sends any bytes as they are.")
+            : Encoding.UTF8.GetBytes(line);
     }
 }

@@ -13,9 +13,9 @@ internal static class ProduceCommand
 {
     private const string Notes = """
         The messages go to one partition, once and in order. Lines of standard input are stored byte for
-        byte without their line end, whatever the locale. Arguments are stored as UTF-8. Without --key, a
-        missing topic is created if the cluster allows that. The command retries for a minute while the
-        cluster is unavailable.
+        byte without their line end, whatever the locale. Arguments, and input that begins with a byte order
+        mark, are stored as UTF-8 without a mark. Without --key, a missing topic is created if the cluster
+        allows that. The command retries for a minute while the cluster is unavailable.
         """;
 
     private const int MaxBatchMessages = 1_000;
@@ -43,11 +43,13 @@ internal static class ProduceCommand
     private static readonly Option<string[]> Headers =
         new("--header") { Description = "A header of each message. May be repeated.", HelpName = "name=value" };
 
-    private static readonly Option<bool> KeepCr =
-        new("--keep-cr") { Description = "End input lines only at LF, as kcat does. Default: also at CR LF." };
+    private static readonly Option<bool> Raw = new("--raw", "--keep-cr")
+    {
+        Description = "Split the input at LF and change nothing else, as kcat does: keep a byte order mark, and the CR of a CR LF.",
+    };
 
     public static Command Create() =>
-        ClusterCommand.Create("produce", "Write messages to a topic.", RunAsync, Topic, Values, Key, Partition, Headers, KeepCr)
+        ClusterCommand.Create("produce", "Write messages to a topic.", RunAsync, Topic, Values, Key, Partition, Headers, Raw)
             .WithNotes(Notes);
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken ct)
@@ -61,7 +63,7 @@ internal static class ProduceCommand
         var result = new Result(topic, partition);
         try
         {
-            var lines = Queue(given.Length > 0 ? given : InputLines.Read(asked.Parsed.GetValue(KeepCr)), ct);
+            var lines = Queue(given.Length > 0 ? given : new InputLines(Machine.Input, asked.Parsed.GetValue(Raw)).Read(), ct);
             while (await lines.WaitToReadAsync(ct))
             {
                 var batch = TakeBatch(lines, template);

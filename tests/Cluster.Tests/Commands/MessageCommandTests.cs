@@ -72,8 +72,11 @@ public sealed class MessageCommandTests
     [Theory]
     [InlineData("topics produce t", "E9800A000D410D0A0AFF", "E980,000D41,,FF")]
     [InlineData("topics produce t --keep-cr", "EFBBBF410D0A", "EFBBBF410D")]
+    [InlineData("topics produce t --raw", "FFFE41000D000A00", "FFFE41000D00,00")]
+    [InlineData("topics produce t", "EFBBBFC3A90D0A42", "C3A9,42")]
+    [InlineData("topics produce t", "FFFEE9000D000A0042000D000A00", "C3A9,42")]
     [InlineData("topics produce t @a -5 - é -- --x", "", "4061,2D35,2D,C3A9,2D2D78")]
-    public Task Messages_are_stored_byte_for_byte(string command, string input, string stored) => KafkaScenario.RunAsync(async s =>
+    public Task Only_marked_text_is_not_stored_as_it_is(string command, string input, string stored) => KafkaScenario.RunAsync(async s =>
     {
         s.Cluster.Operator.Input = Convert.FromHexString(input);
 
