@@ -33,11 +33,11 @@ export function preview({ text, shownBytes } = NOT_RENDERED) {
   return text ? [onOneLine(startOf(text, PREVIEW_LENGTH)), (text.length > PREVIEW_LENGTH || shownBytes > 0) && '…'] : absent(text);
 }
 
-/** A match, with the text around it. The text before it yields where the line is too short. */
+/** A match, with the text around it. The text before it is cut at its start, so that the match stays in view. */
 export const excerpt = ({ before, text, after }) => element('span', { class: 'excerpt' },
   element('span', { class: 'before' }, element('bdi', {}, onOneLine(before))),
   element('mark', {}, onOneLine(text)),
-  element('span', { class: 'after' }, onOneLine(after)));
+  onOneLine(after));
 
 const onOneLine = text => marked(text.replace(/\r?\n|\t/g, ' '));
 

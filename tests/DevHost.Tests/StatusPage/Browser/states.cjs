@@ -24,6 +24,7 @@ run(async (page, given, complaints) => {
     bytesAreText,
     aSearchPausesAndContinues,
     aRowKeepsItsSpaces,
+    aCopiedRowGainsNothingAndShowsItsMatch,
     anOpenTransactionIsNamed,
     linksSurviveReloadAndBack,
     pollsKeepFocusTypingAndSelection,
@@ -186,6 +187,33 @@ async function aRowKeepsItsSpaces(page, { open }) {
   assert.ok(gap > 3, `The space before the match is ${gap} px wide`);
   assert.equal(await page.locator('.excerpt').textContent(), 'Dear Jürgen Müller, hello\\u000D');
   assert.match(await page.locator('#messages .key').innerText(), /a {2}b/);
+}
+
+async function aCopiedRowGainsNothingAndShowsItsMatch(page, { open }) {
+  const match = { before: `${'{"line":1},'.repeat(12)}"id":"A-`, text: '47', after: `11"${',"more":2'.repeat(12)}`, part: 'value' };
+  const whole = match.before + match.text + match.after;
+  const text = { key: { text: 'order-1' }, value: { text: whole }, headers: [], match };
+  const partitions = [{ partition: 0, messages: [{ offset: 0, timestamp: new Date(), headers: [], text }] }];
+  await change(page, /\/search\?.*text=47\b/, () => ({ partitions, searchedMessages: 1, searchedBytes: 90, skipped: [] }));
+  await open('topics/Orders?partition=0&text=47');
+  await shows(page, '#messages', 'order-1');
+
+  const copied = cell => page.locator(`#messages summary .${cell}`).evaluate(shown => {
+    getSelection().selectAllChildren(shown);
+    const selected = getSelection().toString();
+    getSelection().removeAllRanges();
+    return selected;
+  });
+  assert.equal(await copied('value'), whole);
+  assert.equal(await copied('key'), 'order-1');
+  for (const width of [360, 800, 1400]) {
+    await page.setViewportSize({ width, height: 900 });
+    const cell = await page.locator('#messages summary .value').boundingBox();
+    const mark = await page.locator('#messages summary mark').boundingBox();
+    assert.ok(mark.x + mark.width < cell.x + cell.width, `The match is hidden in a window of ${width} px`);
+  }
+
+  await checkEverywhere(page, 'match');
 }
 
 async function pagingCrossesAGap(page, { open }) {
