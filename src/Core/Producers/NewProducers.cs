@@ -16,8 +16,8 @@ namespace Baton.Core.Producers;
 /// were deleted before this cluster could mirror them       this cluster's, and younger than its topic
 /// </code>
 /// <para>
-/// A random id proves nothing. A producer gets one if the metadata leader is silent for 5 s, or if the cluster has peers and has never
-/// mirrored topics. Retention makes a partition forget no producer.
+/// A random id proves nothing. A producer gets one only from a cluster that replicates pchannels and has never mirrored topics. Retention
+/// makes a partition forget no producer.
 /// </para>
 /// <para>
 /// A producer whose batches were all lost in a repair, or went to an unrelated or superseded cluster, counts as new, and gets a sequence

@@ -53,10 +53,6 @@ public sealed class TransactionCoordinator(MetadataState state, DateTimeOffset n
     /// <summary>The version to send with a request that arrives now.</summary>
     public long VersionOf(string transactionalId) => _table.Producers.GetValueOrDefault(transactionalId)?.Version ?? 0;
 
-    /// <summary>False where <see cref="Init"/> only raises the epoch of the present producer id.</summary>
-    public bool MayNeedProducerId(string transactionalId) =>
-        _table.Producers.GetValueOrDefault(transactionalId) is not { Epoch: < LastEpoch - 1 } known || known.ClusterEpoch != _clusterEpoch;
-
     /// <summary>InitProducerId: fences the previous epoch, and aborts what it left open.</summary>
     /// <param name="who">The sender.</param>
     /// <param name="timeoutMs">Its transaction timeout.</param>

@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Ids;
 using Baton.Core.Metadata;
 using Baton.Core.Producers;
+using Baton.Core.Replication;
 using Baton.Core.Time;
 using Baton.Core.Wal;
 using Baton.Node.Cluster;
@@ -71,10 +72,10 @@ internal sealed class MetadataLog : IChannelObserver
         Log.WriteLockedAsync(() => QueueAsync(decide), ct);
 
     /// <summary>Queues the record of a new producer id. The id may be given out when that record, or a later one, is durable.</summary>
-    public Task<(long ProducerId, Task Durable)> AppendProducerIdAsync(Func<bool> hasPeers, IdSource ids) =>
+    public Task<(long ProducerId, Task Durable)> AppendProducerIdAsync(Func<ReplicateStanding?> standing, IdSource ids) =>
         Log.WriteLockedAsync(async () =>
         {
-            var (producerId, record) = _producerIds.Prepare(Log.Machine, Head, hasPeers(), Log.Now, ids);
+            var (producerId, record) = _producerIds.Prepare(Log.Machine, Head, standing(), Log.Now, ids);
             return (producerId, await Log.QueueAsync(record));
         });
 

@@ -1,5 +1,7 @@
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Core.Producers;
+using Baton.Core.Replication;
 using Baton.Core.Time;
 using Baton.Core.Wal;
 
@@ -63,8 +65,17 @@ public sealed class NewProducerTests
     {
         var peer = new ProducerCluster("b");
         peer.ReplaceTopic();
+        var ofPChannels = new ReplicateStanding(1, Replicates: true);
 
-        Assert.NotEqual(peer.IssueId(hasPeers: true), _cluster.IssueId(hasPeers: true));
+        Assert.NotEqual(peer.IssueId(ofPChannels), _cluster.IssueId(ofPChannels));
+    }
+
+    [Fact]
+    public void A_cluster_that_mirrors_topics_issues_no_id_until_it_has_its_slot()
+    {
+        var attaching = new ReplicateStanding(1, Replicates: true) { Mirror = new StoredRole(TopicFilter.All, "b", []) };
+
+        Assert.Equal(ApiErrorCode.Unavailable, Assert.Throws<ApiException>(() => _cluster.IssueId(attaching)).Error.Code);
     }
 
     [Theory]

@@ -4,6 +4,7 @@ using Baton.Core.Channels;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Producers;
+using Baton.Core.Replication;
 using Baton.Core.Tests.Channels;
 using Baton.Core.Time;
 using Baton.Core.Wal;
@@ -32,9 +33,9 @@ internal sealed class ProducerCluster(string id)
 
     public List<(long Lsn, WalRecord Record)> Log { get; } = [];
 
-    public long IssueId(bool hasPeers = false)
+    public long IssueId(ReplicateStanding? standing = null)
     {
-        var (producerId, prepared) = _issuer.Prepare(_metadataLog, Metadata, hasPeers, new(MetadataClock, default), TestMachine.Ids);
+        var (producerId, prepared) = _issuer.Prepare(_metadataLog, Metadata, standing, new(MetadataClock, default), TestMachine.Ids);
         _metadataLog.Apply(prepared.DurableLsn, prepared.Records.Single());
         Metadata = Metadata.Skip(prepared.DurableLsn);
         return producerId;

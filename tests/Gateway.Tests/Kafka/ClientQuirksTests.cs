@@ -5,6 +5,7 @@ namespace Baton.Gateway.Tests.Kafka;
 public sealed class ClientQuirksTests
 {
     private const Quirks Unnamed = Quirks.ReusesSequences | Quirks.CannotBumpEpoch;
+    private const Quirks OtherNamed = Quirks.Overtakes | Quirks.KeepsDroppedCoordinator;
     private const Quirks Java = Quirks.Overtakes | Quirks.ForgetsBootstrapServers;
     private const Quirks Streams = Java | Quirks.SurvivesOnlyFencing;
     private const Quirks Librdkafka = Quirks.Overtakes | Quirks.SendsOnePartitionPerRequest | Quirks.AbortsOnUnknownProducer
@@ -54,7 +55,8 @@ public sealed class ClientQuirksTests
     [InlineData("", "", "kafkajs", Unnamed)]
     [InlineData("", "", "kafka-python-producer-1", Unnamed | Quirks.MishandlesJoinError)]
     [InlineData("", "", "kafka-python-2.0.2", Unnamed | Quirks.MishandlesJoinError)]
-    [InlineData("kafka-python", "2.2.15", "kafka-python-2.2.15", Quirks.KeepsDroppedCoordinator | Quirks.MishandlesJoinError)]
+    [InlineData("billing", "1.0", "rdkafka", OtherNamed)]
+    [InlineData("kafka-python", "2.2.15", "kafka-python-2.2.15", OtherNamed | Quirks.MishandlesJoinError)]
     [InlineData("kgo", "v1.20.0", "kgo", Quirks.KeepsDroppedCoordinator | Quirks.MishandlesJoinError)]
     [InlineData("sarama", "v1.46.0", "sarama", Quirks.KeepsDroppedCoordinator | Quirks.PrefersIdleBrokers)]
     internal void A_client_gets_the_quirks_of_its_library(string name, string version, string clientId, Quirks expected) =>

@@ -1,30 +1,37 @@
 using Baton.Core.Api;
 using Baton.Core.HttpApi;
-using Baton.Core.Ids;
 using Baton.Core.Users;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Connections;
+using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Requests;
 using Baton.Gateway.Kafka.Transactions;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
+using Microsoft.Extensions.Options;
 using static Baton.Gateway.Kafka.Requests.Denials;
 
 namespace Baton.Gateway.Kafka.Apis;
 
 /// <summary>InitProducerId. A producer without a transactional id always gets a new id, and raises its epoch itself.</summary>
 internal sealed class InitProducerIdHandler(
-    TransactionForwarder coordinator, LeaderCalls leaders, IdSource ids, ILogger<InitProducerIdHandler> log)
-    : IKafkaHandler<InitProducerIdRequest, InitProducerIdResponse>
+    TransactionForwarder coordinator,
+    LeaderCalls leaders,
+    Brokers brokers,
+    PairRouter router,
+    IOptions<KafkaSettings> settings,
+    ILogger<InitProducerIdHandler> log) : IKafkaHandler<InitProducerIdRequest, InitProducerIdResponse>
 {
-    /// <summary>Outlasts a failover of the metadata leader. A longer outage must not keep producers from healthy partitions.</summary>
-    private static readonly TimeSpan Hold = TimeSpan.FromSeconds(5);
+    /// <summary>Outlasts a failover of the metadata leader. A longer outage must not keep producers from a healthy primary.</summary>
+    private static readonly TimeSpan HoldAtSecondary = TimeSpan.FromSeconds(5);
 
     public VersionRange Versions => new(0, 4);
 
     public SecondaryRule AtSecondary => SecondaryRule.Handle;
 
     public SupersededRule WhenSuperseded => SupersededRule.Handle;
+
+    private bool IsSecondary => router.Decide(Ask.Writer, brokers.Last) == Verdict.Redirect;
 
     public RequestFootprint FootprintOf(InitProducerIdRequest request, RequestContext context) =>
         request.TransactionalId is null
@@ -58,7 +65,7 @@ internal sealed class InitProducerIdHandler(
     {
         if (request.TransactionalId is null)
         {
-            return new(0, KafkaError.None, await IssueAsync(context.Aborted), 0);
+            return await IssueAsync(request, context.Aborted);
         }
 
         var how = new TransactionCall<InitProducerIdResponse>(
@@ -72,23 +79,22 @@ internal sealed class InitProducerIdHandler(
         return await coordinator.SendAsync(request, how, context.Call);
     }
 
-    private async Task<long> IssueAsync(CancellationToken ct)
+    /// <summary>Only the metadata leader's id lets a partition reject a batch that has overtaken the producer's first one.</summary>
+    /// <exception cref="ApiException">A secondary has no id. That closes the connection, and the client asks another broker.</exception>
+    private async Task<InitProducerIdResponse> IssueAsync(InitProducerIdRequest request, CancellationToken ct)
     {
+        var hold = IsSecondary ? HoldAtSecondary : TimeSpan.FromMilliseconds(settings.Value.HoldMs);
         try
         {
-            var issued = await leaders.Within(Hold, TimeSpan.Zero)
+            var issued = await leaders.Within(hold, TimeSpan.Zero)
                 .PostAsync(null, TransactionRoutes.IssueProducerId.WithEmptyBody(), isAppend: false, ct);
-            return issued.ProducerId;
+            return new(0, KafkaError.None, issued.ProducerId, 0);
         }
-        catch (ApiException e)
+        catch (ApiException e) when (!IsSecondary)
         {
-            var id = KafkaStamp.NewProducerId(ids);
-            log.LogWarning(
-                "Failed to get a producer id from the metadata leader: {Reason}. The producer gets the random id {ProducerId}, "
-                    + "whose first sequence partitions cannot check",
-                e.Message,
-                id);
-            return id;
+            // A Kafka broker gives this error while its controller has not sent it new ids.
+            log.LogWarning("Failed to get a producer id from the metadata leader: {Reason}. The client retries", e.Message);
+            return ErrorResponse(request, KafkaError.CoordinatorLoadInProgress);
         }
     }
 }

@@ -23,7 +23,7 @@ internal static partial class ClientQuirks
         // No test makes a real client overtake: that is a race inside it.
         new(Quirks.Overtakes, IsJava, $"{Kafka}/pull/23234",
             "SequenceTests.A_client_that_can_overtake_retries_from_its_oldest_batch_before_it_may_skip_sequences", IsImitated: true),
-        new(Quirks.Overtakes, IsLibrdkafka, "https://github.com/confluentinc/confluent-kafka-go/issues/921",
+        new(Quirks.Overtakes, MayOvertake, "https://github.com/confluentinc/confluent-kafka-go/issues/921",
             "SequenceTests.A_client_that_can_overtake_retries_from_its_oldest_batch_before_it_may_skip_sequences", IsImitated: true),
 
         new(Quirks.ReusesSequences, IsUnnamed, $"{Kafkajs}/blob/v2.2.4/src/producer/sendMessages.js",
@@ -88,6 +88,9 @@ internal static partial class ClientQuirks
 
     // An application can set client.software.name.
     private static bool MayBeLibrdkafka(ClientSoftware client) => !IsUnnamed(client) && !IsJava(client);
+
+    // Missing a renamed librdkafka can lose a batch, while a needless match costs one retry.
+    private static bool MayOvertake(ClientSoftware client) => MayBeLibrdkafka(client) && client.Name is not ("kgo" or "sarama");
 
     private static bool IsLibrdkafkaFrom210(ClientSoftware client) => IsLibrdkafka(client) && VersionsFrom210().IsMatch(client.Version);
 

@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Ids;
 using Baton.Core.Limits;
 using Baton.Core.Metadata;
 using Baton.Core.Transactions;
@@ -12,7 +11,7 @@ using Microsoft.Extensions.Options;
 namespace Baton.Node.Coordination.KafkaApis;
 
 /// <summary>InitProducerId, for a transactional id. It fences earlier producers of that id, and ends their transaction.</summary>
-internal sealed class InitProducerIdHandler(LimitMonitor limits, IOptions<MetadataSettings> settings, TimeProvider time, IdSource ids)
+internal sealed class InitProducerIdHandler(LimitMonitor limits, IOptions<MetadataSettings> settings)
     : IProducerHandler<InitProducerIdRequest>
 {
     public async Task<object> HandleAsync(
@@ -28,9 +27,7 @@ internal sealed class InitProducerIdHandler(LimitMonitor limits, IOptions<Metada
         await coordinator.Finisher.FinishPreviousAsync(who.TransactionalId, ct);
 
         // The decision follows the id's record in the log, so it need not wait for that.
-        var newId = new TransactionCoordinator(coordinator.Store.Cached, time.GetUtcNow()).MayNeedProducerId(who.TransactionalId)
-            ? (await coordinator.Store.QueueProducerIdAsync()).ProducerId
-            : KafkaStamp.NewProducerId(ids);
+        var (newId, _) = await coordinator.Store.QueueProducerIdAsync();
         var (decision, state) = await coordinator.Transactions.DecideWithinLimitsAsync(
             who.TransactionalId, (rules, _) => rules.Init(who, request.TransactionTimeoutMs, newId, context.SeenVersion), ct);
         if (decision.Error != TransactionError.None)

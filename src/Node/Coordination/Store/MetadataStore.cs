@@ -184,8 +184,7 @@ internal sealed class MetadataStore
     /// Queues the record of a new producer id, which is no command and needs no role. The id may be given out when that record, or a later
     /// one, is durable.
     /// </summary>
-    public Task<(long ProducerId, Task Durable)> QueueProducerIdAsync() =>
-        _log.AppendProducerIdAsync(hasPeers: () => _role.Standing is { Replicates: true }, _ids);
+    public Task<(long ProducerId, Task Durable)> QueueProducerIdAsync() => _log.AppendProducerIdAsync(() => _role.Standing, _ids);
 
     private async Task<MetadataAppend> AppendAsync(MetadataWrite write, RoleSnapshot? awaitedBy, CancellationToken ct)
     {

@@ -79,7 +79,7 @@ public sealed class ProduceTests
         });
 
     [Fact]
-    public Task An_idempotent_producer_gets_its_id_from_the_metadata_leader_and_a_random_one_if_that_is_too_old() =>
+    public Task An_idempotent_producer_gets_its_id_from_the_metadata_leader_and_retries_while_that_gives_none() =>
         KafkaScenario.RunAsync(async s =>
         {
             const string Route = "POST /transactions/producer-id";
@@ -92,13 +92,31 @@ public sealed class ProduceTests
             var first = await InitAsync();
             Assert.Equal(new InitProducerIdResponse(0, KafkaError.None, issued.Single(), 0), first);
 
-            Tap.Reject(s.Node, Route, 404);
-            var (second, third) = (await InitAsync(), await InitAsync());
+            var outage = Tap.Reject(s.Node, Route, new ApiError(ApiErrorCode.Unavailable, "storage is down"));
+            var refused = await InitAsync();
+            outage.Remove();
+            var retried = await InitAsync();
 
-            Assert.Equal((KafkaError.None, KafkaError.None), (second.Error, third.Error));
-            Assert.NotEqual(second.ProducerId, third.ProducerId);
+            Assert.Equal((KafkaError.CoordinatorLoadInProgress, -1), (refused.Error, refused.ProducerId));
+            Assert.Equal([first.ProducerId, retried.ProducerId], issued);
 
             Task<InitProducerIdResponse> InitAsync() => s.Client.CallAsync<InitProducerIdResponse>(new InitProducerIdRequest(null, 0));
+        });
+
+    [Fact]
+    public Task A_secondary_that_has_no_producer_id_closes_the_connection_so_that_the_client_asks_the_primary() =>
+        ConnectedPair.RunAsync(async (cluster, atA, atB) =>
+        {
+            var request = new InitProducerIdRequest(null, 0);
+            Assert.Equal(KafkaError.None, (await atB.CallAsync<InitProducerIdResponse>(request)).Error);
+            foreach (var node in cluster.B.Nodes)
+            {
+                Tap.Reject(node, "POST /transactions/producer-id", new ApiError(ApiErrorCode.Unavailable, "storage is down"));
+            }
+
+            await Assert.ThrowsAnyAsync<IOException>(() => atB.CallAsync<InitProducerIdResponse>(request));
+
+            Assert.Equal(KafkaError.None, (await atA.CallAsync<InitProducerIdResponse>(request)).Error);
         });
 
     [Fact]

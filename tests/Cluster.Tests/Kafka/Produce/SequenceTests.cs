@@ -48,13 +48,14 @@ public sealed class SequenceTests
 
         Assert.Equal(KafkaError.CorruptMessage, (await s.Client.WriteAsync(Damaged(0))).Error);
 
-        Assert.Equal([KafkaError.OutOfOrderSequenceNumber, KafkaError.None, KafkaError.None], await InTurnAsync(s.Client, 0, [1, 0, 1]));
+        Assert.Equal([KafkaError.RequestTimedOut, KafkaError.None, KafkaError.None], await InTurnAsync(s.Client, 0, [1, 0, 1]));
     });
 
     [Fact]
     public Task A_client_that_can_overtake_retries_from_its_oldest_batch_before_it_may_skip_sequences() => KafkaScenario.RunAsync(async s =>
     {
-        (string Software, int[] Retried)[] cases = [("librdkafka", [0, 1]), ("librdkafka", [1, 2]), ("apache-kafka-java", [0, 1])];
+        (string Software, int[] Retried)[] cases =
+            [("librdkafka", [0, 1]), ("librdkafka", [1, 2]), ("apache-kafka-java", [0, 1]), ("named-by-its-application", [0, 1])];
         await s.CreateTopicAsync("t", cases.Length);
         foreach (var (partition, (software, retried)) in cases.Index())
         {
