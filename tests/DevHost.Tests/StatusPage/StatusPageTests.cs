@@ -36,7 +36,8 @@ public sealed class StatusPageTests
         // A gateway's routes, and the control plane's. The script itself responds for topics, groups and messages.
         foreach (var routes in new[] { server.MapGroup(""), server.MapGroup("/api") })
         {
-            routes.MapStatusPage();
+            routes.MapGet("/status", (HttpContext context) => StatusPageFiles.Answer(context));
+            routes.MapGet("/status/files/{name}", (HttpContext context, string name) => StatusPageFiles.Answer(context, name));
             routes.MapGet("/status/cluster", (HttpRequest request) => Respond(request, Everything()));
             routes.MapGet("/status/service", (HttpRequest request) => Respond(request, new ServiceReport([damaged])));
         }
