@@ -13,14 +13,18 @@ namespace Baton.Cluster.Tests.Kafka.Produce;
 /// <summary>An idempotent batch is acknowledged as a repeat only if it is the same batch, whatever has happened to its partition.</summary>
 public sealed class RepeatTests
 {
+    /// <summary>It cannot overtake, so it gets a partition's sequence error without a retry first.</summary>
+    private static readonly ClientOptions OneInFlight = new() { Software = "sarama" };
+
     [Fact]
     public Task Each_successor_of_a_killed_or_stopped_leader_tells_a_retry_from_other_records() =>
         KafkaScenario.RunAsync(KafkaScenario.Smallest with { Nodes = 2 }, async s =>
         {
             await s.CreateTopicAsync("t");
+            using var client = await s.ConnectAsync(OneInFlight);
             foreach (var sequence in Enumerable.Range(0, 4))
             {
-                await s.Client.WriteAsync(Idempotent(sequence));
+                await client.WriteAsync(Idempotent(sequence));
                 var leader = await s.Http.LeaderAsync("t-0");
 
                 // From the journal's blocks, from its checkpoint, and from a snapshot.
@@ -36,7 +40,7 @@ public sealed class RepeatTests
                     await s.LeadAsync("t-0", s.Cluster.A.OtherThan(leader));
                 }
 
-                await AssertRemembersAsync(s.Client, sequence);
+                await AssertRemembersAsync(client, sequence);
             }
 
             Assert.Equal([0, 1, 2, 3], await s.WrittenAsync());
@@ -73,15 +77,16 @@ public sealed class RepeatTests
     public Task A_topic_keeps_its_producers_through_every_restore() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");
+        using var client = await s.ConnectAsync(OneInFlight);
         foreach (var sequence in Enumerable.Range(0, 3))
         {
-            await s.Client.WriteAsync(Idempotent(sequence));
+            await client.WriteAsync(Idempotent(sequence));
 
             await s.Cluster.Operator.InsistAsync("topics delete t --yes");
             await s.Cluster.Operator.InsistAsync("topics restore t");
 
-            await AssertRemembersAsync(s.Client, sequence);
-            Assert.Equal(KafkaError.OutOfOrderSequenceNumber, (await s.Client.WriteAsync(Idempotent(sequence + 2))).Error);
+            await AssertRemembersAsync(client, sequence);
+            Assert.Equal(KafkaError.OutOfOrderSequenceNumber, (await client.WriteAsync(Idempotent(sequence + 2))).Error);
         }
 
         Assert.Equal([0, 1, 2], await s.WrittenAsync());

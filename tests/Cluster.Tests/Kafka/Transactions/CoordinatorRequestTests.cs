@@ -96,14 +96,14 @@ public sealed class CoordinatorRequestTests
         await s.CreateTopicAsync("t", 2);
         await InitAsync(s.Client);
         var (app, began) = (await BeginAsync(s.Client, 1), s.Cluster.Clock.Now.ToUnixTimeMilliseconds());
-        await SucceedAsync(s.Client, ProduceOf(Idempotent(9), 1), app.Produce(0, 1), app.Produce(1, 1));
+        await SucceedAsync(s.Client, ProduceOf(Idempotent(0), 1), app.Produce(0, 1), app.Produce(1, 1));
 
         var described = await s.Client.CallAsync<DescribeProducersResponse>(new DescribeProducersRequest([new("t", [1, 2])]));
 
         var partitions = described.Topics[0].Partitions;
         Assert.Equal([KafkaError.None, KafkaError.UnknownTopicOrPartition], partitions.Select(partition => partition.Error));
         Assert.Equal(
-            [new(7, 0, 9, 0, -1, -1), new ActiveProducer(app.Producer.Id, 1, 1, 0, -1, 1)],
+            [new(7, 0, 0, 0, -1, -1), new ActiveProducer(app.Producer.Id, 1, 1, 0, -1, 1)],
             partitions[0].Producers.Select(producer => producer with { LastTimestamp = 0 }));
         Assert.All(partitions[0].Producers, p => Assert.InRange(p.LastTimestamp, began, s.Cluster.Clock.Now.ToUnixTimeMilliseconds()));
     });
