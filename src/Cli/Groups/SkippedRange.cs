@@ -1,5 +1,6 @@
 using Baton.Cli.Text;
 using Baton.Core.Api;
+using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.OffsetResets;
 
@@ -15,7 +16,7 @@ internal sealed record SkippedRange(SelectedPartition Partition, long From, long
     /// <summary>Null if nothing is skipped, or the group has no offset: then its consumers' settings decide what it reads.</summary>
     public static SkippedRange? Of(SelectedPartition partition, OffsetReset reset, FoundOffset start)
     {
-        if (reset is not { Delete: false, IfOffset: >= 0 and var committed })
+        if (reset is not { Delete: false, IfOffset: { } committed } || (committed < 0 && committed != CommittedOffset.LogStart.Offset))
         {
             return null;
         }

@@ -209,6 +209,16 @@ public sealed class GroupCommandTests
     });
 
     [Fact]
+    public Task A_group_that_was_given_the_start_of_an_added_partition_skips_from_there() => RunAsync(async cluster =>
+    {
+        await CommitAsync(cluster, 10);
+        await cluster.ExpectAsync("topics alter Orders --partitions 3");
+        await cluster.ExpectAsync("topics produce Orders a b -p 2");
+
+        await cluster.ExpectAsync("groups reset Billing --to-latest --dry-run", 0, "skips 2 messages of Orders-2, at offsets 0 to 1");
+    });
+
+    [Fact]
     public Task Beyond_the_first_partitions_the_skipped_messages_are_added_up() => RunAsync(async cluster =>
     {
         await cluster.ExpectAsync("topics create Wide --partitions 7");
