@@ -2902,7 +2902,7 @@ paths:
       tags:
         - catalogue
       summary: Sets the offsets of a group that has no members.
-      description: '409 if it has members, if an open transaction has one of these offsets, or if an `ifOffset` does not hold.'
+      description: '409 if it has members, or if an `ifOffset` does not hold.'
       operationId: resetOffsets
       parameters:
         - name: X-Baton-Producer
@@ -12236,7 +12236,7 @@ components:
           description: The consumer's text.
         committedAt:
           type: string
-          description: 'Absent if it is no commit, but where the group began.'
+          description: 'Absent if the group returns to the log''s start, for lack of a commit.'
           format: date-time
       description: A group's earlier position in one partition. It may be outside the log by now.
     PastOffsetsRequest:
@@ -12336,7 +12336,7 @@ components:
           type: array
           items:
             $ref: '#/components/schemas/PastOffset'
-          description: Only the partitions in which the group had a position.
+          description: 'The partitions in which the group had a commit, has one now, or that were added since.'
         skipped:
           type: string
           description: Why no offset of that time applies to the topic.
@@ -14382,7 +14382,7 @@ components:
           type: array
           items:
             $ref: '#/components/schemas/SavedOffset'
-          description: The offsets as they are stored. The group's others in the topic are deleted.
+          description: 'The offsets that return, as they are stored.'
         was:
           type: array
           items:
@@ -14762,6 +14762,7 @@ components:
     ResumeResponse:
       required:
         - lsns
+        - empty
       type: object
       properties:
         lsns:
@@ -14770,6 +14771,12 @@ components:
             type: integer
             format: int64
           description: 'For each position, the LSN at which its group resumes; 0 if the node does not lead the partition.'
+        empty:
+          type: array
+          items:
+            type: integer
+            format: int32
+          description: The indexes of those positions at the start whose partitions have no message.
       description: The response to a `ResumeRequest`.
     RetireTopic:
       required:
@@ -16812,7 +16819,7 @@ components:
           format: int64
         version:
           type: integer
-          description: The version of the decision that applied it; 0 if none has.
+          description: 'The version of the request that sent it, and then of the decision that applied it; 0 if it is not known.'
           format: int64
       description: An offset that a transaction commits.
     TransactionPartition:
