@@ -20,8 +20,8 @@ internal static class ResetCommand
 {
     private const string Notes = """
         Give one target. Offsets are limited to the start and the end, which is after the messages of open
-        transactions. The command exits 1 and changes nothing if the group has a member, has committed since
-        the preview, or has one of the offsets in an open transaction.
+        transactions. The command exits 1 and changes nothing if the group has a member, or has committed
+        since the preview.
         """;
 
     /// <summary>A leader goes on with a slow lookup by time, and has its result for a retry.</summary>
