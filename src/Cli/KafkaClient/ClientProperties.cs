@@ -78,7 +78,7 @@ internal sealed class ClientProperties : IDisposable
 
         // The connection would go without the TLS and the login that the file was meant to give.
         loaded.Dispose();
-        throw WrongFile(path, loaded._properties.Values);
+        throw WrongFile(path, [.. loaded._properties.Values]);
     }
 
     /// <summary>A property, unless it is absent or empty.</summary>
@@ -101,7 +101,7 @@ internal sealed class ClientProperties : IDisposable
 
     public void Dispose() => Tls?.Dispose();
 
-    private static CannotLookException WrongFile(string path, ICollection<Property> lines)
+    private static CannotLookException WrongFile(string path, List<Property> lines)
     {
         const string Example = "lines such as bootstrap.servers=HOST:9093 and security.protocol=SASL_SSL";
         const string Otherwise = "For a source without TLS or a login, leave out --command-config.";
@@ -111,12 +111,12 @@ internal sealed class ClientProperties : IDisposable
             return new($"{problem}: it is empty, or has only comments.", $"Add {Example}. {Otherwise}");
         }
 
-        if (lines.First().Name.StartsWith('{'))
+        if (lines[0].Name.StartsWith('{'))
         {
             return new($"{problem}: it looks like JSON.", $"Write its settings with Kafka's names, in {Example}.");
         }
 
-        return lines.Any(line => $"{line.Name} {line.Raw}".Contains("LoginModule", StringComparison.Ordinal))
+        return lines.Exists(line => $"{line.Name} {line.Raw}".Contains("LoginModule", StringComparison.Ordinal))
             ? new($"{problem}: it looks like a JAAS file.", $"Write {Example}, and its login module as the value of sasl.jaas.config.")
             : new($"{problem}.", $"Give a client.properties file, with {Example}. {Otherwise}");
     }

@@ -8,7 +8,9 @@ namespace Baton.Cli.Text;
 /// </summary>
 /// <param name="input">It is read ahead, and not closed.</param>
 /// <param name="isRaw">A byte order mark and the CR of a CR LF are data too.</param>
+#pragma warning disable CA1001 // The reader leaves its input open, and holds nothing else.
 internal sealed class InputLines(Stream input, bool isRaw = false)
+#pragma warning restore CA1001
 {
     private const int MaxLength = ChannelLimits.LargestKafkaBatchBytes;
 
