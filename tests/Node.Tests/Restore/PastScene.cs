@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Core.Restore;
 using Baton.Core.Topics;
 using Baton.Kafka.Records;
 using Baton.Node.Partitions.Restore;

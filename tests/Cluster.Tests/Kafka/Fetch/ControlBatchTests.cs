@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Gateways;
 using Baton.Cluster.Tests.Scenarios;
-using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;

@@ -76,12 +76,13 @@ public sealed class PendingOffsetTests
 
         private async Task SendAsync(char name, long offset)
         {
-            if (!_producers.ContainsKey(name))
+            if (!_producers.TryGetValue(name, out var producer))
             {
-                _producers[name] = await TransactionalProducer.InitAsync(_client, $"{name}", timeoutMs: 120_000);
+                producer = await TransactionalProducer.InitAsync(_client, $"{name}", timeoutMs: 120_000);
+                _producers[name] = producer;
             }
 
-            await _producers[name].SendOffsetsAsync(new GroupMetadata("g"), "in", new TxnOffsetCommitPartition(0, offset));
+            await producer.SendOffsetsAsync(new GroupMetadata("g"), "in", new TxnOffsetCommitPartition(0, offset));
         }
 
         private async Task FailOverAsync()
