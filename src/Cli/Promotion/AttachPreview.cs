@@ -122,7 +122,7 @@ internal sealed record AttachPreview(int Leaders, DateTimeOffset? Since)
         if (GroupsBehind.Count > 0)
         {
             yield return $"Warning: these groups have yet to read records that are left out: {InWords.Few(GroupsBehind)}. "
-                + $"If {secondary} becomes the primary before they do, their offsets are out of range.";
+                + $"If {secondary} becomes the primary before they do, they miss those records.";
         }
     }
 

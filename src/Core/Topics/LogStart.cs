@@ -22,8 +22,11 @@ public sealed record LogStart(long Lsn, long LastDeletedLsn, long LastDeletedCom
     public bool HasMissed(long lsn) => lsn <= LastDeletedCommittedLsn;
 
     /// <summary>Where a group resumes whose next LSN is <paramref name="lsn"/>; 0 stands for the start.</summary>
-    /// <remarks>A group that has missed a message stays out of range, so that its <c>auto.offset.reset</c> applies.</remarks>
-    public long Resume(long lsn) => lsn > 0 && HasMissed(lsn) ? lsn : Math.Max(lsn, Lsn);
+    /// <remarks>
+    /// A group that has missed a deleted message stays out of range, so that its <c>auto.offset.reset</c> applies, as in Kafka. Below a
+    /// partial start that would also skip all that this cluster does have.
+    /// </remarks>
+    public long Resume(long lsn) => lsn > 0 && HasMissed(lsn) && !IsPartial ? lsn : Math.Max(lsn, Lsn);
 
     /// <summary>This start for a secondary whose log ends at <paramref name="lastLsn"/>.</summary>
     public LogStart Within(long lastLsn) => Lsn <= lastLsn + 1

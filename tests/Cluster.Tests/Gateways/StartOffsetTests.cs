@@ -96,7 +96,7 @@ public sealed class StartOffsetTests
     });
 
     [Fact]
-    public Task A_partial_history_keeps_a_group_that_has_read_what_it_lacks() => RunAsync(async (cluster, _) =>
+    public Task A_partial_history_has_every_group_continue_at_its_start() => RunAsync(async (cluster, _) =>
     {
         await TransactAsync(cluster, hasAbortedTail: true);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
@@ -106,7 +106,7 @@ public sealed class StartOffsetTests
 
         var written = await WriteAsync(cluster, atB);
 
-        await AssertStartAsync(atB, written.BaseOffset, readThrough: 1, firstMessage: written.BaseOffset);
+        await AssertStartAsync(atB, written.BaseOffset, readThrough: 1, firstMessage: written.BaseOffset, isPartial: true);
     });
 
     [Fact]
@@ -322,7 +322,9 @@ public sealed class StartOffsetTests
     /// <param name="start">The expected start.</param>
     /// <param name="readThrough">The position after the last deleted message.</param>
     /// <param name="firstMessage">The offset of the first message, if there is one.</param>
-    private static async Task AssertStartAsync(KafkaConnection broker, long start, long readThrough, long? firstMessage = null)
+    /// <param name="isPartial">The start is that of <c>attach --since</c>.</param>
+    private static async Task AssertStartAsync(
+        KafkaConnection broker, long start, long readThrough, long? firstMessage = null, bool isPartial = false)
     {
         foreach (var isolation in (sbyte[])[0, 1])
         {
@@ -335,7 +337,7 @@ public sealed class StartOffsetTests
             if (readThrough > 0)
             {
                 Assert.Equal(KafkaError.OffsetOutOfRange, (await FetchAsync(broker, readThrough - 1, isolation)).Error);
-                Assert.Equal(readThrough - 1, await ResumeAsync(broker, readThrough - 1));
+                Assert.Equal(isPartial ? firstMessage : readThrough - 1, await ResumeAsync(broker, readThrough - 1));
             }
         }
 
