@@ -23,7 +23,7 @@ public sealed class ProducerIdIssuer
         ChannelMachine log, MetadataState head, ReplicateStanding? standing, Moment now, IdSource ids)
     {
         var issuer = standing is { Replicates: true } && head.Mirror is null ? null : IssuedId.IssuerOf(log.ClusterId, head.Mirror);
-        if (issuer is null && standing is { Replicates: true, Mirror: not null })
+        if (issuer is null && standing is { Replicates: true, Role: not null })
         {
             throw new ApiException(ApiErrorCode.Unavailable, "this cluster issues no producer ids until its metadata has joined the pair");
         }
