@@ -80,7 +80,8 @@ internal sealed class PastGroup(DateTimeOffset at, IReadOnlyList<PastTopicOffset
         var (offset, note) = ResetTarget.Limit(past.Offset, Offsets.Of(start.Lsn), end);
         if (past.CommittedAt is null)
         {
-            return new(reset with { Offset = offset }, end, "no commit then: the start");
+            // A partition that has been quiet since the group began has nothing for it.
+            return committed == none && past.BeganAt == end ? null : new(reset with { Offset = offset }, end, "no commit then: the start");
         }
 
         // An offset is the LSN of the last message that was read.

@@ -98,12 +98,13 @@ public static class GroupChanges
             : ResetAsOf(name, at, scope.Length <= MaxScopeLength ? [scope] : []);
         var details = moves.ConvertAll(m => $"{m.TopicName}-{m.Partition} from {Shown(m.From)} to {Shown(m.To)}");
         return new("Reset", "group", $"{Names.Shown(name)} ({InWords.Few(details)})") { Was = was, Undo = [undo] };
-
-        static string Shown(long? offset) => offset is null ? "none" : $"{offset}";
     }
 
+    private static string Shown(long? offset) =>
+        offset is null ? "none" : offset == CommittedOffset.LogStart.Offset ? "start" : $"{offset}";
+
     private static string? Was(string name, List<Move> moves) => moves.FindAll(m => m.From is not null) is { Count: > 0 } known
-        ? $"{Names.Shown(name)} ({InWords.Few(known.ConvertAll(m => $"{m.TopicName}-{m.Partition} at {m.From}"))})"
+        ? $"{Names.Shown(name)} ({InWords.Few(known.ConvertAll(m => $"{m.TopicName}-{m.Partition} at {Shown(m.From)}"))})"
         : null;
 
     private static string ResetAsOf(string name, DateTimeOffset at, string[] scope) =>

@@ -16,7 +16,7 @@ public static class GroupPositions
 
     /// <summary>A group's commits in one topic after a change. Elsewhere <c>auto.offset.reset</c> applies as before.</summary>
     /// <param name="kept">The offsets that the change keeps or brings back. Of several for one partition, the last counts.</param>
-    /// <param name="dropped">The offsets that it takes away.</param>
+    /// <param name="dropped">The offsets that it takes away. Here, where the group began to read counts as a position too.</param>
     /// <param name="partitions">The topic's partitions afterwards.</param>
     /// <param name="firstNew">The first partition that Baton has added or replaced; all later ones are new too.</param>
     /// <param name="isReader">The group counts as a reader of the topic even if these offsets have no commit.</param>
@@ -24,8 +24,9 @@ public static class GroupPositions
         IReadOnlyList<SavedOffset> kept, IReadOnlyList<SavedOffset> dropped, int partitions, int firstNew, bool isReader = false)
     {
         var latest = kept.GroupBy(offset => offset.Partition).ToDictionary(offsets => offsets.Key, offsets => offsets.Last());
-        var hadPosition = kept.Concat(dropped).Where(offset => offset.State().IsPosition).Select(offset => offset.Partition).ToHashSet();
-        var reads = isReader || kept.Concat(dropped).Any(offset => offset.State().ProvesCommits);
+        var positions = kept.Concat(dropped).Where(offset => offset.State().IsPosition).Concat(Started(dropped)).ToList();
+        var hadPosition = positions.Select(offset => offset.Partition).ToHashSet();
+        var reads = isReader || positions.Exists(offset => offset.State() != OffsetState.ProvisionalStart);
         for (var partition = 0; partition < partitions; partition++)
         {
             if (latest.TryGetValue(partition, out var offset) && offset.State().Kind == OffsetKind.Committed)
@@ -38,6 +39,10 @@ public static class GroupPositions
             }
         }
     }
+
+    /// <summary>Those of <paramref name="offsets"/> that say where a group began to read.</summary>
+    internal static IEnumerable<SavedOffset> Started(IEnumerable<SavedOffset> offsets) =>
+        offsets.Where(offset => offset.State().Kind == OffsetKind.Started);
 
     /// <summary>What one append must add to <paramref name="commands"/> that grow or restore topics, or empty groups.</summary>
     /// <exception cref="ApiException">InvalidArgument: the groups need too many offsets.</exception>
@@ -73,11 +78,11 @@ public static class GroupPositions
         from commit in Missing(known, topic, dropped: [], firstNew: topic.PartitionCount)
         select commit;
 
-    /// <summary>The commits for a group that reads a topic, in those of its partitions that are <paramref name="empty"/>.</summary>
-    public static IEnumerable<CommitOffset> OfEmpty(
-        MetadataState state, string groupId, string name, IReadOnlySet<(long TopicId, int Partition)> empty) =>
+    /// <summary>The commits for a group that reads a topic, in partitions of which it is to get <paramref name="all"/> messages.</summary>
+    public static IEnumerable<CommitOffset> OfUnread(
+        MetadataState state, string groupId, string name, IReadOnlySet<(long TopicId, int Partition)> all) =>
         state.Groups.TryGetValue(groupId, out var known) && state.Topics.TryGetValue(name, out var topic)
-            ? Missing(known, topic, dropped: [], firstNew: 0, isReader: true).Where(c => empty.Contains((topic.TopicId, c.Partition)))
+            ? Missing(known, topic, dropped: [], firstNew: 0, isReader: true).Where(c => all.Contains((topic.TopicId, c.Partition)))
             : [];
 
     /// <summary>The commits for a state that lacks commands. Any group that reads a topic may have committed there.</summary>
@@ -111,9 +116,9 @@ public static class GroupPositions
         var subscribers = Subscribers.ByTopic(after)[name].ToHashSet(StringComparer.Ordinal);
         var readers = subscribers.Union(after.GroupsOfTopic.GetValueOrDefault(name) ?? [], StringComparer.Ordinal);
         return from known in GroupsIn(after, readers)
-               let start = HasCommitted(known) ? OffsetState.LogStart : OffsetState.ProvisionalStart
+               let commits = HasCommitted(known)
                from commit in Missing(known, topic, dropped: [], firstNew, isReader: subscribers.Contains(known.GroupId))
-               select start.StoreIn(commit.GroupId, commit.Topic, commit.Partition);
+               select commits ? commit : Provisional(commit);
     }
 
     private static IEnumerable<CommitOffset> OfRestored(MetadataState after, RestoreTopic restore)
@@ -130,7 +135,13 @@ public static class GroupPositions
             .ToLookup(entry => entry.GroupId, entry => entry.Offset, StringComparer.Ordinal);
         var readers = dropped.Select(offsets => offsets.Key)
             .Union(after.GroupsOfTopic.GetValueOrDefault(topic.Name) ?? [], StringComparer.Ordinal);
-        return GroupsIn(after, readers).SelectMany(known => Missing(known, topic, [.. dropped[known.GroupId]], firstNew: 0));
+
+        // The restore has removed the members, so only their starts show that they were reading.
+        return from known in GroupsIn(after, readers)
+               let lost = dropped[known.GroupId].Concat(Started(known.OffsetsIn(topic.Name))).ToList()
+               let commits = HasCommitted(known) || lost.Exists(offset => offset.State().ProvesCommits)
+               from commit in Missing(known, topic, lost, firstNew: 0)
+               select commits ? commit : Provisional(commit);
     }
 
     // A group that never commits would otherwise read those partitions again at every start.
@@ -162,6 +173,9 @@ public static class GroupPositions
         return After(kept, dropped, topic.PartitionCount, firstNew, isReader).Except(kept)
             .Select(offset => offset.State().StoreIn(group.GroupId, topic.Name, offset.Partition));
     }
+
+    private static CommitOffset Provisional(CommitOffset commit) =>
+        OffsetState.ProvisionalStart.StoreIn(commit.GroupId, commit.Topic, commit.Partition);
 
     private static bool HasCommitted(ConsumerGroup group) =>
         group.Offsets.Values.SelectMany(offsets => offsets.Values).Any(offset => OffsetState.Of(offset).ProvesCommits);

@@ -28,7 +28,8 @@ public sealed record RestorePosition(string Group, string GroupId, string Topic,
     public IEnumerable<CommitOffset> Commits(MetadataState state)
     {
         var partitions = state.Topics.GetValueOrDefault(Topic)?.PartitionCount ?? 0;
-        return GroupPositions.After(To, OffsetsIn(state), partitions, firstNew: partitions)
+        var dropped = OffsetsIn(state).Where(offset => offset.State().IsPosition).ToList();
+        return GroupPositions.After(To, dropped, partitions, firstNew: partitions)
             .Select(offset => offset.State().StoreIn(GroupId, Topic, offset.Partition));
     }
 }

@@ -39,9 +39,11 @@ public static class PastOffsets
                 continue;
             }
 
-            var dropped = present?.OffsetsIn(topic.Name) ?? [];
-            var positions = GroupPositions.After(group.OffsetsIn(earlier.Name), dropped, topic.PartitionCount, earlier.PartitionCount);
-            var offsets = positions.Select(position => PastOf(position, group.OffsetOf(earlier.Name, position.Partition)?.At));
+            var kept = group.OffsetsIn(earlier.Name);
+            var committed = (present?.OffsetsIn(topic.Name) ?? []).Where(offset => offset.State().IsPosition);
+            var dropped = committed.Concat(GroupPositions.Started(kept)).ToList();
+            var positions = GroupPositions.After(kept, dropped, topic.PartitionCount, firstNew: earlier.PartitionCount);
+            var offsets = positions.Select(position => PastOf(position, group.OffsetOf(earlier.Name, position.Partition)));
             topics.Add(new(NameOf(topic), topic.TopicId, [.. offsets.OfType<PastOffset>()]));
             deleted.Remove(earlier.Name);
         }
@@ -63,10 +65,10 @@ public static class PastOffsets
         group.OffsetsIn(topic).Select(offset => offset.State())
             .Any(state => state.AwaitsCommit || state.Commit is { Offset: >= 0 or ChannelTime.Earliest });
 
-    private static PastOffset? PastOf(SavedOffset position, DateTimeOffset? committedAt) => position.State().Commit switch
+    private static PastOffset? PastOf(SavedOffset position, GroupOffset? stored) => position.State().Commit switch
     {
-        { Offset: >= 0 } commit => new(position.Partition, commit.Offset, commit.Metadata is "" ? null : commit.Metadata, committedAt),
-        { Offset: ChannelTime.Earliest } => new(position.Partition, 0),
+        { Offset: >= 0 } commit => new(position.Partition, commit.Offset, commit.Metadata is "" ? null : commit.Metadata, stored?.At),
+        { Offset: ChannelTime.Earliest } => new(position.Partition, 0) { BeganAt = OffsetState.Of(stored).StartLsn - 1 },
         _ => null,
     };
 

@@ -17,7 +17,7 @@ public sealed record PastOffsetsResponse(IReadOnlyList<PastTopicOffsets>? Topics
 /// <summary>A group's earlier offsets in one topic.</summary>
 /// <param name="Topic">Its present Kafka name.</param>
 /// <param name="TopicId">Its present id, unless it is skipped.</param>
-/// <param name="Offsets">The partitions in which the group had a commit, has one now, or that were added since.</param>
+/// <param name="Offsets">The partitions that the group was reading, has a commit in now, or that were added since.</param>
 /// <param name="Skipped">Why no offset of that time applies to the topic.</param>
 public sealed record PastTopicOffsets(string Topic, long? TopicId, IReadOnlyList<PastOffset> Offsets, string? Skipped = null);
 
@@ -26,4 +26,8 @@ public sealed record PastTopicOffsets(string Topic, long? TopicId, IReadOnlyList
 /// <param name="Offset">Kafka's offset. It may be outside the log by now.</param>
 /// <param name="Metadata">The consumer's text.</param>
 /// <param name="CommittedAt">Absent if the group returns to the log's start, for lack of a commit.</param>
-public sealed record PastOffset(int Partition, long Offset, string? Metadata = null, DateTimeOffset? CommittedAt = null);
+public sealed record PastOffset(int Partition, long Offset, string? Metadata = null, DateTimeOffset? CommittedAt = null)
+{
+    /// <summary>Without a commit: the offset at which the group seemed to have begun, if that is known.</summary>
+    public long? BeganAt { get; init; }
+}

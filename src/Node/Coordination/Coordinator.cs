@@ -31,7 +31,7 @@ internal sealed class Coordinator
         ClassicGroups = Create<ClassicGroups>(Store, Sessions);
         ConsumerGroups = Create<ConsumerGroups>(Store, Sessions, ClassicGroups);
         Starts = Create<GroupStarts>(Store);
-        EmptyPartitions = Create<EmptyPartitions>(Store);
+        UnreadPartitions = Create<UnreadPartitions>(Store);
         GroupAdmin = Create<GroupAdmin>(Store, Sessions, ClassicGroups, ConsumerGroups);
         _cutover = Create<ImportCutover>(Store, log);
         var fence = Create<RestoreFence>(Store, ClassicGroups);
@@ -95,8 +95,8 @@ internal sealed class Coordinator
     /// <summary>Where groups begin to read partitions on which they have not committed.</summary>
     public GroupStarts Starts { get; }
 
-    /// <summary>Gives groups offsets in the partitions that have no message yet.</summary>
-    public EmptyPartitions EmptyPartitions { get; }
+    /// <summary>Gives groups offsets in the partitions in which they have handled no message yet.</summary>
+    public UnreadPartitions UnreadPartitions { get; }
 
     public TransactionDecisions Transactions { get; }
 

@@ -132,7 +132,7 @@ public sealed class ClassicGroupTests
             new TxnOffsetCommitRequest("txn", Group, id.Id, id.Epoch, -1, "", null, [new("t", [new(0, -2)])])));
         Assert.Empty(await s.Client.ErrorsAsync(new EndTxnRequest("txn", id.Id, id.Epoch, true)));
         Assert.Equal(-2, (await FetchAllAsync(s.Client)).Single().Offset);
-        Assert.Matches(@"t\s+0\s+-2\s", (await s.Cluster.Operator.RunAsync($"groups {KafkaNames.GroupOf(Group)}")).Output);
+        Assert.Matches(@"t\s+0\s+start\s", (await s.Cluster.Operator.RunAsync($"groups {KafkaNames.GroupOf(Group)}")).Output);
 
         Assert.Empty(await s.Client.ErrorsAsync(new OffsetDeleteRequest(Group, [new("t", [0])])));
         Assert.Empty(await FetchAllAsync(s.Client));

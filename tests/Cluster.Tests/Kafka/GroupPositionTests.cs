@@ -48,6 +48,27 @@ public sealed class GroupPositionTests
     });
 
     [Fact]
+    public Task A_group_that_began_on_an_empty_topic_gets_what_it_had_not_reached_at_its_first_commit() => RunAsync(async app =>
+    {
+        var member = await app.BeginToReadAsync();
+        await app.Group.FeedAsync(app.Client);
+
+        await app.Client.InsistAsync(() => member.CommitAsync(0, 1));
+
+        Assert.Equal("1 0", await app.OffsetsAsync(0, 1));
+    });
+
+    [Fact]
+    public Task A_restore_gives_the_start_to_a_group_that_reads_the_topic_and_has_not_committed() => RunAsync(async app =>
+    {
+        await app.BeginToReadAsync();
+
+        await app.Cluster.ExpectAsync($"topics restore t --at {await app.MarkAsync()} --replace --yes", 0, "from their start");
+
+        Assert.Equal("0 0", await app.OffsetsAsync(0, 1));
+    });
+
+    [Fact]
     public Task The_most_offsets_that_added_partitions_may_need_fit_one_append() => RunAsync(async app =>
     {
         const int groups = 1_000;
@@ -215,6 +236,15 @@ public sealed class GroupPositionTests
         public DefaultGroup Group { get; } = new("g", "t");
 
         public Task<string> MarkAsync() => new Counter(cluster).MarkAsync();
+
+        /// <summary>A member that has fetched from the end of both partitions, and committed nothing.</summary>
+        public async Task<GroupMember> BeginToReadAsync()
+        {
+            var member = new GroupMember(Client, "g", "t");
+            await member.JoinAsync();
+            await cluster.A.Client.RunAsync(OffsetState.Started(1).StoreIn("g", "t", 0), OffsetState.Started(1).StoreIn("g", "t", 1));
+            return member;
+        }
 
         public async Task UndoAsync() =>
             await cluster.ExpectAsync($"topics restore --undo {(await new Counter(cluster).RestoresAsync())[^1].Id} --yes");

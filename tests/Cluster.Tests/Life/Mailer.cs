@@ -31,6 +31,9 @@ internal sealed class Mailer(TestCluster cluster, Ledger ledger, bool restores)
         if (_audits++ == 0)
         {
             await new AdminClient(client).CreateTopicAsync(Topic, 1);
+
+            // Until a gateway knows a partition's leader, it gives an end that an empty partition never reaches.
+            await _group.FeedAsync(client);
             await _group.BeginAsync(client);
             cluster.Clock.Watch(RestartAsync());
         }

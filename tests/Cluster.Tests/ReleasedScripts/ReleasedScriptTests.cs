@@ -11,7 +11,11 @@ public sealed class ReleasedScriptTests
     private static readonly bool IsRecording = Environment.GetEnvironmentVariable("BATON_SCRIPTS") == "record";
 
     /// <summary>Where the release was wrong: its line, today's line, and why. A new meaning is no correction: it gets a new flag.</summary>
-    private static readonly (string Script, string Recorded, string Today, string Reason)[] Corrections = [];
+    private static readonly (string Script, string Recorded, string Today, string Reason)[] Corrections =
+    [
+        ("topics", "WithGroups 1 - 1 1 DURATION -", "WithGroups 1 start 1 1 DURATION TIME", "Without an offset, the group skipped."),
+        ("topics", "WithGroups 2 - 0 0 - -", "WithGroups 2 start 0 0 - TIME", "The same."),
+    ];
 
     /// <summary>The commands that no script can run here, with their subcommands.</summary>
     private static readonly (string Command, string Reason)[] Exceptions =

@@ -21,12 +21,13 @@ public sealed class PastOffsetsTests
     }
 
     [Fact]
-    public void A_partition_without_a_commit_gets_its_start_if_it_was_added_or_committed_since()
+    public void A_partition_without_a_commit_gets_its_start_if_it_was_read_then_or_added_or_committed_since()
     {
         var then = After(Then, OffsetState.Started(8).StoreIn("g", "orders", 1));
 
-        Assert.Equal("orders 0=4 2=0", Describe(then, After(then, new GrowTopic("orders", 3))));
-        Assert.Equal("orders 0=4 1=0", Describe(then, After(then, new CommitOffset("g", "orders", 1, 10))));
+        Assert.Equal("orders 0=4 1=0", Describe(then, After(then, new DeleteConsumerGroup("g"))));
+        Assert.Equal("orders 0=4 2=0", Describe(Then, After(Then, new GrowTopic("orders", 3))));
+        Assert.Equal("orders 0=4 1=0", Describe(Then, After(Then, new CommitOffset("g", "orders", 1, 10))));
     }
 
     [Theory]

@@ -42,7 +42,7 @@ public sealed class KafkaGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
             await CallAsync<OffsetFetchRequest, OffsetFetchResponse>(
                 asked, "offsets", new("", null, [new OffsetFetchGroup(Group, null)], false))).Groups[0];
         Assert.Equal(
-            [("MyTopic", 1, 41, "note")],
+            [("MyTopic", 0, 0, ""), ("MyTopic", 1, 41, "note")],
             kept.Topics.SelectMany(t => t.Partitions.Select(p => (t.Name, p.Index, (int)p.Offset, p.Metadata!))));
         Assert.Equal(
             [Group], (await CallAsync<ListGroupsRequest, ListGroupsResponse>(asked, "list", new([]))).Groups.Select(g => g.GroupId));

@@ -58,10 +58,14 @@ internal sealed partial class ResumePositions(
         return found;
     }
 
-    /// <summary>Those of the positions at the start whose leaders say in time that the partition has no message.</summary>
-    public async Task<IEnumerable<GroupPosition>> FindEmptyAsync(
+    /// <summary>For positions at the start: where their partitions start, if their leaders say so in time.</summary>
+    public async Task<IEnumerable<(GroupPosition Position, long Lsn, bool IsEmpty)>> FindStartsAsync(
         IEnumerable<(GroupPosition Position, MetadataNode? Leader)> positions, CancellationToken ct) =>
-        (await AskLeadersAsync(positions, ct)).SelectMany(call => call.Response.Empty.Select(index => call.Asked[index]));
+        from call in await AskLeadersAsync(positions, ct)
+        let empty = call.Response.Empty.ToHashSet()
+        from found in call.Response.Lsns.Index()
+        where found.Item > 0
+        select (call.Asked[found.Index], found.Item, empty.Contains(found.Index));
 
     private Task<(GroupPosition[] Asked, ResumeResponse Response)[]> AskLeadersAsync(
         IEnumerable<(GroupPosition Position, MetadataNode? Leader)> positions, CancellationToken ct) => Task.WhenAll(

@@ -8,11 +8,12 @@ using BitFaster.Caching.Lru;
 namespace Baton.Node.Coordination.Groups;
 
 /// <summary>
-/// Commits the start of a topic's empty partitions for a group whose member commits on that topic. librdkafka commits only where it has
-/// read a message, so after a restart it would skip the first ones. In an empty partition, every <c>auto.offset.reset</c> means the start.
+/// When a member commits, commits the start of its group's other partitions that are empty, or that it began to read at their start.
+/// librdkafka commits only where it has handled a message, so after a restart it would skip the others. Neither choice can skip a message,
+/// and an empty partition has none to repeat.
 /// </summary>
 /// <remarks>A crash before the write, or a leader that does not respond, leaves those partitions to a later commit.</remarks>
-internal sealed class EmptyPartitions(MetadataStore store, ResumePositions leaders, LimitMonitor limits, TimeProvider time)
+internal sealed class UnreadPartitions(MetadataStore store, ResumePositions leaders, LimitMonitor limits, TimeProvider time)
 {
     private const int MaxChecks = 50_000;
 
@@ -26,17 +27,21 @@ internal sealed class EmptyPartitions(MetadataStore store, ResumePositions leade
     public async Task CommitStartsAsync(string groupId, IEnumerable<CommitOffset> commits, CancellationToken ct)
     {
         var state = store.Cached;
-        var uncommitted = commits.GroupBy(commit => commit.Topic, commit => commit.Partition, StringComparer.Ordinal)
-            .SelectMany(committed => FindUncommitted(state, groupId, committed))
+        var committed = commits.ToLookup(commit => commit.Topic, commit => commit.Partition, StringComparer.Ordinal);
+        var uncommitted = committed.Select(partitions => partitions.Key)
+            .Union(state.Groups.GetValueOrDefault(groupId)?.Offsets.Keys ?? [], StringComparer.Ordinal)
+            .SelectMany(topic => FindUncommitted(state, groupId, topic, [.. committed[topic]]))
             .ToDictionary(partition => partition.Position);
         if (uncommitted.Count == 0)
         {
             return;
         }
 
-        var positions = await leaders.FindEmptyAsync(uncommitted.Values.Select(partition => (partition.Position, partition.Leader)), ct);
-        var empty = positions.Select(position => uncommitted[position]).Select(p => (p.Position.TopicId, p.Index)).ToHashSet();
-        if (empty.Count == 0)
+        var starts = await leaders.FindStartsAsync(uncommitted.Values.Select(partition => (partition.Position, partition.Leader)), ct);
+        var unread = starts.Where(start => start.IsEmpty || uncommitted[start.Position].StartedLsn <= start.Lsn)
+            .Select(start => (start.Position.TopicId, uncommitted[start.Position].Index))
+            .ToHashSet();
+        if (unread.Count == 0)
         {
             return;
         }
@@ -49,26 +54,28 @@ internal sealed class EmptyPartitions(MetadataStore store, ResumePositions leade
         catch (ApiException e) when (e.Error.Limit is { } limit)
         {
             // The member's own commit has succeeded.
-            limits.Rejected(limit, $"the offsets of group {Names.Shown(state.Groups[groupId].Name ?? groupId)} in empty partitions");
+            limits.Rejected(limit, $"the offsets of group {Names.Shown(state.Groups[groupId].Name ?? groupId)} in unread partitions");
         }
 
         IReadOnlyList<MetadataCommand> Starts(MetadataState at) =>
-            [.. topics.SelectMany(topic => GroupPositions.OfEmpty(at, groupId, topic, empty))];
+            [.. topics.SelectMany(topic => GroupPositions.OfUnread(at, groupId, topic, unread))];
     }
 
-    private IEnumerable<Uncommitted> FindUncommitted(MetadataState state, string groupId, IGrouping<string, int> committed)
+    private IEnumerable<Uncommitted> FindUncommitted(MetadataState state, string groupId, string name, List<int> committed)
     {
-        if (!state.Topics.TryGetValue(committed.Key, out var topic) || !state.Groups.TryGetValue(groupId, out var known)
+        if (!state.Topics.TryGetValue(name, out var topic) || !state.Groups.TryGetValue(groupId, out var known)
             || topic.Lifecycle.IsFilling || !IsDue(groupId, topic.TopicId))
         {
             return [];
         }
 
+        // Of a topic that is not in this commit, only the partitions that the group has fetched count.
         return from index in topic.Partitions.Keys.Except(committed)
-               where !OffsetState.Of(known.OffsetOf(topic.Name, index)).IsPosition
+               let stored = OffsetState.Of(known.OffsetOf(name, index))
+               where !stored.IsPosition && (committed.Count > 0 || stored.StartLsn is not null)
                let placed = topic.Partitions[index]
                let leader = placed.Leader is null ? null : state.Nodes.GetValueOrDefault(placed.Leader)
-               select new Uncommitted(topic.Name, index, new GroupPosition(placed.Channel, topic.TopicId, Lsn: 0), leader);
+               select new Uncommitted(name, index, new GroupPosition(placed.Channel, topic.TopicId, Lsn: 0), leader, stored.StartLsn);
     }
 
     private bool IsDue(string groupId, long topicId)
@@ -82,5 +89,5 @@ internal sealed class EmptyPartitions(MetadataStore store, ResumePositions leade
         return true;
     }
 
-    private sealed record Uncommitted(string Topic, int Index, GroupPosition Position, MetadataNode? Leader);
+    private sealed record Uncommitted(string Topic, int Index, GroupPosition Position, MetadataNode? Leader, long? StartedLsn);
 }

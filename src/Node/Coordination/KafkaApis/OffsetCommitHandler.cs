@@ -93,7 +93,7 @@ internal sealed class OffsetCommitHandler(LimitMonitor limits) : IKafkaHandler<O
             coordinator.Commits.Acknowledged(producer);
             if (isOfMember)
             {
-                await coordinator.EmptyPartitions.CommitStartsAsync(groupId, commits, ct);
+                await coordinator.UnreadPartitions.CommitStartsAsync(groupId, commits, ct);
             }
         }
 

@@ -25,7 +25,7 @@ internal sealed class TxnOffsetCommitHandler(LimitMonitor limits) : IProducerHan
         var error = decision.Error != TransactionError.None ? decision.Error.ToKafka() : refusal.ToKafka();
         if (error == KafkaError.None && request.Generation >= 0)
         {
-            await coordinator.EmptyPartitions.CommitStartsAsync(groupId, commits, ct);
+            await coordinator.UnreadPartitions.CommitStartsAsync(groupId, commits, ct);
         }
 
         return error == KafkaError.None ? new TxnOffsetCommitResponse(0, errors) : TransactionResponses.With(request, error);
