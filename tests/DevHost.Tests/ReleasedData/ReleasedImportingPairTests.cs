@@ -163,7 +163,10 @@ public sealed class ReleasedImportingPairTests(ReleasedImportingPair pair) : ICl
 
             var fetch = new OffsetFetchRequest("", null, [new(group.Id, topics: null)], RequireStable: true);
             var offsets = (await RawCall.SendAsync<OffsetFetchResponse>(cluster, fetch, r => r.Groups[0].Error)).Groups[0].Topics;
-            Assert.Equal([MixedGroup.CommittedOffset, MixedGroup.CommittedOffset], Assert.Single(offsets).Partitions.Select(p => p.Offset));
+
+            // The committed offset lies in the gap before the first message, so the group is moved to that.
+            var firsts = Tasks.Select(partition => pair.Recorded(pair.B, partition)[0].Offset);
+            Assert.Equal(firsts, Assert.Single(offsets).Partitions.Select(p => p.Offset));
             await group.CommitAsync(cluster);
         }
 
