@@ -12238,6 +12238,10 @@ components:
           type: string
           description: 'Absent if the group returns to the log''s start, for lack of a commit.'
           format: date-time
+        beganAt:
+          type: integer
+          description: 'Without a commit: the offset at which the group seemed to have begun, if that is known.'
+          format: int64
       description: A group's earlier position in one partition. It may be outside the log by now.
     PastOffsetsRequest:
       required:
@@ -12336,7 +12340,7 @@ components:
           type: array
           items:
             $ref: '#/components/schemas/PastOffset'
-          description: 'The partitions in which the group had a commit, has one now, or that were added since.'
+          description: 'The partitions that the group was reading, has a commit in now, or that were added since.'
         skipped:
           type: string
           description: Why no offset of that time applies to the topic.

@@ -73,6 +73,7 @@ public sealed partial class RequestBodyTests
         ["GroupMember.topics"] = "none",
         ["GroupMember.assignment"] = "none",
         ["CommitOffset.note"] = "none",
+        ["ResumeRequest.positions"] = "refused: a list of up to 1,000 is asked for",
         ["CommitOffset.topicId"] = "whichever has the name",
         ["OffsetResetRequest.dryRun"] = "the offsets are written",
         ["OffsetReset.ifOffset"] = "whatever is committed",
