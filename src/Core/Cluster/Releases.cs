@@ -32,6 +32,9 @@ public static class Releases
     public static ApiError? CheckNodes(ClusterState state) =>
         FindOldMembers(state) is [var nodeId, ..] ? ApiError.Conflict($"{DescribeOld(state, nodeId)} {WaysUp}") : null;
 
+    /// <summary>Whether a peer that names this version may run beside this program. One that names none may not.</summary>
+    public static bool Accepts(string? version) => LevelOf(version) >= Previous;
+
     /// <summary>Whether a server that names this version never runs beside an old node.</summary>
     public static bool ExcludesOldNodes(string? version) => LevelOf(version) >= Current;
 
