@@ -13,7 +13,6 @@ param zoneRedundant bool
 param lockStorage bool
 param leaderPolicy string
 param promotionReady bool
-param allowReleasedPrograms bool
 param trust { ca: string, serverName: string }
 
 @minValue(0)
@@ -240,7 +239,7 @@ module functionKey 'keys.bicep' = {
   params: {
     keyVaultName: keyVault.name
     expiryDays: expiryDays
-    readers: [programIdentities[0].name, ...(allowReleasedPrograms ? [programIdentities[1].name] : [])]
+    readers: [programIdentities[0].name]
   }
 }
 
@@ -482,7 +481,8 @@ resource controlPlane 'Microsoft.Web/sites@2024-04-01' = {
       Cluster__AlternateReplicationSecret: replicationSecretValue.outputs.alternateReference
       Cluster__GatewaySecret: gatewaySecretValue.outputs.reference
       Cluster__AlternateGatewaySecret: gatewaySecretValue.outputs.alternateReference
-      Cluster__RequireNodeSecret: allowReleasedPrograms ? 'false' : 'true'
+      // Only 0.10.0 needs it, and defaults to false. A rollback deploys that code under these settings.
+      Cluster__RequireNodeSecret: 'true'
     }
   }
 
@@ -522,7 +522,7 @@ output obsoleteRoles string[] = [
   assignmentId(serviceBus.id, programIdentities[0].id, roles['Azure Service Bus Data Sender'])
   assignmentId(serviceBus.id, programIdentities[1].id, roles['Azure Service Bus Data Sender'])
   assignmentId(serviceBus.id, identity.id, roles['Azure Service Bus Data Owner'])
-  ...(allowReleasedPrograms ? [] : [assignmentId(functionKeyId, programIdentities[1].id, secretsUserId)])
+  assignmentId(functionKeyId, programIdentities[1].id, secretsUserId)
 ]
 
 output blobUrl string = storage.properties.primaryEndpoints.blob

@@ -11,7 +11,6 @@ param keyVaultName string
 param controlPlaneUrl string
 param queuesHost string
 param insightsConnectionString string
-param allowReleasedPrograms string
 param tlsCa string
 param tlsServerName string
 param oidcIssuer string = ''
@@ -47,7 +46,6 @@ var kafkaPort = 9092
 var hasPairName = takesKafka && !empty(kafkaPairHost)
 var kafkaPairPort = 9093
 var kafkaPorts = hasPairName ? [kafkaPort, kafkaPairPort] : [kafkaPort]
-var hasFunctionKey = bool(allowReleasedPrograms)
 
 resource environment 'Microsoft.App/managedEnvironments@2025-01-01' existing = {
   name: environmentName
@@ -63,7 +61,6 @@ resource keyVault 'Microsoft.KeyVault/vaults@2026-02-01' existing = {
   resource client 'secrets' existing = { name: 'client-secret' }
   resource alternateClient 'secrets' existing = { name: 'alternate-client-secret' }
   resource ofGateways 'secrets' existing = { name: 'gateway-secret' }
-  resource functionKey 'secrets' existing = { name: 'function-key' }
 }
 
 resource gateway 'Microsoft.App/containerApps@2025-01-01' = {
@@ -93,10 +90,6 @@ resource gateway 'Microsoft.App/containerApps@2025-01-01' = {
         { name: 'client-secret', keyVaultUrl: keyVault::client.properties.secretUriWithVersion, identity: identity.id }
         { name: 'alternate-client-secret', keyVaultUrl: keyVault::alternateClient.properties.secretUriWithVersion, identity: identity.id }
         { name: 'gateway-secret', keyVaultUrl: keyVault::ofGateways.properties.secretUriWithVersion, identity: identity.id }
-        // A released gateway's revision refers to this one until it has stopped.
-        ...(hasFunctionKey
-          ? [{ name: 'function-key', keyVaultUrl: keyVault::functionKey.properties.secretUriWithVersion, identity: identity.id }]
-          : [])
         ...(takesKafka
           ? [{ name: 'kafka-certificate', keyVaultUrl: '${keyVault.properties.vaultUri}secrets/kafka-certificate', identity: identity.id }]
           : [])

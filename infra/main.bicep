@@ -208,10 +208,6 @@ param alternateClientSecret string = ''
 param alternateGatewaySecret string = ''
 
 @allowed(['true', 'false'])
-@description('True only during the upgrade from nodes and gateways that call the control plane with the function key alone.')
-param allowReleasedPrograms string
-
-@allowed(['true', 'false'])
 @description('Whether nodes serve TLS. False only while programs that do not know the CA are still running.')
 param tls string
 
@@ -339,7 +335,6 @@ module cluster 'cluster.bicep' = {
     alternateReplicationSecret: alternateReplicationSecret
     alternateClientSecret: alternateClientSecret
     alternateGatewaySecret: alternateGatewaySecret
-    allowReleasedPrograms: bool(allowReleasedPrograms)
     kafkaCertificate: kafkaCertificate
     schemaRegistryPassword: schemaRegistryPassword
     trust: trust
@@ -449,7 +444,6 @@ output BATON_TLS_TRUSTED string = trust.ca
 
 // Every setting but the secrets, so that "azd env refresh" restores it. deploy/hooks/down.sh keeps these through "azd down".
 output BATON_ACCEPT_CLIENT_SECRET string = acceptSharedLogin
-output BATON_ALLOW_RELEASED_PROGRAMS string = allowReleasedPrograms
 output BATON_CHANNEL_METRICS string = channelMetrics
 output BATON_CLUSTER_ID string = clusterId
 output BATON_FUNCTION_KEY_NAME string = functionKeyName

@@ -49,10 +49,17 @@ read_stored() {
 check_may_generate() {
   [ -z "$unreadable" ] || fail "$1 is not set, and the cluster's Key Vault cannot be read: $unreadable"$'\n'"$access_advice"
 
-  # The upgrade from 0.2.0 adds these two.
-  [[ ${BATON_ALLOW_RELEASED_PROGRAMS-} == true && ($2 == gateway-secret || $2 == tls-ca-key) ]] && return
-  [ -z "$hosts" ] || fail "The cluster exists, but neither $1 nor the Key Vault's $2 does. A new value would lock its users out.
-Recover the secret, or set the variable. To upgrade from 0.2.0, see docs/operate/upgrade.md."
+  [ -n "$hosts" ] || return 0
+
+  # A vault of 0.2.0 or older never had these two. Later ones also have the secrets that came with them.
+  if [[ $2 == gateway-secret || $2 == tls-ca-key ]]; then
+    read_stored alternate-gateway-secret
+    local later=$stored
+    read_stored node-certificate
+    [ -n "$later$stored$unreadable" ] || return 0
+  fi
+  fail "The cluster exists, but neither $1 nor the Key Vault's $2 does. A new value would lock its users out.
+Recover the secret, or set the variable."
 }
 
 # settle_secret KIND: cluster, replication, client or gateway.

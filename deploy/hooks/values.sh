@@ -22,6 +22,8 @@ expect BATON_OUTBOUND_TYPE 'loadBalancer|userDefinedRouting|userAssignedNATGatew
   "Give loadBalancer, userDefinedRouting or userAssignedNATGateway."
 expect BATON_KAFKA_HOST "$host" "Give a DNS name without scheme or port, such as kafka-a.example.com."
 expect BATON_KAFKA_PAIR_HOST "$host" "Give a DNS name without scheme or port, such as kafka.example.com."
+expect BATON_ALLOW_RELEASED_PROGRAMS false \
+  "That setting was removed: programs no longer log in with the function key alone. Run: azd env set BATON_ALLOW_RELEASED_PROGRAMS false"
 expect BATON_KAFKA_PAIR_SHARED 'true|false' "Give true if another cluster has BATON_KAFKA_PAIR_HOST too, or false."
 
 # Git Bash takes an argument that begins with a slash for a file, so azd stores C:/Program Files/Git/subscriptions/...

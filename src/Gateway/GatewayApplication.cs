@@ -47,6 +47,7 @@ internal static partial class GatewayApplication
         var builder = WebApplication.CreateSlimBuilder(Startup.WithoutFileWatcher(args));
         builder.Configuration.TrimValues();
         builder.Configuration.RejectKeyVaultReferences();
+        builder.Configuration.RejectRemovedSettings(ServerKind.Gateway);
         LogOutput.Add(builder, $"{GatewaySettings.Section}:{nameof(GatewaySettings.LogFormat)}");
         AddSettings(builder);
         AddServices(builder.Services);
@@ -54,7 +55,8 @@ internal static partial class GatewayApplication
         builder.Services.AddTlsTrust(builder.Configuration);
         builder.Services.AddServerCertificate(builder.Configuration, TlsSetting.Section);
         builder.Services.AddJobs<CertificateCheck>();
-        builder.Services.AddOptionalQueues(builder.Configuration);
+        builder.Services.AddOptionalQueues(
+            builder.Configuration, s => s.GetRequiredService<IOptions<ClusterSettings>>().Value.GatewaySecret);
         var id = builder.Configuration.ReadUncheckedSettings<GatewaySettings>(GatewaySettings.Section).Id;
         builder.Services.AddTelemetryExport(builder.Configuration, new TelemetrySource("baton-gateway", id));
         HttpDoor.Add(builder, () =>
@@ -101,11 +103,9 @@ internal static partial class GatewayApplication
         services.AddSettings<GatewaySettings>(GatewaySettings.Section);
         services.AddSettings<ClusterSettings>(ClusterSettings.Section);
         services.AddSettings<ControlPlaneSettings>(ControlPlaneSettings.Section);
-        services.Configure<ControlPlaneSettings>(controlPlane => controlPlane.UseGatewaySecret(
-            builder.Configuration.ReadUncheckedSettings<ClusterSettings>(ClusterSettings.Section).GatewaySecret));
         services.AddSingleton<IValidateOptions<GatewaySettings>, GatewaySettingsCheck>();
         services.AddSingleton<IValidateOptions<ClusterSettings>, GatewaySettingsCheck>();
-        services.AddSingleton<IValidateOptions<ControlPlaneSettings>, ControlPlaneSettingsCheck>();
+        services.AddSingleton<IValidateOptions<ControlPlaneSettings>>(new ControlPlaneSettingsCheck(ServerKind.Gateway));
 
         // What is held may need all of its time, and what the host gives requests and logs to end stays as it is.
         services.Configure<HostOptions>(host =>

@@ -80,11 +80,10 @@ internal sealed class StandIn : IAsyncDisposable
     {
         _app ??= await AnswerAsync(cancellationToken);
         var endpoint = new Uri(_app.Urls.First());
-        var answer = await _cluster.Client.ControlPlaneAsync<JoinNodeResponse>(
+        var answer = await _cluster.Client.AsNodeAsync<JoinNodeResponse>(
             HttpMethod.Put,
             $"api/nodes/{NodeId}",
             ClusterClient.Json(new JoinNodeRequest(endpoint, Instance: _instance) { Level = (int)Core.Cluster.Releases.Current }),
-            _cluster.Secrets.FunctionKey,
             cancellationToken);
         Volatile.Write(ref _incarnation, answer.Value.Incarnation);
         if (_kind is StandInKind.Hangs or StandInKind.Drops && !_answersYet)
@@ -126,8 +125,11 @@ internal sealed class StandIn : IAsyncDisposable
         {
             try
             {
-                _ = await _cluster.Client.ControlPlaneAsync<HeartbeatResponse>(
-                    HttpMethod.Post, $"api/nodes/{NodeId}/heartbeat", ClusterClient.Json(new HeartbeatRequest(Volatile.Read(ref _incarnation), [])), _cluster.Secrets.FunctionKey, _stop.Token);
+                _ = await _cluster.Client.AsNodeAsync<HeartbeatResponse>(
+                    HttpMethod.Post,
+                    $"api/nodes/{NodeId}/heartbeat",
+                    ClusterClient.Json(new HeartbeatRequest(Volatile.Read(ref _incarnation), [])),
+                    _stop.Token);
                 await Task.Delay(BeatInterval, _stop.Token);
             }
             catch (Exception e) when (e is HttpRequestException or OperationCanceledException)

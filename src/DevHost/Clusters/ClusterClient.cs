@@ -67,6 +67,17 @@ public sealed class ClusterClient : IDisposable
         return await ApiAnswer<T>.ReadAsync(response, cancellationToken);
     }
 
+    /// <summary>A request to the control plane with a node's credentials.</summary>
+    public async Task<ApiAnswer<T>> AsNodeAsync<T>(HttpMethod method, string path, HttpContent content, CancellationToken cancellationToken)
+        where T : class
+    {
+        using var request = new HttpRequestMessage(method, new Uri(_controlPlane, path)) { Content = content };
+        request.Headers.Add("x-functions-key", _secrets.FunctionKey);
+        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", _secrets.ControlSecret);
+        using var response = await _http.SendAsync(request, cancellationToken);
+        return await ApiAnswer<T>.ReadAsync(response, cancellationToken);
+    }
+
     /// <summary>A GET from the control plane.</summary>
     public Task<ApiAnswer<T>> GetAsync<T>(string path, CancellationToken cancellationToken)
         where T : class => ControlPlaneAsync<T>(HttpMethod.Get, path, null, _secrets.FunctionKey, cancellationToken);

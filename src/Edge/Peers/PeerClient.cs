@@ -22,15 +22,15 @@ public sealed class PeerClient(HttpMessageHandler connections, TimeProvider time
     internal TimeProvider Time => time;
 
     /// <summary>This cluster's control plane.</summary>
-    /// <param name="settings">Its address, and this process's credential.</param>
-    /// <param name="clusterSecret">Proves that the caller is a node. Operators have the function key too.</param>
-    public Peer ControlPlane(ControlPlaneSettings settings, string? clusterSecret = null)
+    /// <param name="settings">Its address, and a node's function key.</param>
+    /// <param name="secret">The cluster secret of a node, or the gateway secret. Operators have the function key too.</param>
+    public Peer ControlPlane(ControlPlaneSettings settings, string? secret)
     {
         ArgumentNullException.ThrowIfNull(settings);
         return new Peer(this, "the control plane", settings.Url!)
         {
-            FunctionKey = settings.UsesGatewaySecret ? null : settings.Key,
-            Authorization = Peer.Bearer(settings.UsesGatewaySecret ? settings.GatewaySecret : clusterSecret),
+            FunctionKey = settings.Key.Length > 0 ? settings.Key : null,
+            Authorization = Peer.Bearer(secret),
         };
     }
 

@@ -33,22 +33,22 @@ public sealed class FailureMessages : IDisposable
     private readonly Peer _controlPlane;
     private readonly HttpRoute<NodeFailedRequest, NodeFailedAccepted> _reportNode;
 
-    /// <summary>Sends by <paramref name="queues"/> where there are any. Witness reports need <paramref name="nodeSecret"/>.</summary>
+    /// <summary>Sends by <paramref name="queues"/> where there are any. Otherwise <paramref name="secret"/> logs it in.</summary>
     public FailureMessages(
         IOptions<ControlPlaneSettings> controlPlane,
         Connector connector,
         TimeProvider time,
         IdSource ids,
         IMessageQueues? queues = null,
-        string? nodeSecret = null)
+        string? secret = null)
     {
         ArgumentNullException.ThrowIfNull(controlPlane);
         ArgumentNullException.ThrowIfNull(connector);
         (_time, _queues, _ids) = (time, queues, ids);
         var options = new ConnectionOptions { ConnectTimeout = CallTimeout, UsesProxy = true, FollowsRedirects = true };
         _client = new PeerClient(connector.CreateHandler(options), time);
-        _controlPlane = _client.ControlPlane(controlPlane.Value, nodeSecret);
-        _reportNode = controlPlane.Value.UsesGatewaySecret ? TopologyRoutes.ReportNodeAsGateway : TopologyRoutes.ReportNode;
+        _controlPlane = _client.ControlPlane(controlPlane.Value, secret);
+        _reportNode = controlPlane.Value.Key.Length > 0 ? TopologyRoutes.ReportNode : TopologyRoutes.ReportNodeAsGateway;
     }
 
     /// <summary>How long an observer leaves a report to the queue alone.</summary>

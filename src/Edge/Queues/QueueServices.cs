@@ -16,9 +16,9 @@ public static class QueueServices
     /// with all other settings. To be called when <paramref name="configuration"/> has them all.
     /// </summary>
     public static void AddOptionalQueues(
-        this IServiceCollection services, IConfiguration configuration, Func<IServiceProvider, string>? nodeSecret = null)
+        this IServiceCollection services, IConfiguration configuration, Func<IServiceProvider, string>? secret = null)
     {
-        services.AddSingleton(s => ActivatorUtilities.CreateInstance<FailureMessages>(s, nodeSecret is null ? [] : [nodeSecret(s)]));
+        services.AddSingleton(s => ActivatorUtilities.CreateInstance<FailureMessages>(s, secret is null ? [] : [secret(s)]));
         if (!MessageQueues.AreGiven(configuration))
         {
             return;

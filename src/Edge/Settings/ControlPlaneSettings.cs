@@ -12,25 +12,12 @@ public sealed class ControlPlaneSettings
     /// <summary>Base address of the function app.</summary>
     public Uri? Url { get; set; }
 
-    /// <summary>Function key. A gateway needs it only while its control plane is too old for the gateway secret.</summary>
+    /// <summary>A node's function key. It is empty on a gateway, which calls the routes that its own secret opens.</summary>
     public string Key { get; set; } = "";
-
-    /// <summary>Why the process has no credential; null where it has one.</summary>
-    internal string? MissingCredential => Key.Length > 0 || UsesGatewaySecret ? null
-        : GatewaySecret is null ? "ControlPlane:Key is empty: give a function key of the control plane."
-        : "ControlPlane:Key is empty, and so is Cluster:GatewaySecret: give the control plane's gateway secret.";
-
-    internal string? GatewaySecret { get; private set; }
-
-    /// <summary>A gateway without a function key calls the routes that its own secret opens.</summary>
-    public bool UsesGatewaySecret => Key.Length == 0 && GatewaySecret is { Length: > 0 };
-
-    /// <summary>Makes these the settings of a gateway, which sends <paramref name="secret"/> if it has no <see cref="Key"/>.</summary>
-    public void UseGatewaySecret(string secret) => GatewaySecret = secret;
 }
 
 /// <summary>Checks <see cref="ControlPlaneSettings"/>.</summary>
-public sealed class ControlPlaneSettingsCheck : IValidateOptions<ControlPlaneSettings>
+public sealed class ControlPlaneSettingsCheck(ServerKind server) : IValidateOptions<ControlPlaneSettings>
 {
     /// <inheritdoc/>
     public ValidateOptionsResult Validate(string? name, ControlPlaneSettings options)
@@ -42,9 +29,9 @@ public sealed class ControlPlaneSettingsCheck : IValidateOptions<ControlPlaneSet
             wrong.Add("ControlPlane:Url", $"{options.Url}", "give the absolute http(s) base address of the cluster's function app.");
         }
 
-        if (options.MissingCredential is { } missing)
+        if (server == ServerKind.Node && options.Key.Length == 0)
         {
-            wrong.Add(missing);
+            wrong.Add("ControlPlane:Key is empty: give a function key of the control plane.");
         }
 
         wrong.CheckSendable("ControlPlane:Key", options.Key);

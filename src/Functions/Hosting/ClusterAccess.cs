@@ -12,7 +12,6 @@ internal sealed class ClusterAccess
     private readonly BearerSecret _cluster;
     private readonly BearerSecret _replication;
     private readonly BearerSecret _gateway;
-    private readonly bool _requireNodeSecret;
 
     /// <summary>Reads and checks the settings.</summary>
     /// <exception cref="InvalidSettingException">A secret is invalid, or two different secrets share a value.</exception>
@@ -20,7 +19,6 @@ internal sealed class ClusterAccess
     {
         var owners = new Dictionary<string, string>(StringComparer.Ordinal);
         (_cluster, _replication, _gateway) = (Read("Secret"), Read("ReplicationSecret"), Read("GatewaySecret"));
-        _requireNodeSecret = configuration.Switch("Cluster:RequireNodeSecret", byDefault: false);
 
         BearerSecret Read(string name)
         {
@@ -42,15 +40,10 @@ internal sealed class ClusterAccess
     /// <summary>Whether the request has the cluster secret.</summary>
     public bool IsNode(HttpRequest request) => Has(request, _cluster);
 
-    /// <summary>
-    /// Guards a route that only nodes call. Whoever can join is sent the cluster secret, so a function key must not be enough. Released
-    /// nodes send only that key, so the check waits for <c>Cluster:RequireNodeSecret</c>.
-    /// </summary>
+    /// <summary>Guards a route that only nodes call. Whoever joins is sent the cluster secret, so a function key is not enough.</summary>
     /// <exception cref="ApiException"><see cref="ApiErrorCode.Unauthorized"/>.</exception>
-    public void RequireNode(HttpRequest request) => Require(
-        !_requireNodeSecret || IsNode(request),
-        "Only nodes may call this route: send Cluster:Secret as the bearer token. "
-        + "Nodes of earlier versions do not send it, and need Cluster:RequireNodeSecret to be false.");
+    public void RequireNode(HttpRequest request) =>
+        Require(IsNode(request), "Only nodes may call this route: send Cluster:Secret as the bearer token.");
 
     /// <summary>Guards a route for gateways, which have no function key.</summary>
     /// <exception cref="ApiException"><see cref="ApiErrorCode.Unauthorized"/>.</exception>

@@ -33,7 +33,7 @@ internal sealed class TopologyRead(
     }
 }
 
-/// <summary><c>GET /api/route?since=V&amp;waitMs=</c>: who leads what, in the small form that gateways follow.</summary>
+/// <summary><c>GET /api/route?since=V&amp;waitMs=</c>: who leads what, in a small form.</summary>
 internal sealed class RouteRead(ClusterStateStore states, ClusterStateWatcher watcher)
 {
     [Function("RouteRead")]

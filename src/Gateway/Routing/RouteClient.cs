@@ -20,7 +20,6 @@ internal sealed class RouteClient : IDisposable
     private readonly Peer _controlPlane;
     private readonly OwnNodes _nodes;
     private readonly RouteTable _routes;
-    private readonly HttpRoute<RouteView> _readRoute;
 
     public RouteClient(
         IOptions<ControlPlaneSettings> controlPlane,
@@ -31,10 +30,9 @@ internal sealed class RouteClient : IDisposable
     {
         var options = new ConnectionOptions { ConnectTimeout = CallTimeout };
         _toControlPlane = new PeerClient(connector.CreateHandler(options with { UsesProxy = true, FollowsRedirects = true }), time);
-        _controlPlane = _toControlPlane.ControlPlane(controlPlane.Value);
+        _controlPlane = _toControlPlane.ControlPlane(controlPlane.Value, cluster.Value.GatewaySecret);
         _nodes = new OwnNodes(new PeerClient(connector.CreateHandler(options), time), cluster.Value.SecretForNodes, () => routes.ClusterId);
         _routes = routes;
-        _readRoute = controlPlane.Value.UsesGatewaySecret ? TopologyRoutes.ReadRouteAsGateway : TopologyRoutes.ReadRoute;
     }
 
     /// <summary>
@@ -43,8 +41,8 @@ internal sealed class RouteClient : IDisposable
     /// </summary>
     /// <exception cref="PeerCallException">No response in time, or not a route.</exception>
     public Task<RouteView?> OfControlPlaneAsync(long? since, TimeSpan wait, CancellationToken ct) => since is { } version
-        ? ReadRouteAsync(_controlPlane, Above(_readRoute, version, wait), wait, ct)
-        : ReadRouteAsync(_controlPlane, _readRoute, TimeSpan.Zero, ct);
+        ? ReadRouteAsync(_controlPlane, Above(TopologyRoutes.ReadRouteAsGateway, version, wait), wait, ct)
+        : ReadRouteAsync(_controlPlane, TopologyRoutes.ReadRouteAsGateway, TimeSpan.Zero, ct);
 
     /// <summary>The same of a node.</summary>
     /// <param name="node">Whom to ask.</param>

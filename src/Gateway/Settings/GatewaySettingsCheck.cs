@@ -39,13 +39,10 @@ internal sealed class GatewaySettingsCheck : IValidateOptions<GatewaySettings>, 
             var fix = $"give the client secret of the cluster's nodes, at least {SecretForm.MinLength}.";
             wrong.CheckSecret("Cluster:ClientSecret", options.ClientSecret, fix);
         }
-        else if (options.GatewaySecret.Length == 0)
-        {
-            wrong.Add("Cluster:GatewaySecret is missing while Cluster:AcceptClientSecret is false: give the one that the nodes have.");
-        }
 
         wrong.CheckOptionalSecret("Cluster:AlternateClientSecret", options.AlternateClientSecret);
-        wrong.CheckOptionalSecret("Cluster:GatewaySecret", options.GatewaySecret);
+        wrong.CheckSecret(
+            "Cluster:GatewaySecret", options.GatewaySecret, $"give the control plane's gateway secret, at least {SecretForm.MinLength}.");
         wrong.CheckDistinct(
             [("Cluster:GatewaySecret", options.GatewaySecret)],
             [("Cluster:ClientSecret", options.ClientSecret), ("Cluster:AlternateClientSecret", options.AlternateClientSecret)],

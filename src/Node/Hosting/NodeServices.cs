@@ -74,7 +74,7 @@ internal static class NodeServices
         services.AddSettings<ControlPlaneSettings>(ControlPlaneSettings.Section);
         services.AddSingleton<IValidateOptions<NodeSettings>, NodeSettingsCheck>();
         services.AddSingleton<IValidateOptions<ClusterSettings>, NodeSettingsCheck>();
-        services.AddSingleton<IValidateOptions<ControlPlaneSettings>, ControlPlaneSettingsCheck>();
+        services.AddSingleton<IValidateOptions<ControlPlaneSettings>>(new ControlPlaneSettingsCheck(ServerKind.Node));
         services.AddSettings<StorageOptions>(StorageOptions.Section);
         services.AddSettings<WalOptions>(WalOptions.Section);
         services.AddSettings<ReplicaLogOptions>(ReplicaLogOptions.Section);

@@ -72,6 +72,8 @@ internal sealed class Region
     /// <summary>The test's HTTP client of this region.</summary>
     public RegionClient Client => field ??= new RegionClient(_cluster, this);
 
+    public string NodeSecret => $"the-secret-of-the-nodes-of-test-cluster-{Id}";
+
     public string ReplicationSecret => $"the-replication-secret-of-test-cluster-{Id}-{_rotations}";
 
     public async Task StartAsync()
@@ -189,7 +191,6 @@ internal sealed class Region
     private string[] ControlPlaneSettings() => Arguments(
     [
         .. StorageAndSecrets(),
-        "Cluster:RequireNodeSecret=true",
         "Placement:LeaderPolicy=PreferCoordinator",
         "Placement:AutoRebalance=true",
     ]);
@@ -226,7 +227,7 @@ internal sealed class Region
     [
         $"Storage:ConnectionString={Storage.ConnectionString}",
         $"Cluster:Id={Id}",
-        $"Cluster:Secret=the-secret-of-the-nodes-of-test-cluster-{Id}",
+        $"Cluster:Secret={NodeSecret}",
         $"Cluster:ReplicationSecret={ReplicationSecret}",
         .. _alternateReplicationSecret is { } alternate ? [$"Cluster:AlternateReplicationSecret={alternate}"] : Array.Empty<string>(),
     ];

@@ -16,7 +16,7 @@ public sealed class AdmissionTests
 
     [Fact]
     public Task A_join_with_the_address_of_another_is_refused_and_says_who_responded() =>
-        RunAsync(nodes: 1, ["Cluster:RequireNodeSecret=false"], async (cluster, node) =>
+        RunAsync(nodes: 1, [], async (cluster, node) =>
         {
             (ProcessIdentity? Identity, string Detail)[] cases =
             [
@@ -29,7 +29,7 @@ public sealed class AdmissionTests
                 var tap = Tap.Rewrite<ProcessIdentity>(node, Health, (_, real) => identity ?? real);
 
                 var join = new JoinNodeRequest(new Uri($"http://{node}"), Instance: "first") { Level = (int)Releases.Current };
-                var response = await cluster.A.Client.ControlAsync<JoinNodeResponse>(HttpMethod.Put, "api/nodes/new", join);
+                var response = await cluster.A.Client.AsNodeAsync<JoinNodeResponse>(HttpMethod.Put, "api/nodes/new", join);
 
                 var problem = response.AssertProblem(ApiErrorCode.Unavailable);
                 Assert.Contains(detail, problem.Detail, StringComparison.Ordinal);

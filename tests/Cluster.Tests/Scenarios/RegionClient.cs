@@ -41,6 +41,14 @@ internal sealed partial class RegionClient(TestCluster cluster, Region region)
     public Task<Response<T>> ControlAsync<T>(HttpMethod method, string path, object? body = null) =>
         ExchangeAsync<T>(method, region.ControlPlane.Host, path, body, headers => headers.Add("x-functions-key", FunctionsHost.AdminKey));
 
+    /// <summary>One request to the control plane, with a node's credentials.</summary>
+    public Task<Response<T>> AsNodeAsync<T>(HttpMethod method, string path, object body) =>
+        ExchangeAsync<T>(method, region.ControlPlane.Host, path, body, headers =>
+        {
+            headers.Add("x-functions-key", FunctionsHost.FunctionKey);
+            headers.Authorization = new AuthenticationHeaderValue("Bearer", region.NodeSecret);
+        });
+
     public async Task<T> GetAsync<T>(string path) => (await ControlAsync<T>(HttpMethod.Get, path)).Value;
 
     public Task<TopologyView> TopologyAsync() => GetAsync<TopologyView>("api/topology");

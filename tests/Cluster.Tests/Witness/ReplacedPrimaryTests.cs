@@ -115,7 +115,7 @@ public sealed class ReplacedPrimaryTests
 
     [Fact]
     public Task A_promoted_cluster_is_superseded_by_its_former_primary_and_can_be_promoted_once_more() =>
-        ProtectedAsync(["Cluster:RequireNodeSecret=false"], async pair =>
+        ProtectedAsync([], async pair =>
         {
             var (b, promotion) = (pair.B, await pair.B.PromotionAsync());
             pair.A.KillForNow();
@@ -135,7 +135,7 @@ public sealed class ReplacedPrimaryTests
             Assert.Equal((pair.A.ReplicationSecret, null), (second.FormerPrimary!.Token, second.Redacted().FormerPrimary!.Token));
 
             async Task SupersedeAsync(SupersessionReport report) =>
-                Assert.Equal(200, (await b.Client.ControlAsync<SupersessionReport>(HttpMethod.Post, "api/supersession", report)).Status);
+                Assert.Equal(200, (await b.Client.AsNodeAsync<SupersessionReport>(HttpMethod.Post, "api/supersession", report)).Status);
         });
 
     private static async Task<UpdateReplicateConfigurationRequest> OverrideAsync(Region region) =>

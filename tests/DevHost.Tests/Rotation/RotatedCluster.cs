@@ -19,8 +19,6 @@ internal sealed class RotatedCluster
 
     private readonly Dictionary<string, string> _app = new(StringComparer.Ordinal)
     {
-        ["Cluster__RequireNodeSecret"] = "true",
-
         // A starved node must not count as a dead one.
         ["Failover__HeartbeatTimeoutMs"] = "30000",
     };

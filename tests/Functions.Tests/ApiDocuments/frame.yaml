@@ -24,7 +24,7 @@ components:
       in: header
       name: x-functions-key
       description: >-
-        A key of the function app. With `Cluster:RequireNodeSecret`, joins, heartbeats, the channels of topics, CDC reports,
+        A key of the function app. Joins, heartbeats, the channels of topics, CDC reports,
         broadcast acks and `/api/release/require` also need `controlSecret`.
     adminKey:
       type: apiKey

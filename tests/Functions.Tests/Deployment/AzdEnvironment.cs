@@ -72,7 +72,6 @@ internal sealed partial class AzdEnvironment
     /// <summary><see cref="Full"/> after a second <c>azd up</c>, with other choices than the defaults.</summary>
     public static Lazy<Task<AzdEnvironment>> Changed { get; } = new(async () => await UpAsync(
         (await Full.Value).Values,
-        ("BATON_ALLOW_RELEASED_PROGRAMS", "true"),
         ("BATON_ALERT_EMAIL", "a@example.com, b@example.com"),
         ("BATON_HELD_NODES", "1"),
         ("BATON_PURGE_PROTECTION", "true"),

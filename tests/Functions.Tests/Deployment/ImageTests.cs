@@ -61,7 +61,6 @@ public sealed class ImageTests : IAsyncLifetime
         {
             ["Tls__Ca"] = azd.Values["BATON_TLS_TRUSTED"],
             ["Tls__ServerName"] = azd.Values["BATON_TLS_SERVER_NAME"],
-            ["Cluster__RequireNodeSecret"] = "true",
         };
         var cluster = await machine.StartClusterAsync(
             "a", o => o with { NodesAtFirst = 0, Channels = 0, Gateway = false, AppSettings = settings }, CancellationToken.None);

@@ -125,18 +125,13 @@ public sealed partial class InfraTests
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
-    public async Task The_function_key_opens_the_nodes_routes_and_gateways_have_it_only_during_an_upgrade()
+    public async Task Gateways_cannot_read_the_function_key_and_a_rolled_back_control_plane_still_requires_the_node_secret()
     {
-        var (usual, upgrade) = (await AzdEnvironment.Plain.Value, await AzdEnvironment.Changed.Value);
-        var role = Assert.Single(upgrade.Main.Assignments, a => a is { Who: "gateways", Scope: "function-key" });
+        var azd = await AzdEnvironment.Plain.Value;
 
-        Assert.Equal("true", AppSettings(usual)["Cluster:RequireNodeSecret"]);
-        Assert.DoesNotContain("function-key", (await DeployedProgram.GatewayAsync(usual)).Secrets, StringComparer.Ordinal);
-        Assert.Contains(role.Id, usual.Values["BATON_OBSOLETE_ROLES"], StringComparison.Ordinal);
-
-        Assert.Equal("false", AppSettings(upgrade)["Cluster:RequireNodeSecret"]);
-        Assert.Contains("function-key", (await DeployedProgram.GatewayAsync(upgrade)).Secrets, StringComparer.Ordinal);
-        Assert.DoesNotContain(role.Id, upgrade.Values["BATON_OBSOLETE_ROLES"], StringComparison.Ordinal);
+        Assert.DoesNotContain(azd.Main.Assignments, a => a is { Who: "gateways", Scope: "function-key" });
+        Assert.DoesNotContain("function-key", (await DeployedProgram.GatewayAsync(azd)).Secrets, StringComparer.Ordinal);
+        Assert.Equal("true", AppSettings(azd)["Cluster:RequireNodeSecret"]);
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]

@@ -125,12 +125,16 @@ public sealed class SecretHookTests : IAsyncLifetime
     }
 
     [Fact, Needs(Tool.Shell)]
-    public async Task An_upgrade_from_before_the_gateways_secret_generates_that_one()
+    public async Task The_gateways_secret_is_generated_only_for_a_cluster_that_never_had_one()
     {
         HasCluster();
         _host.Vault.TryRemove("gateway-secret", out _);
         _host.Variables.Remove(Ca);
-        _host.Variables["BATON_ALLOW_RELEASED_PROGRAMS"] = "true";
+        await StopsAsync("Recover");
+        _host.Vault.TryRemove("alternate-gateway-secret", out _);
+        _host.Vault["node-certificate"] = "certificate";
+        await StopsAsync("Recover");
+        _host.Vault.TryRemove("node-certificate", out _);
 
         await PassesAsync();
 

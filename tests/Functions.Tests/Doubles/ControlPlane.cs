@@ -204,12 +204,12 @@ internal sealed class ControlPlane : IAsyncDisposable
     public async Task ApplyAsync(PairEvent happened) =>
         await Configurations.ApplyAsync(await Configurations.ReadAsync(default), happened, default);
 
-    /// <summary>Calls an HTTP function, as the host's adapter would.</summary>
+    /// <summary>Calls an HTTP function with the cluster secret, as the host's adapter would.</summary>
     public Task<Answer> CallAsync<TFunction>(Func<TFunction, HttpRequest, Task<IResult>> call, object? body = null, params (string Name, string Value)[] route)
         where TFunction : notnull => CallAsync(call, body, query: null, route);
 
     public Task<Answer> CallAsync<TFunction>(Func<TFunction, HttpRequest, Task<IResult>> call, object? body, string? query, params (string Name, string Value)[] route)
-        where TFunction : notnull => CallAsync(call, body, query, bearer: null, route);
+        where TFunction : notnull => CallAsync(call, body, query, Secret, route);
 
     public Task<Answer> CallAsync<TFunction>(
         Func<TFunction, HttpRequest, Task<IResult>> call,

@@ -138,13 +138,14 @@ public sealed class ChangedBodyTests(ModelAccounts storage) : IClassFixture<Mode
     private static async Task<Answer> SendAsync(ControlPlane plane, string request, string body, int number)
     {
         var fresh = $"{number}";
+        var secret = request.StartsWith("POST gateway/", StringComparison.Ordinal) ? GatewaySecret : ControlPlane.Secret;
         var sent = Sent(plane);
         plane.Storage.Clear();
         Answer? answer = null;
         var fault = await Record.ExceptionAsync(async () => answer = await plane.SendAsync(
             request.Replace(Fresh, fresh, StringComparison.Ordinal),
             body.Replace(Fresh, fresh, StringComparison.Ordinal),
-            ("Authorization", $"Bearer {GatewaySecret}")));
+            ("Authorization", $"Bearer {secret}")));
 
         // The worker answers 500 to it.
         Assert.True(fault is null, $"{body}: {fault}");

@@ -13,7 +13,7 @@ public sealed class KeyVaultReferenceTests
     [Theory]
     [InlineData("control plane", "Cluster:GatewaySecret", "Cluster:Secret", "Hooks:Secret")]
     [InlineData("node", "Cluster:AlternateSecret", "Cluster:ClientSecret", "Storage:ConnectionString")]
-    [InlineData("gateway", "Cluster:ClientSecret", "ControlPlane:Key", "Kafka:Certificate")]
+    [InlineData("gateway", "Cluster:ClientSecret", "Cluster:GatewaySecret", "Kafka:Certificate")]
     public async Task An_unresolved_reference_stops_the_program_with_a_line_for_each_setting(string program, params string[] settings)
     {
         var environment = settings.ToDictionary(

@@ -71,15 +71,12 @@ public sealed class RouteAccessTests(ModelAccounts storage) : IClassFixture<Mode
     public void The_table_lists_every_route_once() => Assert.Equal(
         HttpRoutes.All.Select(NameOf).Order(StringComparer.Ordinal), Table.Values.SelectMany(r => r).Order(StringComparer.Ordinal));
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
+    [Fact]
     [RealTime("The Service Bus client's own sockets and timers")]
-    public async Task Each_credential_opens_its_own_routes_and_no_response_shows_a_secret(bool requireNodeSecret)
+    public async Task Each_credential_opens_its_own_routes_and_no_response_shows_a_secret()
     {
         await using var broker = ServiceBusBroker.Start(new ServiceBusBrokerOptions());
-        await using var plane = await StartAsync(
-            ("ServiceBusConnection", broker.ConnectionString), ("Cluster:RequireNodeSecret", requireNodeSecret ? "true" : ""));
+        await using var plane = await StartAsync(("ServiceBusConnection", broker.ConnectionString));
         await plane.PutInForceAsync(new Configuration([Clusters.A with { Token = Token }, Clusters.B], Clusters.AToB.Topology));
         var cases = from function in HttpRoutes.All
                     from key in new[] { AuthorizationLevel.Anonymous, AuthorizationLevel.Function, AuthorizationLevel.Admin }
@@ -94,7 +91,7 @@ public sealed class RouteAccessTests(ModelAccounts storage) : IClassFixture<Mode
             {
                 Who.Gateway => bearer is "GatewaySecret" or "AlternateGatewaySecret",
                 Who.Peer => bearer is "ReplicationSecret" or "AlternateReplicationSecret",
-                Who.Node => hasKey && (!requireNodeSecret || bearer is "Secret" or "AlternateSecret"),
+                Who.Node => hasKey && bearer is "Secret" or "AlternateSecret",
                 Who.Operator => hasKey,
                 Who.Admin => key == AuthorizationLevel.Admin,
                 _ => true,
@@ -114,9 +111,9 @@ public sealed class RouteAccessTests(ModelAccounts storage) : IClassFixture<Mode
     [Fact]
     public async Task A_function_key_alone_cannot_register_an_address_that_would_be_sent_the_cluster_secret()
     {
-        await using var plane = await StartAsync(("Cluster:RequireNodeSecret", "true"));
+        await using var plane = await StartAsync();
 
-        var joined = await plane.JoinAsync("n1", NodeNetwork.EndpointOf("n1"));
+        var joined = await plane.SendAsync("PUT nodes/n1", $$"""{"endpoint":"{{NodeNetwork.EndpointOf("n1")}}"}""");
 
         Assert.Equal(401, joined.Status);
         Assert.Empty((await plane.StateAsync()).Nodes);

@@ -70,7 +70,7 @@ internal sealed class TestGateway : IAsyncDisposable
         ["Gateway:ConnectTimeoutMs"] = "30000",
         ["Cluster:ClientSecret"] = ClientSecret,
         ["ControlPlane:Url"] = ClosedPort.Address.ToString(),
-        ["ControlPlane:Key"] = "key-of-the-test",
+        ["Cluster:GatewaySecret"] = "gateway-secret-of-the-test",
     };
 
     /// <summary>An append of one message.</summary>

@@ -15,7 +15,7 @@ public sealed class GatewayProcessTests
             ("Gateway:HoldMs", "99"),
             ("Cluster:ClientSecret", "tiny-secret"),
             ("ControlPlane:Url", "/relative"),
-            ("ControlPlane:Key", ""),
+            ("Cluster:GatewaySecret", ""),
             ("ServiceBusConnection", "of-a-queue"));
 
         Assert.Equal(2, await gateway.ExitCodeAsync());
@@ -24,8 +24,8 @@ public sealed class GatewayProcessTests
             line => Assert.Matches(@"^Gateway:Id is ""Gate 1"": .* \[a-z0-9]\[a-z0-9\._-]\{0,62}", line),
             line => Assert.Matches(@"^Gateway:HoldMs is 99: .* 100 to 600000\b", line),
             line => Assert.Matches(@"^Cluster:ClientSecret has 11 characters: .*at least 16\b", line),
+            line => Assert.Matches("^Cluster:GatewaySecret has 0 characters: .*gateway secret", line),
             line => Assert.Matches("^ControlPlane:Url is \"/relative\": .*absolute", line),
-            line => Assert.Matches("^ControlPlane:Key is empty.*Cluster:GatewaySecret: .*gateway secret", line),
             line => Assert.Matches(@"^ServiceBusConnection is ""\(hidden\)"": .*not a connection string.*Endpoint=sb://", line));
         Assert.All(gateway.Errors, line => Assert.DoesNotMatch("tiny-secret|of-a-queue", line));
         Assert.Empty(gateway.Output);

@@ -34,7 +34,7 @@ public sealed class GatewaySettingsTests
     [InlineData("Cluster:GatewaySecret", "tiny-secret", "Cluster:GatewaySecret has 11 characters")]
     [InlineData("Cluster:GatewaySecret", TestGateway.ClientSecret, "Cluster:GatewaySecret equals Cluster:ClientSecret")]
     [InlineData("ControlPlane:Url", "/relative", "ControlPlane:Url is \"/relative\"")]
-    [InlineData("ControlPlane:Key", "", "ControlPlane:Key is empty")]
+    [InlineData("Cluster:GatewaySecret", "", "Cluster:GatewaySecret has 0 characters")]
     [InlineData("Kafka:BrokerIds", "65", "Kafka:BrokerIds is 65: give a number from 1 to 64")]
     [InlineData("Kafka:PairPort", "9093", "Kafka:PairPort is \"9093\": give Kafka:Port too")]
     [InlineData("Kafka:PairAdvertisedHost", "kafka.example", "Kafka:PairPort is \"\": give the port on which to listen")]
@@ -93,10 +93,11 @@ public sealed class GatewaySettingsTests
     [Fact]
     public async Task A_secret_from_a_file_loses_the_line_break_behind_it_and_keeps_the_spaces_in_it()
     {
-        await using var app = Build(["--Cluster:ClientSecret", "a secret of five words\n", "--ControlPlane:Key", "\uFEFFkey\r\n"]);
+        await using var app = Build(
+            ["--Cluster:ClientSecret", "a secret of five words\n", "--Cluster:GatewaySecret", "\uFEFFsecret-of-gateways\r\n"]);
 
         Assert.Equal("a secret of five words", app.Services.GetRequiredService<IOptions<ClusterSettings>>().Value.ClientSecret);
-        Assert.Equal("key", app.Services.GetRequiredService<IOptions<ControlPlaneSettings>>().Value.Key);
+        Assert.Equal("secret-of-gateways", app.Services.GetRequiredService<IOptions<ClusterSettings>>().Value.GatewaySecret);
     }
 
     [Theory]

@@ -117,7 +117,6 @@ internal sealed partial class TestControlPlane : IAsyncDisposable
         configuration["Cluster:Id"] = TestNode.ClusterId;
         configuration["Cluster:Secret"] = TestNode.ControlSecret;
         configuration["Cluster:ReplicationSecret"] = TestNode.ReplicationSecret;
-        configuration["Cluster:RequireNodeSecret"] = "true";
         foreach (var (key, value) in settings)
         {
             configuration[key] = value;

@@ -132,7 +132,7 @@ public sealed class NodeSettingsTests
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(Good()).Build();
         Assert.True(Check.Validate(null, configuration.GetSection("Node").Get<NodeSettings>()!).Succeeded);
         Assert.True(Check.Validate(null, configuration.GetSection("Cluster").Get<ClusterSettings>()!).Succeeded);
-        Assert.True(new ControlPlaneSettingsCheck().Validate(null, configuration.GetSection("ControlPlane").Get<ControlPlaneSettings>()!).Succeeded);
+        Assert.True(new ControlPlaneSettingsCheck(ServerKind.Node).Validate(null, configuration.GetSection("ControlPlane").Get<ControlPlaneSettings>()!).Succeeded);
     }
 
     [Theory]
@@ -174,6 +174,7 @@ public sealed class NodeSettingsTests
         ["Cluster:ClientSecret"] = "client-secret-0123456789",
         ["ControlPlane:Url"] = "http://127.0.0.1:7071",
         ["ControlPlane:Key"] = "key",
+        ["Cluster:GatewaySecret"] = "gateway-secret-0123456789",
         ["Storage:ConnectionString"] = "UseDevelopmentStorage=true",
     };
 }

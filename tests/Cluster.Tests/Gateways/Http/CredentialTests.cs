@@ -162,22 +162,6 @@ public sealed class CredentialTests
             Assert.Equal([Secret, Secret], appends.Requests.Select(r => r.Authorization()));
         });
 
-    [Fact]
-    public Task With_a_function_key_the_gateway_reads_the_route_and_reports_a_node_at_an_older_control_plane() =>
-        RunAsync(nodes: 2, async s =>
-        {
-            Tap.Reject(s.Cluster.A.ControlPlane, "GET /api/gateway/route", 404);
-            Tap.Reject(s.Cluster.A.ControlPlane, $"POST /api/gateway/nodes/{s.Leader}/failed", 404);
-            s.Gateway.Settings.AddRange([$"ControlPlane:Key={FunctionsHost.FunctionKey}", $"{QueueNames.Connection}="]);
-            await s.RestartGatewayAsync();
-            s.Queue.Delivers = report => report.ObservedBy == s.Gateway.Host;
-            s.Leader.KillForNow();
-
-            await s.AppendAsync();
-
-            Assert.Equal(s.Leader.Host, s.Reports[0].NodeId);
-        });
-
     // The gateway's long poll is lost, so each user is as new to it as one that was created a moment ago.
     private static async Task CreateUsersAsync(HttpScenario s, string[] users, params Acl[] acls)
     {

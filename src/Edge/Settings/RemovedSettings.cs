@@ -1,0 +1,60 @@
+using Baton.Core.Settings;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Edge.Settings;
+
+/// <summary>A program of a cluster.</summary>
+public enum ServerKind
+{
+    /// <summary>The function app.</summary>
+    ControlPlane,
+
+    /// <summary>A node.</summary>
+    Node,
+
+    /// <summary>A gateway.</summary>
+    Gateway,
+}
+
+/// <summary>
+/// The settings that Baton no longer has. Ignoring one would silently change behaviour, so the program that read it refuses to start.
+/// Other programs ignore it, since they may share their variables. <c>deploy/hooks/values.sh</c> does the same for azd's settings.
+/// </summary>
+public static class RemovedSettings
+{
+    private static readonly Row[] Table =
+    [
+        new(
+            ServerKind.ControlPlane,
+            "Cluster:RequireNodeSecret",
+            Harmless: "true",
+            "nodes must now always send Cluster:Secret, as they have since 0.3.0. Set it to true, or remove it."),
+        new(
+            ServerKind.Gateway,
+            "ControlPlane:Key",
+            Harmless: null,
+            "a gateway no longer takes the function key. Set Cluster:GatewaySecret on the control plane and then on the gateways, "
+                + "remove this setting from them, and rotate the key.",
+            IsSecret: true),
+    ];
+
+    /// <summary>Call it after the values are trimmed. An empty value counts as none.</summary>
+    /// <exception cref="OptionsValidationException">It names each removed setting, and the step to take.</exception>
+    public static void RejectRemovedSettings(this IConfiguration configuration, ServerKind server)
+    {
+        var problems = (
+            from row in Table
+            where row.Server == server
+            let value = configuration[row.Name]
+            where !string.IsNullOrEmpty(value) && !value.Equals(row.Harmless, StringComparison.OrdinalIgnoreCase)
+            select SettingText.Line(row.Name, row.IsSecret ? InvalidSettingException.Hidden : value, row.Step)).ToList();
+        if (problems.Count > 0)
+        {
+            throw new OptionsValidationException(nameof(RemovedSettings), typeof(string), problems);
+        }
+    }
+
+    /// <summary>A removed setting. <c>Harmless</c> is the value that asks for what Baton now always does.</summary>
+    private sealed record Row(ServerKind Server, string Name, string? Harmless, string Step, bool IsSecret = false);
+}

@@ -1,0 +1,48 @@
+using System.Collections.Concurrent;
+using Baton.DevHost.Processes;
+using Baton.Edge.Settings;
+using Baton.Gateway;
+using Baton.Node;
+using Microsoft.Extensions.Configuration;
+
+namespace Baton.Functions.Tests.Hosting;
+
+public sealed class RemovedSettingTests
+{
+    [Theory]
+    [InlineData(ServerKind.ControlPlane, "Cluster__RequireNodeSecret", "false", "Cluster:RequireNodeSecret is \"false\": .*remove it")]
+    [InlineData(ServerKind.Gateway, "ControlPlane__Key", "a-key", @"ControlPlane:Key is ""\(hidden\)"": .*Set Cluster:GatewaySecret")]
+    [RealTime("A child process")]
+    public async Task A_removed_setting_stops_the_program_that_read_it_with_the_step_to_take(
+        ServerKind server, string variable, string value, string line)
+    {
+        var assembly = server switch
+        {
+            ServerKind.Node => typeof(NodeApplication).Assembly.Location,
+            ServerKind.Gateway => typeof(GatewayApplication).Assembly.Location,
+            _ => typeof(Composition).Assembly.Location,
+        };
+        var environment = new Dictionary<string, string>(StringComparer.Ordinal) { [variable] = value };
+        var errors = new ConcurrentQueue<string>();
+        await using var app = ChildProcess.Start(
+            new ChildProcessStart($"{server}", "dotnet", [assembly], Environment: environment, OnErrorLine: errors.Enqueue));
+
+        await app.WaitForExitAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(2), TestMachine.Time);
+
+        Assert.Equal(2, app.ExitCode);
+        Assert.Matches($"^{line}", Assert.Single(errors));
+    }
+
+    [Theory]
+    [InlineData(ServerKind.ControlPlane, "Cluster:RequireNodeSecret", "True")]
+    [InlineData(ServerKind.ControlPlane, "Cluster:RequireNodeSecret", "")]
+    [InlineData(ServerKind.Node, "Cluster:RequireNodeSecret", "false")]
+    [InlineData(ServerKind.Node, "ControlPlane:Key", "a-key")]
+    [InlineData(ServerKind.Gateway, "ControlPlane:Key", "")]
+    public void A_value_that_changes_nothing_and_a_setting_of_another_program_are_accepted(ServerKind server, string name, string value)
+    {
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection([new(name, value)]).Build();
+
+        Assert.Null(Record.Exception(() => configuration.RejectRemovedSettings(server)));
+    }
+}
