@@ -39,19 +39,6 @@ internal sealed class PointInTimeRestore(Asked asked, TopicRestoreRequest body)
             : ReportDone(request, begun.Deserialize<RestorePreview>(BatonJson.Options)!);
     }
 
-    private static List<string> WarningsOf(RestorePreview plan)
-    {
-        var warnings = RestorePlanText.WarningsOf(plan);
-
-        // A plan of 0.9.0 has no id, and leaves this warning to the CLI.
-        if (plan.Id is null && plan.All().Any(topic => topic.Replaces))
-        {
-            warnings.Add(RestoreLines.StopApplication);
-        }
-
-        return warnings;
-    }
-
     private int ReportDone(RestoreRequest request, RestorePreview plan)
     {
         asked.Print(plan, () =>
@@ -75,7 +62,7 @@ internal sealed class PointInTimeRestore(Asked asked, TopicRestoreRequest body)
         asked.Print(topics is [var only] ? only.ToJson() : topics.ConvertAll(topic => topic.ToJson()), () =>
         {
             topics.ForEach(topic => topic.Print());
-            RestorePlanText.EndDryRun(asked, WarningsOf(plan));
+            RestorePlanText.EndDryRun(asked, RestorePlanText.WarningsOf(plan));
         });
         return ExitCode.Clean;
     }
@@ -91,7 +78,7 @@ internal sealed class PointInTimeRestore(Asked asked, TopicRestoreRequest body)
         var losses = replacing.ConvertAll(topic => $"Topic {topic.Target} will be replaced, without the messages that were written after "
             + $"{InWords.Time(plan.Moment ?? body.At)}. {topic.DescribeLoss()}");
         var name = replacing.FirstOrDefault()?.Target ?? "";
-        return await RestorePlanText.ConfirmAsync(asked, WarningsOf(plan), losses, name, ct);
+        return await RestorePlanText.ConfirmAsync(asked, RestorePlanText.WarningsOf(plan), losses, name, ct);
     }
 
     private async Task<List<RestoredPartitions>> ReadAsync(

@@ -26,7 +26,7 @@ internal sealed class RestoreById(Asked asked)
 
     public async Task<int> ListAsync(CancellationToken ct)
     {
-        var list = await ReadAllAsync(ct);
+        var list = await CallAsync(RestoreRoutes.ListRestores, ct);
         asked.Print(list.Restores, () =>
         {
             var table = Lines.Columns("ID", "STATE", "STARTED", "RETURNS TO", "TOPICS", "GROUPS", "UNDOES");
@@ -185,31 +185,6 @@ internal sealed class RestoreById(Asked asked)
 
     private Task<RestoreView> ReadAsync(string id, CancellationToken ct) => CallAsync(RestoreRoutes.ReadRestore.At(id), ct);
 
-    private async Task<RestoreList> ReadAllAsync(CancellationToken ct)
-    {
-        try
-        {
-            return await _retries.RunAsync(end => asked.Cluster.CallAsync(RestoreRoutes.ListRestores, end), ct);
-        }
-        catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
-        {
-            throw new RefusedException(
-                "This cluster runs 0.9.0 or older, which does not handle restores by id. `baton operation ID` follows a restore, and "
-                + "names its unfinished topic. To cancel the restore, delete that topic.");
-        }
-    }
-
-    private async Task<T> CallAsync<T>(HttpRoute<T> route, CancellationToken ct)
-    {
-        try
-        {
-            return await _retries.RunAsync(end => asked.Cluster.CallAsync(route, end), ct);
-        }
-        catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
-        {
-            // The list tells a missing route from an unknown id.
-            await ReadAllAsync(ct);
-            throw;
-        }
-    }
+    private Task<T> CallAsync<T>(HttpRoute<T> route, CancellationToken ct) =>
+        _retries.RunAsync(end => asked.Cluster.CallAsync(route, end), ct);
 }

@@ -22,7 +22,7 @@ public sealed record PastPartition(
     long CurrentEndOffset,
     IReadOnlyList<LsnRange> Voids)
 {
-    /// <summary>They stay gaps in the copy. Nodes up to 0.8.0 omit them.</summary>
+    /// <summary>They stay gaps in the copy.</summary>
     public IReadOnlyList<LsnRange>? Gaps { get; init; }
 
     /// <summary>Only plans of releases before 0.11.0 can lack it.</summary>

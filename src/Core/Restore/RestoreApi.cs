@@ -19,18 +19,18 @@ namespace Baton.Core.Restore;
 public sealed record TopicRestoreRequest(string Topic, DateTimeOffset At, string? NewName = null, bool Replace = false, bool DryRun = false)
     : IRequestBody
 {
-    /// <summary>They return to the same moment. From 0.9.0 on.</summary>
+    /// <summary>They return to the same moment.</summary>
     public IReadOnlyList<string>? OtherTopics { get; init; }
 
     /// <summary>Has no effect from 0.11.0 on: each transaction always returns whole or not at all.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WholeTransactions { get; init; }
 
-    /// <summary>The result gets no group offsets. From 0.9.0 on.</summary>
+    /// <summary>The result gets no group offsets.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WithoutGroups { get; init; }
 
-    /// <summary>They also return in the topics that are not restored. From 0.9.0 on.</summary>
+    /// <summary>They also return in the topics that are not restored.</summary>
     public IReadOnlyList<string>? Groups { get; init; }
 
     /// <summary>Its canonical form.</summary>
@@ -75,14 +75,14 @@ public sealed record RestorePreview(
     /// <summary>The topic that it describes.</summary>
     public string? Topic { get; init; }
 
-    /// <summary>The id that the restore has, or would get. From 0.10.0 on.</summary>
+    /// <summary>The id that the restore has, or would get.</summary>
     public string? Id { get; init; }
 
-    /// <summary>The same request is running. From 0.10.0 on.</summary>
+    /// <summary>The same request is running.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRunning { get; init; }
 
-    /// <summary>The time that it really returns to. From 0.10.0 on.</summary>
+    /// <summary>The time that it really returns to.</summary>
     public DateTimeOffset? Moment { get; init; }
 
     /// <summary>The topic that would be replaced has the source's messages at the same offsets.</summary>

@@ -5,8 +5,7 @@ namespace Baton.Core.Restore;
 
 /// <summary>Asks the metadata leader for a plan.</summary>
 /// <param name="Request">The request.</param>
-/// <param name="RanBeforeRecords">A version before 0.10.0 has completed exactly this request.</param>
-public sealed record RestorePreviewStep(RestoreRequest Request, bool RanBeforeRecords = false) : IRequestBody;
+public sealed record RestorePreviewStep(RestoreRequest Request) : IRequestBody;
 
 /// <summary>Creates a restore's record and copies, unless they exist.</summary>
 /// <param name="Id">See <see cref="RestoreRecord.Id"/>.</param>

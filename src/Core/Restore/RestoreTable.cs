@@ -43,27 +43,15 @@ public sealed class RestoreTable(MetadataState state, string clusterId)
         state.Restorable.All.LastOrDefault(topic => topic.Origin == origin && !topic.WasRetired);
 
     /// <summary>
-    /// When the restore began that has made all results of this request, if it has no record; otherwise null. An earlier version has
-    /// made it, or its record was dropped. Its groups are not known.
+    /// Whether the operation that began at that time has put all its results in place. It has no record if a release before 0.10.0 ran it,
+    /// or a repair has lost it. Restoring again would discard what clients have written since.
     /// </summary>
-    public DateTimeOffset? FindDoneWithoutRecord(RestoreRequest request)
+    public bool HasResultsOf(RestoreRequest request, DateTimeOffset startedAt) => request.Topics.Count > 0 && request.Topics.All(topic =>
     {
-        var starts = request.Topics.Select(StartOf).Distinct().ToList();
-        if (starts is not [{ } startedMs])
-        {
-            return null;
-        }
-
-        var startedAt = DateTimeOffset.FromUnixTimeMilliseconds(startedMs);
-        return state.Restores.Exists(restore => restore.StartedAt == startedAt) ? null : startedAt;
-
-        long? StartOf(string topic)
-        {
-            var wanted = request.RunOf(topic, startedMs: 0);
-            var run = (RestoreTarget.FindPresent(state, wanted)?.Lifecycle as TopicLifecycle.Restored)?.Run;
-            return wanted.HasSameRequest(run) ? run!.StartedMs : null;
-        }
-    }
+        var wanted = request.RunOf(topic, startedAt.ToUnixTimeMilliseconds());
+        var run = (RestoreTarget.FindPresent(state, wanted)?.Lifecycle as TopicLifecycle.Restored)?.Run;
+        return wanted.HasSameRequest(run) && run!.StartedMs == wanted.StartedMs;
+    });
 
     /// <summary>
     /// The id that a new restore of this request gets. Equal requests that arrive together get the same, and so become one operation.

@@ -36,11 +36,6 @@ public sealed class RestoreViews(MetadataState state, string clusterId)
             WaitsFor = restore.IsRunning ? waitsFor : null,
             Problem = restore.Problem,
         };
-        if (restore.State == RestoreState.Done && state.FindRestore(restore.Id) is null)
-        {
-            return WithUndoByTopic(view, restore);
-        }
-
         return _table.Stands(restore) ? WithUndo(view with { Warning = WarningOf(restore) }, restore) : view;
     }
 
@@ -127,40 +122,14 @@ public sealed class RestoreViews(MetadataState state, string clusterId)
         return UndoCommands.Of("topics restore", name, options);
     }
 
-    private static RestoreView WithUndoOf(RestoreView view, string command) =>
-        view with { Undo = command, UndoAdvice = $"`{command}` brings the replaced topic back." };
-
-    /// <summary>A restore that 0.9.0 has swapped has no record, so only its topics can be returned, one by one.</summary>
-    private RestoreView WithUndoByTopic(RestoreView view, RestoreRecord restore)
-    {
-        var deletedSince = state.Restorable.All.Where(topic => !topic.WasRetired && topic.DeletedAt >= restore.StartedAt).ToList();
-        var commands = (
-            from member in restore.Request.Replaces ? restore.Topics : []
-            let replaced = deletedSince.FindLast(topic => topic.Name == KafkaNames.TopicOf(member.Name))
-            where replaced is not null
-            select CommandToRestore(member.Name, replaced)).ToList();
-        if (commands.Count == 0)
-        {
-            return view;
-        }
-
-        if (restore.IsOneTopic)
-        {
-            return WithUndoOf(view, commands[0]);
-        }
-
-        var all = string.Join(", ", commands.Select(command => $"`{command}`"));
-        var groups = restore.Request.Groups.Count > 0 ? ", and the timeline's undo of each group's reset" : "";
-        return view with { Warning = $"It has no single undo. To take it back, stop the application, and run all of {all}{groups}." };
-    }
-
     private RestoreView WithUndo(RestoreView view, RestoreRecord restore)
     {
         var undo = UndoCommands.UndoRestore(restore.Id);
         if (restore is { IsOneTopic: true, Request.Undoes: null } && _table.FindDeleted(restore.Topics[0].Replaced) is { } replaced)
         {
             // Scripts read this line, and for one topic it is the whole undo.
-            return WithUndoOf(view, CommandToRestore(restore.Topics[0].Name, replaced));
+            var command = CommandToRestore(restore.Topics[0].Name, replaced);
+            return view with { Undo = command, UndoAdvice = $"`{command}` brings the replaced topic back." };
         }
 
         var hasReplaced = restore.Positions.Count > 0 || restore.Topics.Any(member => member.Replaced is not null);

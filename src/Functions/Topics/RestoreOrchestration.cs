@@ -20,13 +20,6 @@ internal sealed record RestoreInput(string OperationId)
 
     public IReadOnlyList<string>? Groups { get; init; }
 
-    /// <summary>The id that those versions gave the operation of a request.</summary>
-    public static string IdBeforeRecords(RestoreRequest request)
-    {
-        var runs = request.Topics.Select(topic => request.RunOf(topic, startedMs: 0).ToString());
-        return RestoreLines.IdOf(string.Join('\n', [.. runs, .. request.Groups]));
-    }
-
     /// <summary>The request, in whichever form it was stored.</summary>
     public RestoreRequest ToRequest()
     {

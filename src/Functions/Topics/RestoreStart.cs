@@ -25,9 +25,7 @@ internal sealed class RestoreStart(ClusterStateStore states, NodeClient nodes, O
         CancellationToken ct)
     {
         var body = await RequestBody.ReadAsync<TopicRestoreRequest>(request, MaxBodyBytes, ct);
-        var restore = body.ToRequest();
-        var earlier = restore.Groups.Count == 0 ? null : await operations.ReadHeadAsync(RestoreInput.IdBeforeRecords(restore), ct);
-        var step = new RestorePreviewStep(restore, RanBeforeRecords: earlier?.Status == OperationStatus.Succeeded);
+        var step = new RestorePreviewStep(body.ToRequest());
         return await StartAsync(request, client, step, request.IsDryRun(body.DryRun), ct);
     }
 

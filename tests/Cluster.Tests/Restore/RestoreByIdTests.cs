@@ -144,18 +144,6 @@ public sealed class RestoreByIdTests
     });
 
     [Fact]
-    public Task A_control_plane_of_the_previous_release_still_gets_advice_that_works() => RunAsync(async (cluster, _, restore) =>
-    {
-        var controlPlane = cluster.A.ControlPlane;
-        Tap.Reject(controlPlane, "GET /restores", 404);
-        Tap.Reject(controlPlane, "POST /cancel", 404);
-        Tap.Rewrite<RestorePreview>(controlPlane, "POST /topics/restore", (_, plan) => plan with { Id = null, Warnings = [] });
-
-        await cluster.ExpectAsync($"{restore} --dry-run", 0, "delete that state");
-        await cluster.ExpectAsync("topics restore --cancel restore-0", 1, "To cancel the restore, delete that topic");
-    });
-
-    [Fact]
     public Task A_secondary_sends_a_cancellation_to_the_primary() => InPairAsync(async pair =>
     {
         var (app, at) = await Counter.CreateAsync(pair.Cluster);

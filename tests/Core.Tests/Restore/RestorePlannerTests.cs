@@ -84,18 +84,6 @@ public sealed class RestorePlannerTests
         Assert.Equal(21, abandoned.Groups["app"].OffsetOf("in", 0)!.Offset);
     }
 
-    [Fact]
-    public void A_finished_restore_without_a_record_names_every_step_of_its_undo()
-    {
-        var done = Done();
-        var restore = done.Restores[0] with { StartedAt = DateTimeOffset.MinValue };
-
-        var view = new RestoreViews(done.With(new ForgetRestore(Id)), "a").Of(restore, waitsFor: null);
-
-        Assert.Null(view.Undo);
-        Assert.Matches("`baton topics restore log --id .*`baton topics restore out --id .*each group's reset", view.Warning);
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -109,7 +97,8 @@ public sealed class RestorePlannerTests
 
         Assert.Empty(ended.Restores);
         Assert.Empty(ended.Importing());
-        Assert.Equal(hasSwapped ? StartedAt : null, new RestoreTable(ended, "a").FindDoneWithoutRecord(Request));
+        Assert.Equal(hasSwapped, new RestoreTable(ended, "a").HasResultsOf(Request, StartedAt));
+        Assert.False(new RestoreTable(ended, "a").HasResultsOf(Request, StartedAt.AddSeconds(1)));
     }
 
     [Fact]
@@ -125,7 +114,7 @@ public sealed class RestorePlannerTests
         // A node of that release finds a restore's topics by this flag, and may lead again.
         Assert.False(done.Restores[0].Request.IsWhole);
         Assert.Equal(Id, new RestoreTable(done, "a").FindDone(Request)?.Id);
-        Assert.Equal(StartedAt, new RestoreTable(done.With(new ForgetRestore(Id)), "a").FindDoneWithoutRecord(Request));
+        Assert.True(new RestoreTable(done.With(new ForgetRestore(Id)), "a").HasResultsOf(Request, StartedAt));
     }
 
     [Fact]

@@ -23,7 +23,6 @@ public sealed partial class RequestBodyTests
         ["TopicRestoreRequest.replace"] = "a topic of that name is a conflict",
         ["TopicRestoreRequest.dryRun"] = "the restore starts",
         ["RestoreRequest.at"] = "it is an undo",
-        ["RestorePreviewStep.ranBeforeRecords"] = "no earlier version is known to have completed the request",
         ["RestoreIdStep.problem"] = "an operator cancels the restore",
         ["EraseRemnantsRequest.topicIds"] = "the remnants are only listed",
         ["EraseRemnantsRequest.onlyMirrored"] = "this cluster's own topics count too",

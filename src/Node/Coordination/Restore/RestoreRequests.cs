@@ -32,7 +32,7 @@ internal sealed class RestoreRequests(
         var state = await ReadAtPrimaryAsync(RestoreLines.Of(request), ct);
         var table = new RestoreTable(state, ClusterId);
         var begin = new RestoreBeginStep(table.NextId(request), request, time.GetUtcNow());
-        var existing = table.FindRunning(request) ?? FindDone(table, begin, step.RanBeforeRecords);
+        var existing = table.FindRunning(request) ?? table.FindDone(request);
         if (existing is not null)
         {
             return RestorePreviews.OfExisting(existing);
@@ -49,7 +49,7 @@ internal sealed class RestoreRequests(
         var state = await ReadAtPrimaryAsync(RestoreLines.Of(step.Request), ct);
         if (state.FindRestore(step.Id) is null)
         {
-            if (FindDone(new RestoreTable(state, ClusterId), step, ranBeforeRecords: false) is { } done)
+            if (FindDone(new RestoreTable(state, ClusterId), step) is { } done)
             {
                 return StatusOf(state, done) with { IsRepeat = done.StartedAt != step.StartedAt };
             }
@@ -138,23 +138,17 @@ internal sealed class RestoreRequests(
     private static RestoreRecord Require(MetadataState state, string id) =>
         state.FindRestore(id) ?? throw RestoreViews.Unknown(id).ToException();
 
-    /// <summary>Without a record it is not known which groups have returned, so only the control plane can vouch for those.</summary>
-    private static RestoreRecord? FindDone(RestoreTable table, RestoreBeginStep step, bool ranBeforeRecords)
+    private static RestoreRecord? FindDone(RestoreTable table, RestoreBeginStep step)
     {
         var request = step.Request;
-        if (table.FindDone(request) is { } done)
+        var done = table.FindDone(request);
+        if (done is not null || !table.HasResultsOf(request, step.StartedAt))
         {
             return done;
         }
 
-        if (table.FindDoneWithoutRecord(request) is not { } startedAt
-            || (request.Groups.Count > 0 && !ranBeforeRecords && startedAt != step.StartedAt))
-        {
-            return null;
-        }
-
         var members = request.Topics.Select(topic => new RestoreMember(topic, request.TargetOf(topic)));
-        return new RestoreRecord(step.Id, request, startedAt, request.At!.Value, [.. members]) { State = RestoreState.Done };
+        return new RestoreRecord(step.Id, request, step.StartedAt, request.At!.Value, [.. members]) { State = RestoreState.Done };
     }
 
     private async Task CancelEarlyAsync(RestoreRecord cancelled, CancellationToken ct)
