@@ -79,7 +79,7 @@ internal sealed record ImportPlan(IReadOnlyList<PlannedTopic> Topics, TopicDefau
             .Where(session.Filter.Matches)
             .Order(StringComparer.Ordinal)
             .Select(name => new PlannedTopic(name, sources.GetValueOrDefault(name), targets[name].FirstOrDefault()));
-        return new([.. topics], listing.Defaults ?? TopicDefaults.Standard, listing.Topics);
+        return new([.. topics], listing.Defaults, listing.Topics);
     }
 
     /// <summary>The refusal for a selection without any topic.</summary>

@@ -167,7 +167,7 @@ internal sealed class DeletedTopicRestore(Asked asked, string name, long? id, st
     private async Task PrintAsync(string stored, CancellationToken ct)
     {
         var (restored, defaults) = await TopicListing.ReadAsync(asked.Cluster, stored, ct);
-        if (TopicPolicy.Of(restored[0].Config, defaults ?? TopicDefaults.Standard).RetentionMs is { } retentionMs)
+        if (TopicPolicy.Of(restored[0].Config, defaults).RetentionMs is { } retentionMs)
         {
             asked.Say($"Its records expire in {Lines.Span(retentionMs)}: retention.ms counts from the restore.");
         }

@@ -24,14 +24,9 @@ internal sealed record ExpiryPreview(
     public static async Task<ExpiryPreview?> ReadAsync(
         ClusterApi cluster, TopicListing listing, Dictionary<string, string?> changes, CancellationToken ct)
     {
-        // A cluster without defaults applies no topic configs.
-        if (listing is not { Topics: [var topic], Defaults: { } defaults })
-        {
-            return null;
-        }
-
-        var before = TopicPolicy.Of(topic.Config, defaults);
-        var after = TopicPolicy.Of(TopicConfigRules.After(topic.Config, changes), defaults);
+        var topic = listing.Topics[0];
+        var before = TopicPolicy.Of(topic.Config, listing.Defaults);
+        var after = TopicPolicy.Of(TopicConfigRules.After(topic.Config, changes), listing.Defaults);
         var (maxMs, maxBytes) = (IfLower(after.RetentionMs, before.RetentionMs), IfLower(after.RetentionBytes, before.RetentionBytes));
         var limits = new List<string>();
         limits.AddRange(maxMs is { } ms ? [Lines.Span(ms)] : []);

@@ -17,11 +17,8 @@ internal sealed record RestoreLoss(string Topic, IReadOnlyList<string> Warnings,
     public static async Task<RestoreLoss?> ReadAsync(
         ClusterApi cluster, TopicListing listing, Dictionary<string, string?> changes, CancellationToken ct)
     {
-        if (listing is not { Topics: [var topic], Defaults: { } defaults })
-        {
-            return null;
-        }
-
+        var topic = listing.Topics[0];
+        var defaults = listing.Defaults;
         var (name, before) = (KafkaNames.Of(topic), RestoreWindow.Of(topic.Config, defaults));
         var after = RestoreWindow.Of(TopicConfigRules.After(topic.Config, DefaultConfigs.ForChange(topic.Config, changes)), defaults);
         List<string> warnings = [.. after.Losses(before, Machine.Time.GetUtcNow()).Select(l => $"Warning: topic {name}: this change {l}.")];

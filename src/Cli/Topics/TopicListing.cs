@@ -9,8 +9,8 @@ namespace Baton.Cli.Topics;
 
 /// <summary>Topics as the metadata has them.</summary>
 /// <param name="Topics">By name.</param>
-/// <param name="Defaults">The cluster's defaults; null where it runs an earlier version, which applies no topic configs.</param>
-internal sealed record TopicListing(IReadOnlyList<TopicView> Topics, TopicDefaults? Defaults)
+/// <param name="Defaults">The cluster's defaults.</param>
+internal sealed record TopicListing(IReadOnlyList<TopicView> Topics, TopicDefaults Defaults)
 {
     /// <summary>All topics.</summary>
     public static async Task<TopicListing> ReadAsync(ClusterApi cluster, CancellationToken cancellationToken)
@@ -25,7 +25,7 @@ internal sealed record TopicListing(IReadOnlyList<TopicView> Topics, TopicDefaul
                 return page.Topics;
             },
             cancellationToken);
-        return new(topics, defaults);
+        return Of(topics, defaults);
     }
 
     /// <summary>One topic, as <see cref="FindAsync"/>.</summary>
@@ -59,11 +59,14 @@ internal sealed record TopicListing(IReadOnlyList<TopicView> Topics, TopicDefaul
         try
         {
             var response = await MetadataClient.AskAsync(cluster, MetadataRoutes.ReadTopic.At(name), ct);
-            return response.Topic is { } topic ? new([topic], response.Defaults) : null;
+            return response.Topic is { } topic ? Of([topic], response.Defaults) : null;
         }
         catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.NotFound))
         {
             return null;
         }
     }
+
+    private static TopicListing Of(IReadOnlyList<TopicView> topics, TopicDefaults? defaults) => new(
+        topics, defaults ?? throw new CannotLookException("The cluster is too old for this baton.", "Upgrade it, or use its own baton."));
 }

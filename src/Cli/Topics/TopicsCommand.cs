@@ -108,7 +108,7 @@ internal static class TopicsCommand
         _ => null,
     };
 
-    private static void Print(Asked asked, TopicView topic, TopicDefaults? defaults, PartitionLogs logs, PartitionLogs ends)
+    private static void Print(Asked asked, TopicView topic, TopicDefaults defaults, PartitionLogs logs, PartitionLogs ends)
     {
         var (output, hasInternals) = (asked.Output, asked.Parsed.GetValue(PartitionNamesReader.Internals));
         output.Line(Printable.Plain($"{KafkaNames.Of(topic)}  id {topic.TopicId}, since {InWords.Time(topic.CreatedAt)}"));
@@ -145,14 +145,14 @@ internal static class TopicsCommand
     }
 
     // The API's own body, with more members.
-    private static JsonNode Json(TopicView topic, TopicDefaults? defaults, PartitionLogs logs, PartitionLogs? ends)
+    private static JsonNode Json(TopicView topic, TopicDefaults defaults, PartitionLogs logs, PartitionLogs? ends)
     {
         var json = JsonSerializer.SerializeToNode(topic, BatonJson.Options)!;
-        var policy = defaults is null ? null : TopicPolicy.Of(topic.Config, defaults);
+        var policy = TopicPolicy.Of(topic.Config, defaults);
         json["kafkaName"] = KafkaNames.Of(topic);
         json["sizeBytes"] = logs.SizeOf(topic);
-        json["retentionMs"] = policy is null ? null : policy.RetentionMs ?? -1;
-        json["retentionBytes"] = policy is null ? null : policy.RetentionBytes ?? -1;
+        json["retentionMs"] = policy.RetentionMs ?? -1;
+        json["retentionBytes"] = policy.RetentionBytes ?? -1;
         json["cleanupPolicy"] = CleanupPolicy(topic, defaults);
         json["importing"] = topic.Lifecycle() is TopicLifecycle.Importing;
         foreach (var (partition, member) in topic.Partitions.Zip(json["partitions"]!.AsArray()))
@@ -170,19 +170,18 @@ internal static class TopicsCommand
 
     private static string Size(long? bytes) => bytes is { } known ? Lines.Bytes(known) : Unknown;
 
-    private static string Retention(TopicView topic, TopicDefaults? defaults) =>
-        (defaults is null ? null : TopicPolicy.Of(topic.Config, defaults)) switch
+    private static string Retention(TopicView topic, TopicDefaults defaults) =>
+        TopicPolicy.Of(topic.Config, defaults) switch
         {
-            null => Unknown,
             { RetentionMs: { } ms, RetentionBytes: { } bytes } => $"{Lines.Span(ms)}, {Lines.Bytes(bytes)}",
             { RetentionMs: { } ms } => Lines.Span(ms),
             { RetentionBytes: { } bytes } => Lines.Bytes(bytes),
             _ => "unlimited",
         };
 
-    private static string Cleanup(TopicView topic, TopicDefaults? defaults) =>
-        CleanupPolicy(topic, defaults) switch { null => Unknown, "" => "none", var policy => policy };
+    private static string Cleanup(TopicView topic, TopicDefaults defaults) =>
+        CleanupPolicy(topic, defaults) switch { "" => "none", var policy => policy };
 
-    private static string? CleanupPolicy(TopicView topic, TopicDefaults? defaults) =>
-        defaults is null ? null : TopicConfigTable.Find("cleanup.policy")!.InForce(topic.Config, defaults);
+    private static string CleanupPolicy(TopicView topic, TopicDefaults defaults) =>
+        TopicConfigTable.Find("cleanup.policy")!.InForce(topic.Config, defaults);
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Baton.Core.Topics;
 
 namespace Baton.Core.Metadata;
 
@@ -90,7 +91,8 @@ public static partial class TopicCodec
         changes.TryGetValue(AliasKey, out var alias) && alias != name;
 
     /// <summary>Whether <see cref="CheckChange"/> decides on a key. To a client, a remembered default is a free-form key.</summary>
-    internal static bool IsGuarded(string key) => key is ImportKey or RestoredByKey or ContinuesKey or CutoverKey or AliasKey;
+    internal static bool IsGuarded(string key) =>
+        key is ImportKey or RestoredByKey or ContinuesKey or CutoverKey or AliasKey or CleanupHold.Key;
 
     /// <summary>Why a Kafka client or <c>baton topics</c> may not change a key that <see cref="IsGuarded"/>; null if it may.</summary>
     internal static string? CheckChange(string key, string? stored, string? value) => key switch
@@ -100,6 +102,8 @@ public static partial class TopicCodec
         ImportKey => ImportIsReadOnly,
         CutoverKey when stored is not null && value == Accepted => null,
         CutoverKey => $"{key} records how an import ended: only an imported topic has it, and it can only be set to {Accepted}.",
+        CleanupHold.Key when value == CleanupHold.Enabled => null,
+        CleanupHold.Key => $"{key} is set by an upgrade, and can only be set to {CleanupHold.Enabled}.",
         _ => $"{key} is set by a restore, and does not change.",
     };
 

@@ -11,9 +11,14 @@ namespace Baton.Core.Topics;
 /// <param name="Fix">The change that ends the difference. A null value removes the config.</param>
 public sealed record ConfigCaveat(string Name, string Value, string Reason, (string Name, string? Value) Fix)
 {
+    private static readonly ConfigCaveat Hold =
+        new(CleanupHold.Key, CleanupHold.Held, "suspends retention and compaction", (CleanupHold.Key, CleanupHold.Enabled));
+
     /// <summary>Those of a topic with these configs.</summary>
     public static IEnumerable<ConfigCaveat> Of(IReadOnlyDictionary<string, string> config) =>
-        TopicConfigTable.All.Select(row => row.Own(config) is { } value ? Find(row, value) : null).OfType<ConfigCaveat>();
+        TopicConfigTable.All.Select(row => row.Own(config) is { } value ? Find(row, value) : null)
+            .Append(CleanupHold.IsHeld(config) ? Hold : null)
+            .OfType<ConfigCaveat>();
 
     /// <summary>A sentence without its full stop.</summary>
     public override string ToString() => $"{Name}={Names.Shown(Value)} {Reason}";

@@ -250,6 +250,8 @@ public sealed record TopicPolicy
             policy = row.Apply?.Invoke(policy, row.InForce(config, defaults)) ?? policy;
         }
 
-        return policy;
+        return CleanupHold.IsHeld(config)
+            ? policy with { Compacts = false, Deletes = true, RetentionMs = null, RetentionBytes = null }
+            : policy;
     }
 }

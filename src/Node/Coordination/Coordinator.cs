@@ -28,6 +28,7 @@ internal sealed class Coordinator
         Mirrored = Create<MirroredWriter>(Store, initializer);
         Placement = Create<PlacementSync>(Store, initializer, Create<TopicNamer>(Store));
         Factors = Create<ReplicationFactorSync>(Store);
+        CleanupHolds = Create<CleanupHoldWriter>(Store, log);
         ClassicGroups = Create<ClassicGroups>(Store, Sessions);
         ConsumerGroups = Create<ConsumerGroups>(Store, Sessions, ClassicGroups);
         Starts = Create<GroupStarts>(Store);
@@ -72,6 +73,8 @@ internal sealed class Coordinator
 
     /// <summary>Has changed replication factors applied.</summary>
     public ReplicationFactorSync Factors { get; }
+
+    public CleanupHoldWriter CleanupHolds { get; }
 
     /// <summary>The commands that mirroring derives from the primary's metadata and from the cluster's role.</summary>
     public MirroredWriter Mirrored { get; }

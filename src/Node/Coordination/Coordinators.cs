@@ -77,6 +77,10 @@ internal sealed class Coordinators(ChannelTable channels, IServiceProvider servi
         {
             Interval = TimeSpan.Zero,
         },
+        JobOfTerm("cleanup-holds", $"{Move} Upgraded topics keep all records.", (c, run) => c.CleanupHolds.RunAsync(run.Token)) with
+        {
+            Interval = TimeSpan.FromMinutes(1),
+        },
         DeadlineJob("deleted-topic-search", (c, run) => c.Deadlines.SearchAsync(run)),
         DeadlineJob("deleted-topic-erasure", (c, run) => c.Deadlines.EraseAsync(run)),
     ];

@@ -75,6 +75,9 @@ internal sealed partial class PartitionCleanup(
     /// <summary>When it was first opened after a version that did not apply topic configs had written it.</summary>
     public DateTimeOffset? UpgradedAt => log.Storage.Manifest.UpgradedAt;
 
+    /// <summary>Its topic gets a <see cref="CleanupHold"/>, and has no policy until then.</summary>
+    public bool NeedsHold => log.Storage.Manifest.HoldsCleanup;
+
     /// <summary>Null where nothing may be deleted now.</summary>
     public Task<CleanupBounds?> BoundsAsync() => log.LockedAsync(() =>
     {

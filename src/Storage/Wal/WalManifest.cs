@@ -27,6 +27,10 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     /// <summary>When the log was first opened after such a version had written it. Null where none has.</summary>
     public DateTimeOffset? UpgradedAt { get; init; }
 
+    /// <summary>That upgrade began a <see cref="Core.Topics.CleanupHold"/>. Releases 0.3.0 to 0.10.0 applied the configs instead.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HoldsCleanup { get; init; }
+
     /// <summary>
     /// The term at which the log entered the journals; 0 if it has not. From then on it may continue there, and <see cref="Term"/> is that
     /// of the last leader that flushed.

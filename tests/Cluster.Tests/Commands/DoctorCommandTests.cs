@@ -72,59 +72,23 @@ public sealed class DoctorCommandTests
     });
 
     [Fact]
-    public Task Before_and_after_an_upgrade_it_names_the_commands_that_keep_the_records() => TestCluster.RunAsync(Plan, async cluster =>
+    public Task Of_the_topic_configs_it_names_only_those_that_are_not_in_force() => TestCluster.RunAsync(Plan, async cluster =>
     {
-        string[] commands =
-        [
-            "baton topics alter prices --config retention.ms=-1 --config retention.bytes=-1 --config cleanup.policy=delete",
-            "baton topics alter quiet --config retention.ms=-1",
-            "baton topics alter short --config retention.ms=-1",
-            "baton topics alter small --config retention.ms=-1 --config retention.bytes=-1",
-        ];
-        await cluster.ExpectAsync("topics create kept --config retention.ms=-1");
-        await cluster.ExpectAsync("topics create prices --config cleanup.policy=compact");
-        await cluster.ExpectAsync("topics create quiet");
         await cluster.ExpectAsync("topics create short --config retention.ms=60000");
-        await cluster.ExpectAsync("topics create small --config retention.ms=-1 --config retention.bytes=1000");
+        await cluster.ExpectAsync("topics create typo");
+        await cluster.ExpectAsync("topics create upgraded");
 
-        var earlierRelease = Tap.Rewrite<MetadataAnswer>(cluster.A.Gateways[0], Topics, (_, page) => page with { Defaults = null });
-        Assert.Equal(commands, await AdvisedAsync());
-        earlierRelease.Remove();
-
-        ShowUpgraded(cluster, daysAgo: 1);
-        Assert.Equal(commands, await AdvisedAsync());
-
-        async Task<IEnumerable<string>> AdvisedAsync() => (await cluster.Operator.RunAsync("doctor")).Rows
-            .Where(row => row.StartsWith("note upgrade", StringComparison.Ordinal))
-            .Select(row => row.Split('`')[1]);
-    });
-
-    [Fact]
-    public Task On_a_fresh_cluster_and_long_after_an_upgrade_it_names_only_values_that_are_not_in_force() =>
-        TestCluster.RunAsync(Plan, async cluster =>
+        // Only earlier releases store an invalid value, and only their topics are held.
+        Tap.Rewrite<JsonNode>(cluster.A.Gateways[0], Topics, (_, page) =>
         {
-            await cluster.ExpectAsync("topics create short --config retention.ms=60000");
-            await cluster.ExpectAsync("topics create typo");
-
-            // Only earlier releases store an invalid value.
-            Tap.Rewrite<JsonNode>(cluster.A.Gateways[0], Topics, (_, page) =>
-            {
-                page["topics"]![1]!["config"]!["retention.ms"] = "soon";
-                return page;
-            });
-
-            await AssertOnlyTheTypoIsNamedAsync();
-            ShowUpgraded(cluster, daysAgo: 8);
-            await AssertOnlyTheTypoIsNamedAsync();
-
-            async Task AssertOnlyTheTypoIsNamedAsync() => Assert.Matches(
-                @"^note topic config: typo: [^=]*retention\.ms='soon' .*invalid",
-                Assert.Single((await cluster.Operator.RunAsync("doctor")).Rows, row => row.Contains("topic", StringComparison.Ordinal)));
+            page["topics"]![1]!["config"]!["retention.ms"] = "soon";
+            page["topics"]![2]!["config"]!["baton.cleanup"] = "held";
+            return page;
         });
 
-    /// <summary>As if an earlier release had written the logs.</summary>
-    private static void ShowUpgraded(TestCluster cluster, int daysAgo) => Tap.Rewrite<OffsetsAnswer>(
-        cluster.A.Gateways[0],
-        "POST /channels/offsets",
-        (_, found) => new([.. found.Channels.Select(log => log with { UpgradedAt = cluster.Test.GetUtcNow().AddDays(-daysAgo) })]));
+        Assert.Collection(
+            (await cluster.Operator.RunAsync("doctor")).Rows.Where(row => row.Contains("topic", StringComparison.Ordinal)),
+            row => Assert.Matches(@"^note topic config: typo: [^=]*retention\.ms='soon' .*invalid", row),
+            row => Assert.Contains("`baton topics alter upgraded --config baton.cleanup=enabled`", row, StringComparison.Ordinal));
+    });
 }

@@ -55,14 +55,14 @@ internal sealed partial class LogCleaner(
     /// <exception cref="ApiException">Unavailable.</exception>
     public async Task<ErasureResult> RunAsync(Partition led, Func<Task<ErasureResult>> requestAsync, CancellationToken ct)
     {
-        if (!led.Cleanup.IsReady || CurrentPolicy(led.Name) is null)
+        if (!led.Cleanup.IsReady || CurrentPolicy(led) is null)
         {
             throw new ApiException(ApiErrorCode.Unavailable, $"channel {led.Name} is still opening, or its leader's metadata is stale");
         }
 
         ErasureResult? result = null;
         await led.Erasure.LockedAsync(
-            () => windows.CleanAsync(led, () => CurrentPolicy(led.Name), async () => result = await requestAsync(), ct), ct);
+            () => windows.CleanAsync(led, () => CurrentPolicy(led), async () => result = await requestAsync(), ct), ct);
         return result!;
     }
 
@@ -71,7 +71,7 @@ internal sealed partial class LogCleaner(
         await channels.YieldToClientsAsync(run.Token);
         _running = _running.Where(r => !r.Value.IsCompleted).ToDictionary();
         var sinceTxnId = TransactionRecovery.SinceTxnId(metadata.State);
-        var idle = channels.Partitions().Where(led => !_running.ContainsKey(led) && CurrentPolicy(led.Name) is not null).ToList();
+        var idle = channels.Partitions().Where(led => !_running.ContainsKey(led) && CurrentPolicy(led) is not null).ToList();
         var granted = _budget?.Grant(
             idle.Where(led => led.Cleanup.Waiting is not null).ToDictionary(led => led, led => led.Cleanup.Waiting!),
             _interval,
@@ -82,14 +82,14 @@ internal sealed partial class LogCleaner(
         }
     }
 
-    private TopicPolicy? CurrentPolicy(string channel) =>
-        channels.Find(MetadataChannel.Name) is not null || metadata.Age <= MaxMetadataAge ? PolicyOf(channel) : null;
+    private TopicPolicy? CurrentPolicy(Partition led) =>
+        channels.Find(MetadataChannel.Name) is not null || metadata.Age <= MaxMetadataAge ? PolicyOf(led) : null;
 
     // The records of a restored topic count their age from the restore. Else those that came of age meanwhile would go at once.
-    private TopicPolicy? PolicyOf(string channel)
+    private TopicPolicy? PolicyOf(Partition led)
     {
-        var topic = metadata.State.FindPartition(channel)?.Topic;
-        var policy = topic is null ? null : policies.Find(channel);
+        var topic = metadata.State.FindPartition(led.Name)?.Topic;
+        var policy = topic is null || (led.Cleanup.NeedsHold && !CleanupHold.IsRecorded(topic)) ? null : policies.Find(led.Name);
         return policy is not null && (time.GetUtcNow() - topic?.Restored?.At)?.TotalMilliseconds < policy.RetentionMs
             ? policy with { RetentionMs = null }
             : policy;
@@ -126,7 +126,7 @@ internal sealed partial class LogCleaner(
             await Task.Delay(_interval * BackoffIntervals, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        TopicPolicy? Policy() => CurrentPolicy(led.Name);
+        TopicPolicy? Policy() => CurrentPolicy(led);
 
         Task ApplyPolicyAsync() => isGranted ? led.Cleanup.RunAsync(Policy, ct) : led.Cleanup.CheckAsync(Policy, ct);
     }

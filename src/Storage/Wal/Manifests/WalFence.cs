@@ -107,7 +107,12 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, DirectoryCli
             if (there.Version < WalManifest.PresentVersion)
             {
                 var upgradedAt = there.Segments.Count > 0 ? time.GetUtcNow() : (DateTimeOffset?)null;
-                claimed = claimed with { Version = WalManifest.PresentVersion, UpgradedAt = upgradedAt };
+                claimed = claimed with
+                {
+                    Version = WalManifest.PresentVersion,
+                    UpgradedAt = upgradedAt,
+                    HoldsCleanup = upgradedAt is not null,
+                };
             }
 
             return await storage.WriteManifestAsync(claimed, read?.ETag, cancellationToken).ConfigureAwait(false) is { } etag

@@ -1,0 +1,51 @@
+using Baton.Core.Api;
+using Baton.DevHost.Clusters;
+using Baton.DevHost.Tests.EndToEnd;
+using Baton.ReleasedData;
+using Confluent.Kafka;
+using Confluent.Kafka.Admin;
+
+namespace Baton.DevHost.Tests.ReleasedData;
+
+/// <summary>cdb49c6 applied no topic configs, so its topics keep their records until an operator enables their cleanup.</summary>
+public sealed class ReleasedRetentionTests(ReleasedKafkaPair pair) : IClassFixture<ReleasedKafkaPair>
+{
+    [Fact, Tier(Tier.Gate)]
+    public async Task Retention_removes_no_record_of_an_old_topic_until_its_cleanup_is_enabled()
+    {
+        var old = new TopicPartition("audit", 0);
+        using var admin = KafkaPair.Admin(pair.A);
+        await SetAsync(admin, old.Topic, "retention.ms", "1");
+
+        // Topics are checked together, so the old one has been checked with its new limit once two later ones have expired in turn.
+        foreach (var name in (string[])["first", "second"])
+        {
+            await admin.CreateTopicsAsync([new TopicSpecification { Name = name, NumPartitions = 1, ReplicationFactor = 1 }]);
+            using var producer = KafkaPair.Producer(pair.A);
+            await KafkaPair.ProduceAsync(producer, new TopicPartition(name, 0), "new");
+            await SetAsync(admin, name, "retention.ms", "1");
+            await UntilEmptyAsync(new TopicPartition(name, 0));
+        }
+
+        Assert.Equal(pair.Recorded(pair.A, old), await KafkaPair.ReadAsync(pair.A, old));
+        var stored = await pair.A.Client.StampedAsync<MetadataAnswer>(
+            pair.A.Gateway, HttpMethod.Get, $"metadata/topics/{old.Topic}", content: null, stamp: null, CancellationToken.None);
+        Assert.Equal("held", stored.Value.Topic!.Config["baton.cleanup"]);
+
+        await SetAsync(admin, old.Topic, "baton.cleanup", "enabled");
+
+        await UntilEmptyAsync(old);
+    }
+
+    private static Task SetAsync(IAdminClient admin, string topic, string name, string value) => admin.IncrementalAlterConfigsAsync(new()
+    {
+        [new ConfigResource { Type = ResourceType.Topic, Name = topic }] =
+            [new ConfigEntry { Name = name, Value = value, IncrementalOperation = AlterConfigOpType.Set }],
+    });
+
+    private Task UntilEmptyAsync(TopicPartition partition) => ClusterClient.UntilAsync(
+        $"{partition} has expired",
+        async () => (await KafkaPair.ReadAsync(pair.A, partition)).Count == 0,
+        OneCluster.Patience,
+        CancellationToken.None);
+}
