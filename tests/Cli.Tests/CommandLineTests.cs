@@ -81,8 +81,7 @@ public sealed class CommandLineTests : IDisposable
     [InlineData("topics", "delete", "t", "--yes=false")]
     [InlineData("topics", "produce", "t", "--", "--json=maybe")]
     [InlineData("users", "ann")]
-    [InlineData("users", "delete", "ann")]
-    [InlineData("users", "remove", "delete")]
+    [InlineData("users", "remove", "add")]
     public async Task A_valid_line_gets_as_far_as_the_choice_of_a_cluster(params string[] arguments) =>
         Assert.StartsWith("No cluster was specified.", (await _operator.RunAsync(arguments)).Error, StringComparison.Ordinal);
 

@@ -145,11 +145,7 @@ internal static class DoctorCommand
 
     private static IEnumerable<Finding> OfStatus(ClusterSight sight)
     {
-        if (sight.Service.NotChecked is { } notChecked)
-        {
-            yield return new("service", Verdict.Note, notChecked);
-        }
-        else if (sight.Service.Problems.Count == 0)
+        if (sight.Service.Problems.Count == 0)
         {
             yield return new("service", Verdict.Ok, "the storage responds, leaders have their logs open, no node reports a problem");
         }

@@ -21,11 +21,10 @@ internal static class TriggerFindings
     public static async Task<IEnumerable<Finding>> ProbeAsync(
         ClusterApi cluster, int timeoutSeconds, bool showsTime, CancellationToken cancellationToken)
     {
-        TriggerProbeView? probe = null;
         var (began, took) = (Machine.Time.GetTimestamp(), new Dictionary<string, string>(StringComparer.Ordinal));
         try
         {
-            probe = await cluster.CallAsync(MonitoringRoutes.StartProbe, cancellationToken);
+            var probe = await cluster.CallAsync(MonitoringRoutes.StartProbe, cancellationToken);
             do
             {
                 await Task.Delay(PollInterval, Machine.Time, cancellationToken);
@@ -40,10 +39,6 @@ internal static class TriggerFindings
             return probe.Parts.Select(part => part.Passed
                 ? new Finding(part.Name, Verdict.Ok, showsTime ? $"handled a probe within {took[part.Name]}" : "handled a probe")
                 : new Finding(part.Name, Verdict.Wrong, $"did not handle a probe within {timeoutSeconds} s.", part.Advice));
-        }
-        catch (Exception e) when (probe is null && ClusterApi.IsUnknownRoute(e))
-        {
-            return [new(What, Verdict.Note, "could not check the queue functions and Durable.", "That needs a newer control plane.")];
         }
         catch (Exception e) when (e is CannotLookException or RefusedException)
         {

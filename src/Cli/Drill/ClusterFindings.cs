@@ -25,7 +25,6 @@ internal static class ClusterFindings
                 ? new("leaders", Verdict.Ok, $"{leaders.Detail} on {pair.Secondary.Id}, each with a leader")
                 : new("leaders", Verdict.Wrong, $"{leaders.Detail}.", $"Start a node of {pair.Secondary.Id}."),
             .. service.Problems.Select(p => new Finding("service", Verdict.Wrong, names.InText(p.Cause), names.InText(p.Fix))),
-            .. service.NotChecked is { } notChecked ? [new("service", Verdict.Note, notChecked)] : Array.Empty<Finding>(),
             Versions(states),
             Pause(states, pair.HasWitness),
         ];

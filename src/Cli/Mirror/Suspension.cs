@@ -66,7 +66,7 @@ internal static class Suspension
         return view;
     }
 
-    /// <summary>Gives a secondary its primary's value. False if it is unreachable, or too old to keep one.</summary>
+    /// <summary>Gives a secondary its primary's value. False if it is unreachable, or refuses.</summary>
     public static async Task<bool> TryCopyAsync(ClusterApi secondary, SuspendedProtection wanted, CancellationToken ct)
     {
         using var limit = new Deadline(SecondaryTimeout, Machine.Time, ct);

@@ -19,7 +19,7 @@ internal sealed partial class PartitionNames
     private readonly HashSet<string> _partitions = new(StringComparer.Ordinal);
     private readonly HashSet<string> _withoutTopic = new(StringComparer.Ordinal);
 
-    /// <param name="channels">What the control plane has, from 0.5.0 with their names.</param>
+    /// <param name="channels">What the control plane has, with their names.</param>
     /// <param name="topics">What the metadata has. These names win.</param>
     /// <param name="deleted">The deleted and retired topics that the metadata still has.</param>
     public PartitionNames(IEnumerable<ChannelView> channels, IEnumerable<TopicView> topics, IEnumerable<DeletedTopicView> deleted)

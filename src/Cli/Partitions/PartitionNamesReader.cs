@@ -29,7 +29,7 @@ internal static class PartitionNamesReader
     public static async Task<PartitionNames> ReadAsync(ClusterApi cluster, TopologyView topology, CancellationToken ct) =>
         HasAllNames(topology) ? new(topology.Channels, [], []) : await ReadMetadataAsync(cluster, topology, ct);
 
-    /// <summary>For servers' sentences. It reads nothing unless they have stored names, as those of versions before 0.5.0 do.</summary>
+    /// <summary>For servers' sentences. It reads nothing unless they have stored names, as old timeline entries do.</summary>
     public static async Task<PartitionNames> ForTextsAsync(ClusterApi cluster, IEnumerable<string?> texts, CancellationToken ct) =>
         texts.OfType<string>().Any(PartitionNames.HasStoredName) ? await ReadAsync(cluster, ct) : PartitionNames.None;
 
@@ -90,7 +90,7 @@ internal static class PartitionNamesReader
             topics.AddRange(page.Topics ?? []);
         }
 
-        // Versions before 0.4.0 lack the route. Without it, only the names of deleted topics stay as they are stored.
+        // If this fails, only the names of deleted topics stay as they are stored.
         var (deleted, _) = await TryAsync(end => PageAsync(MetadataRoutes.ListDeletedTopics.With(InQuery.Local, isLocal), end), ct);
         return new(channels, topics, deleted?.DeletedTopics ?? []);
     }

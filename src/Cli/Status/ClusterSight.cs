@@ -127,11 +127,6 @@ internal sealed record ClusterSight(
             // A secondary that lists its partitions does not ask the primary what it has not sent.
             return await cluster.CallAsync(PairRoutes.ReadMirror.WithFlag(InQuery.Partitions, view.Role == ClusterRole.Primary), ct);
         }
-        catch (Exception e) when (topics is null && ClusterApi.IsUnknownRoute(e))
-        {
-            // A control plane of an earlier version lacks the route, and has never mirrored topics.
-            return null;
-        }
         catch (CannotLookException e)
         {
             var problem = $"Mirroring could not be checked. {e.Message} {e.Advice}";

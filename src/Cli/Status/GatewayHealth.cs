@@ -9,9 +9,9 @@ namespace Baton.Cli.Status;
 
 /// <summary>What a gateway reports of itself at <c>/health</c>, with status 503 too.</summary>
 /// <param name="GatewayId">Its id.</param>
-/// <param name="ProgramVersion">Null before 0.4.0.</param>
-/// <param name="Oidc">Null before 0.5.0.</param>
-/// <param name="Problems">What it cannot serve; null if there is nothing, and before 0.5.0.</param>
+/// <param name="ProgramVersion">Its release.</param>
+/// <param name="Oidc">Null if it takes no access tokens.</param>
+/// <param name="Problems">What it cannot serve; null if there is nothing.</param>
 internal sealed record GatewayHealth(
     string? GatewayId = null, string? ProgramVersion = null, OidcSummary? Oidc = null, IReadOnlyList<ServiceProblem>? Problems = null)
 {
@@ -20,7 +20,7 @@ internal sealed record GatewayHealth(
     /// <summary>The address that follows the pair's primary; null if it has no listener for one.</summary>
     public string? PairName { get; init; }
 
-    /// <summary>Its <c>Kafka:PairNameShared</c>; null if that is not set, and up to 0.9.0.</summary>
+    /// <summary>Its <c>Kafka:PairNameShared</c>; null if that is not set.</summary>
     public bool? IsPairNameShared { get; init; }
 
     /// <summary>Null if no gateway responds at <paramref name="endpoint"/>.</summary>

@@ -8,7 +8,7 @@ namespace Baton.Cli.Status;
 /// <summary>The version of the gateway at the saved address. Gateways do not register, so others are not known.</summary>
 /// <param name="Endpoint">The address.</param>
 /// <param name="Responded">Whether a gateway responded there.</param>
-/// <param name="ProgramVersion">Null if it did not respond, or is older than 0.4.0.</param>
+/// <param name="ProgramVersion">Null if it did not respond, or names none.</param>
 internal sealed record GatewayVersion(Uri Endpoint, bool Responded, string? ProgramVersion)
 {
     /// <summary>What it cannot serve, or that its certificate has expired.</summary>

@@ -23,7 +23,7 @@ internal static class ServiceStatus
         ServiceReport? last = null;
         while (true)
         {
-            var report = await ReadOnceAsync(cluster, ct);
+            var report = await cluster.CallAsync(MonitoringRoutes.CheckServiceAtControlPlane, ct);
             changed = last?.Problems.SequenceEqual(report.Problems) == true ? changed : Machine.Time.GetTimestamp();
 
             // The first storage call of a control plane that has just woken may time out.
@@ -36,18 +36,6 @@ internal static class ServiceStatus
 
             last = report;
             await Task.Delay(PollInterval, Machine.Time, ct);
-        }
-    }
-
-    private static async Task<ServiceReport> ReadOnceAsync(ClusterApi cluster, CancellationToken ct)
-    {
-        try
-        {
-            return await cluster.CallAsync(MonitoringRoutes.CheckServiceAtControlPlane, ct);
-        }
-        catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
-        {
-            return new([], NotChecked: "Partitions, groups, limits and storage were not checked: the control plane is older than 0.4.0.");
         }
     }
 }

@@ -168,11 +168,9 @@ internal static class StatusCommand
         }
 
         // Not counted as a problem: the gateway may be on a network that only clients reach.
-        var gateway = sight.Gateway is { Responded: false } silent
-            ? $"The gateway at {silent.Endpoint} did not respond, so clients may be cut off. Run `baton doctor`."
-            : null;
-        if ($"{sight.Service.NotChecked} {gateway}".Trim() is { Length: > 0 } notChecked)
+        if (sight.Gateway is { Responded: false } silent)
         {
+            var notChecked = $"The gateway at {silent.Endpoint} did not respond, so clients may be cut off. Run `baton doctor`.";
             console.MarkupLine($"[yellow]{(sight.Problems.Count == 0 ? "No problem found. " : "")}{Printable.Cell(notChecked)}[/]");
         }
         else if (sight.Problems.Count == 0)

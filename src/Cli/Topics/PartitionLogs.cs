@@ -103,14 +103,7 @@ internal sealed class PartitionLogs
         var route = MessageRoutes.FindOffsets.Sending(request);
         if (cluster.Cluster.Profile.Gateway is { } gateway)
         {
-            try
-            {
-                return await cluster.NodeAsync(gateway, route, ct);
-            }
-            catch (Exception e) when (e is RefusedException or CannotLookException and not NoAnswerException)
-            {
-                // A gateway of an earlier version has no such path. The node may be reachable from here.
-            }
+            return await cluster.NodeAsync(gateway, route, ct);
         }
 
         var response = await MetadataClient.AskAsync(cluster, MetadataRoutes.ReadNode.At(leader), ct);

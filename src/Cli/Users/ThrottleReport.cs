@@ -24,7 +24,7 @@ internal sealed record ThrottleReport(ThrottledView? View, string? Failure)
         }
         catch (Exception e) when (e is CannotLookException or RefusedException)
         {
-            return new(null, ClusterApi.IsUnknownRoute(e) ? "The gateway is too old to tell." : e.Message);
+            return new(null, e.Message);
         }
     }
 

@@ -39,13 +39,6 @@ internal static class UsersCommand
         command.Subcommands.Add(PasswordCommands.Rotate());
         command.Subcommands.Add(QuotaCommands.Set());
         command.Subcommands.Add(QuotaCommands.List());
-
-        // The verbs of topics and groups work too.
-        foreach (var (name, alias) in new[] { ("show", "describe"), ("add", "create"), ("remove", "delete") })
-        {
-            command.Subcommands.Single(c => c.Name == name).Aliases.Add(alias);
-        }
-
         return command.WithNotes(Notes);
     }
 

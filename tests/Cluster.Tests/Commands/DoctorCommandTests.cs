@@ -13,12 +13,12 @@ namespace Baton.Cluster.Tests.Commands;
 /// <summary>What <c>doctor</c> reports of its probe, webhooks, TLS and topics. Its first finding here is always the plain HTTP.</summary>
 public sealed class DoctorCommandTests
 {
-    private const string Probe = "POST /api/probes", Topics = "GET /metadata/topics";
+    private const string Topics = "GET /metadata/topics";
 
     private static readonly ClusterPlan Plan = new() { Nodes = 1, Gateways = 1 };
 
     [Fact]
-    public Task A_probe_that_is_not_handled_or_not_sent_is_a_problem_unless_the_control_plane_is_too_old() =>
+    public Task A_probe_that_is_not_handled_or_not_sent_is_a_problem() =>
         TestCluster.RunAsync(Plan, async cluster =>
         {
             cluster.A.Queues.Triggers.Remove(QueueNames.Urgent);
@@ -29,12 +29,6 @@ public sealed class DoctorCommandTests
 
             cluster.Network.Cut((_, to) => to.Host == cluster.A.Queues.Host, TimeSpan.FromHours(1));
             Assert.Matches(@"\nWRONG  probe: .*http://a-functions/ .*unavailable", await cluster.ExpectAsync("doctor", 1));
-
-            foreach (var body in (string[])["", """{"code": "NotFound", "detail": "No function has this path."}"""])
-            {
-                Tap.Intercept(cluster.A.ControlPlane, Probe, (http, _) => Results.Text(body, statusCode: 404).ExecuteAsync(http));
-                await cluster.ExpectAsync("doctor", 1, "\nnote   probe: could not check");
-            }
         });
 
     [Fact]

@@ -49,7 +49,7 @@ public sealed class StatusCommandTests
         });
 
     [Fact]
-    public Task It_waits_for_a_channel_that_is_opening_and_does_not_call_an_unchecked_cluster_well() =>
+    public Task It_waits_for_a_channel_that_is_opening() =>
         TestCluster.RunAsync(Plan, async cluster =>
         {
             List<ServiceProblem> seen = [];
@@ -63,10 +63,6 @@ public sealed class StatusCommandTests
 
             await cluster.ExpectAsync("status", 0, "All is well.");
             Assert.Contains(seen, problem => problem.Cause.StartsWith("ch cannot be written or read", StringComparison.Ordinal));
-
-            Tap.Reject(cluster.A.ControlPlane, Service, 404);
-            var old = await cluster.ExpectAsync("status");
-            Assert.Matches(@"not checked.*control plane .*older than 0\.4\.0.*$", old);
         });
 
     [Fact]
