@@ -1,22 +1,17 @@
 #!/bin/bash
-# Makes the data of a released commit again, with the programs of that commit: see README.md.
-# usage: tests/ReleasedData/make.sh [COMMIT]
+# Makes the data of the newest release, with the programs of its commit: see README.md.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-commit=${1:-b6cc148}
+commit=${1:?usage: tests/ReleasedData/make.sh COMMIT}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 mkdir "$work/checkout"
 git -C "$(git -C "$here" rev-parse --show-toplevel)" archive "$commit" | tar -x -C "$work/checkout"
-if [ "$commit" = b6cc148 ]; then
-  writer=$work/checkout/tests/Writer
-  cp -r "$here/Writer" "$writer"
-else
-  writer=$work/checkout/tests/ReleasedData/KafkaWriter
-  cp -r "$here/Writer" "$here/KafkaWriter" "$work/checkout/tests/ReleasedData"
-fi
-dotnet run --project "$writer" -p:RunAnalyzers=false -- "$commit" "$work/data"
+copy=$work/checkout/tests/ReleasedData
+rm -rf "$copy/Writer" "$copy/Shared"
+cp -r "$here/Writer" "$here/Shared" "$copy"
+dotnet run --project "$copy/Writer" -p:RunAnalyzers=false -- "$commit" "$work/data"
 
 # Azurite stores the path of each database in it, and does not read it back.
 perl -pi -e 's|^\{"filename":"[^"]*/|{"filename":"|' $(find "$work/data/clusters" -path '*/azurite/*.json')

@@ -26,31 +26,6 @@ public sealed record MixedGroup(string Id, MixedMember Classic, MixedMember Cons
 
     private static string Topic => ImportingPair.Tasks[0].Topic;
 
-    /// <summary>Has both members join a new group, take a partition each, and commit.</summary>
-    public static async Task<MixedGroup> FormAsync(LocalCluster cluster, string id)
-    {
-        var first = await RawCall.SendAsync<JoinGroupResponse>(
-            cluster, JoinRequest(id, memberId: ""), r => r.Error == KafkaError.MemberIdRequired ? KafkaError.None : r.Error);
-        var group = new MixedGroup(id, new(first.MemberId, -1, -1), new("modern", 0, -1));
-        await group.JoinClassicAsync(cluster);
-        var joined = await group.HeartbeatConsumerAsync(cluster, owned: []);
-
-        var (generation, kept) = await group.JoinClassicAsync(cluster);
-        group = new(id, new(first.MemberId, generation, kept.Single()), group.Consumer with { Epoch = joined.MemberEpoch });
-
-        // After a forced promotion the coordinator assigns nothing for one heartbeat interval.
-        await ClusterClient.UntilAsync(
-            "the member of the consumer protocol has its partition",
-            async () => (joined = await group.HeartbeatConsumerAsync(cluster, owned: [])).Assignment?.TopicPartitions.Count > 0,
-            KafkaPair.Timeout,
-            CancellationToken.None);
-        var owned = joined.Assignment!.TopicPartitions;
-        group = group with { Consumer = new(group.Consumer.Id, joined.MemberEpoch, owned.Single().Partitions.Single()) };
-        await group.HeartbeatConsumerAsync(cluster, owned);
-        await group.CommitAsync(cluster);
-        return group;
-    }
-
     /// <summary>Has the classic member join and sync. As the leader it takes all partitions.</summary>
     public async Task<(int Generation, IReadOnlyList<int> Partitions)> JoinClassicAsync(LocalCluster cluster)
     {

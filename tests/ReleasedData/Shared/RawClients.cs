@@ -34,18 +34,6 @@ public sealed record RawProducer(long Id, int Sequence = -1, string Value = "", 
 /// <param name="Owned">Its partitions.</param>
 public sealed record RawMember(string Id, int Epoch, IReadOnlyList<TopicIdPartitions> Owned)
 {
-    /// <summary>Joins the empty group, and confirms the assignment.</summary>
-    public static async Task<RawMember> JoinAsync(LocalCluster cluster)
-    {
-        var member = new RawMember("packer", 0, []);
-        await ClusterClient.UntilAsync(
-            "the member has its partition",
-            async () => (member = await member.HeartbeatAsync(cluster)).Owned.Count > 0,
-            KafkaPair.Timeout,
-            CancellationToken.None);
-        return await member.HeartbeatAsync(cluster);
-    }
-
     /// <summary>Sends a full heartbeat, and returns the member as the response leaves it.</summary>
     public async Task<RawMember> HeartbeatAsync(LocalCluster cluster)
     {

@@ -12,9 +12,6 @@ public sealed record MetadataPhase(string Prefix, bool IsInSnapshot, int Heartbe
     /// <summary>Deleted once, and restored under its own name.</summary>
     public string Restored => $"{Prefix}-restored";
 
-    /// <summary>The name that <see cref="Renamed"/> had until its deletion.</summary>
-    public string Original => $"{Prefix}-original";
-
     /// <summary>Restored under another name.</summary>
     public string Renamed => $"{Prefix}-renamed";
 
