@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Azure;
 using Baton.Cluster.Tests.Configurations;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Nodes;
@@ -57,7 +58,8 @@ public sealed class PrimaryWitnessTests
     [Fact]
     public Task A_listing_in_flight_loses_to_a_removal() => UnattachedAsync([], async pair =>
     {
-        var (a, delivered) = (pair.A, new TaskCompletionSource());
+        var a = pair.A;
+        var delivered = new TaskCompletionSource<ETag>();
         await pair.AttachAsync();
         Tap.Intercept(a.Nodes[0], "GET /mirror/in-sync", async (http, next) =>
         {
@@ -70,17 +72,18 @@ public sealed class PrimaryWitnessTests
                 pair.B.KillForNow();
                 await UntilInPhaseAsync(a, WitnessPhase.Alone);
                 Assert.False(http.RequestAborted.IsCancellationRequested);
-                delivered.SetResult();
+                delivered.SetResult((await pair.Blob.GetPropertiesAsync()).Value.ETag);
             }
 
             await body.WriteAsync(proof.ToArray());
         });
 
         await a.BeginUpdateAsync(new(await pair.WithWitnessAsync()));
-        await delivered.Task;
+        var unlisted = await delivered.Task;
         await pair.Cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
 
         Assert.Equal((WitnessPhase.Alone, 0), (await PhaseAsync(a), (await pair.RecordAsync()).InSync.Count));
+        Assert.Equal(unlisted, (await pair.Blob.GetPropertiesAsync()).Value.ETag);
     });
 
     // Nodes repeat their reports, so the number of reads varies. A crash before a read leaves what one before the next write leaves.

@@ -38,6 +38,20 @@ public sealed class ReplacedPrimaryTests
     });
 
     [Fact]
+    public Task One_that_knows_of_its_loss_only_from_the_witness_cannot_remove_it_and_end_rpo_0() => ProtectedAsync(async pair =>
+    {
+        var a = pair.A;
+        var configuration = await a.ConfigurationAsync();
+        pair.B.KillForNow();
+        await pair.WriteAsync((await pair.RecordAsync()).ClaimedBy("b", "a", 3)!);
+        await UntilInPhaseAsync(a, WitnessPhase.Replaced);
+
+        var response = await a.UpdateAsync(new(configuration with { Witness = null, MaxLagMs = null }));
+
+        Assert.Equal((409, WitnessPhase.Replaced), (response.Status, await PhaseAsync(a)));
+    });
+
+    [Fact]
     public Task The_override_promotes_a_primary_that_cannot_read_the_witness_but_none_that_still_has_it() => ProtectedAsync(async pair =>
     {
         var request = await OverrideAsync(pair.A);

@@ -35,8 +35,12 @@ internal sealed class WitnessedPair
     /// <summary>A pair that the witness protects.</summary>
     public static Task ProtectedAsync(Func<WitnessedPair, Task> test) => ProtectedAsync([], test);
 
-    public static Task ProtectedAsync(string[] settings, Func<WitnessedPair, Task> test) => UnattachedAsync(settings, async pair =>
+    public static Task ProtectedAsync(string[] settings, Func<WitnessedPair, Task> test) =>
+        ProtectedAsync(CrashPoint.Plan with { Settings = settings }, test);
+
+    public static Task ProtectedAsync(ClusterPlan plan, Func<WitnessedPair, Task> test) => TestCluster.RunAsync(plan, async cluster =>
     {
+        var pair = new WitnessedPair(cluster);
         await pair.AttachAsync();
         await pair.ProtectAsync();
         await test(pair);
