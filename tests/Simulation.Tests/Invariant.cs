@@ -86,21 +86,6 @@ internal enum Invariant
 
     /// <summary>The secondary, which may have been primary before, ends up with the primary's records and transactions.</summary>
     CopiesAreEqual,
-
-    /// <summary>Once a later primary has acknowledged on a channel, an earlier one acknowledges nothing that the later one lacks.</summary>
-    OneClusterAcknowledges,
-
-    /// <summary>While the witness lists a secondary, that secondary has every acknowledged record.</summary>
-    ListedSecondaryHasEveryWrite,
-
-    /// <summary>Every channel acknowledges again if the primary, or a listed secondary, reaches the witness.</summary>
-    WritesResume,
-
-    /// <summary>A cut link, a lost witness, a node failover or slow storage alone promotes nobody, and a pause holds.</summary>
-    NoNeedlessPromotion,
-
-    /// <summary>Once faults stop, one cluster is the primary and the other is its listed secondary.</summary>
-    PairIsProtectedAgain,
 }
 
 internal sealed class BrokenInvariantException(Invariant invariant, string detail) : Exception($"{invariant}: {detail}");

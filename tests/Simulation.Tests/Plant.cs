@@ -6,9 +6,6 @@ internal sealed record Plant(PlantedFault Fault, Invariant Invariant, Mirroring 
     /// <summary>Where the search for a rare one begins. If a change of the code moves its seed, the search only takes longer.</summary>
     public int FirstSeed { get; init; }
 
-    /// <summary>It is planted in the runs of <see cref="Witness.WitnessWorld"/>.</summary>
-    public bool HasWitness { get; init; }
-
     public static IReadOnlyList<Plant> All { get; } =
     [
         new(PlantedFault.SilenceIsNotReported, Invariant.NothingHangs, Mirroring.Asynchronous) { FirstSeed = 724 },
@@ -59,20 +56,5 @@ internal sealed record Plant(PlantedFault Fault, Invariant Invariant, Mirroring 
         new(PlantedFault.FencedBatchAcknowledged, Invariant.CommitIsKept, Mirroring.Changing) { FirstSeed = 14_288 },
         new(PlantedFault.GenerationNotRenewed, Invariant.NoOffsetAheadOfOutput, Mirroring.Changing),
         new(PlantedFault.NoJumpAtSpan, Invariant.OneMessagePerOffset, Mirroring.Changing),
-        new(PlantedFault.WitnessWriteIsUnconditional, Invariant.OneClusterAcknowledges) { HasWitness = true, FirstSeed = 5_288 },
-        new(PlantedFault.PhaseWriteIsUnconditional, Invariant.ListedSecondaryHasEveryWrite) { HasWitness = true, FirstSeed = 7_237 },
-        new(PlantedFault.AloneWithoutWitness, Invariant.OneClusterAcknowledges) { HasWitness = true },
-        new(PlantedFault.UnlistedSecondaryIsPromoted, Invariant.WriteIsKept) { HasWitness = true },
-        new(PlantedFault.ProofAsksNoNode, Invariant.ListedSecondaryHasEveryWrite) { HasWitness = true },
-        new(PlantedFault.ProofWithoutBarrier, Invariant.ListedSecondaryHasEveryWrite) { HasWitness = true },
-        new(PlantedFault.RpoOffSkipsWitness, Invariant.ListedSecondaryHasEveryWrite) { HasWitness = true },
-        new(PlantedFault.ReleaseIsNotHeld, Invariant.ListedSecondaryHasEveryWrite) { HasWitness = true, FirstSeed = 1_049 },
-        new(PlantedFault.ReplacedPrimaryIsReconfigured, Invariant.OneClusterAcknowledges) { HasWitness = true },
-        new(PlantedFault.NewWitnessIsSharedAtOnce, Invariant.OneClusterAcknowledges) { HasWitness = true },
-        new(PlantedFault.RemovedWitnessStaysShared, Invariant.OneClusterAcknowledges) { HasWitness = true, FirstSeed = 2_175 },
-        new(PlantedFault.SwitchoverNamesNoSuccessor, Invariant.PairIsProtectedAgain) { HasWitness = true },
-        new(PlantedFault.LossIsReportedOnce, Invariant.WritesResume) { HasWitness = true },
-        new(PlantedFault.PrimaryWaitsAsLong, Invariant.NoNeedlessPromotion) { HasWitness = true },
-        new(PlantedFault.SlowPrimaryCountsAsLost, Invariant.NoNeedlessPromotion) { HasWitness = true },
     ];
 }

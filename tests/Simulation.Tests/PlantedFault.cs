@@ -148,49 +148,4 @@ internal enum PlantedFault
 
     /// <summary>Behind the fence, a log grows into the secondary's offsets.</summary>
     NoJumpAtSpan,
-
-    /// <summary>A control plane writes the witness over a version that it has not read.</summary>
-    WitnessWriteIsUnconditional,
-
-    /// <summary>A primary enters a phase although its configuration's row has changed since the snapshot.</summary>
-    PhaseWriteIsUnconditional,
-
-    /// <summary>A primary that reaches neither its secondary nor the witness goes on alone.</summary>
-    AloneWithoutWitness,
-
-    /// <summary>A promotion takes the witness although that does not list the secondary.</summary>
-    UnlistedSecondaryIsPromoted,
-
-    /// <summary>A secondary is listed before every node has heard that writes wait for it.</summary>
-    ProofAsksNoNode,
-
-    /// <summary>A secondary is listed before it has what the primary acknowledged alone.</summary>
-    ProofWithoutBarrier,
-
-    /// <summary>RPO 0 ends while the secondary is listed.</summary>
-    RpoOffSkipsWitness,
-
-    /// <summary>A secondary is listed again between its release and the change of the configuration.</summary>
-    ReleaseIsNotHeld,
-
-    /// <summary>A primary that has lost the witness lets an operator remove it and end RPO 0.</summary>
-    ReplacedPrimaryIsReconfigured,
-
-    /// <summary>A primary may go on alone before its secondary has heard of the witness.</summary>
-    NewWitnessIsSharedAtOnce,
-
-    /// <summary>A primary may go on alone while the removal of the witness has reached only its secondary.</summary>
-    RemovedWitnessStaysShared,
-
-    /// <summary>A switchover does not write the witness.</summary>
-    SwitchoverNamesNoSuccessor,
-
-    /// <summary>A node does not repeat its report of a lost cluster.</summary>
-    LossIsReportedOnce,
-
-    /// <summary>A primary waits for its secondary as long as the secondary waits for it.</summary>
-    PrimaryWaitsAsLong,
-
-    /// <summary>A secondary gives no more time to a primary whose nodes respond.</summary>
-    SlowPrimaryCountsAsLost,
 }

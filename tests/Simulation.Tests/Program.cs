@@ -1,9 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using Baton.Simulation.Tests;
-using Baton.Simulation.Tests.Witness;
 
-const string Usage = "Usage: run FIRST COUNT [real|witness] | trace FIRST [COUNT [real|witness]] | find COUNT [FAULT...]";
+const string Usage = "Usage: run FIRST COUNT [real] | trace FIRST [COUNT [real]] | find COUNT [FAULT...]";
 
 VirtualClock.LimitThreadPool(1);
 
@@ -16,22 +15,17 @@ return await Task.Run(() => args switch
 {
     ["run", var first, var count] => RunAsync(Number(first), Number(count), seed => new World(seed)),
     ["run", var first, var count, "real"] => RunAsync(Number(first), Number(count), seed => World.IsReal(seed) ? new World(seed) : null),
-    ["run", var first, var count, "witness"] => RunAsync(Number(first), Number(count), seed => new WitnessWorld(seed)),
     ["trace", var seed] => TraceAsync([Number(seed)]),
     ["trace", var first, var count] => TraceAsync(Enumerable.Range(Number(first), Number(count))),
     ["trace", var first, var count, "real"] => TraceAsync(Enumerable.Range(Number(first), Number(count)).Where(World.IsReal)),
-    ["trace", var first, var count, "witness"] => TraceAsync(Enumerable.Range(Number(first), Number(count)), hasWitness: true),
     ["find", var count, .. var faults] => FindAsync(Number(count), [.. faults.Select(Enum.Parse<PlantedFault>)]),
     _ => throw new InvalidOperationException(Usage),
 });
 
 static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 
-static ISimulation Create(int seed, bool hasWitness, TextWriter? trace, Plant? plant) =>
-    hasWitness ? new WitnessWorld(seed, trace, plant) : new World(seed, trace, plant);
-
 // Prints each failing seed and the progress, and at the end how many runs had each kind of event.
-static async Task<int> RunAsync(int first, int count, Func<int, ISimulation?> create)
+static async Task<int> RunAsync(int first, int count, Func<int, World?> create)
 {
     var (happened, failures) = (new SortedDictionary<string, int>(StringComparer.Ordinal), 0);
     var clock = Stopwatch.StartNew();
@@ -59,11 +53,11 @@ static async Task<int> RunAsync(int first, int count, Func<int, ISimulation?> cr
     return Math.Min(failures, 1);
 }
 
-static async Task<int> TraceAsync(IEnumerable<int> seeds, bool hasWitness = false)
+static async Task<int> TraceAsync(IEnumerable<int> seeds)
 {
     foreach (var seed in seeds)
     {
-        if (await Create(seed, hasWitness, Console.Out, plant: null).RunAsync() is { } failure)
+        if (await new World(seed, Console.Out).RunAsync() is { } failure)
         {
             Console.WriteLine($"seed {seed} failed: {(failure is BrokenInvariantException ? failure.Message : failure.ToString())}");
             return 1;
@@ -80,10 +74,10 @@ static async Task<int> FindAsync(int count, PlantedFault[] faults)
     foreach (var plant in Plant.All.Where(p => faults.Length == 0 || faults.Contains(p.Fault)))
     {
         string? found = null;
-        var seeds = Enumerable.Range(plant.FirstSeed, count).Where(s => plant.HasWitness || World.ModeOf(s) == plant.Mode);
+        var seeds = Enumerable.Range(plant.FirstSeed, count).Where(s => World.ModeOf(s) == plant.Mode);
         foreach (var seed in seeds.TakeWhile(_ => found is null))
         {
-            if (await Create(seed, plant.HasWitness, trace: null, plant).RunAsync() is BrokenInvariantException failure)
+            if (await new World(seed, trace: null, plant).RunAsync() is BrokenInvariantException failure)
             {
                 found = $"breaks {failure.Message} (seed {seed})";
             }

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Baton.Simulation.Tests.Witness;
 using Xunit.Abstractions;
 
 namespace Baton.Simulation.Tests;
@@ -18,13 +17,6 @@ public sealed partial class SimulationTests(ITestOutputHelper output)
         + "rpo Unconfirmed,deposed at barrier,crash in sync,crash in lead,scan for the cut,start released,"
         + "stored,link reset,call failed,forged,corrupt disk";
 
-    private const string ExpectedWitnessEvents = "Alone,Joining,Protected,Replaced,automatic promotion,follow,not promoted,"
-        + "promote,refused promote,switchover,refused switchover,rpo off,refused rpo off,rpo 0,witness remove,witness set,pause,"
-        + "row conflict,witness conflict,late write,instance crash,instance pause,node crash,node pause,heartbeats fail,"
-        + "region dies,region returns,slow storage,slow witness,writes resume,no writes are due,"
-        + "only the primary dies,only the secondary dies,only the clusters are cut,only the witness is lost,only nodes fail over,"
-        + "only storage is slow,the primary dies in a pause,promotion without a witness";
-
     [GeneratedRegex(@"^seed (?<seed>\d+) failed", RegexOptions.Multiline, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex FailedSeed { get; }
 
@@ -33,17 +25,9 @@ public sealed partial class SimulationTests(ITestOutputHelper output)
     [Fact, Tier(Tier.Nightly)]
     public Task No_seed_breaks_an_invariant() => RunSeedsAsync(SeedCount);
 
-    [Fact, Tier(Tier.Nightly)]
-    public Task No_seed_with_a_witness_breaks_an_invariant_whichever_links_are_cut() => RunSeedsAsync(SeedCount, "witness");
-
     [Fact, Tier(Tier.Gate)]
     public async Task Two_thousand_seeds_break_no_invariant_and_have_every_kind_of_event() =>
         AssertEvents(ExpectedEvents.Split(','), await RunSeedsAsync(2_000));
-
-    [Fact, Tier(Tier.Gate)]
-    public async Task Two_thousand_seeds_with_a_witness_break_no_invariant_and_have_every_kind_of_event_and_cut() => AssertEvents(
-        [.. ExpectedWitnessEvents.Split(','), .. Enumerable.Range(0, WitnessWorld.LinkSubsets).Select(subset => $"links {subset}")],
-        await RunSeedsAsync(2_000, "witness"));
 
     [Fact, Tier(Tier.Gate)]
     public async Task Each_planted_fault_breaks_the_invariant_that_guards_against_it()
@@ -67,29 +51,20 @@ public sealed partial class SimulationTests(ITestOutputHelper output)
         Assert.Equal(traces[0][traces[0].IndexOf("0 seed: 6,", StringComparison.Ordinal)..], traces[1]);
     }
 
-    [Fact]
-    public async Task A_seed_with_a_witness_gives_the_same_trace_in_another_process_and_after_other_seeds()
-    {
-        var traces = await Task.WhenAll(RunAsync("trace", 5, 40, "witness"), RunAsync("trace", 6, 39, "witness"));
-
-        Assert.Contains("automatic promotion", traces[1], StringComparison.Ordinal);
-        Assert.Equal(traces[0][traces[0].IndexOf("0 seed: 6,", StringComparison.Ordinal)..], traces[1]);
-    }
-
     private static void AssertEvents(string[] kinds, string text) =>
         Assert.All(kinds, kind => Assert.Contains($"{kind}=", text, StringComparison.Ordinal));
 
-    private async Task<string> RunSeedsAsync(int count, params string[] scenario)
+    private async Task<string> RunSeedsAsync(int count)
     {
         var first = Seeds.First;
         var shares = Enumerable.Range(first, count).Chunk((count + Environment.ProcessorCount - 1) / Environment.ProcessorCount);
 
-        var text = string.Concat(await Task.WhenAll(shares.Select(seeds => RunAsync(["run", seeds[0], seeds.Length, .. scenario]))));
+        var text = string.Concat(await Task.WhenAll(shares.Select(seeds => RunAsync("run", seeds[0], seeds.Length))));
 
         output.WriteLine(text);
         if (FailedSeed.Match(text) is { Success: true } failed)
         {
-            object[] replay = ["trace", failed.Groups["seed"].Value, 1, .. scenario];
+            object[] replay = ["trace", failed.Groups["seed"].Value, 1];
             var trace = await RunAsync(replay);
             Assert.Fail($"{text}Replay: dotnet run --project tests/Simulation.Tests -- {string.Join(' ', replay)}\n{trace}");
         }

@@ -22,7 +22,7 @@ internal enum Mirroring
 }
 
 /// <summary>One run: two regions with clients, faults and an operator, driven by one seed.</summary>
-internal sealed class World : ISimulation
+internal sealed class World
 {
     public const string Topic = "data";
     public const int PartitionCount = 3;
@@ -117,6 +117,7 @@ internal sealed class World : ISimulation
     /// <summary>Faults have stopped.</summary>
     public bool IsCalm { get; private set; }
 
+    /// <summary>The kinds of events that have happened.</summary>
     public HashSet<string> Happened { get; } = [];
 
     public static Mirroring ModeOf(int seed) =>
@@ -127,6 +128,7 @@ internal sealed class World : ISimulation
     public static long OffsetOf(MetadataState state, string group, int partition) =>
         state.Groups.GetValueOrDefault(group)?.OffsetOf(Topic, partition)?.Offset ?? 0;
 
+    /// <summary>The first failure, or null.</summary>
     public Task<Exception?> RunAsync() => Scheduler.RunAsync(MainAsync());
 
     public long NewId() => ++_ids;
