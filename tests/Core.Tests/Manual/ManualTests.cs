@@ -119,7 +119,7 @@ public sealed partial class ManualTests
 
     // A page's path from the root, followed by an anchor, by a heading in quotes as comments give it, or by neither.
     [GeneratedRegex(
-        """(?<!://\S*)\b(?<target>docs/[\w/-]+\.md(#[\w-]+)?)((, | \()"(?<heading>[A-Z][\w .-]*)")?""",
+        """(?<!://\S*)\b(?<target>(docs/[\w/-]+|CHANGELOG)\.md(#[\w-]+)?)((, | \()"(?<heading>[A-Z][\w .-]*)")?""",
         RegexOptions.ExplicitCapture,
         60_000)]
     private static partial Regex Mention();
