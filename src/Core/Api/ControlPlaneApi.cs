@@ -316,7 +316,7 @@ public sealed record JoinNodeResponse(string NodeId, long Incarnation, IReadOnly
 
 /// <summary>The control plane's settings with which a node monitors other nodes.</summary>
 /// <param name="HeartbeatTimeoutMs">Time without a heartbeat after which a node is reported: Failover:HeartbeatTimeoutMs.</param>
-/// <param name="ReadyLag">Records that a replica may be behind its leader and still count as in sync: Recovery:ReadyLag.</param>
+/// <param name="ReadyLag">Records that a replica may be behind its leader and still count as in sync.</param>
 /// <param name="LeaderPolicy">Placement:LeaderPolicy.</param>
 public sealed record WatchRules(int HeartbeatTimeoutMs, long ReadyLag, LeaderPolicy LeaderPolicy = LeaderPolicy.PreferCoordinator)
 {

@@ -6,7 +6,7 @@ namespace Baton.Functions.Recovery;
 /// <summary>The limits of recovery sessions.</summary>
 /// <param name="Budget">For one session, in milliseconds, records and bytes. 0 means no limit.</param>
 /// <param name="SessionsAtOnce">Concurrent sessions in the whole cluster.</param>
-/// <param name="StepWait">How long a node may wait before it reports a transfer's progress.</param>
+/// <param name="StepWait">How long a node may wait before it reports a transfer's progress. It is capped at 4 s.</param>
 /// <param name="Pin">How long a pin lasts without renewal.</param>
 /// <param name="MaxRetainedBytes">The most log that a catch-up may pin; beyond it the replica is rebuilt. 0 means no limit.</param>
 /// <param name="ReadyLag">How many records an in-sync replica may lag.</param>

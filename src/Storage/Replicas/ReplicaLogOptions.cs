@@ -28,7 +28,7 @@ public sealed class ReplicaLogOptions
     /// <summary>With <see cref="ReplicaFsync.Interval"/>: milliseconds that an append may wait for the disk.</summary>
     public int FsyncIntervalMs { get; set; } = 50;
 
-    /// <summary>Bytes of a file before the next one is begun.</summary>
+    /// <summary>Bytes of a file before the next one is begun. It is capped at 1 GiB and an eighth of the replicas' space.</summary>
     public long SegmentBytes { get; set; } = 64L * 1024 * 1024;
 
     /// <summary>Average bytes per replica above which the oldest files are evicted, except the last two.</summary>

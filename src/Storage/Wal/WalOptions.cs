@@ -14,10 +14,13 @@ public sealed class WalOptions
     /// <summary>Blocks of a segment, its header included, before the next one is begun. The service's own limit is 50,000.</summary>
     public int MaxSegmentBlocks { get; set; } = 45_000;
 
-    /// <summary>Bytes of a segment before the next one is begun.</summary>
+    /// <summary>Bytes of a segment before the next one is begun. Less lowers a partition's largest size.</summary>
     public long MaxSegmentBytes { get; set; } = 256L * 1024 * 1024;
 
-    /// <summary>Bytes of one write when more are waiting. A larger append goes alone. A write takes a call for every 4 MiB.</summary>
+    /// <summary>
+    /// Bytes of one write when more are waiting. A larger append goes alone. A write takes a call for every 4 MiB. A channel with this much
+    /// unflushed is flushed at once.
+    /// </summary>
     public int MaxBatchBytes { get; set; } = 4 * 1024 * 1024;
 
     /// <summary>Records that one call carries when more are waiting. A single append of more goes alone.</summary>
@@ -47,7 +50,10 @@ public sealed class WalOptions
     /// <summary>A node's memory for unflushed records. They begin to leave at half of it, and writes wait when it is full.</summary>
     public long MaxUnflushedBytes { get; set; } = 256L * 1024 * 1024;
 
-    /// <summary>A node's disk space for unflushed records. Less: more and smaller flushes. More: more for a successor to read.</summary>
+    /// <summary>
+    /// A node's disk space for unflushed records. Less: more and smaller flushes. More: more for a successor to read. It is capped at half
+    /// of the replicas' space, and unused if below four times <see cref="MaxUnflushedBytes"/>.
+    /// </summary>
     public long MaxSpilledBytes { get; set; } = 8L * 1024 * 1024 * 1024;
 
     /// <summary>Bytes that may wait for the storage, a channel; the append that reaches it is the last one taken. Above it appends wait, then are refused, so that memory is bounded and callers feel the pressure.</summary>
@@ -62,7 +68,10 @@ public sealed class WalOptions
     /// <summary>How long one step is tried before the writer gives up, in milliseconds, when it was tried three times at least: with a storage that hangs, each attempt takes as long as its client waits.</summary>
     public int GiveUpMs { get; set; } = 10_000;
 
-    /// <summary>Pause before the second attempt, in milliseconds; doubles from there. Jitter takes up to a fifth off.</summary>
+    /// <summary>
+    /// Pause before the second attempt, in milliseconds; doubles from there. Jitter takes up to a fifth off. <c>Retry-After</c> is added,
+    /// and conflicts at the journal directory wait up to 20 times as long.
+    /// </summary>
     public int RetryDelayMs { get; set; } = 20;
 
     /// <summary>Longest pause between two attempts, in milliseconds.</summary>

@@ -4,22 +4,12 @@ using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Tests.Settings;
 
-/// <summary>docs/reference/settings.md says what a node, a gateway and the control plane accept.</summary>
+/// <summary>docs/reference/settings.md has the settings that users are asked to change, as the programs accept them.</summary>
 public sealed class SettingsPageTests
 {
     /// <summary>Where one setting bounds or needs another, the value that opens the other's whole range.</summary>
     private static readonly (string For, string Name, string Value)[] Partners =
     [
-        ("Wal:RetryDelayMs", "Wal:RetryMaxDelayMs", "60000"),
-        ("Wal:RetryMaxDelayMs", "Wal:RetryDelayMs", "0"),
-        ("Wal:PollDelayMs", "Wal:PollMaxDelayMs", "600000"),
-        ("Wal:PollMaxDelayMs", "Wal:PollDelayMs", "1"),
-        ("Follow:FeedIdleMs", "Follow:SilenceMs", "600000"),
-        ("Follow:SilenceMs", "Follow:FeedIdleMs", "10"),
-        ("Follow:RetryDelayMs", "Follow:RetryMaxDelayMs", "600000"),
-        ("Follow:RetryMaxDelayMs", "Follow:RetryDelayMs", "1"),
-        ("Cdc:RetryDelayMs", "Cdc:RetryMaxDelayMs", "600000"),
-        ("Cdc:RetryMaxDelayMs", "Cdc:RetryDelayMs", "1"),
         ("Metadata:ConsumerSessionTimeoutMs", "Metadata:ConsumerHeartbeatIntervalMs", "100"),
         ("Metadata:ConsumerHeartbeatIntervalMs", "Metadata:ConsumerSessionTimeoutMs", "1800000"),
         ("Metadata:ConsumerMinSessionTimeoutMs", "Metadata:ConsumerMaxSessionTimeoutMs", "1800000"),
@@ -36,18 +26,59 @@ public sealed class SettingsPageTests
         ("Kafka:PairAdvertisedPort", "Kafka:PairAdvertisedHost", "kafka.example"),
     ];
 
+    /// <summary>Rows that stay although no page, template or message has their name.</summary>
+    private static readonly string[] UnnamedRows =
+    [
+        // A program outside the templates needs these.
+        "ServiceBusConnection", "Node:ListenPort", "Gateway:Id", "Gateway:ListenAddress", "Gateway:ListenPort", "Kafka:ListenAddress",
+        "Kafka:AdvertisedPort", "Kafka:PairAdvertisedPort", "Kafka:KeyFile", "Oidc:RolesClaim",
+
+        // The error for a change of a broker config sends users to these.
+        "Metadata:DefaultReplicationFactor", "Metadata:GroupDelayMs", "Metadata:TransactionalIdExpirationMs",
+        "Metadata:ConsumerSessionTimeoutMs", "Metadata:ConsumerMinSessionTimeoutMs", "Metadata:ConsumerMaxSessionTimeoutMs",
+        "Metadata:ConsumerHeartbeatIntervalMs", "Metadata:ConsumerMinHeartbeatIntervalMs", "Metadata:ConsumerMaxHeartbeatIntervalMs",
+    ];
+
     [Fact]
-    public async Task Every_setting_has_one_row_with_a_meaning_and_no_row_is_invented()
+    public async Task Every_row_is_a_real_setting_and_has_a_meaning()
     {
         await using var programs = new ProgramSettings();
-        var real = (await programs.NamesAsync()).ToList();
         var rows = await SettingRow.ReadAllAsync();
         var listed = rows.ConvertAll(row => row.Name);
 
-        Assert.Empty(real.Except(listed, StringComparer.Ordinal));
-        Assert.Empty(listed.Except(real, StringComparer.Ordinal));
+        Assert.Empty(listed.Except(await programs.NamesAsync(), StringComparer.Ordinal));
         Assert.Distinct(listed, StringComparer.Ordinal);
         Assert.All(rows, row => Assert.NotEmpty(row.Meaning));
+    }
+
+    [Fact]
+    public async Task Every_setting_that_a_page_a_template_or_a_message_names_has_a_row()
+    {
+        await using var programs = new ProgramSettings();
+        var named = SettingMentions.Among(await programs.NamesAsync());
+        var listed = (await SettingRow.ReadAllAsync()).Select(row => row.Name);
+
+        Assert.NotEmpty(named);
+        Assert.Empty(named.Except(listed, StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_setting_that_nothing_names_has_no_row()
+    {
+        var listed = (await SettingRow.ReadAllAsync()).ConvertAll(row => row.Name);
+
+        Assert.Empty(listed.Except([.. SettingMentions.Among(listed), .. UnnamedRows], StringComparer.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("Wal:SnapshotsKept", "3")]
+    [InlineData("Gateway:ConnectTimeoutMs", "2500")]
+    [InlineData("Recovery:ReadyLag", "5")]
+    public async Task An_internal_setting_still_applies(string name, string value)
+    {
+        await using var programs = new ProgramSettings();
+
+        Assert.NotEqual(programs.Apply(name, ""), programs.Apply(name, value), StringComparer.Ordinal);
     }
 
     [Fact]

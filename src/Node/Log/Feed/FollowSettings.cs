@@ -20,13 +20,15 @@ internal sealed class FollowSettings
     /// <summary>An eighth of what a leader queues for a follower node. Beyond it feeds end, and replicas fetch what they missed.</summary>
     public int FeedQueueBytes { get; set; } = 16 * 1024 * 1024;
 
-    /// <summary>Milliseconds without a push after which a leader says that it is still there.</summary>
+    /// <summary>
+    /// Milliseconds without a push after which a leader says that it is still there. At 3000 or more, cleanup is delayed.
+    /// </summary>
     public int FeedIdleMs { get; set; } = 1_000;
 
     /// <summary>Milliseconds without a word from its leader after which a replica gives the connection up; several times <see cref="FeedIdleMs"/>. It is also what connecting may take.</summary>
     public int SilenceMs { get; set; } = 4_000;
 
-    /// <summary>Bytes that a follower asks for in one poll, and holds until they are written.</summary>
+    /// <summary>Bytes that a follower asks for in one poll, and holds until they are written. A leader sends at most 64 MiB.</summary>
     public int HeldBytes { get; set; } = 16 * 1024 * 1024;
 
     /// <summary>Milliseconds before a replica tries again after a failure; doubled up to <see cref="RetryMaxDelayMs"/>.</summary>

@@ -131,7 +131,7 @@ internal sealed class NodeSettings
     /// <summary>Failure domain, if any.</summary>
     public string? Zone { get; set; }
 
-    /// <summary>Relative capacity; the control plane's default when absent.</summary>
+    /// <summary>Relative capacity; the control plane's default when absent. It is only shown in the topology.</summary>
     public int? Capacity { get; set; }
 }
 
