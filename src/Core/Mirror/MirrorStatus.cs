@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Baton.Core.Api;
 
 namespace Baton.Core.Mirror;
 
@@ -24,6 +25,9 @@ public sealed record MirrorStatus(
     IReadOnlyList<MirrorLink> Links,
     IReadOnlyList<string> Problems)
 {
+    /// <summary>The problems that have a reason for programs; null if none has. 0.10.0 sends none.</summary>
+    public IReadOnlyList<MirrorProblem>? Reasons { get; init; }
+
     /// <summary>See <see cref="Replication.ReplicateConfiguration.MaxLagMs"/>.</summary>
     public long? MaxLagMs { get; init; }
 
@@ -61,6 +65,11 @@ public sealed record MirrorStatus(
     /// <summary>Every mirrored partition; only where asked for.</summary>
     public IReadOnlyList<PartitionMirror>? Partitions { get; init; }
 }
+
+/// <summary>A problem of a mirror status, with its reason.</summary>
+/// <param name="Detail">The problem, as the status lists it.</param>
+/// <param name="Reason">What programs decide by.</param>
+public sealed record MirrorProblem(string Detail, ErrorReason Reason);
 
 /// <summary>Mirroring between this cluster and one other, over all partitions and the metadata.</summary>
 /// <param name="ClusterId">The other cluster.</param>

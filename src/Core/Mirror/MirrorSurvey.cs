@@ -74,6 +74,7 @@ public sealed class MirrorSurvey(
             links,
             problems)
         {
+            Reasons = refusal is { Code: ApiErrorCode.Unavailable, Reason: { } reason } ? [new(refusal.Detail, reason)] : null,
             AwaitsPeer = AwaitsPeer,
             MaxLagMs = mirror.MaxLagMs,
             Sync = metadata.Mirror?.Sync?.Phase,

@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
-using Baton.Edge.Compat;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
 using Baton.Functions.Topology;
@@ -61,8 +60,7 @@ internal sealed class TopicHandover(
         var drained = await WaitAsync(IsEqual, successor, DrainWithin, cancellationToken);
         return drained is null || IsEqual(drained) ? null : ApiError.Conflict(
             "The switchover was aborted, and writes resume on this cluster: "
-            + $"{successor} did not catch up within {DrainWithin.TotalSeconds} s. "
-            + drained.Problems.FirstOrDefault(p => ReleasedSentences.ReasonOf(p)?.Code != ErrorReason.WritesPaused));
+            + $"{successor} did not catch up within {DrainWithin.TotalSeconds} s. {CauseIn(drained)}");
 
         bool IsEqual(MirrorStatus status) => !status.TakesWrites && status.Links.Any(l => l.ClusterId == successor && l.IsEqual);
     }
@@ -83,6 +81,13 @@ internal sealed class TopicHandover(
                 await ResumeAsync(id, cancellationToken);
             }
         }
+    }
+
+    /// <summary>The problems other than the pause itself. A status of 0.10.0 has no reasons, so the pause is among its problems.</summary>
+    private static string CauseIn(MirrorStatus paused)
+    {
+        var pauses = (paused.Reasons ?? []).Where(p => p.Reason.Code == ErrorReason.WritesPaused).Select(p => p.Detail);
+        return string.Join(' ', paused.Problems.Except(pauses, StringComparer.Ordinal));
     }
 
     /// <summary>Null as soon as the successor is known to have been promoted: there is nothing to hand over then.</summary>

@@ -76,6 +76,17 @@ public sealed class TopicHandoverTests
     });
 
     [Fact]
+    public Task An_aborted_switchover_names_the_link_and_not_its_own_pause() => Pair.RunAsync(Pair.Plan, async pair =>
+    {
+        var a = pair.Cluster.A;
+        await CutAtPauseAsync(pair, TimeSpan.FromMinutes(1));
+
+        var response = await a.UpdateAsync(await SwitchoverAsync(a));
+
+        Assert.Matches("was aborted.* within 15 s. Not being mirrored to cluster b", response.Problem!.Detail);
+    });
+
+    [Fact]
     public Task A_successor_that_is_down_is_refused_without_a_pause() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var a = pair.Cluster.A;
