@@ -22,9 +22,7 @@ internal static class ConfigurationChange
 
         var operation = await OperationWatch.FollowAsync(asked, id!, cancellationToken);
         return operation.Status == OperationStatus.Succeeded
-            ? operation.Result ?? throw new CannotLookException(
-                "The operation succeeded, but the control plane runs an earlier version and has no report of it.",
-                "`baton status` shows the current state.")
+            ? operation.Result!
             : throw new RefusedException(Printable.Plain(operation.Error?.Detail ?? $"operation {id} was terminated by an operator."));
     }
 }

@@ -18,11 +18,6 @@ internal static class IncompleteRestores
         {
             list = await asked.Cluster.CallAsync(RestoreRoutes.ListRestores, ct);
         }
-        catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
-        {
-            // 0.9.0 keeps no records of restores.
-            return;
-        }
         catch (Exception e) when (e is CannotLookException or RefusedException)
         {
             asked.Say($"Could not check for incomplete restores: {e.Message} Run `baton status` before you start applications.");

@@ -92,8 +92,7 @@ internal static class PartitionLoss
         var caveat = $"{except}, unless that mode ended after the last contact with {source}.";
         return loss switch
         {
-            // A control plane before version 0.4.0 reports no mode.
-            { Cut.Mode: PromotionMode.Lossless } or { Cut: null, Problem: null, MaxLagMs: 0 } =>
+            { Cut.Mode: PromotionMode.Lossless } =>
                 $"no write that {source} acknowledged under RPO 0{caveat}",
             { MaxLagMs: { } ms and > 0 } =>
                 $"at most {Lines.Span(ms)} of the writes that {source} acknowledged under its lag limit{caveat}",

@@ -50,11 +50,8 @@ internal sealed class UserComparison(VerifyRun run)
             .Where(user => !user.A.Verifiers.Select(Passwords).ToHashSet().SetEquals(user.B.Verifiers.Select(Passwords)))
             .Select(user => Of(DifferenceKind.User, user.A.Name, $"the password verifiers of user {user.A.Name} differ"));
         List<Difference> found = NotCompared is null ? [.. OnlyOn(run.A, a, b), .. OnlyOn(run.B, b, a), .. passwords] : [];
-        if (await VerifyRun.BothAsync(run.A.QuotasAsync(ct), run.B.QuotasAsync(ct)) is ({ } quotasOfA, { } quotasOfB))
-        {
-            found.AddRange([.. OnlyOn(run.A, quotasOfA, quotasOfB), .. OnlyOn(run.B, quotasOfB, quotasOfA)]);
-        }
-
+        var (quotasOfA, quotasOfB) = await VerifyRun.BothAsync(run.A.QuotasAsync(ct), run.B.QuotasAsync(ct));
+        found.AddRange([.. OnlyOn(run.A, quotasOfA, quotasOfB), .. OnlyOn(run.B, quotasOfB, quotasOfA)]);
         _differences = [.. found.Intersect(_differences ?? found)];
         return _differences.Count == 0;
     }

@@ -75,30 +75,14 @@ internal sealed class VerifiedCluster(ClusterApi api, ReplicateConfigurationView
         return UnlessMissingAsync(_channels.GetAsync(channel, route, ct));
     }
 
-    /// <summary>Its users and ACLs. A version without the route has none.</summary>
-    public async Task<UsersView> UsersAsync(CancellationToken ct) =>
-        await UnlessUnknownRouteAsync(MetadataClient.AskAsync(api, MetadataRoutes.ReadUsers, ct)) ?? new UsersView(0, [], []);
+    /// <summary>Its users and ACLs.</summary>
+    public Task<UsersView> UsersAsync(CancellationToken ct) => MetadataClient.AskAsync(api, MetadataRoutes.ReadUsers, ct);
 
-    /// <summary>Its quotas; null from a version that does not show them.</summary>
-    public Task<QuotasView?> QuotasAsync(CancellationToken ct) =>
-        UnlessUnknownRouteAsync(MetadataClient.AskAsync(api, MetadataRoutes.ReadQuotas, ct));
+    /// <summary>Its quotas.</summary>
+    public Task<QuotasView> QuotasAsync(CancellationToken ct) => MetadataClient.AskAsync(api, MetadataRoutes.ReadQuotas, ct);
 
-    /// <summary>Its mirrored partitions and its cut; null from a version without mirroring.</summary>
-    public Task<MirrorStatus?> MirrorAsync(CancellationToken ct) =>
-        UnlessUnknownRouteAsync(api.CallAsync(PairRoutes.ReadMirror.WithFlag(InQuery.Partitions), ct));
-
-    private static async Task<T?> UnlessUnknownRouteAsync<T>(Task<T> read)
-        where T : class
-    {
-        try
-        {
-            return await read;
-        }
-        catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
-        {
-            return null;
-        }
-    }
+    /// <summary>Its mirrored partitions and its cut.</summary>
+    public Task<MirrorStatus> MirrorAsync(CancellationToken ct) => api.CallAsync(PairRoutes.ReadMirror.WithFlag(InQuery.Partitions), ct);
 
     private static async Task<T?> UnlessMissingAsync<T>(Task<T> read)
         where T : class

@@ -1,6 +1,6 @@
 namespace Baton.Core.Mirror;
 
-/// <summary>Which topics have records. Absent before 0.5.0.</summary>
+/// <summary>Which topics have records.</summary>
 /// <param name="TopicsWithRecords">Those topics, as Kafka clients call them.</param>
 /// <param name="PartitionCount">The number of partitions of all topics.</param>
 /// <param name="CheckedCount">How many partitions a leader has checked.</param>

@@ -34,7 +34,7 @@ public sealed record ClusterHistory(string ClusterId)
     /// <summary>Why the state and the partitions could not be read; null if they were.</summary>
     public string? Problem { get; init; }
 
-    /// <summary>The problem is that it has nodes of 0.9.0 or older.</summary>
+    /// <summary>The problem is that it names no version, or one below the previous release.</summary>
     public bool IsOutdated { get; init; }
 
     /// <summary>This history with the role that <paramref name="standing"/> gives the cluster.</summary>

@@ -5,11 +5,8 @@ namespace Baton.Core.Mirror;
 /// <summary>
 /// Keeps a secondary's cut for the other topics when one is restored, added or copied anew. Those commands drop the cut, as stored logs
 /// must replay as they did, and a <see cref="SetCut"/> behind them puts it back. A crash between the two leaves a secondary without a cut.
-/// The kept cut stands still until a restored or recopied topic has caught up. Beside <see cref="AddedTopics"/> it goes on.
-/// <para>
-/// A cut is partial if it does not wait for an added topic. A secondary with a node of 0.9.0 follows partial cuts, but is not promoted as
-/// lossless. A primary of 0.9.0 shows the commits that depend on that topic as open, so a promotion rolls them back.
-/// </para>
+/// The kept cut stands still until a restored or recopied topic has caught up. Beside <see cref="AddedTopics"/> it goes on,
+/// as a partial cut that does not wait for them.
 /// </summary>
 public static class KeptCut
 {
@@ -32,24 +29,18 @@ public static class KeptCut
         return new SetCut(Staged: 0, after.Retired.Count, kept);
     }
 
-    /// <summary>What a secondary stores for a partial cut; null if it has had no cut that a primary of 0.9.0 could continue.</summary>
+    /// <summary>What a secondary stores for a partial cut.</summary>
     /// <param name="cut">The cut, as if it covered all topics.</param>
     /// <param name="incomplete">The Kafka names of those that it does not cover.</param>
     /// <param name="own">The secondary's metadata before it, with the primary's mirror state.</param>
-    internal static MirrorCut? Partial(MirrorCut cut, IReadOnlyList<string> incomplete, MetadataState own)
+    internal static MirrorCut Partial(MirrorCut cut, IReadOnlyList<string> incomplete, MetadataState own)
     {
         // Each topic is matched against each pattern. A narrower scope is true too: it only calls more topics incomplete.
         var mirrored = own.Mirror!.Topics;
         var scope = incomplete.Count <= TopicFilter.MaxPatterns
             ? new CutScope(mirrored with { Exclude = [.. mirrored.Exclude, .. incomplete] }, own.LastLsn)
             : own.Cut?.Scope ?? new CutScope(mirrored with { Exclude = ["*"] }, own.LastLsn);
-        if (own.Mirror.Added is not null)
-        {
-            return cut with { Scope = scope with { OmitsOnlyAddedTopics = true } };
-        }
-
-        // A primary of 0.9.0 leaves the commits that depend on those topics out of the cut.
-        return own.Cut?.Scope is null ? null : cut with { IsSynchronous = false, Scope = scope with { OmitsOnlyAddedTopics = false } };
+        return cut with { Scope = scope with { OmitsOnlyAddedTopics = true } };
     }
 
     /// <summary>The Kafka names of the topics that a secondary's cut does not cover; null for none, or without a cut.</summary>

@@ -37,7 +37,7 @@ public sealed record LogGap(long KeptLsn, IReadOnlyList<EpochStart> Epochs)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool OmitsHistory { get; init; }
 
-    /// <summary>With <see cref="OmitsHistory"/>: that start, with the last omitted messages. A primary up to 0.7.0 sends none.</summary>
+    /// <summary>With <see cref="OmitsHistory"/>: that start, with the last omitted messages. A stored gap may lack it.</summary>
     public Topics.LogStart? Start { get; init; }
 
     /// <summary>The record that takes the LSNs behind <paramref name="afterLsn"/> through <paramref name="lsn"/>.</summary>

@@ -41,7 +41,7 @@ public sealed class MetadataSync(MetadataState own, PortableMetadata primary, st
     /// deletions. They cannot stay once the primary adds partitions: those may need their name or their room, and the cut waits for them.
     /// A topic that is deleted ahead of its cut can still be restored.
     /// </summary>
-    public IReadOnlyList<string> Deferred => own.Cut is null || primary.Cut is not null || primary.State.Sync is null
+    public IReadOnlyList<string> Deferred => own.Cut is null || primary.Cut is not null
         || primary.Topics.Any(t => !own.Topics.TryGetValue(t.Name, out var had) || !CanContinue(had) || had.PartitionCount < t.Partitions)
         ? []
         : [.. Candidates.Where(t => WasFollowing(t) && !_topics.ContainsKey(t.Name)).Select(t => t.Name)];
@@ -85,9 +85,7 @@ public sealed class MetadataSync(MetadataState own, PortableMetadata primary, st
 
         commands.AddRange(RestoreSync.Commands(own, primary));
         commands.AddRange(GroupConfigSync.Commands(own, primary));
-        commands.AddRange(primary.State.Sync is null
-            ? GroupsAndTransactions(state, primary)
-            : FirstCommitSync.AddTo([.. Staged(state)], state, primary));
+        commands.AddRange(FirstCommitSync.AddTo([.. Staged(state)], state, primary));
         return commands;
 
         void Add(MetadataCommand command)

@@ -6,23 +6,19 @@ namespace Baton.Core.Mirror;
 
 /// <summary>
 /// <c>POST /mirror/fetch</c>: one node of a secondary asks one node of the primary for all partitions between the two. The request says
-/// where each log ends, so neither side stores a position. The response is a stream of frames. A frame is the length of a JSON
-/// <see cref="MirrorFetchHead"/>, that JSON, and the batches of all its parts.
+/// where each log ends, so neither side stores a position. The response is a stream of frames, for up to a minute. A frame is the length of
+/// a JSON <see cref="MirrorFetchHead"/>, that JSON, and the batches of all its parts.
 /// </summary>
 /// <param name="ClusterId">The secondary.</param>
 /// <param name="Epoch">The epoch that its metadata has. It gets no records before that is the primary's.</param>
 /// <param name="Topics">The partitions.</param>
-/// <param name="WaitMs">Accepted, and has no effect on a stream.</param>
-public sealed record MirrorFetchRequest(string ClusterId, long Epoch, IReadOnlyList<TopicPositions> Topics, int WaitMs = 0) : IRequestBody
+public sealed record MirrorFetchRequest(string ClusterId, long Epoch, IReadOnlyList<TopicPositions> Topics) : IRequestBody
 {
-    /// <summary>The version of the sending node. Absent up to 0.9.0.</summary>
+    /// <summary>The version of the sending node.</summary>
     public string? ProgramVersion { get; init; }
 
     /// <summary>The secondary has a cut, or waits for its first. No partition's start may overtake either.</summary>
     public bool HasCut { get; init; }
-
-    /// <summary>Must be true. The response goes on with further frames for up to a minute.</summary>
-    public bool WantsStream { get; init; }
 
     /// <summary>Set if the request only reports positions to an open stream. Its own response has no parts.</summary>
     public StreamAck? Ack { get; init; }
@@ -45,7 +41,7 @@ public sealed record MirrorCompareRequest(IReadOnlyList<TopicPositions> Topics) 
 /// <param name="CommonLsns">For each partition in order: 0 where that cluster lacks it, null where the node does not lead it.</param>
 public sealed record MirrorCompareResponse(IReadOnlyList<long?> CommonLsns)
 {
-    /// <summary>For each transaction in order, whether it committed; null while it is open. Absent before version 0.4.0.</summary>
+    /// <summary>For each transaction in order, whether it committed; null while it is open.</summary>
     public IReadOnlyList<bool?>? Committed { get; init; }
 }
 
@@ -142,22 +138,13 @@ public enum MirrorOutcome
 /// <param name="WaitMs">How long to wait while there is nothing new.</param>
 public sealed record MirrorMetadataRequest(string ClusterId, TopicFilter Topics, long SinceLsn, int WaitMs = 0) : IRequestBody
 {
-    /// <summary>The version of the sending node. Absent up to 0.9.0.</summary>
+    /// <summary>The version of the sending node.</summary>
     public string? ProgramVersion { get; init; }
 
-    /// <summary>The secondary reads partial groups and compressed members.</summary>
-    public bool ReadsLargeGroups { get; init; }
-
-    /// <summary>The secondary reads the fields of groups that change their protocol.</summary>
-    public bool ReadsConvertedGroups { get; init; }
-
-    /// <summary>The secondary can store which topics have RPO 0.</summary>
-    public bool ReadsSyncTopics { get; init; }
-
     /// <summary>As <see cref="SinceLsn"/>, for <see cref="PortableMetadata.Cut"/>.</summary>
-    public long? CutLsn { get; init; }
+    public long CutLsn { get; init; }
 
-    /// <summary>No gateway with a Kafka listener has polled the secondary lately. Versions up to 0.9.0 send none.</summary>
+    /// <summary>No gateway with a Kafka listener has polled the secondary lately.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasNoGateway { get; init; }
 
@@ -175,9 +162,6 @@ public sealed record MirrorMetadataRequest(string ClusterId, TopicFilter Topics,
 
     /// <summary>With incomplete topics, the first transaction that its cut may lack.</summary>
     public long? SinceTxnId { get; init; }
-
-    /// <summary>The partialId of its cut.</summary>
-    public long? PartialCutId { get; init; }
 
     /// <summary>The topics of its cut.</summary>
     [JsonIgnore]
@@ -220,7 +204,7 @@ public sealed record VoidsResponse(IReadOnlyList<Replication.LsnRange> Voids);
 /// <param name="Topics">For each topic and partition the index of its leader, or −1.</param>
 public sealed record MirrorRoute(IReadOnlyList<Uri> Nodes, int MetadataLeader, IReadOnlyDictionary<string, IReadOnlyList<int>> Topics)
 {
-    /// <summary>The version of the sending node. Absent up to 0.9.0.</summary>
+    /// <summary>The version of the sending node; null until it has joined its cluster.</summary>
     public string? ProgramVersion { get; init; }
 
     /// <summary>The node at <paramref name="index"/>, or null.</summary>
@@ -261,7 +245,7 @@ public sealed record MirrorRoleView(
     /// <summary>The secondaries that serve no Kafka clients. Only the metadata leader knows.</summary>
     public IReadOnlyList<string>? UnreachableSecondaries { get; init; }
 
-    /// <summary>The cluster was replaced, or detached from its primary. Versions up to 0.9.0 send none.</summary>
+    /// <summary>The cluster was replaced, or detached from its primary.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasLeftPair { get; init; }
 
@@ -280,13 +264,13 @@ public sealed record MirrorRoleView(
     /// <summary>See <see cref="MirrorState.Epoch"/>.</summary>
     public long Epoch { get; init; }
 
-    /// <summary>The highest epoch of any cluster that it has recorded. Versions up to 0.5.0 send none.</summary>
+    /// <summary>The highest epoch of any cluster that it has recorded.</summary>
     public long? KnownEpoch { get; init; }
 
-    /// <summary>The clusters that its configuration makes its secondaries. Versions up to 0.5.0 send none.</summary>
+    /// <summary>The clusters that its configuration makes its secondaries.</summary>
     public IReadOnlyList<string>? Secondaries { get; init; }
 
-    /// <summary>See <see cref="MirrorState.Lineage"/>. Versions before 0.5.0 send none.</summary>
+    /// <summary>See <see cref="MirrorState.Lineage"/>.</summary>
     public Guid? Lineage { get; init; }
 
     /// <summary>Every node supports Kafka's consumer protocol (KIP-848).</summary>
@@ -295,7 +279,7 @@ public sealed record MirrorRoleView(
     /// <summary>The topics that wait for the secondaries, while others do not.</summary>
     public IReadOnlyList<string>? SyncPatterns { get; init; }
 
-    /// <summary>The pair has a lag limit or RPO 0. Versions up to 0.9.0 send none.</summary>
+    /// <summary>The pair has a lag limit or RPO 0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasLagLimit { get; init; }
 

@@ -74,10 +74,6 @@ public sealed record MirrorState(Guid Lineage, string KafkaClusterId, IReadOnlyL
     /// <summary>Whether <paramref name="topic"/> is in <see cref="AddedTopics.Copying"/>.</summary>
     public bool IsCopying(TopicState topic) => Added?.IsCopying(topic) == true;
 
-    /// <summary>What a node of 0.9.0 reads of it.</summary>
-    public MirrorState WithoutAddedTopics() =>
-        this with { Added = null, Promotion = Promotion is null ? null : Promotion with { Added = null } };
-
     /// <summary>The state of a secondary that has <paramref name="own"/>, once it follows this one.</summary>
     /// <param name="own">The secondary's state so far.</param>
     /// <param name="source">The cluster that this state is of.</param>

@@ -57,14 +57,11 @@ public sealed record PortableOffset(string Topic, int Partition, long Offset, st
 /// <param name="TakenAfterMs">When it was the latest state, counted from the request's arrival; negative for an earlier time.</param>
 public sealed record PortableCut(PortableMetadata Changes, long TakenAfterMs)
 {
-    /// <summary>The <see cref="PartialId"/> of a cut that has all commits of its state.</summary>
-    public const long AllCommits = 0;
-
     /// <summary>Topics that a partial cut does not cover. These are Kafka names; null if there is none.</summary>
     public IReadOnlyList<string>? IncompleteTopics { get; init; }
 
-    /// <summary>For a partial cut: 0, or a number of 0.9.0, which may leave commits out.</summary>
-    public long? PartialId { get; init; }
+    /// <summary>0 for a partial cut. A secondary of 0.10.0 recognises one by it.</summary>
+    public long? PartialId => IncompleteTopics is null ? null : 0;
 }
 
 /// <summary>The mirrored part of a primary's metadata, or what has changed in it since an earlier state.</summary>

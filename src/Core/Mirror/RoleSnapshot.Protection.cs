@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Witness;
 
 namespace Baton.Core.Mirror;
@@ -12,9 +11,6 @@ public readonly partial record struct RoleSnapshot
 
     /// <summary>The patterns of the topics that wait for the secondaries of this primary while others do not; null for none.</summary>
     public IReadOnlyList<string>? SyncPatterns => Mirror is { Secondaries.Count: > 0 } && !IsSynchronous ? Chosen?.Patterns : null;
-
-    /// <summary>Whether every member knows <see cref="AddedTopics"/>. A metadata leader of 0.9.0 would count them as protected.</summary>
-    public bool KnowsAddedTopics => Cluster?.FeatureLevel >= FeatureLevel.Version10;
 
     // The witness keeps a secondary that it does not list from being promoted, so nothing waits for that one.
     private bool IsAlone => Mirror is { Secondaries.Count: > 0, Witness.Phase: WitnessPhase.Alone };
@@ -112,6 +108,5 @@ public readonly partial record struct RoleSnapshot
 
     // The role has new patterns before the metadata does. A node that may have missed metadata cannot tell that the topic has joined.
     private bool IsCopyingTopic(string topic) => Metadata.Mirror is { } state && !MayHaveMissedMetadata
-        && (state.Added?.IsCopying(topic) == true || (!state.IsCopy && state.Topics != Mirror!.Topics && !state.Topics.Matches(topic)))
-        && KnowsAddedTopics;
+        && (state.Added?.IsCopying(topic) == true || (!state.IsCopy && state.Topics != Mirror!.Topics && !state.Topics.Matches(topic)));
 }

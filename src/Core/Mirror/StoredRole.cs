@@ -41,14 +41,14 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
     /// <summary>See <see cref="RoleOrigin.Promotion.Mode"/>.</summary>
     public PromotionMode? PromoteAs { get; init; }
 
-    /// <summary>The promotion has won the witness. Versions up to 0.7.0 ignore it.</summary>
+    /// <summary>The promotion has won the witness.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool PromotionWitnessed { get; init; }
 
     /// <summary>See <see cref="RoleOrigin.Detach.From"/>.</summary>
     public string? DetachedFrom { get; init; }
 
-    /// <summary>See <see cref="RoleOrigin.Detach.WasReplaced"/>. Versions up to 0.9.0 ignore it.</summary>
+    /// <summary>See <see cref="RoleOrigin.Detach.WasReplaced"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool DetachedWhenReplaced { get; init; }
 
@@ -70,13 +70,13 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
     /// <summary>See <see cref="RoleBasis.IsRedacted"/>.</summary>
     public bool IsRedacted { get; init; }
 
-    /// <summary>See <see cref="RoleBasis.SuccessorEpoch"/>. Versions up to 0.5.0 ignore it.</summary>
+    /// <summary>See <see cref="RoleBasis.SuccessorEpoch"/>.</summary>
     public long SuccessorEpoch { get; init; }
 
-    /// <summary>See <see cref="Promoted.OverriddenWitness"/>. Versions up to 0.5.0 ignore it.</summary>
+    /// <summary>See <see cref="Promoted.OverriddenWitness"/>.</summary>
     public WitnessStanding? OverriddenWitness { get; init; }
 
-    /// <summary>See <see cref="RoleBasis.Suspended"/>. Versions up to 0.7.0 do not read it, so they cannot show its token.</summary>
+    /// <summary>See <see cref="RoleBasis.Suspended"/>.</summary>
     public SuspendedProtection? Suspended { get; init; }
 
     /// <summary>The stored form of <paramref name="role"/>. A <see cref="Replaced.Notice"/> has a column of its own.</summary>

@@ -33,7 +33,7 @@ public static class CommandRules
         var from = source.ClusterId;
         var to = target.ClusterId;
 
-        // The roles also show a promotion that the source has not heard of, and older control planes check neither.
+        // The roles also show a promotion that the source has not heard of.
         var isPromoted = target.ForceUpdated && CdcTaskRules.HasEdge(source.Configuration, from, to);
         if ((source.Superseded?.By ?? (isPromoted ? to : null)) is { } successor && !(discards && successor == to))
         {

@@ -59,8 +59,7 @@ public sealed record ReplicateTopology(IReadOnlyList<ReplicateEdge?>? Edges);
 public sealed record ReplicateEdge(string? Source, string? Target)
 {
     /// <summary>
-    /// An empty partition of the target does without records that were appended earlier, unless it is compacted. It needs <c>topics</c>,
-    /// and 0.7.0 on all clusters.
+    /// An empty partition of the target does without records that were appended earlier, unless it is compacted. It needs <c>topics</c>.
     /// </summary>
     public DateTimeOffset? Since { get; init; }
 }

@@ -17,12 +17,6 @@ namespace Baton.Node.Cluster;
 /// <summary>A call to another cluster that failed. The message is for operators, and holds no secret.</summary>
 internal sealed class PeerException(string message, Exception? inner = null) : Exception(message, inner)
 {
-    /// <summary>The response was 404, as from a version without that route.</summary>
-    public bool IsNotFound { get; init; }
-
-    /// <summary>The response was 405.</summary>
-    public bool IsWrongMethod { get; init; }
-
     /// <summary>The response was 401.</summary>
     public bool IsUnauthorized { get; init; }
 
@@ -248,17 +242,14 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IDi
             };
         }
 
-        var isNotFound = status == StatusCodes.Status404NotFound;
         if (response.ReadProblem() is not { } problem)
         {
-            return new PeerException($"{address.Authority} responded {status}") { IsNotFound = isNotFound };
+            return new PeerException($"{address.Authority} responded {status}");
         }
 
         return new PeerException($"{address.Authority} responded {status}: {problem.Detail}")
         {
             Reason = Problems.ReasonOf(problem),
-            IsNotFound = isNotFound,
-            IsWrongMethod = status == StatusCodes.Status405MethodNotAllowed,
             IsPermanent = status is < 500 and not (StatusCodes.Status421MisdirectedRequest or StatusCodes.Status429TooManyRequests)
                 && problem.Code != nameof(ApiErrorCode.ReplicateViolation),
         };

@@ -251,7 +251,7 @@ internal static class NodeServices
         services.AddSingleton<HistoryReader>();
         services.AddSingleton<NodeProbe>();
         services.AddSingleton<SourceGuard>();
-        services.AddSingleton<PeerReleases>();
+        services.AddSingleton<PeerVersions>();
         services.AddSingleton<SalvageFinder>();
         services.AddSingleton<CompareHandler>();
         services.AddSingleton<RoleLeases>();

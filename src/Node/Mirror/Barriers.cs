@@ -97,7 +97,7 @@ internal sealed class Barriers(
         if (response is null)
         {
             // The mirror status names the node's channels, and the cut's age.
-            log.LogDebug("Node {NodeId} did not serve a barrier, retrying: {Reason}", nodeId, failure ?? "it runs an earlier version");
+            log.LogDebug("Node {NodeId} did not serve a barrier, retrying: {Reason}", nodeId, failure);
         }
 
         return response;

@@ -75,9 +75,7 @@ internal sealed class CutSource(Barriers barriers, string clusterId, TimeProvide
         {
             _sent = state;
             var cut = new PortableCut(changes, (long)time.GetElapsedTime(arrivedAt, takenAt).TotalMilliseconds);
-            return state.Mirror!.Added is { Copying: [_, ..] copying }
-                ? cut with { IncompleteTopics = copying, PartialId = PortableCut.AllCommits }
-                : cut;
+            return state.Mirror!.Added is { Copying: [_, ..] copying } ? cut with { IncompleteTopics = copying } : cut;
         }
     }
 

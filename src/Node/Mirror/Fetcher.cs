@@ -163,7 +163,6 @@ internal sealed class Fetcher(Uri node, MirrorSource source, PeerClusters peers,
         {
             ProgramVersion = ProgramVersion.Number,
             HasCut = Role.Sync is not null,
-            WantsStream = true,
         };
         return (asked, request);
     }

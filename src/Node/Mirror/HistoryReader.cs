@@ -17,6 +17,7 @@ internal sealed class HistoryReader(
     ChannelTable channels,
     MirrorRole role,
     MirrorMetadataHandler metadata,
+    PeerVersions versions,
     Connector connector,
     IOptions<ClusterSettings> cluster,
     TimeProvider time)
@@ -68,7 +69,6 @@ internal sealed class HistoryReader(
         // A client of its own: the address is not configured yet, and must not replace the one that mirroring uses.
         using var client = new PeerClusters(time, connector);
         using var limit = new Deadline(ReadTimeout, time, ct);
-        var releases = new PeerReleases(client, role, time);
         var peer = request.Peer ?? new MirrorPeer(role.ClusterId, "", cluster.Value.Secret, null);
         var version = request.Peer is null ? role.Standing?.Version ?? 0 : 0;
         var read = MirrorRoutes.MirrorHistory.With(InQuery.Version, version).With(InQuery.Messages, request.FindsMessages);
@@ -81,12 +81,11 @@ internal sealed class HistoryReader(
                     ? metadata.RouteAsync(look: true, limit.Token)
                     : client.RouteAsync(peer, look: true, limit.Token);
                 var route = await routing;
-                if (request.Peer is not null && await releases.CheckAsync(peer, route, limit.Token) is { } refusal)
-                {
-                    return history with { Problem = refusal, IsOutdated = true };
-                }
 
-                history = await CollectAsync(client, peer, route, read, limit.Token);
+                // A refusal is retried too: a node names no version until it has joined.
+                history = request.Peer is not null && versions.Check(peer.ClusterId, route.ProgramVersion) is { } refusal
+                    ? new ClusterHistory(peer.ClusterId) { Problem = refusal, IsOutdated = true }
+                    : await CollectAsync(client, peer, route, read, limit.Token);
                 if (history.Problem is null)
                 {
                     return history;

@@ -75,9 +75,7 @@ internal sealed class LagWatch(
             }
             else if (role.PlaceOf(name).Kind == ChannelKind.Mirrored)
             {
-                // A primary of 0.9.0 leaves some commits out of its partial cuts, and committed readers would wait at those.
-                var bounds = role.Metadata.Cut?.Scope is null ? null : channels.Find(name)?.Mirror.Cut.Bounds();
-                yield return (name, bounds?.KeptLsn ?? copy?.CompleteAt?.UtcTicks);
+                yield return (name, copy?.CompleteAt?.UtcTicks);
             }
         }
     }

@@ -27,7 +27,7 @@ internal sealed class MetadataMirror(
     MetadataCopy copy,
     MirrorRole role,
     PeerClusters peers,
-    PeerReleases releases,
+    PeerVersions versions,
     RequiredRelease release,
     SecondaryPresence presence,
     SourceGuard guard,
@@ -112,8 +112,7 @@ internal sealed class MetadataMirror(
                 coordinator.ClassicGroups.Promoting();
             }
 
-            var addsTopics = standing.Role.Secondaries.Count > 0 && role.Snapshot().KnowsAddedTopics;
-            next = next with { Added = addsTopics ? AddedTopics.Under(next, head) : null };
+            next = next with { Added = standing.Role.Secondaries.Count > 0 ? AddedTopics.Under(next, head) : null };
             var cutAt = coordinator.Log.Mirror.Copy.CompleteAt;
             var commands = EpochChange.Commands(head, next, role.ClusterId, standing.Role.Basis.Origin, cutAt);
             await coordinator.Mirrored.WriteAsync(commands, standing.Version);
@@ -154,38 +153,31 @@ internal sealed class MetadataMirror(
         var secondary = (PairRole.Secondary)standing.Role!;
         var primary = secondary.Source;
         var route = await peers.RouteAsync(primary, look: true, ct);
-        await CheckReleaseAsync(primary, route, ct);
+        await versions.RequireForMetadataAsync(primary, route, ct);
         var leader = route.NodeAt(route.MetadataLeader)
             ?? throw new PeerException($"the metadata of cluster {primary.ClusterId} has no leader");
         var request = new MirrorMetadataRequest(role.ClusterId, secondary.Topics!, 0, WaitMs)
         {
             ProgramVersion = ProgramVersion.Number,
-            ReadsLargeGroups = true,
-            ReadsConvertedGroups = true,
-            ReadsSyncTopics = true,
-            CutLsn = 0,
             WitnessUri = secondary.Witness?.Uri,
             HighestEpoch = copy.State.Mirror?.HighestEpoch ?? 0,
         };
         var retired = copy.State.Retired;
-        var wasUpgraded = role.Snapshot().KnowsAddedTopics;
         IReadOnlyList<string> deferred = [];
         while (true)
         {
             var own = copy.State;
             var incomplete = own.IncompleteTopics();
-            var isUpgraded = role.Snapshot().KnowsAddedTopics;
             request = request with
             {
-                // Only the complete metadata has a topic that was retired meanwhile, or the restores that were dropped for an older node.
-                SinceLsn = ReferenceEquals(retired, own.Retired) && isUpgraded == wasUpgraded ? request.SinceLsn : 0,
+                // Only the complete metadata has a topic that was retired meanwhile.
+                SinceLsn = ReferenceEquals(retired, own.Retired) ? request.SinceLsn : 0,
                 HasNoGateway = presence.HasNoGateway,
                 Cut = own.Cut,
                 IncompleteTopics = incomplete,
                 SinceTxnId = incomplete is null ? null : TransactionRecovery.SinceTxnId(own),
             };
             retired = own.Retired;
-            wasUpgraded = isUpgraded;
             var askedAt = time.GetUtcNow();
             var timeout = request.SinceLsn == 0 || request.CutLsn == 0 ? PeerClusters.LongTimeout : ChangesTimeout;
             var news = await peers.CallMetadataLeaderAsync(primary, leader, MirrorRoutes.MirrorMetadata.Sending(request), timeout, ct);
@@ -195,42 +187,18 @@ internal sealed class MetadataMirror(
 
             // The cut that the primary is preparing may be older than a restored topic. A complete sync begins another.
             var startsOver = !news.IsComplete && news.Topics.Any(t => t.RestoredFrom is not null && IsNew(t.Name, own));
-            request = WithCutOf(news, request) with { SinceLsn = startsOver ? 0 : news.Lsn };
+            var cutLsn = news.IsComplete || copy.State.Cut is null ? 0 : news.Cut?.Changes.Lsn ?? request.CutLsn;
+            request = request with { SinceLsn = startsOver ? 0 : news.Lsn, CutLsn = cutLsn };
             NoteProgress(coordinator.Log.Mirror.Copy, primary.ClusterId, startsOver ? news with { Cut = null } : news, askedAt);
             succeeded();
             await DropOldAsync(coordinator);
-
-            // An older node may return to a cluster of the previous release.
-            if (!Releases.ExcludesOldNodes(route.ProgramVersion))
-            {
-                await CheckReleaseAsync(primary, route: null, ct);
-            }
-        }
-    }
-
-    /// <summary>The request that names the cut which this cluster has after <paramref name="news"/>.</summary>
-    private MirrorMetadataRequest WithCutOf(PortableMetadata news, MirrorMetadataRequest request)
-    {
-        if (news.IsComplete || copy.State.Cut is null)
-        {
-            return request with { CutLsn = 0, PartialCutId = null };
-        }
-
-        return news.Cut is { } cut ? request with { CutLsn = cut.Changes.Lsn, PartialCutId = cut.PartialId } : request;
-    }
-
-    private async Task CheckReleaseAsync(MirrorPeer primary, MirrorRoute? route, CancellationToken ct)
-    {
-        if (await releases.CheckAsync(primary, route, ct) is { } refusal)
-        {
-            throw new PeerException(refusal);
         }
     }
 
     private void NoteProgress(CopyProgress progress, string primary, PortableMetadata news, DateTimeOffset askedAt)
     {
         var at = askedAt.AddMilliseconds(news.Cut?.TakenAfterMs ?? 0);
-        if (news.Cut?.PartialId is not null && copy.State.Cut is not null)
+        if (news.Cut?.IncompleteTopics is not null && copy.State.Cut is not null)
         {
             progress.HeardPartialCut(primary, at);
             return;
@@ -261,12 +229,6 @@ internal sealed class MetadataMirror(
         if (own.Retired.Count != asked.Retired)
         {
             news = news with { Cut = null };
-        }
-
-        // All nodes of a cluster must have the same metadata.
-        if (!role.Snapshot().KnowsAddedTopics)
-        {
-            news = news with { State = news.State.WithoutAddedTopics(), Restores = null };
         }
 
         if (news.Restores is [_, ..])

@@ -142,7 +142,7 @@ internal sealed class MirrorMetadataHandler(
             (source.Request, source.Known) = (request, now.Mirror);
             var (cut, round) = source.Next(request, now, began);
             news = news with { Cut = cut, FirstCommits = FirstCommits.Between(before!, cut is null ? null : source.Sent, now) };
-            var ackedLsn = news.IsEmpty && round is null ? now.LastLsn : request.CutLsn ?? 0;
+            var ackedLsn = news.IsEmpty && round is null ? now.LastLsn : request.CutLsn;
             Acknowledge(led, request, source, ackedLsn, standing.Version);
             if (!news.IsEmpty || changed.IsCompleted || led.RoundTrips.Trips.IsWanted(request.ClusterId)
                 || TimeSpan.FromMilliseconds(request.WaitMs) - time.GetElapsedTime(began) is not { Ticks: > 0 } left)
@@ -158,8 +158,7 @@ internal sealed class MirrorMetadataHandler(
     // Until its first cut of this sync, a secondary has what it had or what the sync began with. Version 0 says that it is not equal.
     private static void Acknowledge(MetadataLog led, MirrorMetadataRequest request, CutSource source, long lsn, long version)
     {
-        // A partial cut from a leader of 0.9.0 may lack commits before its LSN.
-        if (lsn <= 0 || request.PartialCutId > PortableCut.AllCommits)
+        if (lsn <= 0)
         {
             var hasWhatSyncBeganWith = request.Cut is null && request.SinceLsn == source.CompleteLsn;
             lsn = hasWhatSyncBeganWith ? source.CompleteLsn : led.Mirror.Secondaries.Of(request.ClusterId)?.Lsn ?? 0;

@@ -20,7 +20,7 @@ internal sealed class MirrorSurveyor(
     MirrorRole role,
     OwnNodes nodes,
     PeerClusters peers,
-    PeerReleases releases,
+    PeerVersions versions,
     SecondaryTokens tokens,
     MirrorMetadataHandler secondaries,
     PromotionProblems promotionProblems,
@@ -62,7 +62,7 @@ internal sealed class MirrorSurveyor(
         };
         var status = survey.Status(withPartitions, time.GetUtcNow());
         status = await tokens.CheckAsync(status, role.ClusterId, standing, ct);
-        var paused = status.Links.Select(link => releases.ProblemOf(link.ClusterId)).OfType<string>();
+        var paused = status.Links.Select(link => versions.ProblemOf(link.ClusterId)).OfType<string>();
         status = status with { Problems = [.. paused, .. status.Problems, .. promotionProblems.Find()] };
         return withPartitions || status.Problems.Count > 0 || standing.Role is not PairRole.Secondary { Source: var primary }
             ? status

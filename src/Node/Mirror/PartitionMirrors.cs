@@ -28,7 +28,7 @@ internal sealed class PartitionMirrors(
     MirrorRole role,
     ICluster cluster,
     PeerClusters peers,
-    PeerReleases releases,
+    PeerVersions versions,
     NodeJournal journal,
     DivergedTopics diverged,
     AuditTrail audit,
@@ -82,6 +82,7 @@ internal sealed class PartitionMirrors(
         var primary = ((PairRole.Secondary)standing.Role!).Source;
         var source = new MirrorSource(primary, standing.Version, role, journal, diverged, audit);
         var (route, routeAt, isWrong) = ((MirrorRoute?)null, 0L, false);
+        string? refusal = null;
         while (true)
         {
             var state = copy.State.Mirror;
@@ -91,10 +92,12 @@ internal sealed class PartitionMirrors(
             {
                 if (partitions.Count > 0 && (route is null || isWrong || time.GetElapsedTime(routeAt) >= RouteEvery))
                 {
-                    (route, routeAt) = (await peers.RouteAsync(primary, isWrong, run.Token), time.GetTimestamp());
+                    var read = await peers.RouteAsync(primary, isWrong, run.Token);
+                    refusal = await versions.CheckForRecordsAsync(primary, read, run.Token);
+                    route = read;
+                    routeAt = time.GetTimestamp();
                 }
 
-                var refusal = route is null || partitions.Count == 0 ? null : await releases.CheckAsync(primary, route, run.Token);
                 var byNode = partitions.ToLookup(p => refusal is null ? route?.LeaderOf(p.Topic.Name, p.Partition) : null);
                 await AssignAsync(fetchers, byNode, node => new Fetcher(node, source, peers, time, random, log), state);
                 foreach (var partition in byNode[null])

@@ -37,7 +37,7 @@ internal sealed class WitnessWatch(
     MirrorRole role,
     ChannelTable channels,
     PeerClusters peers,
-    PeerReleases releases,
+    PeerVersions versions,
     MirrorFetchHandler fetches,
     FailureMessages messages,
     IOptions<NodeSettings> self,
@@ -154,7 +154,7 @@ internal sealed class WitnessWatch(
 
         // A primary that rejects the token is not degraded, and cannot say whether it has gone on without this cluster.
         // Nor is one that this cluster does not ask, because of its release.
-        if (unserved >= delay + PeerSilence.DegradedGrace && !peers.RejectsToken(mirror.Source) && releases.ProblemOf(primary) is null)
+        if (unserved >= delay + PeerSilence.DegradedGrace && !peers.RejectsToken(mirror.Source) && versions.ProblemOf(primary) is null)
         {
             return (Need.Urgent, $"cluster {primary} has not served its metadata for {unserved.TotalSeconds:0} s");
         }

@@ -37,7 +37,7 @@ public sealed class LossTextTests
 
     [Theory]
     [InlineData(null, null, "Data loss: possibly what a acknowledged in the last 60 s")]
-    [InlineData(0L, null, "Data loss: no write that a acknowledged under RPO 0, unless that mode ended after the last contact with a.")]
+    [InlineData(0L, null, "Data loss: possibly what a acknowledged in the last 60 s")] // Only a lossless promotion keeps RPO 0.
     [InlineData(5_000L, null, "Data loss: at most 5 s of the writes")]
     [InlineData(null, "The metadata has no leader.", "Data loss: an unknown amount")]
     public void One_line_sums_up_the_loss_and_salvage_is_named_for_the_exact_one(long? maxLagMs, string? problem, string summary)
@@ -96,7 +96,7 @@ public sealed class LossTextTests
 
     [Theory]
     [InlineData(null)]
-    [InlineData(56_000L)] // A control plane of an earlier version leaves such channels out of its estimate.
+    [InlineData(56_000L)] // A stored report may leave such channels out of its estimate.
     public void A_channel_on_which_nothing_has_arrived_is_named_and_the_loss_has_no_bound(long? estimateMs)
     {
         var report = new PromotionReport(2, 0, 0, [], [new("b-ch0", 5, Now), new("orders-0", 0, null)], estimateMs, 1, []);

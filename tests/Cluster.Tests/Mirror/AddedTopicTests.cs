@@ -279,22 +279,6 @@ public sealed class AddedTopicTests
     });
 
     [Fact]
-    public Task A_secondary_of_the_previous_release_is_told_what_its_cut_omits() => RunAsync(async (cluster, _, b) =>
-    {
-        await cluster.ExpectAsync(RpoZero);
-        Tap.Rewrite<PortableMetadata>(cluster.A.Nodes[0], SyncTopicsTests.Metadata, WithoutAddedTopics);
-        await AddAsync(cluster);
-
-        await CommitAsync(await ProducerAsync(cluster, "both"), "kept", ["extra", "pay"], reads: 1);
-
-        var cut = (await b.MirrorAsync()).Cut!;
-        Assert.Equal(PromotionMode.Cut, cut.Mode);
-        Assert.Equal(["extra"], cut.IncompleteTopics);
-        await PromoteAsync(cluster);
-        Assert.Equal(["kept"], await ReadAsync(b, "pay"));
-    });
-
-    [Fact]
     public Task A_failback_that_leaves_it_out_keeps_it_whole_on_the_former_primary() => RunAsync(async (cluster, a, _) =>
     {
         await AddAsync(cluster);
@@ -361,9 +345,6 @@ public sealed class AddedTopicTests
 
     private static TopicPositions HideSecondPartition(TopicPositions topic) =>
         topic with { Partitions = [.. topic.Partitions.Select(p => p.Partition == 1 ? p with { Partition = 99 } : p)] };
-
-    private static PortableMetadata WithoutAddedTopics(object request, PortableMetadata news) =>
-        news with { State = news.State.WithoutAddedTopics() };
 
     private static async Task<(string Name, TransactionalProducer Client)> ProducerAsync(TestCluster cluster, string name) =>
         (name, await TransactionalProducer.InitAsync(new KafkaClient(cluster, name, new() { PinnedTo = cluster.A }), name));

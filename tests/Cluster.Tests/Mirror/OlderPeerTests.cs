@@ -2,7 +2,7 @@ using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Cluster.Tests.Witness;
-using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Witness;
@@ -13,37 +13,37 @@ namespace Baton.Cluster.Tests.Mirror;
 /// <summary>A pair of which one cluster runs an earlier release. Taps make it look like one to the other cluster.</summary>
 public sealed class OlderPeerTests
 {
-    private const string Survey = "GET /restores/list";
+    private const string Route = "GET /mirror/route";
     private const string Previous = "0.10.0";
 
     /// <summary>A stream that is open goes on for a minute.</summary>
     private static readonly TimeSpan StreamAge = TimeSpan.FromSeconds(70);
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public Task Mirroring_pauses_until_the_last_node_of_the_other_cluster_is_upgraded(bool isPrimaryOlder) =>
-        Pair.RunAsync(Pair.Plan with { Nodes = 2 }, async pair =>
+    [InlineData(true, null, "names no version")]
+    [InlineData(false, null, "names no version")]
+    [InlineData(true, "0.9.0", "runs 0.9.0")]
+    [InlineData(false, "0.9.0", "runs 0.9.0")]
+    public Task Mirroring_pauses_until_the_other_cluster_is_upgraded(bool isPrimaryOlder, string? version, string named) =>
+        Pair.RunAsync(Pair.Plan, async pair =>
         {
             var (cluster, a, b) = (pair.Cluster, pair.Primary, pair.Secondary);
             var (older, newer) = isPrimaryOlder ? (a, b) : (b, a);
             await a.RunAsync(new CreateTopic("t", 1));
             await a.AppendAsync("t-0", "before");
             await pair.AssertEqualAsync();
-            await AsVersion10Async(older.Region, newer.Region);
-            var oldNode = AsVersion09(older.Region.Nodes[1]);
-            await cluster.AdvanceAsync(StreamAge);
+            var upgrade = await AsVersionAsync(version, older.Region, newer.Region);
 
             await a.AppendAsync("t-0", "meanwhile");
             await a.RunAsync(new CreateTopic("later", 1));
             await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
 
-            await cluster.ExpectAsync($"status -c {newer}", 1, "0.9.0");
-            Assert.Equal(Refusal(older, newer), (await newer.MirrorAsync()).Problems[0]);
+            await cluster.ExpectAsync($"status -c {newer}", 1, $"Upgrade cluster {older}");
+            Assert.StartsWith($"Cluster {older} {named}", (await newer.MirrorAsync()).Problems[0], StringComparison.Ordinal);
             Assert.Equal("before", await b.TextsAsync("t-0"));
             Assert.Single(await b.TopicsAsync());
 
-            oldNode.Remove();
+            upgrade();
             await pair.AssertEqualAsync();
             Assert.Equal("before meanwhile", await b.TextsAsync("t-0"));
             await cluster.ExpectEventuallyAsync("verify a b", 0, "are equal");
@@ -53,23 +53,56 @@ public sealed class OlderPeerTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task The_previous_release_is_mirrored_with_and_surveyed_only_now_and_then(bool isPrimaryOlder) =>
-        Pair.RunAsync(Pair.Plan, async pair =>
+    public Task The_previous_release_is_mirrored_with(bool isPrimaryOlder) => Pair.RunAsync(Pair.Plan, async pair =>
+    {
+        var (older, newer) = isPrimaryOlder ? (pair.Primary, pair.Secondary) : (pair.Secondary, pair.Primary);
+        await AsVersionAsync(Previous, older.Region, newer.Region);
+
+        await pair.Primary.RunAsync(new CreateTopic("t", 1));
+        await pair.Primary.AppendAsync("t-0", "mirrored");
+
+        await pair.AssertEqualAsync();
+        await pair.SwitchOverAsync();
+    });
+
+    [Theory]
+    [InlineData(null, Previous, true)]
+    [InlineData(Previous, null, false)]
+    public Task The_version_of_the_metadata_leader_counts(string? ofOther, string? ofLeader, bool isMirrored) =>
+        Pair.RunAsync(Pair.Plan with { Nodes = 2 }, async pair =>
         {
-            var (older, newer) = isPrimaryOlder ? (pair.Primary, pair.Secondary) : (pair.Secondary, pair.Primary);
-            var surveys = Tap.Watch(older.Region.Nodes[0], Survey);
-            await pair.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
-            Assert.Equal(0, surveys.Count);
-            await AsVersion10Async(older.Region, newer.Region);
+            var a = pair.Cluster.A;
+            var leading = await a.Client.LeaderAsync(MetadataChannel.Name);
+            var other = a.Nodes.Single(node => node != leading);
+            var outage = Tap.Reject(leading, Route, StatusCodes.Status503ServiceUnavailable);
+            Tap.Rewrite<MirrorRoute>(other, Route, (_, route) => route with { ProgramVersion = ofOther });
 
+            // The secondary then reads its routes from the other node.
+            await InterruptAsync(a);
+            outage.Remove();
+            Tap.Rewrite<MirrorRoute>(leading, Route, (_, route) => route with { ProgramVersion = ofLeader });
             await pair.Primary.RunAsync(new CreateTopic("t", 1));
-            await pair.Primary.AppendAsync("t-0", "mirrored");
-            await pair.Cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+            await pair.Primary.AppendAsync("t-0", "new");
+            await pair.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
 
-            Assert.InRange(surveys.Count, 2, 6);
-            await pair.AssertEqualAsync();
-            await pair.SwitchOverAsync();
+            Assert.Equal(isMirrored ? 1 : 0, (await pair.Secondary.TopicsAsync()).Count);
+            await pair.Cluster.ExpectAsync("status -c b", isMirrored ? 0 : 1);
         });
+
+    [Fact]
+    public Task A_primary_whose_node_has_not_joined_is_not_taken_for_an_old_one() => Pair.RunAsync(Pair.Plan, async pair =>
+    {
+        var a = pair.Cluster.A;
+        var starting = Tap.Rewrite<MirrorRoleView>(a.Nodes[0], "GET /mirror/role", (_, _) => new("a", "a", 1, "a", []));
+        var join = await AsVersionAsync(null, a, pair.Cluster.B);
+
+        var status = await pair.Cluster.ExpectAsync("status -c b", 1, "is starting");
+
+        Assert.DoesNotContain("Upgrade", status, StringComparison.Ordinal);
+        join();
+        starting.Remove();
+        await pair.Cluster.ExpectEventuallyAsync("status -c b", 0);
+    });
 
     [Theory]
     [InlineData("attach b --yes -c a")]
@@ -77,8 +110,7 @@ public sealed class OlderPeerTests
     [InlineData("attach a --discard --yes -c b")]
     public Task An_attach_is_refused_before_either_cluster_changes(string command) => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
-        await AsVersion10Async(cluster.B, cluster.A);
-        AsVersion09(cluster.B.Nodes[0]);
+        await AsVersionAsync(null, cluster.B, cluster.A);
 
         await cluster.ExpectAsync(command, 1, "Upgrade cluster b");
 
@@ -89,9 +121,9 @@ public sealed class OlderPeerTests
     [Fact]
     public Task A_switchover_to_an_older_secondary_is_refused() => Pair.RunAsync(Pair.Plan, async pair =>
     {
-        await PauseAsync(pair.Cluster.B, pair.Cluster.A);
+        await AsVersionAsync(null, pair.Cluster.B, pair.Cluster.A);
 
-        await pair.Cluster.ExpectAsync("switchover b --yes -c a", 1, "0.9.0");
+        await pair.Cluster.ExpectAsync("switchover b --yes -c a", 1, "Upgrade cluster b");
 
         Assert.True((await pair.Primary.MirrorAsync()).TakesWrites);
     });
@@ -102,20 +134,12 @@ public sealed class OlderPeerTests
         await pair.Primary.RunAsync(new CreateTopic("t", 1));
         await pair.Primary.AppendAsync("t-0", "before");
         await pair.AssertEqualAsync();
-        await PauseAsync(pair.Cluster.A, pair.Cluster.B);
+        await AsVersionAsync(null, pair.Cluster.A, pair.Cluster.B);
 
         await pair.PromoteAsync();
 
         await pair.Primary.AppendAsync("t-0", "after");
         Assert.Equal("before after", await pair.Primary.TextsAsync("t-0"));
-    });
-
-    [Fact]
-    public Task A_secondary_that_names_no_version_gets_no_metadata() => Pair.RunAsync(Pair.Plan, async pair =>
-    {
-        MirrorTap.ChangeMetadata(pair.Cluster.A.Nodes[0], request => request with { ProgramVersion = null });
-
-        await pair.Cluster.ExpectEventuallyAsync("status -c a", 1, "0.9.0");
     });
 
     [Theory]
@@ -125,54 +149,41 @@ public sealed class OlderPeerTests
         WitnessedPair.ProtectedAsync(async pair =>
         {
             await pair.A.Client.RunAsync(new CreateTopic("t", 1));
-            var oldNode = isPrimaryOlder ? await PauseAsync(pair.A, pair.B) : await PauseAsync(pair.B, pair.A);
+            var upgrade = isPrimaryOlder ? await AsVersionAsync(null, pair.A, pair.B) : await AsVersionAsync(null, pair.B, pair.A);
 
             await WitnessedPair.UntilInPhaseAsync(pair.A, WitnessPhase.Alone);
             await pair.A.Client.AppendAsync("t-0", "alone");
-            oldNode.Remove();
+            upgrade();
 
             await WitnessedPair.UntilInPhaseAsync(pair.A, WitnessPhase.Protected);
             Assert.Equal("alone", await pair.B.Client.TextsAsync("t-0"));
         });
 
-    private static string Refusal(RegionClient older, RegionClient newer) =>
-        $"Cluster {older} has nodes of 0.9.0 or older, and cluster {newer} runs {ProgramVersion.Number}, which mirrors only with 0.10.0 "
-        + $"or later. Upgrade cluster {older}.";
-
-    /// <returns>The tap whose removal upgrades the older cluster to 0.10.0.</returns>
-    private static async Task<Tap> PauseAsync(Region older, Region newer)
+    /// <summary>Has the routes and requests of <paramref name="older"/> name that version. Returns what ends that.</summary>
+    private static async Task<Action> AsVersionAsync(string? version, Region older, Region newer)
     {
-        await AsVersion10Async(older, newer);
-        var oldNode = AsVersion09(older.Nodes[0]);
-        await older.Client.Cluster.AdvanceAsync(StreamAge);
-        return oldNode;
-    }
-
-    /// <summary>Its routes and requests name that version.</summary>
-    private static async Task AsVersion10Async(Region older, Region newer)
-    {
+        List<Tap> taps = [];
         foreach (var node in newer.Nodes)
         {
-            Tap.Intercept(node, MirrorTap.Route, MirrorTap.Change(request => request with { ProgramVersion = Previous }));
-            MirrorTap.ChangeMetadata(node, request => request with { ProgramVersion = Previous });
+            taps.Add(Tap.Intercept(node, MirrorTap.Route, MirrorTap.Change(request => request with { ProgramVersion = version })));
+            taps.Add(MirrorTap.ChangeMetadata(node, request => request with { ProgramVersion = version }));
         }
 
-        List<Tap> outages = [];
         foreach (var node in older.Nodes)
         {
-            Tap.Rewrite<MirrorRoute>(node, "GET /mirror/route", (_, route) => route with { ProgramVersion = Previous });
-            outages.Add(Tap.Reject(node, SyncTopicsTests.Metadata, StatusCodes.Status503ServiceUnavailable));
+            taps.Add(Tap.Rewrite<MirrorRoute>(node, Route, (_, route) => route with { ProgramVersion = version }));
         }
 
-        // As after a restart, a secondary then reads the route again.
-        await older.Client.Cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
-        outages.ForEach(outage => outage.Remove());
+        await InterruptAsync(older);
+        await older.Client.Cluster.AdvanceAsync(StreamAge);
+        return () => taps.ForEach(tap => tap.Remove());
     }
 
-    // The response must have the node's own headers.
-    private static Tap AsVersion09(Server node) => Tap.Intercept(node, Survey, (http, next) =>
+    // As after a restart, a secondary then reads the route again.
+    private static async Task InterruptAsync(Region primary)
     {
-        http.Response.OnStarting(() => Task.FromResult(http.Response.StatusCode = StatusCodes.Status404NotFound));
-        return next(http);
-    });
+        var outages = primary.Nodes.Select(n => Tap.Reject(n, SyncTopicsTests.Metadata, StatusCodes.Status503ServiceUnavailable)).ToList();
+        await primary.Client.Cluster.AdvanceAsync(TimeSpan.FromSeconds(3));
+        outages.ForEach(outage => outage.Remove());
+    }
 }

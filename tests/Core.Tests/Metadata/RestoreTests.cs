@@ -171,7 +171,7 @@ public sealed class RestoreTests
 
         Assert.Equal("orders-0", secondary.Topics[topic.Name].ChannelOf(0));
         Assert.Equal(7, secondary.Groups["billing"].OffsetOf(topic.Name, 1)!.Offset);
-        Assert.Empty(Sync(secondary));
+        Assert.True(Sync(secondary) is [SetCut { Staged: 0 }]);
 
         IReadOnlyList<MetadataCommand> Sync(MetadataState own) =>
             new MetadataSync(own, PortableMetadata.Between(null, primary, "a"), "b").Commands("a", 1, new HashSet<string>());

@@ -76,32 +76,44 @@ public sealed class AddedTopicsTests
     }
 
     [Fact]
-    public void A_primary_that_returns_to_the_previous_release_leaves_the_topics_incomplete()
+    public void A_partial_cut_beside_a_state_without_added_topics_leaves_them_incomplete()
     {
         var b = _a.Secondary();
         SetPatterns(Wide);
         b = WithPartialCut(WithPartialCut(b));
 
-        b = b.With(new SetMirrorState(b.Mirror!.WithoutAddedTopics()));
+        b = b.With(new SetMirrorState(b.Mirror! with { Added = null }));
 
         Assert.Equal(["added", "added2"], b.IncompleteTopics());
         Assert.Equal(PromotionMode.Cut, b.BestMode());
     }
 
     [Fact]
-    public void A_partial_cut_of_the_previous_release_is_not_lossless_and_its_open_commits_are_aborted()
+    public void A_stored_partial_cut_that_left_commits_out_is_not_lossless_and_its_open_commits_are_aborted()
     {
-        var b = _a.Secondary();
         _a.Write(new SetMirrorState(_a.State.Mirror! with { Topics = Wide }));
         _a.Begin(_a.Init(), 1, [Out0]);
+        var b = _a.Secondary();
+        var scope = new CutScope(new(["*"], ["local", "added"]), b.LastLsn);
 
-        b = WithCut(WithCut(b, ["added"]), ["added"]);
+        b = b.With(new SetCut(Staged: 0, b.Retired.Count, b.Cut! with { IsSynchronous = false, Scope = scope }));
 
         Assert.Equal(["added"], b.IncompleteTopics());
         Assert.Equal(PromotionMode.Cut, b.BestMode());
         b = Promoted(b);
         b = b.With(new TransactionRecovery(b, new Dictionary<PartitionKey, PartitionTransactions>()).Commands(_a.Now));
         Assert.Equal(1, b.Transactions.Recovery.Aborted);
+    }
+
+    [Fact]
+    public void A_partial_cut_has_the_field_by_which_the_previous_release_recognises_it()
+    {
+        var cut = new PortableCut(PortableMetadata.Between(null, _a.State, "a"), 0);
+
+        Assert.Null(PartialIdOf(cut));
+        Assert.Equal(0, PartialIdOf(cut with { IncompleteTopics = ["added"] }));
+
+        static long? PartialIdOf(PortableCut sent) => (long?)JsonSerializer.SerializeToNode(sent, BatonJson.Options)!["partialId"];
     }
 
     private void SetPatterns(TopicFilter topics)
@@ -112,12 +124,10 @@ public sealed class AddedTopicsTests
 
     private void SetAdded(AddedTopics? added) => _a.Write(new SetMirrorState(_a.State.Mirror! with { Added = added }));
 
-    private MetadataState WithPartialCut(MetadataState b) => WithCut(b, Added!.Copying);
-
-    private MetadataState WithCut(MetadataState b, IReadOnlyList<string> incomplete)
+    private MetadataState WithPartialCut(MetadataState b)
     {
         var all = PortableMetadata.Between(null, _a.State, "a");
-        var news = all with { Cut = new(all, 0) { IncompleteTopics = incomplete } };
+        var news = all with { Cut = new(all, 0) { IncompleteTopics = Added!.Copying } };
         return b.With(new MetadataSync(b, news, "b") { CutToKeep = b.Cut }.Commands("a", 1, new HashSet<string>()));
     }
 }

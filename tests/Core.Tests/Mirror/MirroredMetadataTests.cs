@@ -44,14 +44,14 @@ public sealed class MirroredMetadataTests
     }
 
     [Fact]
-    public void A_groups_generation_follows_and_an_equal_secondary_writes_nothing()
+    public void A_groups_generation_follows_and_an_equal_secondary_stages_nothing()
     {
         var primary = Primary.With(new SetGroupMembership("billing", "Billing", new GroupMembership(4, "consumer", "range", null, [])));
 
         var secondary = Synced(MetadataState.Empty, primary);
 
         Assert.Equal(("Billing", 4), (secondary.Groups["billing"].Name, secondary.Groups["billing"].Generation));
-        Assert.Empty(Commands(secondary, primary));
+        Assert.True(Commands(secondary, primary) is [SetCut { Staged: 0 }]);
     }
 
     [Theory]

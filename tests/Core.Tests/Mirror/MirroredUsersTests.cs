@@ -24,7 +24,7 @@ public sealed class MirroredUsersTests
             var secondary = Synced(own.With(Commands(own, null, primary).Take(drawn.cut)), null, primary);
 
             Assert.Equal(Seen(primary), Seen(secondary));
-            Assert.Empty(Commands(secondary, null, primary));
+            Assert.True(Commands(secondary, null, primary) is [SetCut { Staged: 0 }]);
         }).AssertHolds();
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class MirroredUsersTests
 
     [Fact]
     public void The_secondarys_own_users_are_gone_before_the_state_or_a_topic_of_the_primary_arrives() => Assert.Equal(
-        [nameof(DeleteUser), nameof(PutUser), nameof(SetMirrorState), nameof(MirrorTopic)],
+        [nameof(DeleteUser), nameof(PutUser), nameof(SetMirrorState), nameof(MirrorTopic), nameof(SetCut)],
         Commands(Catalogue.Of(Put("own")), null, Primary.With(new CreateTopic("orders"), Put("ann"))).Select(c => c.GetType().Name));
 
     [Fact]

@@ -161,7 +161,7 @@ public sealed class ReconcilerTests
 
         b = b.With(_a.SyncOf(b));
         Assert.Equal(["a"], b.Groups["g"].Modern!.Members.Keys);
-        Assert.Empty(_a.SyncOf(b));
+        Assert.True(_a.SyncOf(b) is [SetCut { Staged: 0 }]);
 
         Send(new("a", -1));
         _a.Write(classic);

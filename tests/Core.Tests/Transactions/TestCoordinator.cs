@@ -80,7 +80,8 @@ internal sealed class TestCoordinator
     public IReadOnlyList<MetadataCommand> SyncOf(MetadataState secondary)
     {
         var all = PortableMetadata.Between(null, State, "a");
-        var sync = new MetadataSync(secondary, all with { Cut = new(all, 0) }, "b") { IsOnlySecondary = true };
+        var news = all.State.Sync is null ? all : all with { Cut = new(all, 0) };
+        var sync = new MetadataSync(secondary, news, "b") { IsOnlySecondary = true };
         return sync.Commands("a", 1, new HashSet<string>());
     }
 

@@ -33,7 +33,7 @@ internal sealed class CutSource(World world, ModelChannel log)
 
             (Known, news) = (now.Mirror, news with { Cut = Next(request, now) });
             var round = _candidate?.Round;
-            var lsn = news.IsEmpty && round is null ? now.LastLsn : request.CutLsn!.Value;
+            var lsn = news.IsEmpty && round is null ? now.LastLsn : request.CutLsn;
             log.Ack = lsn > 0 ? new(lsn, Node.Standing.Version) : new(log.Ack.Lsn, 0);
             if (!news.IsEmpty || Node.Standing.Version != version || world.Scheduler.Now >= deadline)
             {

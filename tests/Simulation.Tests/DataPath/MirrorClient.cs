@@ -41,7 +41,7 @@ internal sealed class MirrorClient(World world, RealLeader copy, int partition)
         try
         {
             var topic = new TopicPositions(World.Topic, origin, [await copy.Led.Partition!.PositionAsync(partition)]);
-            var request = new MirrorFetchRequest(region.Id, epoch, [topic], PartitionFetcher.LongPollTicks * Actor.MsPerTick);
+            var request = new MirrorFetchRequest(region.Id, epoch, [topic]);
             var batches = await region.Peer.CallRealAsync(
                 Node.Actor, region.Peer.Partitions[partition], source => ServeAsync(source, request), PartitionFetcher.LongPollTicks);
             if (batches is null || world.IsStalled(copy.Ledger))
@@ -66,7 +66,8 @@ internal sealed class MirrorClient(World world, RealLeader copy, int partition)
     /// <summary>The stream's first frame with records or a failure; null if none comes within the request's wait.</summary>
     private static async Task<MirrorFrame?> ReadFrameAsync(SimNode source, MirrorFetchRequest request)
     {
-        using var disconnect = new CancellationTokenSource(TimeSpan.FromMilliseconds(request.WaitMs), source.Actor);
+        var wait = TimeSpan.FromMilliseconds(PartitionFetcher.LongPollTicks * Actor.MsPerTick);
+        using var disconnect = new CancellationTokenSource(wait, source.Actor);
         MirrorFrame? first = null;
         try
         {

@@ -132,7 +132,7 @@ internal sealed class Brokers(
         }
     }
 
-    // It ends within Gateway:HoldMs. A node of an earlier version has no such route, and mirrors nothing.
+    // It ends within Gateway:HoldMs.
     private async Task ReadRoleAsync()
     {
         try

@@ -54,10 +54,9 @@ internal static class MirrorEndpoints
 
     private static long VersionIn(HttpContext context) => QueryNumber.Read(context.Request.Query, "version", 0, 0, long.MaxValue);
 
-    private static async Task<IResult> FetchAsync(HttpContext context, MirrorFetchHandler fetches, PeerReleases releases, Drain drain)
+    private static async Task<IResult> FetchAsync(HttpContext context, MirrorFetchHandler fetches, PeerVersions versions, Drain drain)
     {
         var request = await JsonBody.ReadAsync<MirrorFetchRequest>(context.Request, MaxObjects);
-        CheckWait(request.WaitMs);
         CheckPositions(request.Topics);
         if (request.Ack is not null)
         {
@@ -65,7 +64,7 @@ internal static class MirrorEndpoints
             return new FetchAnswer(new MirrorFetchHead([]) { IsIncremental = true }, []);
         }
 
-        await releases.AdmitAsync(request, context.RequestAborted);
+        versions.Admit(request);
         return await drain.AnswerAsync(context, StreamAsync);
 
         async Task<IResult> StreamAsync(CancellationToken ct)
@@ -92,12 +91,12 @@ internal static class MirrorEndpoints
     }
 
     private static async Task<IResult> MetadataAsync(
-        HttpContext context, MirrorMetadataHandler metadata, PeerReleases releases, SecondaryPresence presence, Drain drain)
+        HttpContext context, MirrorMetadataHandler metadata, PeerVersions versions, SecondaryPresence presence, Drain drain)
     {
         var request = await JsonBody.ReadAsync<MirrorMetadataRequest>(context.Request);
         CheckEpoch(request.HighestEpoch);
         CheckWait(request.WaitMs);
-        await releases.AdmitAsync(request, context.RequestAborted);
+        versions.Admit(request);
         presence.OnFetch(request);
         return await drain.AnswerAsync(context, async ct => Json(await metadata.FetchAsync(request, ct)));
     }

@@ -78,8 +78,7 @@ internal sealed class NodeProbe(
         }
         catch (PeerException e)
         {
-            // A pair that lists partitions in pchannels may have nodes without these routes. Its control plane has accepted the token.
-            return e.IsNotFound && client.SilenceOf(peer.ClusterId) is not null ? null : e;
+            return e;
         }
         catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
         {

@@ -160,7 +160,7 @@ internal sealed class SalvageFinder(
         ? role.Mirror is not PairRole.Secondary
         : led.Salvage.AwaitsGap || (led.Mirror.DurableEnd.Epoch < place.Epoch && !copy.State.IsRecovered()));
 
-    /// <summary>A cluster before version 0.4.0 gives no outcomes. Its transactions then count as lost, so that none is missed.</summary>
+    /// <summary>Where the other cluster has none of the log, it gives no outcomes, and the transactions count as lost.</summary>
     private async Task<IEnumerable<bool?>> CommittedThereAsync(
         MirrorPeer other, Candidate partition, Compared compared, IReadOnlyList<long> txnIds, CancellationToken ct)
     {
