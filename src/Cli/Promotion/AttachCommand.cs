@@ -2,7 +2,6 @@ using System.CommandLine;
 using Baton.Cli.Clusters;
 using Baton.Cli.Mirror;
 using Baton.Cli.Operations;
-using Baton.Cli.Partitions;
 using Baton.Cli.Status;
 using Baton.Cli.Text;
 using Baton.Cli.Witness;
@@ -18,7 +17,6 @@ namespace Baton.Cli.Promotion;
 /// <summary><c>attach</c>: makes another cluster the secondary of this one.</summary>
 internal static class AttachCommand
 {
-    private static readonly TimeSpan DetachedWithin = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan PreviewTimeout = TimeSpan.FromSeconds(30);
 
     private static readonly Argument<string> Other = new("cluster") { Description = "The other cluster, by its name in `baton clusters`." };
@@ -43,14 +41,11 @@ internal static class AttachCommand
         Description = "Only show how much there is to copy, and how long that takes.",
     };
 
-    private static readonly Option<bool> PChannels = new("--pchannels")
-    {
-        Description = "List partitions in pchannels instead of mirroring topics, for clusters that are not upgraded yet.",
-    };
+    private static readonly Option<bool> PChannels = new("--pchannels") { Hidden = true };
 
     private static readonly Option<bool> Refill = new("--refill")
     {
-        Description = "Convert a pair that lists partitions in pchannels to mirrored topics. The secondary's topics are copied anew.",
+        Description = "Has no effect: attach always converts a pair that lists partitions in pchannels.",
     };
 
     private static readonly Option<bool> RotateTokens = new("--rotate-tokens")
@@ -84,6 +79,13 @@ internal static class AttachCommand
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken cancellationToken)
     {
+        if (asked.Parsed.GetValue(PChannels))
+        {
+            throw new RefusedException(
+                "--pchannels was removed in 0.11.0. Leave it out: `baton attach` then mirrors the topics. It converts a pair that lists "
+                + "partitions in pchannels, and copies the secondary's topics anew.");
+        }
+
         await OverrideRisk.WarnAsync(asked);
         using var other = new ClusterApi(NamedCluster.Of(asked.Parsed.GetValue(Other)!)) { Reason = asked.Cluster.Reason };
         var mine = await AttachedCluster.ReadAsync(asked.Cluster, cancellationToken);
@@ -100,9 +102,10 @@ internal static class AttachCommand
         }
 
         var topics = TopicsOf(asked, mine, theirs);
+        var conversion = PairConversion.Describe(mine, theirs);
         var status = await ClusterSight.MirrorAsync(asked.Cluster, mine.View, cancellationToken);
         mine = mine with { SyncPatterns = status?.SyncTopics?.Patterns ?? [] };
-        if (topics is not null && IncompleteTopicsWarning.BeforeFailback(status, mine.View, theirs.Id, topics) is { } warning)
+        if (IncompleteTopicsWarning.BeforeFailback(status, mine.View, theirs.Id, topics) is { } warning)
         {
             asked.Say(warning);
         }
@@ -110,30 +113,27 @@ internal static class AttachCommand
         var since = asked.Parsed.GetValue(Since)?.Invoke(asked.Cluster.Now) ?? mine.View.Configuration?.SinceOf(theirs.Id);
         if (asked.Parsed.GetValue(DryRun))
         {
-            var preview = await PreviewAsync(asked, mine, theirs, topics!, since, cancellationToken);
+            var preview = await PreviewAsync(asked, mine, theirs, topics, since, cancellationToken);
             asked.Print(preview, () => asked.Output.Line("Dry run: nothing was changed."));
             return ExitCode.Clean;
         }
 
-        if (topics is not null && !rotates && !asked.Json)
+        if (!rotates && !asked.Json)
         {
             await TryPreviewAsync(asked, mine, theirs, topics, since, cancellationToken);
         }
 
-        if (topics is not null && mine.SyncPatterns.Count > 0 && theirs.View.Role != ClusterRole.Secondary)
+        if (mine.SyncPatterns.Count > 0 && theirs.View.Role != ClusterRole.Secondary)
         {
             asked.Say($"Writes to {InWords.Few(mine.SyncPatterns)} have RPO 0, and will wait until {theirs.Id} has caught up.");
         }
 
-        if (topics is not null && mine.View.Suspended is { } suspended)
+        if (mine.View.Suspended is { } suspended)
         {
             asked.Say($"To restore when {theirs.Id} has caught up: {Suspension.Parts(suspended)}. Writes do not wait for the copy.");
         }
 
-        var what = topics is null
-            ? await PartitionNamesReader.InTextAsync(asked.Cluster, ChannelsInWords(mine, theirs), cancellationToken)
-            : TopicsInWords(mine, theirs, topics);
-        if (!await Confirmation.AskAsync(asked, theirs.Id, what, cancellationToken))
+        if (!await Confirmation.AskAsync(asked, theirs.Id, TopicsInWords(mine, theirs, topics) + conversion, cancellationToken))
         {
             return ExitCode.Wrong;
         }
@@ -169,14 +169,11 @@ internal static class AttachCommand
     }
 
     private static async Task<int> AttachAsync(
-        Asked asked, AttachedCluster mine, AttachedCluster theirs, TopicFilter? topics, DateTimeOffset? since,
+        Asked asked, AttachedCluster mine, AttachedCluster theirs, TopicFilter topics, DateTimeOffset? since,
         CancellationToken cancellationToken)
     {
         var rotates = asked.Parsed.GetValue(RotateTokens);
-        if (topics is not null)
-        {
-            (mine, theirs) = await PrepareAsync(asked, mine, theirs, cancellationToken);
-        }
+        (mine, theirs) = await PrepareAsync(asked, mine, theirs, cancellationToken);
 
         // To the other one first: a former primary must have become a secondary before this one sends to it.
         // One that follows already gets the configuration from here, and would wait for that.
@@ -186,7 +183,7 @@ internal static class AttachCommand
             IgnoreWitness = asked.Parsed.GetValue(WitnessCommand.Ignore),
         };
         await ConfigureSecondaryAsync(asked, mine, theirs, order, cancellationToken);
-        var suspended = topics is null ? null : await ScheduleRestoreAsync(mine, theirs, cancellationToken);
+        var suspended = await ScheduleRestoreAsync(mine, theirs, cancellationToken);
         var answer = await ConfigurationChange.ApplyAsync(asked, order, cancellationToken);
         if (rotates && theirs.View.Role == ClusterRole.Secondary)
         {
@@ -194,11 +191,11 @@ internal static class AttachCommand
             await ConfigurationChange.ApplyAsync(asked with { Cluster = theirs.Api }, order, cancellationToken);
         }
 
-        var status = topics is null ? null : await MirrorWait.UntilConnectedAsync(asked, theirs.Id, cancellationToken);
+        var status = await MirrorWait.UntilConnectedAsync(asked, theirs.Id, cancellationToken);
         string[] restored = suspended is null ? [] : [await Suspension.AwaitRestoredAsync(asked, suspended, cancellationToken)];
         asked.Print(answer, () =>
         {
-            foreach (var note in status is null ? [] : Notes(mine, theirs, status).Concat(restored))
+            foreach (var note in Notes(mine, theirs, status).Concat(restored))
             {
                 asked.Output.Line(Printable.Plain(note));
             }
@@ -255,48 +252,25 @@ internal static class AttachCommand
         }
         else if (!follows)
         {
-            if (request.Configuration!.Topics is not null)
-            {
-                // A node here that is too old must be found before the other cluster waits for this one.
-                await asked.Cluster.ConfigureAsync(request with { DryRun = true }, ct);
-            }
-
+            // A refusal here must come before the other cluster waits for this one.
+            await asked.Cluster.ConfigureAsync(request with { DryRun = true }, ct);
             await ConfigurationChange.ApplyAsync(there, request, ct);
         }
     }
 
-    /// <summary>The topics to mirror; null where partitions are listed in <c>pchannels</c>, as in earlier versions.</summary>
-    private static TopicFilter? TopicsOf(Asked asked, AttachedCluster mine, AttachedCluster theirs)
+    private static TopicFilter TopicsOf(Asked asked, AttachedCluster mine, AttachedCluster theirs)
     {
         var (include, exclude) = (asked.Parsed.GetValue(Include) ?? [], asked.Parsed.GetValue(Exclude) ?? []);
-        var (hasPatterns, refill) = (include.Length + exclude.Length > 0, asked.Parsed.GetValue(Refill));
-        var isListed = mine.ListsPartitions && (mine.View.Role == ClusterRole.Primary || theirs.ListsPartitions);
-        if (asked.Parsed.GetValue(PChannels) || (isListed && !refill))
-        {
-            return hasPatterns || refill || asked.Parsed.GetValue(DryRun) || asked.Parsed.GetValue(Since) is not null
-                ? throw new RefusedException(
-                    "--include, --exclude, --since, --dry-run and --refill do not apply to partitions that are listed in pchannels. "
-                    + "Use --refill without --pchannels.")
-                : null;
-        }
-
-        var topics = hasPatterns
+        var topics = include.Length + exclude.Length > 0
             ? new TopicFilter(include.Length > 0 ? include : TopicFilter.All.Include, exclude)
             : mine.View.Configuration?.Topics ?? theirs.View.Configuration?.Topics ?? TopicFilter.All;
         return topics.Check() is { } wrong ? throw new RefusedException(Printable.Plain(wrong.Detail)) : topics;
     }
 
-    private static string ChannelsInWords(AttachedCluster mine, AttachedCluster theirs)
-    {
-        var paired = Pair(mine, theirs, withPartitions: true);
-        var pairs = paired.Source.Zip(paired.Target, (from, to) => $"{from} to {to}");
-        return $"{theirs.Id} will accept only writes replicated from {mine.Id}: {InWords.Few([.. pairs])}.";
-    }
-
     private static string TopicsInWords(AttachedCluster mine, AttachedCluster theirs, TopicFilter topics) =>
         $"{theirs.Id} will mirror the topics of {mine.Id} ({topics}), its consumer groups and its other channels, and "
         + "reject client writes to them."
-        + (theirs.View.Role != ClusterRole.Secondary || theirs.ListsPartitions
+        + (theirs.View.Role != ClusterRole.Secondary || theirs.View.Configuration?.Topics is null
             ? $" Records of those topics that only {theirs.Id} has are set aside for `baton salvage`."
                 + (theirs.View.Role == ClusterRole.Primary
                     ? " Salvage them first: retention may erase those older than Mirror:RetainRetiredMs, a week by default."
@@ -312,61 +286,24 @@ internal static class AttachCommand
     private static async Task<(AttachedCluster Mine, AttachedCluster Theirs)> PrepareAsync(
         Asked asked, AttachedCluster mine, AttachedCluster theirs, CancellationToken cancellationToken)
     {
-        if (mine.ListsPartitions && ReplicateRoles.TargetsOf(mine.View.Configuration, mine.Id).Any(t => t != theirs.Id))
-        {
-            throw new RefusedException($"Other secondaries of {mine.Id} list partitions in pchannels too: `baton detach` them first.");
-        }
-
-        mine = await StandAloneAsync(asked, mine, cancellationToken);
-        theirs = await StandAloneAsync(asked, theirs, cancellationToken);
+        (mine, theirs) = await PairConversion.DetachAsync(asked, mine, theirs, cancellationToken);
 
         // The configuration travels on these channels.
         var count = Math.Max(1, Math.Max(mine.Plain.Count, theirs.Plain.Count));
         return (await mine.WithPlainChannelsAsync(count, cancellationToken), await theirs.WithPlainChannelsAsync(count, cancellationToken));
     }
 
-    // A secondary is told by its primary, which was asked first.
-    private static async Task<AttachedCluster> StandAloneAsync(Asked asked, AttachedCluster cluster, CancellationToken cancellationToken)
-    {
-        if (cluster is { ListsPartitions: true, View.Role: ClusterRole.Primary })
-        {
-            var alone = new UpdateReplicateConfigurationRequest(new ReplicateConfiguration([cluster.Known]));
-            await ConfigurationChange.ApplyAsync(asked with { Cluster = cluster.Api }, alone, cancellationToken);
-        }
-
-        var began = Machine.Time.GetTimestamp();
-        while (cluster is { ListsPartitions: true, View.Role: not ClusterRole.Standalone })
-        {
-            if (Machine.Time.GetElapsedTime(began) > DetachedWithin)
-            {
-                throw new RefusedException(
-                    $"{cluster.Id} has not detached from the old replication yet. Run the same command again when it has.");
-            }
-
-            await Task.Delay(TimeSpan.FromMilliseconds(250), Machine.Time, cancellationToken);
-            cluster = await AttachedCluster.ReadAsync(cluster.Api, cancellationToken);
-        }
-
-        return cluster;
-    }
-
-    private static PairedChannels Pair(AttachedCluster mine, AttachedCluster theirs, bool withPartitions)
-    {
-        var paired = ChannelPairing.Pair(mine.Side(withPartitions), theirs.Side(withPartitions));
-        return paired.Problem is { } problem ? throw new RefusedException(Printable.Plain(problem)) : paired;
-    }
-
     private static ReplicateConfiguration Configuration(
-        AttachedCluster mine, AttachedCluster theirs, TopicFilter? topics, DateTimeOffset? since)
+        AttachedCluster mine, AttachedCluster theirs, TopicFilter topics, DateTimeOffset? since)
     {
-        var paired = Pair(mine, theirs, withPartitions: topics is null);
+        var paired = ChannelPairing.Pair(mine.Side(), theirs.Side());
         var others = (mine.View.Configuration?.Clusters ?? []).OfType<ReplicateCluster>()
             .Where(c => c.ClusterId != mine.Id && c.ClusterId != theirs.Id);
         ReplicateCluster[] clusters =
         [
-            mine.Entry(paired.Source, topics is not null),
+            mine.Entry([.. paired.Select(pair => pair.From)], withKafka: true),
             .. mine.Known is null ? [] : others,
-            theirs.Entry(paired.Target, topics is not null),
+            theirs.Entry([.. paired.Select(pair => pair.To)], withKafka: true),
         ];
         var edges = clusters.Skip(1).Select(c => new ReplicateEdge(mine.Id, c.ClusterId)
         {
@@ -375,10 +312,10 @@ internal static class AttachCommand
         return new ReplicateConfiguration(clusters, new ReplicateTopology([.. edges]))
         {
             Topics = topics,
-            MaxLagMs = topics is null ? null : mine.View.Configuration?.MaxLagMs,
+            MaxLagMs = mine.View.Configuration?.MaxLagMs,
 
             // Undoing a promotion detaches first, which ends the witness.
-            Witness = topics is null || mine.View.Superseded is not null ? null : mine.View.Configuration?.Witness,
+            Witness = mine.View.Superseded is not null ? null : mine.View.Configuration?.Witness,
         };
     }
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Baton.Cli.Clusters;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.HttpApi;
 using Baton.Core.Replication;
 
@@ -16,6 +17,9 @@ internal sealed record AttachedCluster(ClusterApi Api, ReplicateConfigurationVie
     /// <summary>The patterns of its topics that are chosen for RPO 0.</summary>
     public IReadOnlyList<string> SyncPatterns { get; init; } = [];
 
+    /// <summary>Whether its control plane or a live node runs a release that this one does not mirror with.</summary>
+    public bool IsOutdated { get; init; }
+
     private static readonly TimeSpan GatewayTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Its id.</summary>
@@ -27,7 +31,7 @@ internal sealed record AttachedCluster(ClusterApi Api, ReplicateConfigurationVie
     /// <summary>Its channels without a topic.</summary>
     public IReadOnlyList<ChannelView> Plain => [.. Channels.Where(c => c.TopicId is null)];
 
-    /// <summary>Whether its configuration lists partitions in <c>pchannels</c>, as those of earlier versions do.</summary>
+    /// <summary>Whether its stored configuration lists partitions: see <see cref="PairConversion"/>.</summary>
     public bool ListsPartitions => Partitions.Overlaps((Known?.PChannels ?? []).OfType<string>());
 
     private HashSet<string> Partitions => Channels.Where(c => c.TopicId is not null).Select(c => c.Name).ToHashSet(StringComparer.Ordinal);
@@ -37,18 +41,16 @@ internal sealed record AttachedCluster(ClusterApi Api, ReplicateConfigurationVie
     {
         var view = await api.CallAsync(PairRoutes.ReadReplicateConfiguration, cancellationToken);
         var topology = await api.CallAsync(TopologyRoutes.ReadTopology, cancellationToken);
-        return new AttachedCluster(api, view, topology.PChannels, await KafkaOfAsync(api, cancellationToken));
+        var ofNodes = topology.Nodes.Where(n => n is { Failed: false, ProgramVersion: not null }).Select(n => n.ProgramVersion);
+        return new AttachedCluster(api, view, topology.PChannels, await KafkaOfAsync(api, cancellationToken))
+        {
+            IsOutdated = !ofNodes.Append(topology.ProgramVersion).All(Releases.Accepts),
+        };
     }
 
-    /// <summary>Its side of a pairing, with its partitions or without.</summary>
-    public PairingSide Side(bool withPartitions)
-    {
-        var partitions = Partitions;
-        var configuration = withPartitions || Known is not { } known
-            ? View.Configuration
-            : new ReplicateConfiguration([known with { PChannels = [.. known.PChannels!.Where(c => !partitions.Contains(c!))] }]);
-        return new PairingSide(Id, configuration, [.. (withPartitions ? Channels : Plain).Select(c => c.Name)], partitions);
-    }
+    /// <summary>Its side of a pairing.</summary>
+    public PairingSide Side() =>
+        new([.. (Known?.PChannels ?? []).OfType<string>().Except(Partitions, StringComparer.Ordinal)], [.. Plain.Select(c => c.Name)]);
 
     /// <summary>Its entry for the new configuration.</summary>
     public ReplicateCluster Entry(IReadOnlyList<string> pchannels, bool withKafka) =>

@@ -95,7 +95,7 @@ public sealed partial record ReplicateGate(string ClusterId, string Channel)
         return standing?.Replicates == true && Configuration is null
             ? ApiError.ReplicateViolation(
                 $"channel {Channel} is not in the replicate configuration yet, so its records would not be replicated: "
-                + "add it on every cluster, then to the configuration on the primary")
+                + "run `baton attach`, or add a channel without a topic on every cluster, then to the configuration on the primary")
             : Mirror.MirrorAccess.CheckReadOnly(standing?.Role);
     }
 

@@ -28,16 +28,33 @@ public static class MirrorConfiguration
             }
             : incoming;
 
-    /// <summary>The channels that <paramref name="configuration"/> must list for the cluster of <paramref name="state"/>.</summary>
+    /// <summary>The channels that <paramref name="configuration"/> must list, once it has passed <see cref="CheckPartitions"/>.</summary>
     public static string[] ChannelsToList(ClusterState state, ReplicateConfiguration? configuration)
     {
         ArgumentNullException.ThrowIfNull(state);
-        var listed = (configuration?.Find(state.ClusterId)?.PChannels ?? []).ToHashSet(StringComparer.Ordinal);
-        return [.. state.PChannels.Where(c => c.Value.TopicId is null || ListsPartition(c.Key)).Select(c => c.Key)];
+        return [.. state.PChannels.Where(c => c.Value.TopicId is null).Select(c => c.Key), .. PartitionsIn(configuration, state)];
+    }
 
-        // A cluster that stands alone sends its partitions nowhere, so it need not list them.
-        bool ListsPartition(string channel) =>
-            configuration?.Topics is null && (configuration?.Edges.Count > 0 || listed.Contains(channel));
+    /// <summary>
+    /// Null if <paramref name="incoming"/> replicates partitions only by mirroring. A stored configuration may list some in
+    /// <c>pchannels</c>. They stay listed while its secondaries are detached, since the lists cannot shrink.
+    /// </summary>
+    public static ApiError? CheckPartitions(ReplicateConfiguration? incoming, ReplicateConfiguration? current, ClusterState state)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        const string Fix = "list only channels without a topic, and add \"topics\": \"all\". `baton attach` does that, "
+            + "and converts a pair that lists partitions";
+        var addsEdge = incoming?.Edges.Any(e => e is { Source: { } from, Target: { } to } && !CdcTaskRules.HasEdge(current, from, to));
+        var mayStay = incoming is { Topics: null } && addsEdge == false ? PartitionsIn(current, state) : [];
+        if (PartitionsIn(incoming, state).Except(mayStay, StringComparer.Ordinal).FirstOrDefault() is { } partition)
+        {
+            return ApiError.InvalidArgument($"pchannel {partition} is a partition of a topic: {Fix}");
+        }
+
+        // Its partitions would reject writes, as every channel does that is not replicated.
+        return incoming is { Topics: null } && addsEdge == true && state.PChannels.Any(c => c.Value.TopicId is not null)
+            ? ApiError.InvalidArgument($"cluster {state.ClusterId} has topics, and the configuration mirrors none: {Fix}")
+            : null;
     }
 
     /// <summary>Null where the fields for mirroring are well formed, and may follow <paramref name="current"/>.</summary>
@@ -72,7 +89,7 @@ public static class MirrorConfiguration
         // A partition that is left with an edge in its own log would keep that role for ever.
         return topics.Check() ?? (current is { Topics: null, Edges.Count: > 0 } && clusters.Exists(c => Shrinks(current, c))
             ? ApiError.InvalidArgument(
-                "partitions cannot leave pchannels while they replicate: detach the secondary first, or use `baton attach --refill`")
+                "partitions cannot leave pchannels while they replicate: detach the secondary first, or use `baton attach`")
             : null);
     }
 
@@ -98,6 +115,10 @@ public static class MirrorConfiguration
         && ReplicateRoles.TargetsOf(current, clusterId).Contains(successor, StringComparer.Ordinal)
             ? successor
             : null;
+
+    private static IEnumerable<string> PartitionsIn(ReplicateConfiguration? configuration, ClusterState state) =>
+        (configuration?.Find(state.ClusterId)?.PChannels ?? []).OfType<string>()
+            .Where(channel => state.Channels.GetValueOrDefault(channel)?.TopicId is not null);
 
     private static bool Shrinks(ReplicateConfiguration current, ReplicateCluster cluster) =>
         (current.Find(cluster.ClusterId)?.PChannels ?? []).Except(cluster.PChannels ?? [], StringComparer.Ordinal).Any();

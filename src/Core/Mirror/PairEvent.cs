@@ -28,7 +28,7 @@ public abstract record PairEvent
         var source = ReplicateRoles.SourceOf(configuration, clusterId);
         if (configuration.Topics is not { } topics)
         {
-            return new PartitionsListed(source);
+            return new ChannelsPaired(source);
         }
 
         var others = configuration.Clusters!.Where(c => c!.ClusterId != clusterId);
@@ -63,9 +63,9 @@ public abstract record PairEvent
     /// <param name="ReadOnly">A secondary keeps rejecting writes.</param>
     public sealed record Detached(TopicFilter? Topics, long BroadcastId, bool ReadOnly) : Configured;
 
-    /// <summary>The configuration mirrors no topics, and lists partitions in <c>pchannels</c>.</summary>
+    /// <summary>The configuration replicates only its <c>pchannels</c>, and mirrors no topics.</summary>
     /// <param name="Source">The cluster that this one replicates from, if any.</param>
-    public sealed record PartitionsListed(string? Source) : Configured;
+    public sealed record ChannelsPaired(string? Source) : Configured;
 
     /// <summary>A forced promotion has stored its configuration.</summary>
     /// <param name="Topics">Its topics, if it names any.</param>

@@ -26,7 +26,7 @@ public static class PairTransitions
         (_, Attached attached) => Follow(role, attached),
         (_, MadeSource made) => Lead(role, made, version),
         (_, Detached detached) => Detach(role, detached, version),
-        (_, PartitionsListed listed) => ListPartitions(role, listed, version),
+        (_, ChannelsPaired paired) => PairChannels(role, paired, version),
         (_, Forced forced) => Promote(role, forced, version),
         (_, DiscardAllowed) => Change(role, inner => inner with { Basis = inner.Basis with { DiscardVersion = version } }),
         (_, SuspensionChanged(var wanted)) => Change(role, inner => Suspend(inner, wanted)),
@@ -127,9 +127,9 @@ public static class PairTransitions
     }
 
     // No role follows such a pair, so a secondary notes at once that it will need an epoch.
-    private static Standalone ListPartitions(PairRole role, PartitionsListed listed, long version)
+    private static Standalone PairChannels(PairRole role, ChannelsPaired paired, long version)
     {
-        var basis = listed.Source is null ? role.Basis : Since(role, version, new RoleOrigin.Detach(listed.Source));
+        var basis = paired.Source is null ? role.Basis : Since(role, version, new RoleOrigin.Detach(paired.Source));
         return new Standalone(basis with { Topics = null, DiscardVersion = 0, Suspended = null });
     }
 

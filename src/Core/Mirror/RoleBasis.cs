@@ -2,8 +2,8 @@ namespace Baton.Core.Mirror;
 
 /// <summary>What a cluster has in every <see cref="PairRole"/>.</summary>
 /// <param name="Topics">
-/// The mirrored topics. They stay when the cluster stands alone again, since their epochs go on. Null after a configuration that lists
-/// partitions in <c>pchannels</c>.
+/// The mirrored topics. They stay when the cluster stands alone again, since their epochs go on. Null after a configuration that
+/// replicates only its <c>pchannels</c>.
 /// </param>
 /// <param name="Origin">How it came to its role.</param>
 public sealed record RoleBasis(TopicFilter? Topics, RoleOrigin Origin)

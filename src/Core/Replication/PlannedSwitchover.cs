@@ -80,7 +80,9 @@ public static class PlannedSwitchover
         }
 
         var channels = MirrorConfiguration.ChannelsToList(state, configuration);
-        var refusal = ReplicateConfigurationValidator.Validate(Turned(configuration!, to), configuration, id, channels);
+        var turned = Turned(configuration!, to);
+        var refusal = MirrorConfiguration.CheckPartitions(turned, configuration, state)
+            ?? ReplicateConfigurationValidator.Validate(turned, configuration, id, channels);
         List<string> offline =
             [.. state.Channels.Where(c => c.Value.Offline).Select(c => state.NameOf(c.Key)).Order(StringComparer.Ordinal)];
         return

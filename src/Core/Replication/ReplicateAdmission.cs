@@ -2,13 +2,7 @@ using Baton.Core.Api;
 
 namespace Baton.Core.Replication;
 
-/// <summary>
-/// What a cluster takes from its own clients, by how it replicates.
-/// <para>
-/// A pair that predates mirroring lists its partitions in <c>pchannels</c>. There an attach retires no topic, only <c>baton</c> checks the
-/// roles first, and transactional batches get POLICY_VIOLATION.
-/// </para>
-/// </summary>
+/// <summary>What a cluster takes from its own clients, by how it replicates.</summary>
 public static class ReplicateAdmission
 {
     /// <summary>Whether several clusters are configured, this one among them. One that the configuration has dropped replicates with nobody.</summary>

@@ -9,7 +9,7 @@ namespace Baton.Core.Replication;
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ReplicateConfiguration(IReadOnlyList<ReplicateCluster?>? Clusters, ReplicateTopology? Topology = null)
 {
-    /// <summary>The topics that are mirrored; null where none are. With it, <c>pchannels</c> list only channels without a topic.</summary>
+    /// <summary>The topics that are mirrored; null where none are.</summary>
     public TopicFilter? Topics { get; init; }
 
     /// <summary>
@@ -35,7 +35,7 @@ public sealed record ReplicateConfiguration(IReadOnlyList<ReplicateCluster?>? Cl
 /// <summary>One cluster of a configuration.</summary>
 /// <param name="ClusterId">Its id.</param>
 /// <param name="Uri">Its address: an absolute URI or host:port.</param>
-/// <param name="PChannels">Its physical channels. Position i corresponds to position i of every other cluster.</param>
+/// <param name="PChannels">Its channels without a topic. Position i corresponds to position i of every other cluster.</param>
 /// <param name="Token">Opaque credential for its endpoint; may be empty.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ReplicateCluster(

@@ -56,9 +56,9 @@ public static class ReplicateConfigurationValidator
     {
         ArgumentNullException.ThrowIfNull(meta);
         ArgumentNullException.ThrowIfNull(state);
-        return Validate(incoming, meta.Configuration, clusterId, MirrorConfiguration.ChannelsToList(state, incoming), superseded?.By)
-            ?? ReplicateAdmission.CheckConfiguration(incoming, clusterId, superseded)
-            ?? ChannelPairing.Check(incoming!, meta, clusterId, channel => state.Channels[channel].TopicId is not null);
+        return MirrorConfiguration.CheckPartitions(incoming, meta.Configuration, state)
+            ?? Validate(incoming, meta.Configuration, clusterId, MirrorConfiguration.ChannelsToList(state, incoming), superseded?.By)
+            ?? ReplicateAdmission.CheckConfiguration(incoming, clusterId, superseded);
     }
 
     private static ApiError? CheckDrop(ReplicateConfiguration incoming, ReplicateConfiguration? current)

@@ -50,7 +50,7 @@ public sealed record Unreplicated(string What, string Fix)
                 "Topics are not mirrored, so consumer groups do not follow."
                     + Sentence("Replicated with other offsets", byListing[true])
                     + Sentence("Not replicated at all", byListing[false]),
-                $"Run `{attach} --refill`."));
+                $"Run `{attach}`."));
         }
 
         return found;

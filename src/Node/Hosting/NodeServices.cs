@@ -290,7 +290,6 @@ internal static class NodeServices
         services.AddSingleton<DeletedTopics>();
         services.AddSingleton<DeletedChannels>();
         services.AddSingleton<TopicRestorer>();
-        services.AddSingleton<SecondaryTopicGuard>();
         services.AddSingleton<MetadataReader>();
         services.AddSingleton<MetadataCatchUp>();
 

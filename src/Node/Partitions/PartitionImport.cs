@@ -13,7 +13,7 @@ namespace Baton.Node.Partitions;
 /// <summary>
 /// Writes a source's batches at their offsets. The log's end is the only checkpoint: docs/design/import.md has the states.
 /// <para>
-/// A forced promotion, a detach, a lossy repair and a listing in <c>pchannels</c> all use up offsets, so the import must then begin again.
+/// A forced promotion, a detach and a lossy repair all use up offsets, so the import must then begin again.
 /// Status reports only the first two. The importer names the source's end only if all nodes run 0.9.0 or later. Without it, only the first
 /// write is dated back.
 /// </para>

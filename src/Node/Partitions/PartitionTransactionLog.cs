@@ -66,7 +66,7 @@ internal sealed class PartitionTransactionLog(
         {
             IsOrphan = role.IsOver(log.Name, batch.TxnId),
             Rejection = !isRenumbered || log.Machine.IsOpen(batch.TxnId) ? batch.Rejection : ApiError.ReplicateViolation(
-                $"channel {log.Name} is replicated through pchannels, which cannot carry Kafka transactions: run `baton attach --refill`"),
+                $"channel {log.Name} is replicated through pchannels, which cannot carry Kafka transactions: run `baton attach`"),
         };
     }
 

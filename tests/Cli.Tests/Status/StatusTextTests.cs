@@ -138,7 +138,7 @@ public sealed class StatusTextTests
     public void Without_topics_in_the_configuration_each_topic_and_each_unlisted_channel_is_a_problem(string cluster) => Assert.Collection(
         Problems(Cluster(cluster, Attached(null, "orders-0"), [$"{cluster}-ch0", "extra"], ["orders-0", "late-0"])),
         channel => Assert.Matches(@"Not replicated.*: extra\..*`baton attach b --cluster a`", channel),
-        topics => Assert.Matches(@"other offsets: orders-0\..*Not replicated.*: late-0\..*`baton attach b --cluster a --refill`", topics));
+        topics => Assert.Matches(@"other offsets: orders-0\..*Not replicated.*: late-0\..*`baton attach b --cluster a`", topics));
 
     [Fact]
     public void A_promoted_cluster_is_healthy_with_channels_and_topics_that_nothing_lists() =>

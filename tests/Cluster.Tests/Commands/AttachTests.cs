@@ -25,7 +25,7 @@ public sealed class AttachTests
         RunAsync(async () =>
         {
             await _cluster.Operator.InsistAsync("create a-ch1 -c a");
-            await CreateTopicAsync("orders", 1, _cluster.A);
+            await _cluster.Operator.InsistAsync("topics create orders --partitions 1 -c a");
 
             await SucceedAsync(command);
 
@@ -51,60 +51,11 @@ public sealed class AttachTests
     public Task Attach_changes_nothing_where_its_options_are_wrong() => RunAsync(async () =>
     {
         await AssertRefusedAsync("attach b --include orders/1", "orders/1");
-        await AssertRefusedAsync("attach b --pchannels --include orders", "--refill");
-        await AssertRefusedAsync("attach b --pchannels --refill", "--refill");
+        await AssertRefusedAsync("attach b --pchannels", "Leave it out");
 
         _cluster.Operator.SaveSecrets(_cluster.A, secrets => secrets with { ReplicationSecret = null });
         await AssertRefusedAsync("attach b --rotate-tokens", "replicationSecret of a");
     });
-
-    [Fact]
-    public Task Partitions_pair_with_themselves_wherever_the_other_channels_sort() => RunAsync(async () =>
-    {
-        await _cluster.Operator.InsistAsync("create b-ch0 -c b");
-        await CreateTopicAsync("accounts", 2, _cluster.A, _cluster.B);
-        await CreateTopicAsync("audit", 1, _cluster.A, _cluster.B);
-
-        await SucceedAsync("attach b --pchannels");
-
-        var configuration = await ConfigurationAsync(_cluster.A);
-        Assert.Equal(
-            ["a-ch0>b-ch0", "accounts-0>accounts-0", "accounts-1>accounts-1", "audit-0>audit-0"],
-            configuration.Find("a")!.PChannels!.Zip(configuration.Find("b")!.PChannels!, (from, to) => $"{from}>{to}"));
-    });
-
-    [Fact, Tier(Tier.Gate)]
-    public Task A_missing_partition_is_named_with_its_topic_and_nobody_is_told_to_create_a_channel() => RunAsync(async () =>
-    {
-        await _cluster.Operator.InsistAsync("create b-ch0 -c b");
-        await CreateTopicAsync("side", 1, _cluster.A);
-
-        var error = await AssertRefusedAsync("attach b --pchannels", "side (1 partition)");
-
-        Assert.DoesNotContain("baton create", error, StringComparison.Ordinal);
-    });
-
-    [Fact, Tier(Tier.Gate)]
-    public Task A_pair_that_lists_partitions_goes_on_listing_them_until_a_refill_detaches_it_and_mirrors_its_topics() =>
-        RunAsync(async () =>
-        {
-            await _cluster.Operator.InsistAsync("create b-ch0 -c b");
-            await CreateTopicAsync("orders", 1, _cluster.A, _cluster.B);
-            await SucceedAsync("attach b --pchannels");
-
-            await SucceedAsync("attach b");
-            Assert.Equal("1 edges, topics , a-ch0 orders-0 b-ch0 orders-0", Describe(await ConfigurationAsync(_cluster.A)));
-
-            var updates = Tap.Watch(_cluster.A.ControlPlane, Update);
-            await SucceedAsync("attach b --refill");
-            Assert.Equal(
-                ["0 edges, topics , a-ch0 orders-0", "1 edges, topics all, a-ch0 b-ch0"],
-                updates.Requests.Select(request => request.BodyAs<UpdateReplicateConfigurationRequest>())
-                    .Where(update => update.DryRun != true)
-                    .Select(update => Describe(update.Configuration!)));
-
-            static string Describe(ReplicateConfiguration c) => $"{c.Edges.Count} edges, topics {c.Topics}, {Listed(c)}";
-        });
 
     [Fact, Tier(Tier.Gate)]
     public Task Attach_with_swapped_names_changes_nothing_before_the_old_primary_knows_of_the_promotion() => RunAsync(async () =>
@@ -183,14 +134,6 @@ public sealed class AttachTests
         string.Join(' ', configuration.Clusters!.SelectMany(cluster => cluster!.PChannels!));
 
     private void CutBetweenRegions() => _cluster.Network.Cut((from, to) => (from.Region, to.Region) is ("a", "b") or ("b", "a"), ForGood);
-
-    private async Task CreateTopicAsync(string name, int partitions, params Region[] regions)
-    {
-        foreach (var region in regions)
-        {
-            await _cluster.Operator.InsistAsync($"topics create {name} --partitions {partitions} -c {region}");
-        }
-    }
 
     private async Task<ReplicateConfigurationView> ViewAsync(Region region) =>
         (await _cluster.Operator.GetAsync(region, PairRoutes.ReadReplicateConfiguration))!;

@@ -69,18 +69,36 @@ public sealed class MirrorConfigurationTests
     }
 
     [Fact]
-    public void Partitions_are_listed_only_where_they_replicate_the_old_way_or_were_listed_by_choice()
+    public void A_new_configuration_lists_no_partition()
     {
-        Assert.Equal(["ch1"], MirrorConfiguration.ChannelsToList(State, Mirrored));
-        Assert.Equal(["ch1"], MirrorConfiguration.ChannelsToList(State, Of([C1("ch1")])));
-        Assert.Equal(["ch1", "t-0"], MirrorConfiguration.ChannelsToList(State, Plain));
-        Assert.Equal(["ch1", "t-0"], MirrorConfiguration.ChannelsToList(State, Of([C1("ch1", "t-0")])));
+        ReplicateConfiguration[] listing = [ListsPartition, ListsPartition with { Topics = TopicFilter.All }, Of([C1("ch1", "t-0")])];
+
+        Assert.All(listing, wanted => Assert.StartsWith("pchannel t-0 is a", Update(wanted, Plain)?.Detail, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_new_pair_must_mirror_the_topics_that_a_cluster_has()
+    {
+        Assert.Contains("mirrors none", Update(Plain, null)?.Detail, StringComparison.Ordinal);
+        Assert.Null(Update(Mirrored, null));
+        Assert.Null(Update(Of([C1("ch1")]), Plain));
+    }
+
+    [Fact]
+    public void A_stored_pair_that_lists_partitions_can_only_lose_secondaries()
+    {
+        var three = Of([C1("ch1", "t-0"), C2("ch1", "t-0"), Named("c3", "ch1", "t-0")], ("c1", "c2"), ("c1", "c3"));
+
+        Assert.Null(Update(ListsPartition, three));
+        Assert.Null(Update(Of([C1("ch1", "t-0")]), ListsPartition));
+        Assert.NotNull(Update(three, ListsPartition));
+        Assert.NotNull(Update(PlannedSwitchover.Turned(ListsPartition, "c2"), ListsPartition));
     }
 
     [Fact]
     public void A_pair_that_lists_partitions_converts_only_after_it_was_detached()
     {
-        Assert.Contains("--refill", Validate(Mirrored, ListsPartition)?.Detail, StringComparison.Ordinal);
+        Assert.Contains("`baton attach`", Validate(Mirrored, ListsPartition)?.Detail, StringComparison.Ordinal);
         Assert.Null(Validate(Mirrored, Of([C1("ch1", "t-0")])));
     }
 
@@ -117,4 +135,7 @@ public sealed class MirrorConfigurationTests
 
     private static void AssertInvalid(string reason, ReplicateConfiguration incoming) =>
         Assert.Contains(reason, MirrorConfiguration.Check(incoming, null)?.Detail, StringComparison.Ordinal);
+
+    private static ApiError? Update(ReplicateConfiguration wanted, ReplicateConfiguration? current) =>
+        ReplicateConfigurationValidator.ValidateUpdate(wanted, new(current, 1, false, null), superseded: null, "c1", State);
 }

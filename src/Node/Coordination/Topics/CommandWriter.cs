@@ -23,7 +23,6 @@ internal sealed class CommandWriter(
     ImportCutover cutover,
     NewChannelCheck newChannels,
     ReplicationFactorSync factors,
-    SecondaryTopicGuard secondary,
     DeletedTopics deletedTopics,
     DeletedChannels deletedChannels,
     TopicRestorer restorer,
@@ -150,8 +149,6 @@ internal sealed class CommandWriter(
 
         // Before the write, because a client takes "already exists" for the success of an attempt that timed out.
         await deletedChannels.RemovePredecessorsAsync(store.Term, commands.SelectMany(NamesTakenBy), ct);
-        var deleted = commands.OfType<DeleteTopic>().Select(c => store.Cached.Topics.GetValueOrDefault(c.Name ?? ""));
-        await secondary.CheckDeleteAsync([.. deleted.OfType<TopicState>()], ct);
         if (commands.Select(store.Cached.FindFinishedBy).FirstOrDefault(t => t?.Lifecycle.LastRun is not null) is { } restoring)
         {
             throw new ApiException(ApiErrorCode.Conflict, TopicImport.ReadOnly(restoring).Detail);

@@ -134,7 +134,7 @@ internal sealed class PartitionForwarder(
             throw new ApiException(
                 ApiErrorCode.NotFound,
                 $"there is no channel {channel}, and topic {topic} is not auto-created while clusters replicate: "
-                + "create it on every cluster, then send a configuration that names its channels");
+                + "run `baton attach`, so that they mirror topics");
         }
 
         // This node's cached route may be stale or missing.

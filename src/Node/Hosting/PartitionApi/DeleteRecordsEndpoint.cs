@@ -1,10 +1,10 @@
 using Baton.Core.Api;
 using Baton.Core.HttpApi;
 using Baton.Core.Metadata;
+using Baton.Core.Replication;
 using Baton.Edge.Audit;
 using Baton.Edge.Hosting;
 using Baton.Node.Cluster;
-using Baton.Node.Coordination.Topics;
 using Baton.Node.Hosting.Access;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Leadership;
@@ -28,7 +28,6 @@ internal static class DeleteRecordsEndpoint
         PartitionPaths paths,
         MetadataCopy copy,
         MirrorRole role,
-        SecondaryTopicGuard secondary,
         ImportGuard imports,
         SlowReads slowReads,
         AuditedDeletions deletions,
@@ -49,7 +48,11 @@ internal static class DeleteRecordsEndpoint
             var topic = copy.State.FindPartition(channel)?.Topic
                 ?? throw new ApiException(
                     ApiErrorCode.NotFound, $"channel {channel} is not a topic partition, so its messages cannot be deleted");
-            await secondary.CheckDeleteAsync([topic], ct);
+            if (led.Log.Machine.Role == ClusterRole.Secondary && role.Mirror is null)
+            {
+                throw ApiError.ReplicateViolation($"channel {channel} is a secondary's copy: delete records on its primary").ToException();
+            }
+
             await imports.RefreshAsync(channel, isEmpty: false);
             if (copy.State.FindImporting(channel) is not null)
             {
