@@ -34,7 +34,7 @@ public abstract class UpgradeWithStopTests(string release, bool isSecondaryFirst
         var second = isSecondaryFirst ? Primary : Secondary;
         await UpgradeAsync(first);
         await topic.WriteAsync(Primary);
-        await UntilReportsAsync(first, $"Cluster {second.ClusterId} has nodes of 0.9.0 or older");
+        await UntilReportsAsync(first, $"Cluster {second.ClusterId} names no version");
 
         await UpgradeAsync(second);
         await topic.WriteAsync(Primary);

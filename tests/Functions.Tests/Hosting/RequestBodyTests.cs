@@ -110,7 +110,6 @@ public sealed partial class RequestBodyTests
         ["ReadMessage.broadcastId"] = "no broadcast; refused with a record that is of one",
         ["ReadMessage.commitLsn"] = "readers alone are told",
         ["ReadMessage.source"] = "written by the source itself",
-        ["MirrorFetchRequest.waitMs"] = "no wait",
         ["PartitionPosition.compactedLsn"] = "nothing is compacted",
         ["PartitionPosition.removedTombstoneLsn"] = "the log lacks no tombstone",
         ["MirrorMetadataRequest.waitMs"] = "no wait",
