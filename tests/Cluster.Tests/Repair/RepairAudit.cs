@@ -105,11 +105,16 @@ internal sealed class RepairAudit(TestCluster cluster, DamageScene scene)
         {
             var member = new GroupMember(_client, group, Orders);
             var found = (await member.FetchCommitsAsync([0]))[0].Offset;
-            Assert.True(found == offset || (MayLackCommands && found < offset), $"Group {group} has offset {found}, not {offset}.");
+            var expected = AfterGap(offset);
+            Assert.True(found == expected || (MayLackCommands && found < expected), $"Group {group} has offset {found}, not {expected}.");
             await _client.InsistAsync(() => member.CommitAsync(0, offset + 1));
-            Assert.Equal(offset + 1, (await member.FetchCommitsAsync([0]))[0].Offset);
+            Assert.Equal(AfterGap(offset + 1), (await member.FetchCommitsAsync([0]))[0].Offset);
         }
     }
+
+    // OffsetFetch moves an offset inside the repair's gap to the gap's end.
+    private long AfterGap(long offset) =>
+        RepairOf(ChannelOf(Orders))?.Skipped is { } gap && offset + 1 >= gap.FirstLsn && offset < gap.LastLsn ? gap.LastLsn : offset;
 
     private async Task CheckNextLeadersAsync()
     {
