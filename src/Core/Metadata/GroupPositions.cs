@@ -144,7 +144,8 @@ public static class GroupPositions
                select commits ? commit : Provisional(commit);
     }
 
-    // A group that never commits would otherwise read those partitions again at every start.
+    // A group that never commits would otherwise read those partitions again at every start. Where it began stays known, because a
+    // restore removes the members too, and must then find that they were reading.
     private static IEnumerable<CommitOffset> Withdrawn(MetadataState state, MetadataCommand command)
     {
         var groupId = command switch
@@ -162,7 +163,7 @@ public static class GroupPositions
         return from topic in known.Offsets
                from offset in topic.Value
                where OffsetState.Of(offset.Value) == OffsetState.ProvisionalStart
-               select OffsetState.Deleted.StoreIn(groupId, topic.Key, offset.Key);
+               select OffsetState.Started(1).StoreIn(groupId, topic.Key, offset.Key);
     }
 
     /// <summary>What the group lacks of <see cref="After"/>, if it keeps its present offsets.</summary>

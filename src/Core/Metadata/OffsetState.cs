@@ -44,7 +44,7 @@ public readonly record struct OffsetState
     public static OffsetState LogStart { get; } = Committed(CommittedOffset.LogStart);
 
     /// <summary>
-    /// <see cref="LogStart"/> in an added or restored partition, for a group that has never committed. It is deleted if the last member
+    /// <see cref="LogStart"/> in an added or restored partition, for a group that has never committed. It is withdrawn if the last member
     /// leaves before any commit. Only the leader epoch tells the two apart.
     /// </summary>
     public static OffsetState ProvisionalStart { get; } = Committed(CommittedOffset.LogStart with { LeaderEpoch = 0 });

@@ -69,6 +69,18 @@ public sealed class GroupPositionTests
     });
 
     [Fact]
+    public Task A_second_restore_gives_the_start_again_to_a_group_that_has_not_committed() => RunAsync(async app =>
+    {
+        await app.BeginToReadAsync();
+        await app.Cluster.ExpectAsync($"topics restore t --at {await app.MarkAsync()} --replace --yes");
+        await new GroupMember(app.Client, "g", "t").JoinAsync();
+
+        await app.Cluster.ExpectAsync($"topics restore t --at {await app.MarkAsync()} --replace --yes");
+
+        Assert.Equal("0 0", await app.OffsetsAsync(0, 1));
+    });
+
+    [Fact]
     public Task The_most_offsets_that_added_partitions_may_need_fit_one_append() => RunAsync(async app =>
     {
         const int groups = 1_000;
