@@ -18,7 +18,8 @@ public static class PendingOffsets
 
         var commits = commands.OfType<CommitOffset>().ToLookup(c => (c.GroupId, c.Topic, c.Partition), OffsetState.After);
         var deleted = commands.OfType<DeleteConsumerGroup>().Select(c => c.GroupId).ToHashSet(StringComparer.Ordinal);
-        return Replace(state.Transactions, pending =>
+        var groups = commits.Select(commit => commit.Key.GroupId).Concat(deleted);
+        return Replace(state.Transactions, groups, pending =>
             commits.Contains(pending.Key) ? commits[pending.Key].Last()
             : deleted.Contains(pending.GroupId) ? OffsetState.Deleted
             : null);
@@ -33,7 +34,7 @@ public static class PendingOffsets
     internal static IReadOnlyList<MetadataCommand> SupersededBy(CoordinatorState table, KafkaTransaction committing)
     {
         var offsets = committing.Offsets.ToDictionary(offset => offset.Key);
-        return offsets.Count == 0 ? [] : Replace(table, pending =>
+        return offsets.Count == 0 ? [] : Replace(table, committing.Groups, pending =>
             offsets.TryGetValue(pending.Key, out var later) && later.Version > pending.Version ? later.State() : null);
     }
 
@@ -42,7 +43,7 @@ public static class PendingOffsets
         CoordinatorState table, KafkaTransaction open, IEnumerable<TransactionOffset> sent)
     {
         var own = open.Offsets.ToDictionary(offset => offset.Key);
-        var overtaken = Ongoing(table).SelectMany(txn => own.Count == 0 ? [] : txn.Offsets)
+        var overtaken = Ongoing(table, own.Count == 0 ? [] : open.Groups).SelectMany(txn => txn.Offsets)
             .Where(other => other.Version > own.GetValueOrDefault(other.Key)?.Version)
             .Select(other => other.Key)
             .ToHashSet();
@@ -50,13 +51,18 @@ public static class PendingOffsets
             .Where(offset => own.GetValueOrDefault(offset.Key)?.State() != offset.State() || overtaken.Contains(offset.Key));
     }
 
-    private static IEnumerable<KafkaTransaction> Ongoing(CoordinatorState table) =>
-        table.ById.Values.Where(txn => txn is { Phase: TransactionPhase.Ongoing, Offsets.Count: > 0 });
+    // This runs under the log's lock for every commit, so it reads no offset of other groups.
+    private static IEnumerable<KafkaTransaction> Ongoing(CoordinatorState table, IEnumerable<string> groupIds)
+    {
+        var ids = groupIds.ToHashSet(StringComparer.Ordinal);
+        return table.ById.Values.Where(txn => txn is { Phase: TransactionPhase.Ongoing, Offsets.Count: > 0 } && ids.Overlaps(txn.Groups));
+    }
 
-    private static List<MetadataCommand> Replace(CoordinatorState table, Func<TransactionOffset, OffsetState?> supersededBy)
+    private static List<MetadataCommand> Replace(
+        CoordinatorState table, IEnumerable<string> groupIds, Func<TransactionOffset, OffsetState?> supersededBy)
     {
         var commands = new List<MetadataCommand>();
-        foreach (var txn in Ongoing(table))
+        foreach (var txn in Ongoing(table, groupIds))
         {
             var changed = new List<TransactionOffset>();
             foreach (var pending in txn.Offsets)
