@@ -29,7 +29,7 @@ internal sealed class Backstop(
         var isFullHour = time.GetUtcNow().AddMinutes(1).Minute < 5;
         Func<Task>[] parts =
         [
-            () => operations.IndexRunningAsync(cancellationToken),
+            () => operations.IndexAllAsync(cancellationToken),
             () => sweep.RunAsync(client, cancellationToken),
             () => handover.ResumeIfAbandonedAsync(cancellationToken),
             () => witness.RunAsync(client, reportedBy: null, cancellationToken),

@@ -5,7 +5,6 @@ using Baton.Edge.Jobs;
 using Baton.Edge.Queues;
 using Baton.Edge.Tls;
 using Baton.Functions.Broadcasts;
-using Baton.Functions.Compat;
 using Baton.Functions.Failover;
 using Baton.Functions.ForcedPromotion;
 using Baton.Functions.Hosting;
@@ -99,7 +98,6 @@ internal static class Composition
         services.AddSingleton<ClusterStateStore>();
         services.AddSingleton<ClusterStateWatcher>();
         services.AddSingleton<HeartbeatStore>();
-        services.AddSingleton<HttpHeartbeatMonitor>();
         services.AddSingleton<NodeAdmission>();
         services.AddSingleton(s => s.GetRequiredService<FailoverOptions>()
             .ForNodes(s.GetRequiredService<RecoveryOptions>().ReadyLag, s.GetRequiredService<PlacementOptions>().LeaderPolicy));

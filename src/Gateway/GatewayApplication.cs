@@ -132,7 +132,6 @@ internal static partial class GatewayApplication
         services.AddJobProblems("gateway", s => Settings(s).Id);
         services.AddSingleton<GatewayMetrics>();
         services.AddSingleton<RouteClient>();
-        services.AddSingleton<OldNodeCheck>();
         services.AddSingleton<RouteDemand>();
         services.AddSingleton<RouteDoubt>();
         services.AddSingleton<RouteTable>();

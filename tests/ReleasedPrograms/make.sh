@@ -1,21 +1,18 @@
 #!/bin/bash
 # Makes the programs of a released commit again: see README.md.
-# usage: tests/ReleasedPrograms/make.sh [COMMIT]
+# usage: tests/ReleasedPrograms/make.sh COMMIT
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-commit=${1:-b6cc148}
+commit=${1:?usage: tests/ReleasedPrograms/make.sh COMMIT}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 git -C "$(git -C "$here" rev-parse --show-toplevel)" archive "$commit" | tar -x -C "$work"
 
 mkdir "$work/programs"
-case $commit in
-  b6cc148 | cdb49c6) programs="Node Gateway" ;;
-  *) programs="Node Gateway Functions" && cp "$work/host.json" "$work/programs" ;;
-esac
+cp "$work/host.json" "$work/programs"
 
-for program in $programs; do
+for program in Node Gateway Functions; do
   # Without machine code, which is for one platform.
   dotnet build -c Release -p:Precompiled=false -p:DebugType=none -p:RunAnalyzers=false "$work/src/$program"
   cp "$work/src/$program"/bin/Release/net10.0/Baton.*.dll "$work/programs"

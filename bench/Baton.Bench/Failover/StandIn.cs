@@ -1,9 +1,13 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Azure;
+using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.DevHost.Clusters;
+using Baton.Storage.Cluster;
+using Baton.Storage.Tables;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -83,7 +87,7 @@ internal sealed class StandIn : IAsyncDisposable
         var answer = await _cluster.Client.AsNodeAsync<JoinNodeResponse>(
             HttpMethod.Put,
             $"api/nodes/{NodeId}",
-            ClusterClient.Json(new JoinNodeRequest(endpoint, Instance: _instance) { Level = (int)Core.Cluster.Releases.Current }),
+            ClusterClient.Json(new JoinNodeRequest(endpoint, Instance: _instance) { Level = Releases.Current }),
             cancellationToken);
         Volatile.Write(ref _incarnation, answer.Value.Incarnation);
         if (_kind is StandInKind.Hangs or StandInKind.Drops && !_answersYet)
@@ -121,18 +125,15 @@ internal sealed class StandIn : IAsyncDisposable
 
     private async Task BeatAsync()
     {
+        var rows = new TableClient(_cluster.StorageConnectionString, TableNames.Nodes);
         while (!_stop.IsCancellationRequested)
         {
             try
             {
-                _ = await _cluster.Client.AsNodeAsync<HeartbeatResponse>(
-                    HttpMethod.Post,
-                    $"api/nodes/{NodeId}/heartbeat",
-                    ClusterClient.Json(new HeartbeatRequest(Volatile.Read(ref _incarnation), [])),
-                    _stop.Token);
+                await NodeRow.WriteAsync(rows, NodeId, new NodeBeat(DateTimeOffset.UtcNow, []), _stop.Token);
                 await Task.Delay(BeatInterval, _stop.Token);
             }
-            catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
+            catch (Exception e) when (e is RequestFailedException or OperationCanceledException)
             {
                 // A beat that is lost is a beat that is lost.
             }

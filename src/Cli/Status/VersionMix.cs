@@ -3,42 +3,28 @@ using Baton.Core.Cluster;
 
 namespace Baton.Cli.Status;
 
-/// <summary>Finds servers that are older than <see cref="Releases.Previous"/> beside servers of this release.</summary>
+/// <summary>Finds servers that this release does not work with: see <see cref="Releases.Accepts"/>.</summary>
 internal static class VersionMix
 {
-    private static readonly Version Previous = new(0, (int)Releases.Previous, 0);
-    private static readonly Version Current = new(0, (int)Releases.Current, 0);
-
-    /// <summary>One problem, or none. A cluster that is old as a whole has none.</summary>
+    /// <summary>One problem, or none.</summary>
     public static IEnumerable<Problem> Problems(TopologyView topology, GatewayVersion? gateway)
     {
         // A node that has just joined has not reported its version yet.
         var servers = topology.Nodes.Where(n => n is { Failed: false, ProgramVersion: not null })
-            .Select(n => new Server($"node {n.NodeId}", n.ProgramVersion))
-            .Prepend(new Server("the control plane", topology.ProgramVersion))
+            .Select(n => (Name: $"node {n.NodeId}", Version: n.ProgramVersion))
+            .Prepend((Name: "the control plane", Version: topology.ProgramVersion))
             .ToList();
         if (gateway is { Responded: true })
         {
-            servers.Add(new Server("the gateway", gateway.ProgramVersion));
+            servers.Add(("the gateway", gateway.ProgramVersion));
         }
 
-        var old = servers.Where(s => s.IsTooOld).Select(s => s.ToString()).ToList();
-        if (old.Count > 0 && servers.Find(s => s.Number >= Current) is { } newer)
+        var old = servers.Where(s => !Releases.Accepts(s.Version)).Select(s => $"{s.Name} ({s.Version ?? "no version"})").ToList();
+        if (old.Count > 0)
         {
             yield return new(
-                $"Too old to run beside {newer}: {InWords.Few(old)}.",
-                $"Stop the old servers and start them with {newer.Reported}, or go back and upgrade one release at a time.");
+                $"Too old for Baton {ProgramVersion.Number}: {InWords.Few(old)}.",
+                "Upgrade them as docs/operate/upgrade.md describes. Until then, use the `baton` of their release.");
         }
-    }
-
-    /// <summary>Versions before 0.4.0 report none.</summary>
-    private sealed record Server(string Name, string? Reported)
-    {
-        public Version? Number => Version.TryParse(Reported?.Split('-')[0], out var number) ? number : null;
-
-        /// <summary>A version that is not a number, as a private build may report, says nothing about its age.</summary>
-        public bool IsTooOld => Reported is null || (Number is { } number && number < Previous);
-
-        public override string ToString() => $"{Name} ({Reported ?? "0.3.0 or older"})";
     }
 }

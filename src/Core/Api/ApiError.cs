@@ -229,7 +229,7 @@ public sealed record Problem(
     /// <summary>The name of the [limit](reference/limits.md) that the request exceeded.</summary>
     public string? Limit { get; init; }
 
-    /// <summary>Which of several errors with this code it is. Most have none, and 0.9.0 sends none.</summary>
+    /// <summary>Which of several errors with this code it is. Most have none.</summary>
     public ErrorReason? Reason { get; init; }
 
     /// <summary>The body that says <paramref name="error"/>.</summary>

@@ -19,12 +19,9 @@ public static class BatonHeaders
 
     /// <summary>
     /// With any value, an offset lookup must cover every write that was acknowledged before it, by any node of any cluster. A cluster that
-    /// is not the primary responds <c>ReplicateViolation</c>. Nodes before 0.8.0 ignore it.
+    /// is not the primary responds <c>ReplicateViolation</c>.
     /// </summary>
     public const string Barrier = "X-Baton-Barrier";
-
-    /// <summary>In the response that opens a link: a batch may name its sender and its deadline. Nodes before 0.8.0 omit it.</summary>
-    public const string ReadsSenders = "X-Baton-Reads-Senders";
 
     /// <summary>On a deletion of messages: the leader waits for no secondary, unless the partition has RPO 0.</summary>
     public const string NoWait = "X-Baton-No-Wait";

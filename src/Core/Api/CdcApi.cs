@@ -64,9 +64,7 @@ public enum CdcPhase
     /// <summary>The target answers, but takes nothing from here: it is not configured as secondary of this cluster yet, or not any more.</summary>
     Refused,
 
-    /// <summary>
-    /// Said by nodes of earlier versions: what is to be sent next has been deleted from the log, and they do not go on without it.
-    /// </summary>
+    /// <summary>The next records were deleted before they were sent. Only stored heartbeats of early releases have it.</summary>
     HistoryGone,
 
     /// <summary>The target was promoted in this cluster's place.</summary>
@@ -85,7 +83,7 @@ public enum CdcPhase
 /// <param name="Missing">
 /// Ranges of the source's log that were deleted before they could be sent to the target; absent if there are none.
 /// </param>
-/// <param name="BroadcastId">The task's broadcast id; absent from nodes of earlier versions.</param>
+/// <param name="BroadcastId">The task's broadcast id.</param>
 public sealed record CdcProgress(
     string TargetCluster,
     CdcPhase Phase,

@@ -159,12 +159,12 @@ public sealed record TopologyView(string ClusterId, long Version, ClusterRole Ro
     /// <summary>Holds failovers back; absent where none does.</summary>
     public PauseView? Pause { get; init; }
 
-    /// <summary>The version of the control plane. Absent before 0.4.0.</summary>
+    /// <summary>The version of the control plane.</summary>
     public string? ProgramVersion { get; init; }
 }
 
 /// <summary>A node of a topology.</summary>
-/// <schema name="programVersion">description: 'The version in its last heartbeat. Absent before 0.4.0, and as it joins or leaves.'</schema>
+/// <schema name="programVersion">description: 'The version in its last heartbeat. Absent as it joins or leaves.'</schema>
 public sealed record NodeView(
     string NodeId,
     Uri Endpoint,
@@ -187,7 +187,7 @@ public sealed record NodeView(
 public sealed record ChannelView(
     string Name, string? Leader, long Term, IReadOnlyList<ReplicaView> Replicas, ChannelAvailability Status, long? TopicId = null)
 {
-    /// <summary>The Kafka name of its topic; absent for a channel without a topic, and before 0.5.0.</summary>
+    /// <summary>The Kafka name of its topic; absent for a channel without a topic.</summary>
     public string? Topic { get; init; }
 
     /// <summary>Its partition of that topic.</summary>
@@ -222,7 +222,7 @@ public enum ChannelAvailability
 /// <param name="Offline">
 /// The channels without a leader, because no live node is available. A channel in neither list does not exist.
 /// </param>
-/// <param name="ClusterId">The cluster of these nodes; the first release omits it.</param>
+/// <param name="ClusterId">The cluster of these nodes.</param>
 /// <param name="Others">The live nodes that lead nothing, at term 0. They serve the next route if all leaders are down.</param>
 /// <param name="Trace">The last failover that was traced; null where none was.</param>
 public sealed record RouteView(
@@ -265,15 +265,8 @@ public sealed record RouteEntry(Uri Endpoint, string NodeId, long Term, long? In
 public sealed record JoinNodeRequest(
     Uri Endpoint, string? Zone = null, int? Capacity = null, string? Instance = null, bool KnowsJournal = false) : IRequestBody
 {
-    /// <summary>It supports Kafka's consumer protocol (KIP-848).</summary>
-    public bool KnowsConsumerProtocol { get; init; }
-
-    /// <summary>Its feature level: 5 for 0.5.0, 6 for 0.6.0. Earlier versions omit it.</summary>
+    /// <summary>The minor number of its release, such as 11. A node below the previous release is refused.</summary>
     public int? Level { get; init; }
-
-    /// <summary>The level that the state records for this join.</summary>
-    [JsonIgnore]
-    public FeatureLevel FeatureLevel => NodeState.LevelOf(Level, KnowsConsumerProtocol, KnowsJournal);
 }
 
 /// <summary>The node's incarnation, its current assignments, and the cluster's replication status.</summary>
@@ -282,36 +275,20 @@ public sealed record JoinNodeResponse(string NodeId, long Incarnation, IReadOnly
     /// <summary>The metadata leader; absent while there is none.</summary>
     public LeaderHint? Metadata { get; init; }
 
-    /// <summary>The settings with which the node monitors other nodes; the first release omits it.</summary>
+    /// <summary>The settings with which the node monitors other nodes.</summary>
     public WatchRules? Watch { get; init; }
 
     /// <summary>How long the logs of deleted topics are retained.</summary>
     public long? RetainDeletedMs { get; init; }
 
-    /// <summary>The value of <c>Replication:RefuseWritesWhenSuperseded</c>. Versions before 0.8.0 cannot end a wait.</summary>
+    /// <summary>The value of <c>Replication:RefuseWritesWhenSuperseded</c>.</summary>
     public bool WaitsForPeer { get; init; }
 
-    /// <summary>Every node of the cluster knows the journal.</summary>
+    /// <summary>No node of the cluster has declined the journal. Only nodes of 0.10.0 read it.</summary>
     public bool UsesJournal { get; init; }
-
-    /// <summary>Every node of the cluster supports Kafka's consumer protocol. Only nodes of 0.4.0 read it.</summary>
-    public bool ServesConsumerProtocol { get; init; }
-
-    /// <summary>The lowest feature level among the nodes of the cluster.</summary>
-    public int? Level { get; init; }
 
     /// <summary>As in the route. A node opens channels before it reads the state or the metadata.</summary>
     public IReadOnlyDictionary<string, string>? TopicNames { get; init; }
-
-    /// <summary>The cluster has at least this level.</summary>
-    [JsonIgnore]
-    public FeatureLevel FeatureLevel => this switch
-    {
-        { Level: { } level } => (FeatureLevel)level,
-        { ServesConsumerProtocol: true } => FeatureLevel.Version04,
-        { UsesJournal: true } => FeatureLevel.Version03,
-        _ => FeatureLevel.Initial,
-    };
 }
 
 /// <summary>The control plane's settings with which a node monitors other nodes.</summary>
@@ -323,7 +300,7 @@ public sealed record WatchRules(int HeartbeatTimeoutMs, long ReadyLag, LeaderPol
     /// <summary>The defaults of these settings.</summary>
     public static WatchRules Default { get; } = new(3_000, 10_000);
 
-    /// <summary>Failover:PingTimeoutMs; 0 for off. It is 0, for off, from a control plane that does not have the setting.</summary>
+    /// <summary>Failover:PingTimeoutMs; 0 for off.</summary>
     public int PingTimeoutMs { get; init; }
 }
 
@@ -359,9 +336,7 @@ public sealed record HeartbeatChannel(
     /// <summary>On a leader: records deleted before they could be sent to or from this cluster.</summary>
     public IReadOnlyList<MissingRecords>? Missing { get; init; }
 
-    /// <summary>
-    /// On a replica that is not following: milliseconds since it last accepted data from its leader. Nodes of earlier versions omit it.
-    /// </summary>
+    /// <summary>On a replica that is not following: milliseconds since it last accepted data from its leader.</summary>
     public long? AwayMs { get; init; }
 }
 
@@ -442,7 +417,7 @@ public sealed record UrgentFailoverMessage(
 /// <summary>Body of queue <c>routine-reconcile</c>.</summary>
 public sealed record RoutineReconcileMessage(string EventId, string Reason, DateTimeOffset RequestedAt, ReconcileScope? Scope = null)
 {
-    /// <summary>A sweep of the replicas is enough. A control plane up to 0.7.0 ignores this, and reconciles the nodes too.</summary>
+    /// <summary>A sweep of the replicas is enough.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ReplicasOnly { get; init; }
 }

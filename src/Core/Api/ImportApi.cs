@@ -13,7 +13,7 @@ public sealed record ImportWrite(long TopicId, long From, long To, long Start)
     /// <summary>The highest end offset. It leaves half of <see cref="ExactNumbers"/> for later records and gaps.</summary>
     public const long MaxOffset = ExactNumbers.End / 2;
 
-    /// <summary>The source's end offset, or 0. The leader reserves time ticks up to it. Nodes up to 0.8.0 reject it.</summary>
+    /// <summary>The source's end offset, or 0. The leader reserves time ticks up to it.</summary>
     public long End { get; init; }
 
     /// <summary>How long a write that has overtaken its predecessor waits for it at the leader.</summary>

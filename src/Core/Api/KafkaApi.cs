@@ -2,21 +2,16 @@ using System.Text.Json.Serialization;
 
 namespace Baton.Core.Api;
 
-/// <summary>
-/// <c>POST /channels/fetch</c>: record batches of several channels, for a gateway that passes them on to a Kafka client.
-/// </summary>
+/// <summary>A read of record batches of several channels, for a gateway that passes them on to a Kafka client.</summary>
 /// <param name="Channels">The channels, all led by the node that is asked: 1 to <see cref="MaxChannels"/>.</param>
 /// <param name="WaitMs">How long to wait for something to show.</param>
-/// <param name="MinBytes">The answer comes when there are so many, or a channel has more than fits.</param>
 /// <param name="MaxBytes">Bytes of the answer, but for one batch that is larger.</param>
 /// <param name="Isolation">What is visible.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record FetchRequest(
     IReadOnlyList<ChannelToFetch>? Channels,
     int WaitMs = 0,
-    int MinBytes = 1,
     int MaxBytes = int.MaxValue,
-    Isolation Isolation = Isolation.Committed) : IRequestBody
+    Isolation Isolation = Isolation.Committed)
 {
     /// <summary>The most channels of one request.</summary>
     public const int MaxChannels = 1_000;
@@ -27,17 +22,11 @@ public sealed record FetchRequest(
 /// <param name="FromLsn">The first LSN wanted.</param>
 /// <param name="Term">Its term by the route; 0 where that is not known.</param>
 /// <param name="MaxBytes">Bytes of it.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ChannelToFetch(string Channel, long FromLsn, long Term = 0, int MaxBytes = int.MaxValue)
 {
-    /// <summary>The topic that it must carry; 0 for any. Only the link has it.</summary>
-    [JsonIgnore]
+    /// <summary>The topic that it must carry; 0 for any.</summary>
     public long TopicId { get; init; }
 }
-
-/// <summary>The JSON in front of the batches.</summary>
-/// <param name="Channels">As asked for, in that order.</param>
-public sealed record FetchHead(IReadOnlyList<FetchedChannel> Channels);
 
 /// <summary>What there is of a channel.</summary>
 /// <param name="Channel">The channel.</param>
@@ -103,11 +92,11 @@ public sealed record FoundOffset(string Channel, ApiErrorCode? Error, long Lsn =
     public DateTimeOffset? UpgradedAt { get; init; }
 
     /// <summary>
-    /// With timestamp -2: the LSNs that promotions, restores and repairs have skipped, in order. Nodes up to 0.7.0 omit it.
+    /// With timestamp -2: the LSNs that promotions, restores and repairs have skipped, in order.
     /// </summary>
     public IReadOnlyList<Replication.LsnRange>? Gaps { get; init; }
 
-    /// <summary>With timestamp −2: how far the log is, to compare it with another cluster's. A leader up to 0.7.0 omits it.</summary>
+    /// <summary>With timestamp −2: how far the log is, to compare it with another cluster's.</summary>
     public Mirror.PartitionPosition? Position { get; init; }
 
     /// <summary>

@@ -13,7 +13,7 @@ public sealed record KafkaBatch(ReadOnlyMemory<byte> Bytes, int Count, KafkaStam
     /// <summary>The content type of an append whose body is a batch.</summary>
     public const string MediaType = "application/vnd.kafka.recordbatch";
 
-    /// <summary>The content type of a batch that <see cref="IsPipelined"/>. Older nodes ignore the parameter.</summary>
+    /// <summary>The content type of a batch that <see cref="IsPipelined"/>.</summary>
     public const string PipelinedMediaType = $"{MediaType}; pipelined=true";
 
     /// <summary>

@@ -53,10 +53,10 @@ public sealed record MetadataAnswer(
     GroupView? Group = null,
     string? Next = null)
 {
-    /// <summary>With topics: what they get where they have no value of their own. Earlier versions leave it out.</summary>
+    /// <summary>With topics: what they get where they have no value of their own.</summary>
     public TopicDefaults? Defaults { get; init; }
 
-    /// <summary>With a page of topics or group configs: the responding node's settings. Versions before 0.4.0 leave it out.</summary>
+    /// <summary>With a page of topics or group configs: the responding node's settings.</summary>
     public BrokerSettings? Broker { get; init; }
 
     /// <summary>From the leader under RPO 0: the LSN that every secondary has.</summary>
@@ -76,10 +76,10 @@ public sealed record MetadataAnswer(
 public sealed record DeletedTopicView(
     string Name, string KafkaName, long TopicId, int Partitions, bool WasRetired, DateTimeOffset DeletedAt, DateTimeOffset RestorableUntil)
 {
-    /// <summary>Its <c>max.compaction.lag.ms</c>, if that applies. From 0.10.0 on.</summary>
+    /// <summary>Its <c>max.compaction.lag.ms</c>, if that applies.</summary>
     public long? DeadlineMs { get; init; }
 
-    /// <summary>The restore that has replaced it together with other topics or groups. From 0.10.0 on.</summary>
+    /// <summary>The restore that has replaced it together with other topics or groups.</summary>
     public string? ReplacedBy { get; init; }
 }
 
@@ -89,7 +89,7 @@ public sealed record DeletedTopicView(
 /// <param name="Lsn">The LSN of the node's replica.</param>
 /// <param name="Term">The term that the node knows.</param>
 /// <param name="AgeMs">Time since the replica was last known to be in sync; 0 at the leader, absent before the first sync.</param>
-/// <param name="Hash">Hash of the replica at exactly lsn, if requested.</param>
+/// <param name="Hash">Hash of the replica at exactly lsn, if requested. Absent while the nodes run different releases.</param>
 /// <param name="Leader">The leader, as far as the node knows.</param>
 /// <param name="Problem">Why the replica is not advancing, if it is stuck.</param>
 public sealed record MetadataStatus(string NodeId, string Role, long Lsn, long Term, long? AgeMs, string? Hash = null, LeaderHint? Leader = null, string? Problem = null)
@@ -168,7 +168,7 @@ public sealed record GroupView(
     /// <summary>The server-side assignor of such a group.</summary>
     public string? Assignor { get; init; }
 
-    /// <summary>With <c>live=true</c>: false if no coordinator served the read, so this is what was stored. 0.6.0 leaves it out.</summary>
+    /// <summary>With <c>live=true</c>: false if no coordinator served the read, so this is what was stored.</summary>
     public bool? IsLive { get; init; }
 }
 

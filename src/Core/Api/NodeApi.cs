@@ -235,7 +235,7 @@ public sealed record ReplicateRequest(string ClusterId, string Channel, IReadOnl
 /// <summary>The result of a replicate request. All records are durable or were duplicates.</summary>
 public sealed record ReplicateResponse(int Appended, int Ignored, ReplicateCheckpoint? Checkpoint, long LastLsn)
 {
-    /// <summary>For a request without records: what the channel has. Older versions omit it.</summary>
+    /// <summary>For a request without records: what the channel has.</summary>
     public TargetKnowledge? Knowledge { get; init; }
 }
 

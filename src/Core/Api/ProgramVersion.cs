@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace Baton.Core.Api;
 
-/// <summary>The version of the running program. Programs before 0.4.0 report none to others.</summary>
+/// <summary>The version of the running program.</summary>
 public static class ProgramVersion
 {
     /// <summary>What <c>--version</c> prints: the number, then a plus sign and the commit if the build recorded one.</summary>

@@ -2,12 +2,6 @@ using System.Text.Json.Serialization;
 
 namespace Baton.Core.Api;
 
-/// <summary><c>POST /channels/{ch}/replicas/{nodeId}</c>: a follower tells its leader how far it is.</summary>
-/// <param name="Term">The term at which it follows.</param>
-/// <param name="FlushedLsn">The last LSN on its disk.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-public sealed record ReplicaProgressRequest(long Term, long FlushedLsn) : IRequestBody;
-
 /// <summary><c>POST /replicas/{ch}/connect</c>: binds a recovery session to a replica.</summary>
 /// <param name="SessionId">Above 0. A higher id supersedes the bound session.</param>
 /// <param name="Epoch">The term at which the session was created.</param>

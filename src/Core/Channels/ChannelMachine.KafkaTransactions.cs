@@ -52,12 +52,7 @@ public sealed partial class ChannelMachine
     /// <summary>What the partition has for a coordinator's request. The caller adds how far it is mirrored.</summary>
     public PartitionTransactions DescribeTransactions(PartitionsRequest request)
     {
-        var marker = _markers.Find(request.ProducerId) is { } last && last.TxnId == request.TxnId ? last : (LastMarker?)null;
-        var lastLsn = _transactions.TryGetOpen(request.TxnId, out var session) ? session.LastLsn : marker?.LastLsn ?? 0;
-
-        // After a promotion a producer's markers may be written out of order. Only the latest transaction's is remembered.
-        var markerLsn = marker?.Lsn ?? (request.Commit is null ? 0 : LastLsn);
-        var found = new PartitionTransactions(lastLsn, markerLsn, MirroredLsn: 0, AckedLsn: 0);
+        var found = new PartitionTransactions(MirroredLsn: 0);
         return request.SinceTxnId is not { } since ? found : found with
         {
             Open = OpenKafkaTransactions,

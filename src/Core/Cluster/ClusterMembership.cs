@@ -27,7 +27,6 @@ public static class ClusterMembership
     /// <param name="instance">The id that its process drew at its start, if it says one.</param>
     /// <param name="policy">Which of several equally good nodes leads a channel that was offline.</param>
     /// <param name="knowsJournal">See <see cref="JoinNodeRequest"/>.</param>
-    /// <param name="knowsConsumerProtocol">See <see cref="JoinNodeRequest.KnowsConsumerProtocol"/>.</param>
     /// <param name="level">See <see cref="JoinNodeRequest.Level"/>.</param>
     /// <returns>The state; with a 409 where the node was removed and its process has not ended since.</returns>
     public static JoinResult Join(
@@ -39,7 +38,6 @@ public static class ClusterMembership
         string? instance = null,
         LeaderPolicy policy = LeaderPolicy.PreferCoordinator,
         bool knowsJournal = false,
-        bool knowsConsumerProtocol = false,
         int? level = null)
     {
         ArgumentNullException.ThrowIfNull(state);
@@ -57,7 +55,6 @@ public static class ClusterMembership
         {
             Draining = before is { RemovedAt: null, Draining: true },
             KnowsJournal = knowsJournal,
-            KnowsConsumerProtocol = knowsConsumerProtocol,
             Level = level,
         };
         var joined = state with

@@ -19,28 +19,20 @@ public sealed record ClusterState(
     /// <summary>Holds failovers back; null where none does. One whose time is over may stand here for a moment.</summary>
     public FailoverPause? Pause { get; init; }
 
-    /// <summary>Kafka names that channels do not tell: a <see cref="TopicNameIndex"/>. A control plane before 0.5.0 drops it.</summary>
+    /// <summary>Kafka names that channels do not tell: a <see cref="TopicNameIndex"/>.</summary>
     public IReadOnlyDictionary<string, string>? TopicNames { get; init; }
 
     /// <summary>The channels in whose logs the last scan has found damage; null if there is none.</summary>
     public IReadOnlyList<string>? Damaged { get; init; }
 
-    /// <summary>No node below this level may join, since it could not read what is stored. Null until a feature has needed that.</summary>
+    /// <summary>No node below this level may join, since it could not read what is stored.</summary>
     public int? RequiredLevel { get; init; }
 
     /// <summary>The channels of the clients: what clusters replicate, what broadcasts go to, and what a configuration names.</summary>
     [JsonIgnore]
     public IEnumerable<KeyValuePair<string, ChannelState>> PChannels => Channels.Where(c => !MetadataChannel.Is(c.Key));
 
-    /// <summary>The lowest level of a member. Failed nodes count, because they may come back.</summary>
-    [JsonIgnore]
-    public FeatureLevel FeatureLevel =>
-        Nodes.Values.Where(n => n.RemovedAt is null).Select(n => n.FeatureLevel).DefaultIfEmpty(FeatureLevel.Initial).Min();
-
-    /// <summary>
-    /// Every member agrees to the journal, so channels enter it when they are next opened. The level does not tell that: a node of any
-    /// level declines with <c>Node:UseJournal=false</c>.
-    /// </summary>
+    /// <summary>No member has declined the journal. Only nodes of 0.10.0 can, and only they read this.</summary>
     [JsonIgnore]
     public bool UsesJournal => Nodes.Count > 0 && Nodes.Values.All(n => n.KnowsJournal || n.RemovedAt is not null);
 
@@ -94,20 +86,12 @@ public sealed record NodeState(
     DateTimeOffset? RemovedAt = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Left = false)
 {
-    /// <summary>What its last join said. A control plane of an earlier version drops it.</summary>
+    /// <summary>What its last join said.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool KnowsJournal { get; init; }
 
-    /// <summary>As <see cref="KnowsJournal"/>, for Kafka's consumer protocol.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool KnowsConsumerProtocol { get; init; }
-
-    /// <summary>The <see cref="JoinNodeRequest.Level"/> of its last join, unless <see cref="Releases.Raise"/> has set it.</summary>
+    /// <summary>The <see cref="JoinNodeRequest.Level"/> of its last join, or what <see cref="Releases.FailOldMembers"/> has set.</summary>
     public int? Level { get; init; }
-
-    /// <summary>What it can read and lead.</summary>
-    [JsonIgnore]
-    public FeatureLevel FeatureLevel => LevelOf(Level, KnowsConsumerProtocol, KnowsJournal);
 
     /// <summary>Its failover, while a pause holds that back (<see cref="HeldFailovers"/>).</summary>
     public HeldFailover? HeldBack { get; init; }
@@ -126,15 +110,6 @@ public sealed record NodeState(
     /// <summary>It is a member and not marked failed: what it leads, it serves.</summary>
     [JsonIgnore]
     public bool IsLive => !Failed && RemovedAt is null;
-
-    /// <summary>Without a level, each flag stands for the release that added it.</summary>
-    internal static FeatureLevel LevelOf(int? level, bool knowsConsumerProtocol, bool knowsJournal) => level switch
-    {
-        { } number => (FeatureLevel)number,
-        _ when knowsConsumerProtocol => FeatureLevel.Version04,
-        _ when knowsJournal => FeatureLevel.Version03,
-        _ => FeatureLevel.Initial,
-    };
 }
 
 /// <summary>A channel's leadership.</summary>

@@ -1,6 +1,6 @@
 namespace Baton.Core.Cluster;
 
-/// <summary>How much a node writes, by its last heartbeat. Absent before 0.5.0, and as it joins or leaves.</summary>
+/// <summary>How much a node writes, by its last heartbeat. Absent as it joins or leaves.</summary>
 /// <param name="BytesPerSecond">What it has written to its journal, averaged over about a minute.</param>
 /// <param name="Cores">The processors that it may use.</param>
 /// <param name="WritesPerSecond">Blocks written to its journal, averaged over a few seconds.</param>

@@ -16,7 +16,7 @@ public sealed record ReadLease(TimeSpan Duration)
 
     /// <summary>
     /// Counted by the successor, from a moment after which no check can succeed. Its clock may run a quarter faster. Nodes of different
-    /// releases rely on each other's waits, so neither lease may change without a new <see cref="FeatureLevel"/>.
+    /// releases rely on each other's waits, so neither lease may change while the previous release runs.
     /// </summary>
     public TimeSpan Wait => Duration * 1.25;
 }

@@ -6,16 +6,16 @@ namespace Baton.Core.Cluster;
 /// <summary>A node's last heartbeat: its own account of what it does.</summary>
 /// <param name="At">When it came (UTC), by the control plane's clock.</param>
 /// <param name="Channels">What it said of the node's channels; empty where that was too much to keep.</param>
-/// <param name="ProgramVersion">The node's version; null before 0.4.0, and where the control plane wrote the heartbeat for it.</param>
+/// <param name="ProgramVersion">The node's version; null where the control plane wrote the heartbeat for it.</param>
 public sealed record NodeBeat(DateTimeOffset At, IReadOnlyList<HeartbeatChannel> Channels, string? ProgramVersion = null)
 {
     // Built at the first lookup. It is kept beside the list, so that it takes no part in a record's equality or copies.
     private static readonly ConditionalWeakTable<IReadOnlyList<HeartbeatChannel>, ILookup<string, HeartbeatChannel>> ByName = [];
 
-    /// <summary>The node's load; null before 0.5.0, and where the control plane wrote the heartbeat for it.</summary>
+    /// <summary>The node's load; null where the control plane wrote the heartbeat for it.</summary>
     public NodeLoad? Load { get; init; }
 
-    /// <summary>The node's clients are being kept waiting, so background work should yield. False before 0.7.0.</summary>
+    /// <summary>The node's clients are being kept waiting, so background work should yield.</summary>
     public bool ClientsWait { get; init; }
 
     /// <summary>What it says of one channel. Callers ask for every channel, so this does not search the list.</summary>

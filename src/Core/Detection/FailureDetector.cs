@@ -35,9 +35,6 @@ public sealed class FailureDetector(string observer)
     /// <summary>The reporter of missed heartbeats, whoever observed them. No cooldown applies to it.</summary>
     public const string HeartbeatReporter = "heartbeat-sweep";
 
-    /// <summary>The function app as an observer. No node has this id.</summary>
-    public const string ControlPlane = "";
-
     private (HeartbeatWitness Witness, TimeSpan Timeout)? _heartbeats;
 
     /// <summary>Says whom to ping and when to ask other nodes. Their result goes to <see cref="Probed"/>.</summary>
@@ -60,7 +57,7 @@ public sealed class FailureDetector(string observer)
     }
 
     /// <summary>Whether this observer polls every node's heartbeats. Any other polls only those of the metadata leader.</summary>
-    public bool MonitorsAll(ClusterState state) => observer == ControlPlane || observer == MetadataLeaderOf(state);
+    public bool MonitorsAll(ClusterState state) => observer == MetadataLeaderOf(state);
 
     /// <summary>The live nodes whose heartbeats this observer polls.</summary>
     public IReadOnlyList<string> Monitored(ClusterState state)

@@ -1,6 +1,6 @@
 namespace Baton.Core.Drill;
 
-/// <summary>Which access tokens a program accepts. Absent before 0.5.0.</summary>
+/// <summary>Which access tokens a program accepts.</summary>
 /// <param name="Digest">Equal where issuers, audiences, claims and superusers mean the same. <c>off</c> without an issuer.</param>
 /// <param name="HasKeys">It has fetched the signing keys of the issuer.</param>
 public sealed record OidcSummary(string Digest, bool HasKeys)

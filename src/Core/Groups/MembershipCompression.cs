@@ -11,13 +11,13 @@ namespace Baton.Core.Groups;
 /// </summary>
 public static class MembershipCompression
 {
-    /// <summary>Versions before 0.4.0 write records of 1 MiB. The rest is for the group's name.</summary>
+    /// <summary>A plain membership and the group's name fit into 1 MiB.</summary>
     private const int PlainBytes = (1024 - 33) * 1024;
 
     private const int Quality = 4;
     private const int WindowBits = 22;
 
-    /// <summary>Compressed if it is too large for versions before 0.4.0, and otherwise the same object.</summary>
+    /// <summary>Compressed if it is large, and otherwise the same object.</summary>
     public static GroupMembership CompressIfLarge(this GroupMembership membership)
     {
         var writer = new SnapshotWriter();

@@ -54,9 +54,6 @@ public abstract record HttpRoute
     /// <summary>A setting opens it to anyone.</summary>
     public bool MayBeAnonymous { get; init; }
 
-    /// <summary>Only older releases call it.</summary>
-    public bool IsDeprecated { get; init; }
-
     /// <summary>The parameters of its path, its query and its headers.</summary>
     public IReadOnlyList<RouteParameter> Parameters
     {
@@ -96,9 +93,6 @@ public abstract record HttpRoute
 
     /// <summary>The same request, for a client with a type of its own for the response.</summary>
     public HttpRoute<TView> As<TView>() => new(this, Body);
-
-    /// <summary>A GET of the path, to learn a server's release: it responds 405 if it has the route, and 404 otherwise.</summary>
-    public HttpRoute<object> AsProbe() => new(this, body: null) { Method = HttpMethod.Get };
 
     /// <inheritdoc/>
     public sealed override string ToString() => $"{Method} {Filled}";

@@ -71,7 +71,7 @@ public static class InQuery
 
     public static RouteParameter<long> End { get; } = new("end", ParameterPlace.Query)
     {
-        Description = "The source's end offset. Nodes up to 0.8.0 reject it.",
+        Description = "The source's end offset.",
     };
 
     public static RouteParameter<long> From { get; } = new("from", ParameterPlace.Query)
@@ -191,12 +191,6 @@ public static class InQuery
         Minimum = 0,
     };
 
-    public static RouteParameter<string> Mode { get; } = new("mode", ParameterPlace.Query)
-    {
-        IsRequired = true,
-        Schema = "enum: [sync, async]",
-    };
-
     public static RouteParameter<string> Name { get; } = new("name", ParameterPlace.Query)
     {
         Description = "Its name for Kafka clients.",
@@ -271,7 +265,7 @@ public static class InQuery
     public static RouteParameter<int> Shift { get; } = new("shift", ParameterPlace.Query)
     {
         Description = "Starts this many messages after the offset, or before it if negative. The offset is first limited to the "
-            + "log. Messages of open transactions count. Nodes up to 0.7.0 ignore it.",
+            + "log. Messages of open transactions count.",
         Minimum = -1000000,
         Maximum = 1000000,
         Default = 0,
@@ -323,8 +317,6 @@ public static class InQuery
         Description = "Only running operations.",
         Schema = "enum: [running]",
     };
-
-    public static RouteParameter<long> Term { get; } = new("term", ParameterPlace.Query) { IsRequired = true, Minimum = 1 };
 
     public static RouteParameter<string> Text { get; } = new("text", ParameterPlace.Query)
     {

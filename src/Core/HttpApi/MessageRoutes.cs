@@ -218,15 +218,6 @@ public static class MessageRoutes
         Request = [new RouteContent("application/vnd.kafka.recordbatch")],
     };
 
-    /// <summary>Fetches record batches from several channels.</summary>
-    /// <request>Up to 1,000 channels.</request>
-    /// <response code="200">A four-byte length, that many bytes of JSON, then the batches.</response>
-    public static HttpRoute<FetchRequest, RawBody> Fetch { get; } = new(
-        HttpMethod.Post, "/channels/fetch", Caller.Client, RouteTag.Messages)
-    {
-        Right = new(RightScope.InHandler),
-    };
-
     /// <summary>Returns the start or end of several channels, or their LSNs at a timestamp.</summary>
     /// <remarks>A gateway forwards the request to the leader of the first channel.</remarks>
     /// <request>Up to 1,000 channels.</request>

@@ -91,7 +91,7 @@ public static class MetadataRoutes
         [
             InQuery.After,
             InQuery.Max with { Default = 1000 },
-            InQuery.Names with { Description = "Only these topics, separated by commas. Ignored before 0.5.0." },
+            InQuery.Names with { Description = "Only these topics, separated by commas." },
             InQuery.Local,
             InQuery.MinLsn,
         ],

@@ -130,7 +130,7 @@ public static class PairRoutes
         Parameters = [InQuery.Partitions],
     };
 
-    /// <summary>Chooses topics for RPO 0, or ends that. From 0.7.0 on.</summary>
+    /// <summary>Chooses topics for RPO 0, or ends that.</summary>
     /// <remarks>
     /// <c>syncTopics</c> in <c>GET /api/mirror</c> tells when they are safe. Before the first attach, first store a configuration with only
     /// this cluster, and <c>"topics": "all"</c>.
@@ -139,7 +139,7 @@ public static class PairRoutes
     public static HttpRoute<SyncTopicsChange, SyncTopicsChanged> ChangeSyncTopics { get; } =
         new(HttpMethod.Post, HttpRoute.Api + ChangeSyncTopicsPath, Caller.AdminKey, RouteTag.Replication);
 
-    /// <summary>Restores or drops the RPO and the witness that a promotion has suspended. From 0.8.0 on.</summary>
+    /// <summary>Restores or drops the RPO and the witness that a promotion has suspended.</summary>
     /// <remarks>
     /// Send <c>suspended</c> of the configuration with <c>isRestoring</c>, or without the parts to drop. Send it to both clusters.
     /// </remarks>
@@ -147,13 +147,13 @@ public static class PairRoutes
     public static HttpRoute<SuspendedProtection, ReplicateConfigurationView> ReplaceSuspendedProtection { get; } =
         new(HttpMethod.Put, HttpRoute.Api + ReplaceSuspendedProtectionPath, Caller.AdminKey, RouteTag.Replication);
 
-    /// <summary>Tells a primary that was down that no secondary was promoted, so that it accepts writes. From 0.8.0 on.</summary>
+    /// <summary>Tells a primary that was down that no secondary was promoted, so that it accepts writes.</summary>
     /// <response code="200">The status afterwards.</response>
     public static HttpRoute<MirrorStatus> ConfirmPrimary { get; } =
         new(HttpMethod.Post, HttpRoute.Api + ConfirmPrimaryPath, Caller.AdminKey, RouteTag.Replication);
 
     /// <summary>
-    /// Has every live node try what a promotion and the failback need, for the region drill. Changes nothing. From 0.5.0 on.
+    /// Has every live node try what a promotion and the failback need, for the region drill. Changes nothing.
     /// </summary>
     /// <response code="200">The results, also of checks that have failed.</response>
     public static HttpRoute<PairProbeView> ProbeMirror { get; } = new(

@@ -36,15 +36,6 @@ public static class PeerRoutes
         Responses = [new(101)],
     };
 
-    /// <summary>Upgrades the connection to a stream of Kafka batches, for gateways before 0.4.0.</summary>
-    /// <remarks>Requires an HTTP/1.1 upgrade to <c>baton-produce/2</c>.</remarks>
-    /// <response code="101">The connection carries binary frames from here on.</response>
-    public static HttpRoute<NoBody> OpenProduceStream { get; } = new(
-        HttpMethod.Get, "/produce", Caller.Client, RouteTag.BetweenNodes)
-    {
-        Responses = [new(101)],
-    };
-
     /// <summary>Tells a node to lead up to 20,000 channels.</summary>
     /// <remarks>Responds at once and opens the channels in the background.</remarks>
     /// <response code="202">The request is accepted.</response>

@@ -3,38 +3,9 @@ using Baton.Core.Repair;
 
 namespace Baton.Core.HttpApi;
 
-/// <summary>A node's routes for feeds, replica recovery and repair.</summary>
+/// <summary>A node's routes for replica recovery and repair.</summary>
 public static class ReplicaRoutes
 {
-    /// <summary>Opens the WebSocket on which a node before 0.4.0 follows all of its channels that this node leads.</summary>
-    /// <remarks>400 without a WebSocket upgrade.</remarks>
-    /// <response code="101">The link is open.</response>
-    public static HttpRoute<NoBody> OpenFeeds { get; } = new(
-        HttpMethod.Get, "/feeds", Caller.Control, RouteTag.BetweenNodes)
-    {
-        Parameters = [InQuery.Replica with { Description = "The follower's node id." }],
-        Responses = [new(101)],
-    };
-
-    /// <summary>Streams records from a leader to a replica. The stream does not end by itself.</summary>
-    /// <remarks>409 for another term. 429 if the leader already serves 16 replicas.</remarks>
-    /// <response code="200">The stream.</response>
-    public static HttpRoute<RawBody> Follow { get; } = new(
-        HttpMethod.Get, "/channels/{channel}/feed", Caller.Control, RouteTag.BetweenNodes)
-    {
-        Parameters = [InPath.Channel, InQuery.Term, InQuery.Replica, InQuery.Mode],
-        Responses = [new(200, new RouteContent("application/x-baton-feed"))],
-    };
-
-    /// <summary>Reports a replica's progress to its leader.</summary>
-    /// <response code="204">The leader has recorded it.</response>
-    public static HttpRoute<ReplicaProgressRequest, NoBody> ReportProgress { get; } = new(
-        HttpMethod.Post, "/channels/{channel}/replicas/{nodeId}", Caller.Control, RouteTag.BetweenNodes)
-    {
-        Parameters = [InPath.Channel, InPath.NodeId],
-        Responses = [new(204)],
-    };
-
     /// <summary>Returns the range that a leader's log retains.</summary>
     /// <response code="200">The log.</response>
     public static HttpRoute<ChannelHistoryResponse> ReadHistory { get; } = new(

@@ -13,10 +13,9 @@ public static class RestoreRoutes
     public const string UndoRestorePath = "restores/{id}/undo";
     public const string ReadPastPartitionPath = "channels/{name}/past";
 
-    /// <summary>Restores a topic to a point in time, or reports what would return. From 0.8.0 on.</summary>
+    /// <summary>Restores a topic to a point in time, or reports what would return.</summary>
     /// <remarks>
-    /// The operation's id is also the restore's. The same request again joins the running operation. This route and those below
-    /// <c>/api/restores</c> return 409 while a node is older than 0.10.0.
+    /// The operation's id is also the restore's. The same request again joins the running operation.
     /// </remarks>
     /// <request>Up to 16 KiB.</request>
     /// <response code="200">The plan: with <c>dryRun</c>, or if the same request is done and its results are in place.</response>
@@ -27,12 +26,12 @@ public static class RestoreRoutes
         Responses = [RouteResponse.Json<RestorePreview>(200), RouteResponse.Accepted],
     };
 
-    /// <summary>Lists the running and the latest restores. A secondary lists those of its primary. From 0.10.0 on.</summary>
+    /// <summary>Lists the running and the latest restores. A secondary lists those of its primary.</summary>
     /// <response code="200">The restores, oldest first.</response>
     public static HttpRoute<RestoreList> ListRestores { get; } =
         new(HttpMethod.Get, HttpRoute.Api + ListRestoresPath, Caller.FunctionKey, RouteTag.Clusters);
 
-    /// <summary>Returns one restore. From 0.10.0 on.</summary>
+    /// <summary>Returns one restore.</summary>
     /// <remarks>503 while its operation has started, but has not stored the record yet.</remarks>
     /// <response code="200">The restore.</response>
     public static HttpRoute<RestoreView> ReadRestore { get; } = new(
@@ -41,7 +40,7 @@ public static class RestoreRoutes
         Parameters = [InPath.Id],
     };
 
-    /// <summary>Ends a restore before its swap, or accepts the result of an incomplete one. From 0.10.0 on.</summary>
+    /// <summary>Ends a restore before its swap, or accepts the result of an incomplete one.</summary>
     /// <remarks>409 for any other restore that has swapped its topics.</remarks>
     /// <response code="200">The restore afterwards.</response>
     public static HttpRoute<RestoreView> CancelRestore { get; } = new(
@@ -50,7 +49,7 @@ public static class RestoreRoutes
         Parameters = [InPath.Id],
     };
 
-    /// <summary>Returns all topics and groups of a restore to the moment before its swap. From 0.10.0 on.</summary>
+    /// <summary>Returns all topics and groups of a restore to the moment before its swap.</summary>
     /// <remarks>
     /// The undo is a restore with an id of its own. 409 if the restore is not done, another topic has taken the name of a result, or a
     /// replaced topic is no longer kept.
@@ -63,7 +62,7 @@ public static class RestoreRoutes
         Responses = [RouteResponse.Json<RestorePreview>(200), RouteResponse.Accepted],
     };
 
-    /// <summary>Returns the offsets that a partition had at a time. From 0.8.0 on.</summary>
+    /// <summary>Returns the offsets that a partition had at a time.</summary>
     /// <response code="200">Its offsets then and now.</response>
     public static HttpRoute<PastPartition> ReadPastPartition { get; } = new(
         HttpMethod.Get, HttpRoute.Api + ReadPastPartitionPath, Caller.FunctionKey, RouteTag.Clusters)

@@ -36,54 +36,6 @@ public static class RestoreStepRoutes
     public static HttpRoute<RestoreList> RestoresList { get; } =
         new(HttpMethod.Post, "/restores/list", Caller.Control, RouteTag.BetweenNodes);
 
-    /// <summary>Always returns 409. Only a control plane of 0.9.0 or older sends it.</summary>
-    public static HttpRoute<NoBody> RestorePreview { get; } = new(
-        HttpMethod.Post, "/restore/preview", Caller.Control, RouteTag.BetweenNodes)
-    {
-        IsDeprecated = true,
-        Responses = [RouteResponse.Json<Problem>(409)],
-    };
-
-    /// <summary>Always returns 409. Only a control plane of 0.9.0 or older sends it.</summary>
-    public static HttpRoute<NoBody> RestoreCreate { get; } = new(
-        HttpMethod.Post, "/restore/create", Caller.Control, RouteTag.BetweenNodes)
-    {
-        IsDeprecated = true,
-        Responses = [RouteResponse.Json<Problem>(409)],
-    };
-
-    /// <summary>Always returns 409. Only a control plane of 0.9.0 or older sends it.</summary>
-    public static HttpRoute<NoBody> RestoreConfirm { get; } = new(
-        HttpMethod.Post, "/restore/confirm", Caller.Control, RouteTag.BetweenNodes)
-    {
-        IsDeprecated = true,
-        Responses = [RouteResponse.Json<Problem>(409)],
-    };
-
-    /// <summary>Always returns 409. Only a control plane of 0.9.0 or older sends it.</summary>
-    public static HttpRoute<NoBody> RestoreSwap { get; } = new(
-        HttpMethod.Post, "/restore/swap", Caller.Control, RouteTag.BetweenNodes)
-    {
-        IsDeprecated = true,
-        Responses = [RouteResponse.Json<Problem>(409)],
-    };
-
-    /// <summary>Always returns 409. Only a control plane of 0.9.0 or older sends it.</summary>
-    public static HttpRoute<NoBody> RestoreFinish { get; } = new(
-        HttpMethod.Post, "/restore/finish", Caller.Control, RouteTag.BetweenNodes)
-    {
-        IsDeprecated = true,
-        Responses = [RouteResponse.Json<Problem>(409)],
-    };
-
-    /// <summary>Always returns 409. Only a control plane of 0.9.0 or older sends it.</summary>
-    public static HttpRoute<NoBody> RestoreRemove { get; } = new(
-        HttpMethod.Post, "/restore/remove", Caller.Control, RouteTag.BetweenNodes)
-    {
-        IsDeprecated = true,
-        Responses = [RouteResponse.Json<Problem>(409)],
-    };
-
     /// <summary>Finds what a partition had at a time.</summary>
     /// <response code="200">The step is done. Repeat it after a 503.</response>
     public static HttpRoute<RestorePlanStep, PastPartition> RestorePlan { get; } =

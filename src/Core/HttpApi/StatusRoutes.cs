@@ -69,7 +69,7 @@ public static class StatusRoutes
     /// <summary>Returns a page of the topics that the caller may describe, with sizes and write rates.</summary>
     /// <remarks>
     /// For this route and the next three, the metadata leader asks the partitions' leaders. Callers share the result for 2 s. Names and
-    /// offsets are Kafka's. An absent figure is unknown. A metadata leader before 0.5.0 responds 404.
+    /// offsets are Kafka's. An absent figure is unknown.
     /// </remarks>
     /// <response code="200">The result.</response>
     public static HttpRoute<TopicsReport> ReadTopicsReport { get; } = new(

@@ -20,7 +20,7 @@ public static class TopologyRoutes
     public const string DeleteTopicChannelsPath = "topics/channels";
     public const string JoinNodePath = "nodes/{nodeId}";
     public const string RemoveNodePath = "nodes/{nodeId}";
-    public const string BeatPath = "nodes/{nodeId}/heartbeat";
+    public const string LeavePath = "nodes/{nodeId}/heartbeat";
     public const string ReportNodePath = "nodes/{nodeId}/failed";
     public const string ReportNodeAsGatewayPath = "gateway/nodes/{nodeId}/failed";
     public const string DrainNodePath = "nodes/{nodeId}/drain";
@@ -98,8 +98,8 @@ public static class TopologyRoutes
         Responses = [RouteResponse.Accepted],
     };
 
-    /// <summary>Makes the cluster refuse nodes of 0.9.0 or older for good. From 0.10.0 on.</summary>
-    /// <remarks>The metadata leader calls it before it stores the first restore. 409 while such a node is a member.</remarks>
+    /// <summary>Makes the cluster refuse nodes of 0.9.0 or older for good.</summary>
+    /// <remarks>A metadata leader of 0.10.0 calls it before it stores the first restore. 409 while such a node is a member.</remarks>
     /// <response code="204">Such nodes are refused.</response>
     public static HttpRoute<NoBody> RequireRelease { get; } = new(
         HttpMethod.Post, HttpRoute.Api + RequireReleasePath, Caller.FunctionKey, RouteTag.Nodes)
@@ -157,11 +157,11 @@ public static class TopologyRoutes
         Responses = [RouteResponse.Accepted],
     };
 
-    /// <summary>A heartbeat from a node of the first release, or a notice from any node that it is leaving.</summary>
+    /// <summary>Moves the channels of a node that is stopping.</summary>
     /// <request>Up to 8 MiB.</request>
-    /// <response code="200">The node's assignments.</response>
-    public static HttpRoute<HeartbeatRequest, HeartbeatResponse> Beat { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + BeatPath, Caller.FunctionKey, RouteTag.Nodes)
+    /// <response code="200">The channels that other nodes have taken over.</response>
+    public static HttpRoute<HeartbeatRequest, HeartbeatResponse> Leave { get; } = new(
+        HttpMethod.Post, HttpRoute.Api + LeavePath, Caller.FunctionKey, RouteTag.Nodes)
     {
         Parameters = [InPath.NodeId],
     };

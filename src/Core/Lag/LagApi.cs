@@ -62,7 +62,7 @@ public sealed record LagRequest(IReadOnlyDictionary<string, long[]> Channels) : 
 /// <param name="Channels">By channel, the lag at each position. A channel that the node could not measure is left out.</param>
 public sealed record LagResponse(IReadOnlyDictionary<string, ConsumerLag[]> Channels)
 {
-    /// <summary>The same channels as they were measured. Absent before 0.6.0.</summary>
+    /// <summary>The same channels as they were measured.</summary>
     public IReadOnlyDictionary<string, MeasuredLog>? Logs { get; init; }
 }
 

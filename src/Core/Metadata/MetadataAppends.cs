@@ -32,7 +32,7 @@ public static class MetadataAppends
         return prepared;
     }
 
-    // Versions before 0.4.0 bounded a write only as any channel's append, and what they accepted stays accepted.
+    // A write may be as large as any channel's append.
     // Offsets are not counted, so that the commit of the largest group is one atomic append.
     private static bool MayExceedOneBlock(IReadOnlyList<MetadataCommand> commands, AppendRequest encoded, long bytes) =>
         bytes <= WalBatchCodec.MaxSizeBytes - WalBatchCodec.HeaderSizeBytes

@@ -21,7 +21,7 @@ public static class MetadataLimits
     /// <summary>Characters of a setting's value.</summary>
     public const int MaxConfigValueLength = 4_096;
 
-    /// <summary>Members of an HTTP client's group, and of any group before 0.4.0.</summary>
+    /// <summary>Members of an HTTP client's group.</summary>
     public const int MaxGroupMembers = 1_000;
 
     /// <summary>Topics that one member wants to read.</summary>

@@ -49,7 +49,7 @@ public static class MetadataRules
         ? c with { Partitions = c.Partitions ?? partitions, ReplicationFactor = c.ReplicationFactor ?? replicationFactor }
         : command;
 
-    /// <summary>The refusal of a topic whose name is taken. Gateways of 0.9.0 recognise it by its text.</summary>
+    /// <summary>The refusal of a topic whose name is taken.</summary>
     public static ApiError TopicExists(string name) => new(ApiErrorCode.Conflict, $"Topic '{name}' exists. Use it, or delete it first.")
     {
         Reason = new(ErrorReason.TopicExists) { Topic = name },

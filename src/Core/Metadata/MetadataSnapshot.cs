@@ -12,46 +12,8 @@ namespace Baton.Core.Metadata;
 /// </summary>
 public static class MetadataSnapshot
 {
-    /// <summary>
-    /// Written where Kafka's clients have a group. Another one is another hash for the same state.
-    /// </summary>
-    public const int Version = 2;
-
-    /// <summary>
-    /// Without what groups of Kafka's clients have. Written as long as there are none, so that nodes of the version before can read it.
-    /// </summary>
-    public const int VersionBeforeKafka = 1;
-
-    /// <summary>Version 2, followed by what mirroring adds as JSON. Written only once topics are mirrored.</summary>
-    public const int VersionWithMirror = 3;
-
-    /// <summary>
-    /// Version 3, whose mirror section may be JSON's null, followed by users and ACLs as JSON. Written only once there has been a user or
-    /// an ACL.
-    /// </summary>
-    public const int VersionWithUsers = 4;
-
-    /// <summary>
-    /// Version 4, whose users may have LSN 0, followed by Kafka transactions as JSON. Written only once there has been a transactional
-    /// producer or a forced promotion.
-    /// </summary>
-    public const int VersionWithTransactions = 5;
-
-    /// <summary>
-    /// Version 5, whose transactions may be JSON's null, followed by restorable and restored topics as JSON. Written while there are any.
-    /// </summary>
-    public const int VersionWithRestore = 6;
-
-    /// <summary>
-    /// Version 6, whose last section may be JSON's null, followed by the groups of the consumer protocol. Written while there are any.
-    /// </summary>
-    public const int VersionWithModernGroups = 7;
-
-    /// <summary>Version 7, whose last section may be JSON's null, followed by the configs of groups. Written while there are any.</summary>
-    public const int VersionWithGroupConfigs = 8;
-
-    /// <summary>Version 8, followed by the records of restores. Written while there are any.</summary>
-    public const int VersionWithRestoreRecords = 9;
+    /// <summary>The version that is written. <see cref="MetadataSnapshotReader"/> reads all earlier ones too.</summary>
+    public const int Version = 9;
 
     private const int ChecksumBytes = sizeof(uint);
 
@@ -60,19 +22,7 @@ public static class MetadataSnapshot
     {
         ArgumentNullException.ThrowIfNull(state);
         var writer = new SnapshotWriter();
-        var mirror = MirrorSection.Of(state);
-        var transactions = TransactionSection.Of(state.Transactions);
-        var modern = ModernGroupSection.Of(state);
-        var version = !state.Restores.IsEmpty ? VersionWithRestoreRecords
-            : !state.GroupConfigs.IsEmpty ? VersionWithGroupConfigs
-            : modern is not null ? VersionWithModernGroups
-            : state.UsesRestore ? VersionWithRestore
-            : transactions is not null ? VersionWithTransactions
-            : state.UsersLsn > 0 ? VersionWithUsers
-            : mirror is not null ? VersionWithMirror
-            : state.Groups.Values.Any(g => g.Name is not null) ? Version
-            : VersionBeforeKafka;
-        writer.Number(version);
+        writer.Number(Version);
         writer.Number(state.LastLsn);
         writer.Number(state.GenerationFloor);
         writer.Number(state.Topics.Count);
@@ -96,11 +46,8 @@ public static class MetadataSnapshot
         foreach (var (_, group) in state.Groups)
         {
             Write(writer, group);
-            if (version > VersionBeforeKafka)
-            {
-                Write(writer, group.Name);
-                writer.Bytes(group.Membership is null ? [] : JsonSerializer.SerializeToUtf8Bytes(group.Membership, BatonJson.Options));
-            }
+            Write(writer, group.Name);
+            writer.Bytes(group.Membership is null ? [] : JsonSerializer.SerializeToUtf8Bytes(group.Membership, BatonJson.Options));
         }
 
         // By the LSN of the deletion: which one is forgotten next is part of the state.
@@ -112,10 +59,17 @@ public static class MetadataSnapshot
             writer.Number(state.Deleted[name].Generation);
         }
 
-        // Each later version adds one section.
         object?[] sections =
-            [mirror, state.UserTable.ToView(), transactions, RestoreSection.Of(state), modern, state.GroupConfigs.Values, state.Restores];
-        foreach (var section in sections.Take(version - Version))
+        [
+            MirrorSection.Of(state),
+            state.UserTable.ToView(),
+            TransactionSection.Of(state.Transactions),
+            RestoreSection.Of(state),
+            ModernGroupSection.Of(state),
+            state.GroupConfigs.Values,
+            state.Restores,
+        ];
+        foreach (var section in sections)
         {
             writer.Bytes(JsonSerializer.SerializeToUtf8Bytes(section, BatonJson.Options));
         }
@@ -133,7 +87,7 @@ public static class MetadataSnapshot
         try
         {
             var version = new SnapshotReader(content).Number("version");
-            if (version is < VersionBeforeKafka or > VersionWithRestoreRecords)
+            if (version is < 1 or > Version)
             {
                 problem = $"version {version} is unknown";
                 return null;

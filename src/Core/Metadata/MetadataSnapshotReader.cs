@@ -11,6 +11,16 @@ namespace Baton.Core.Metadata;
 /// <summary>Reads what <see cref="MetadataSnapshot"/> writes. What is counted or found by another key is not in the bytes, and made again here. Every failure is a <see cref="Wal.WalFormatException"/>.</summary>
 internal ref struct MetadataSnapshotReader
 {
+    // Version 2 adds each group's Kafka name and membership. Each later one adds a section of JSON, which is null if it is empty.
+    private const int VersionWithKafkaGroups = 2;
+    private const int VersionWithMirror = 3;
+    private const int VersionWithUsers = 4;
+    private const int VersionWithTransactions = 5;
+    private const int VersionWithRestore = 6;
+    private const int VersionWithModernGroups = 7;
+    private const int VersionWithGroupConfigs = 8;
+    private const int VersionWithRestoreRecords = 9;
+
     private static readonly long LastTick = DateTimeOffset.MaxValue.UtcTicks;
     private static readonly ImmutableSortedDictionary<string, string> NoConfig = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
@@ -32,7 +42,7 @@ internal ref struct MetadataSnapshotReader
     private MetadataState State()
     {
         var version = _reader.Number("version");
-        _hasKafka = version > MetadataSnapshot.VersionBeforeKafka;
+        _hasKafka = version >= VersionWithKafkaGroups;
         var lsn = Number("last LSN", 0);
         var floor = Number("generation floor", 0);
         var topics = Topics();
@@ -53,21 +63,21 @@ internal ref struct MetadataSnapshotReader
             order.Add(previous, name);
         }
 
-        var mirror = version < MetadataSnapshot.VersionWithMirror
+        var mirror = version < VersionWithMirror
             ? null
             : JsonSerializer.Deserialize<MirrorSection>(_reader.Bytes("mirroring"), BatonJson.RequestOptions);
-        var users = version < MetadataSnapshot.VersionWithUsers ? UserTable.Empty : Users(version);
-        var transactions = version < MetadataSnapshot.VersionWithTransactions ? CoordinatorState.Empty : Coordinator(version);
-        var restore = version < MetadataSnapshot.VersionWithRestore
+        var users = version < VersionWithUsers ? UserTable.Empty : Users(version);
+        var transactions = version < VersionWithTransactions ? CoordinatorState.Empty : Coordinator(version);
+        var restore = version < VersionWithRestore
             ? null
             : JsonSerializer.Deserialize<RestoreSection>(_reader.Bytes("restorable topics"), BatonJson.RequestOptions);
-        var modern = version < MetadataSnapshot.VersionWithModernGroups
+        var modern = version < VersionWithModernGroups
             ? null
             : JsonSerializer.Deserialize<ModernGroupSection>(_reader.Bytes("consumer protocol groups"), BatonJson.RequestOptions);
-        var groupConfigs = version < MetadataSnapshot.VersionWithGroupConfigs
+        var groupConfigs = version < VersionWithGroupConfigs
             ? null
             : JsonSerializer.Deserialize<GroupConfig[]>(_reader.Bytes("group configs"), BatonJson.RequestOptions);
-        var restores = version < MetadataSnapshot.VersionWithRestoreRecords
+        var restores = version < VersionWithRestoreRecords
             ? null
             : JsonSerializer.Deserialize<RestoreRecord[]>(_reader.Bytes("restores"), BatonJson.RequestOptions);
         var state = _reader.Left > 0 ? throw _reader.Wrong($"{_reader.Left} bytes are left") : MetadataState.Empty with
@@ -96,11 +106,11 @@ internal ref struct MetadataSnapshotReader
 
     private CoordinatorState Coordinator(long version) =>
         JsonSerializer.Deserialize<TransactionSection>(_reader.Bytes("transactions"), BatonJson.RequestOptions)?.ToState()
-        ?? (version > MetadataSnapshot.VersionWithTransactions ? CoordinatorState.Empty : throw _reader.Wrong("the transactions are null"));
+        ?? (version > VersionWithTransactions ? CoordinatorState.Empty : throw _reader.Wrong("the transactions are null"));
 
     private UserTable Users(long version) =>
         JsonSerializer.Deserialize<UsersView>(_reader.Bytes("users"), BatonJson.RequestOptions) is { } view
-        && view.Lsn >= (version == MetadataSnapshot.VersionWithUsers ? 1 : 0)
+        && view.Lsn >= (version == VersionWithUsers ? 1 : 0)
             ? UserTable.Of(view)
             : throw _reader.Wrong("the users have no LSN");
 

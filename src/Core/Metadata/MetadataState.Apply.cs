@@ -185,7 +185,7 @@ public sealed partial record MetadataState
             Modern = null,
         };
 
-    // It also stays a classic group without members. A secondary of an earlier version gets that, and a conversion continues from it.
+    // It also stays a classic group without members. A conversion continues from it.
     private static ConsumerGroup Reconciled(ConsumerGroup? known, UpdateModernGroup c)
     {
         var modern = c.Change.ApplyTo(known?.Modern);

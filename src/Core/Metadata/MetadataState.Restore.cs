@@ -10,7 +10,7 @@ public sealed partial record MetadataState
     /// <summary>The deleted and retired topics that can be restored.</summary>
     public RestorableTopics Restorable { get; internal init; } = RestorableTopics.Empty;
 
-    /// <summary>It has a restorable or a restored topic, so no node before 0.4.0 can read it.</summary>
+    /// <summary>It has a restorable or a restored topic.</summary>
     public bool UsesRestore => Restorable.Count > 0 || !RestoredByLogs.IsEmpty;
 
     /// <summary>The names of the restored topics.</summary>

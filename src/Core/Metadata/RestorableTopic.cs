@@ -32,7 +32,7 @@ public sealed record RestorableTopic(
     /// <summary>It was retired, not deleted.</summary>
     public bool WasRetired { get; init; }
 
-    /// <summary>Null unless it was itself a restored topic. Versions before 0.6.0 ignore it, and write none.</summary>
+    /// <summary>Null unless it was itself a restored topic. Data before 0.6.0 has none.</summary>
     public NameTenure? Tenure { get; init; }
 
     /// <summary>The groups that had offsets on it.</summary>

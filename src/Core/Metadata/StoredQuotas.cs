@@ -4,9 +4,7 @@ using Baton.Core.Users;
 namespace Baton.Core.Metadata;
 
 /// <summary>
-/// Stores each quota as a <see cref="GroupConfig"/> under a reserved name, with the halves of its rate as the two values. Versions from
-/// 0.5.0 on replay, snapshot and mirror such a row unchanged, so quotas survive a rollback and a secondary of 0.7.0. Those versions would
-/// stop at a new command, and drop a new field.
+/// Stores each quota as a <see cref="GroupConfig"/> under a reserved name, with the halves of its rate as the two values.
 /// <para>
 /// The name is <c>__baton_quota</c>, the key, the user and the client id, separated by tabs. A user or client id that the quota names
 /// starts with <c>=</c>. The session timeout holds the rate's upper 32 bits, and the heartbeat interval the lower.

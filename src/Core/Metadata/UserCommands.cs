@@ -18,10 +18,6 @@ public sealed record PutUser(
     bool MustBeNew = false,
     string? IfStoredKey = null) : MetadataCommand
 {
-    /// <summary>The commands for a cluster that has a node before 0.6.0.</summary>
-    public static IReadOnlyList<MetadataCommand> WithoutSessionIds(IEnumerable<MetadataCommand> commands) =>
-        [.. commands.Select(c => c is PutUser put ? put with { Verifiers = [.. put.Verifiers.Select(v => v?.WithoutSessionIds()!)] } : c)];
-
     /// <summary>Keeps the keys out of logs.</summary>
     public override string ToString() => $"{nameof(PutUser)} {Name}";
 }

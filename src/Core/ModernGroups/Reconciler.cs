@@ -239,7 +239,6 @@ public sealed class Reconciler(TopicCatalog catalog, int maxMembers)
             return TargetAssignment.Compute(group, catalog);
         }
 
-        // A coordinator before 0.7.0 takes the missing hash for changed topics, and assigns at this member's next heartbeat.
         var key = group.Members.First().Value.Subscription;
         return group with { Subscriptions = group.Subscriptions.SetItem(key, group.Subscriptions[key] with { TopicsHash = null }) };
     }

@@ -31,7 +31,7 @@ public sealed record OffsetResetRequest(string Group, IReadOnlyList<OffsetReset>
 public sealed record OffsetReset(
     string Topic, int Partition, long Offset, long? IfOffset = null, long? TopicId = null, string? Metadata = null)
 {
-    /// <summary>Deletes this offset, given as -1. Nodes up to 0.7.0 reject it.</summary>
+    /// <summary>Deletes this offset, given as -1.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Delete { get; init; }
 }

@@ -110,15 +110,6 @@ public sealed class ReplicaRegistry
         }
     }
 
-    /// <summary>Writes down that the log is free of a session, whose run could not say so.</summary>
-    public void Release(ReplicaKey replica, long sessionId)
-    {
-        lock (_gate)
-        {
-            _log.Record([RecoveryEvent.Of(replica, sessionId, RecoveryEvents.PinsReleased)]);
-        }
-    }
-
     /// <summary>Has a call made on a replica's sender.</summary>
     /// <returns>What it led to; null where no such replica is known.</returns>
     public SenderStep? Change(ReplicaKey replica, Func<ReplicaSender, SenderStep> call)

@@ -31,7 +31,7 @@ public static class DamagedChannels
     {
         var repaired = view.Channels.Where(r => r.Status == RepairStatus.Repaired).Select(r => r.Channel);
 
-        // A node of 0.4.0 does not report the channels that a job which died has left unscanned.
+        // A channel that was never scanned is not known to be whole.
         var finished = view.Scanned + view.Channels.Count(r => r.Status == RepairStatus.Failed);
         return request is { Scan: { } scan } && !view.Running && finished >= scan.Count
             ? repaired.Concat(scan.Except(view.Channels.Select(r => r.Channel), StringComparer.Ordinal))

@@ -16,7 +16,7 @@ public sealed record LoadCheck(string Detail, string? Fix = null)
     /// <summary>Of its capacity, what a node should carry while it leads for the others, and so does most of the cluster's work.</summary>
     private const double MaxGatheredShare = 0.7;
 
-    /// <summary>Null if no node reports its load, as before 0.5.0.</summary>
+    /// <summary>Null if no node reports its load.</summary>
     public static LoadCheck? Of(TopologyView topology)
     {
         ArgumentNullException.ThrowIfNull(topology);

@@ -46,9 +46,7 @@ public sealed record ServiceCheck(
             .Concat(Storage is null ? [] : [Storage])
             .DistinctBy(p => p.Subject, StringComparer.Ordinal);
 
-        // Nodes before 0.5.0 report stored names.
-        var text = new KafkaText(State.FindPartition, _ => null);
-        var others = reported[false].Select(r => r.Problem.Rewrite(text)).Distinct().ToList();
+        var others = reported[false].Select(r => r.Problem).Distinct().ToList();
         var explained = others.Where(p => p.Kind == ServiceProblem.Channel).Select(p => p.Subject).ToHashSet(StringComparer.Ordinal);
         var all = others.Concat(Damaged(explained)).Concat(NotOpened(explained))
             .Concat(Nodes.Where(n => n.Failure is not null).Select(Unreachable))

@@ -76,7 +76,7 @@ public enum NodeCondition
 /// <param name="Replicas">Its other copies.</param>
 public sealed record StatusChannel(string Name, string? Leader, long Term, long? LastLsn, IReadOnlyList<ReplicaView> Replicas)
 {
-    /// <summary>The Kafka name of its topic; absent for a channel without a topic, and before 0.5.0.</summary>
+    /// <summary>The Kafka name of its topic; absent for a channel without a topic.</summary>
     public string? Topic { get; init; }
 
     /// <summary>Its partition of that topic.</summary>

@@ -24,7 +24,7 @@ public sealed record EraseResponse(ErasureResult? Result);
 /// <param name="CompactedLsn">How far it is compacted.</param>
 public sealed record ErasureResult(long ErasedBytes, IReadOnlyList<KeptBytes> Kept, long StartLsn, bool IsPartial, long CompactedLsn)
 {
-    /// <summary>A restore can still undo a removal. Absent before 0.9.0.</summary>
+    /// <summary>A restore can still undo a removal.</summary>
     public bool? CanUndo { get; init; }
 
     /// <summary>The bytes that only wait for time to pass.</summary>

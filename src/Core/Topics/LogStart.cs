@@ -7,7 +7,7 @@ namespace Baton.Core.Topics;
 /// A consumer that stands on one of them has missed nothing, and continues at the start instead of being out of range.
 /// </summary>
 /// <param name="Lsn">The first LSN that is not deleted.</param>
-/// <param name="LastDeletedLsn">What versions up to 0.9.0 use for <c>read_uncommitted</c>. They count aborted messages too.</param>
+/// <param name="LastDeletedLsn">Counts aborted messages too. Nothing reads it, but 0.10.0 requires it in what it parses.</param>
 /// <param name="LastDeletedCommittedLsn">No deleted message is above this, except aborted ones.</param>
 public sealed record LogStart(long Lsn, long LastDeletedLsn, long LastDeletedCommittedLsn)
 {

@@ -103,7 +103,7 @@ public static class TopicConfigRules
             : $"Unknown topic config '{Names.Shown(key)}': give one of Kafka's, as listed in docs/reference/topics.md.";
     }
 
-    // Version 0.4.0 stored any size of a segment, and HTTP clients may go on sending it.
+    // HTTP clients may give any size of a segment.
     private static string? AppliedProblem(IReadOnlyDictionary<string, string> stored, IReadOnlyDictionary<string, string?> changes)
     {
         var set = After(None, changes);

@@ -13,6 +13,6 @@ public sealed record TopicDefaults(int Partitions, int ReplicationFactor, long R
     /// <summary>The default of <c>file.delete.delay.ms</c>.</summary>
     public long RestoreWindowMs { get; init; } = 24 * 60 * 60 * 1_000;
 
-    /// <summary>The settings' own defaults. They are assumed for a node of an earlier version, which reports none.</summary>
+    /// <summary>The settings' own defaults.</summary>
     public static TopicDefaults Standard { get; } = new(1, 3, 7L * 24 * 60 * 60 * 1_000, RetentionBytes: -1);
 }

@@ -143,7 +143,7 @@ public sealed record TransactionPartition(string Topic, int Partition, long Last
 /// <param name="Partition">The partition.</param>
 /// <param name="Offset">As <see cref="CommitOffset.Offset"/>.</param>
 /// <param name="Note">As <see cref="CommitOffset.Note"/>.</param>
-/// <param name="Previous">From the decision on, the offset that it replaced. Only versions before 0.4.0 read it.</param>
+/// <param name="Previous">From the decision on, the offset that it replaced. Nothing reads it, but stored commands have it.</param>
 public sealed record TransactionOffset(string GroupId, string Topic, int Partition, long Offset, string? Note = null, long Previous = 0)
 {
     /// <summary>The version of the request that sent it, and then of the decision that applied it; 0 if it is not known.</summary>

@@ -23,7 +23,7 @@ public sealed record TransactionFound(
     /// <summary>The ongoing transaction has offsets to commit.</summary>
     public bool HasOffsets { get; init; }
 
-    /// <summary>For a Produce, the id of each of its topics that exists, by Kafka's name. Absent before 0.5.0.</summary>
+    /// <summary>For a Produce, the id of each of its topics that exists, by Kafka's name.</summary>
     public IReadOnlyDictionary<string, long>? TopicIds { get; init; }
 }
 
@@ -40,12 +40,9 @@ public sealed record PartitionsRequest(
 public sealed record PartitionsResponse(
     IReadOnlyDictionary<string, PartitionTransactions> Partitions, IReadOnlyDictionary<string, string> Errors);
 
-/// <summary>What one partition has of Kafka transactions. Only coordinators before 0.4.0 read the last, marker and acked LSNs.</summary>
-/// <param name="LastLsn">The last record of the transaction that was asked about; 0 for none.</param>
-/// <param name="MarkerLsn">Its marker; 0 for none.</param>
+/// <summary>What one partition has of Kafka transactions.</summary>
 /// <param name="MirroredLsn">The last LSN before the cluster's epoch.</param>
-/// <param name="AckedLsn">How far all secondaries have the partition.</param>
-public sealed record PartitionTransactions(long LastLsn, long MarkerLsn, long MirroredLsn, long AckedLsn)
+public sealed record PartitionTransactions(long MirroredLsn)
 {
     /// <summary>The transactions that are open.</summary>
     public IReadOnlyList<OpenTransaction> Open { get; init; } = [];

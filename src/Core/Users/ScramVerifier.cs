@@ -27,7 +27,7 @@ public sealed record ScramKeys(string StoredKey, string ServerKey)
 
     /// <summary>
     /// The sessions taken over from replaced passwords. Write it back unchanged to keep them. Its own logins get the first, so any number
-    /// of replacements needs one id. Versions before 0.6.0 ignore it, and end those sessions.
+    /// of replacements needs one id.
     /// </summary>
     public string? SessionIds { get; init; }
 
@@ -98,7 +98,7 @@ public sealed record ScramVerifier(ScramMechanism Mechanism, int Iterations, str
         return this with { Current = Current with { SessionIds = string.Join(' ', ids.Take(ScramKeys.MaxSessionIds)) } };
     }
 
-    /// <summary>This verifier as versions before 0.6.0 store it.</summary>
+    /// <summary>Only its passwords.</summary>
     public ScramVerifier WithoutSessionIds() => this with
     {
         Current = Current with { SessionIds = null },

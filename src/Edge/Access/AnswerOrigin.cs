@@ -37,8 +37,7 @@ public static class AnswerOrigin
         ArgumentNullException.ThrowIfNull(answer);
         ArgumentNullException.ThrowIfNull(send);
 
-        // Nodes of the first release do not name themselves, nor does a node's server where it refuses what is no valid HTTP before the
-        // node sees it. Both say who they are when they are asked.
+        // A node's server does not name it when it rejects invalid HTTP. The node does when it is asked.
         var isNamed = answer.Headers.NonValidated.TryGetValues(BatonHeaders.Node, out var given);
         var name = isNamed ? given.ToString() : await AskAsync(endpoint, send, ct);
         var slash = name.IndexOf('/', StringComparison.Ordinal);

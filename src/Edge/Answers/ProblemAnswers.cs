@@ -100,8 +100,8 @@ public static partial class ProblemAnswers
             detail = KafkaText.WithTopics(detail, given.Names);
         }
 
-        // Gateways of 0.9.0 look for the stored name in an existing topic's error. A denial must not show what exists.
-        if (error.Reason?.Code == ErrorReason.TopicExists || error.Code == ApiErrorCode.Forbidden)
+        // A denial must not show what exists.
+        if (error.Code == ApiErrorCode.Forbidden)
         {
             return detail;
         }

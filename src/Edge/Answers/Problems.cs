@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Edge.Compat;
 
 namespace Baton.Edge.Answers;
 
@@ -14,17 +13,6 @@ public static class Problems
         Primary = problem?.Primary,
         Records = problem?.Records,
         LimitName = problem?.Limit,
-        Reason = ReasonOf(problem),
+        Reason = problem?.Reason,
     };
-
-    /// <summary>The reason of a response, also of one from a release that sends none.</summary>
-    public static ErrorReason? ReasonOf(Problem? problem)
-    {
-        if (problem is not { Detail: { } detail })
-        {
-            return null;
-        }
-
-        return problem.Reason ?? ReleasedSentences.ReasonOf(detail);
-    }
 }

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Baton.Edge.Connections;
 
-/// <summary>Opens the byte streams under a program's outgoing HTTP connections, links and WebSockets.</summary>
+/// <summary>Opens the byte streams under a program's outgoing HTTP connections and links.</summary>
 public interface ITransport
 {
     /// <summary>Whether HTTP connections are renewed after their lifetime, which .NET measures on the real clock.</summary>

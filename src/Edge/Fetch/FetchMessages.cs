@@ -10,7 +10,7 @@ public readonly record struct SessionPosition(Guid Session, long Changes);
 
 /// <summary>A read of channels, each of which is then watched until its next change. Without channels, it polls for changes.</summary>
 /// <param name="Since">The changes that the caller knows.</param>
-/// <param name="Fetch">What to read. Its wait ends with any change after <paramref name="Since"/>. Its minimum is not sent.</param>
+/// <param name="Fetch">What to read. Its wait ends with any change after <paramref name="Since"/>.</param>
 /// <param name="RoomBytes">The caller's memory for batches. Not even the first batch exceeds it.</param>
 public sealed record SessionRequest(SessionPosition Since, FetchRequest Fetch, int RoomBytes);
 
@@ -34,7 +34,6 @@ public sealed record SessionResponse(
 /// request    session:16 changes [channel fromLsn term maxBytes] waitMs maxBytes isCommitted roomBytes, each channel's topicId or none
 /// response   session:16 changes [channel] neededBytes [error firstLsn endLsn stableLsn bytes hasMore isWatched], the batches
 /// </code>
-/// A gateway before 0.5.0 sends no topic ids, and cannot read the error NotFound.
 /// </remarks>
 public static class FetchMessages
 {
@@ -89,7 +88,7 @@ public static class FetchMessages
     public static SessionRequest ReadRequest(ReadOnlyMemory<byte> message) => Parse(message, static (from, since) =>
     {
         var channels = from.Items(FetchRequest.MaxChannels, r => new ChannelToFetch(r.ReadString(), r.Number(), r.Number(), r.Size()));
-        var fetch = new FetchRequest(channels, from.Size(), 1, from.Size(), from.ReadBoolean() ? Isolation.Committed : Isolation.All);
+        var fetch = new FetchRequest(channels, from.Size(), from.Size(), from.ReadBoolean() ? Isolation.Committed : Isolation.All);
         var roomBytes = from.Size();
         if (from.BaseStream.Position < from.BaseStream.Length)
         {

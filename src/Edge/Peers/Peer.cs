@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.WebSockets;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Time;
@@ -130,15 +129,6 @@ public sealed record Peer
             response.Dispose();
             throw;
         }
-    }
-
-    /// <summary>Opens a WebSocket with the credential. Its origin is not checked.</summary>
-    public Task ConnectAsync(ClientWebSocket socket, string path, CancellationToken ct)
-    {
-        ArgumentNullException.ThrowIfNull(socket);
-        socket.Options.SetRequestHeader("Authorization", Authorization);
-        var scheme = Endpoint.Scheme == Uri.UriSchemeHttps ? Uri.UriSchemeWss : Uri.UriSchemeWs;
-        return _client.ConnectAsync(socket, new UriBuilder(new Uri(AddressOf(path))) { Scheme = scheme }.Uri, ct);
     }
 
     internal static string? Bearer(string? secret) => secret is null ? null : $"Bearer {secret}";

@@ -1,5 +1,4 @@
 using System.Net.Http.Headers;
-using System.Net.WebSockets;
 using Baton.Edge.Settings;
 
 namespace Baton.Edge.Peers;
@@ -58,11 +57,5 @@ public sealed class PeerClient(HttpMessageHandler connections, TimeProvider time
         }
 
         return _http.SendAsync(request, ct);
-    }
-
-    internal Task ConnectAsync(ClientWebSocket socket, Uri address, CancellationToken ct)
-    {
-        socket.Options.SetRequestHeader("User-Agent", UserAgent);
-        return socket.ConnectAsync(address, _http, ct);
     }
 }

@@ -144,14 +144,9 @@ internal sealed class ReplicateConfigurationUpdate(
         var state = (await states.ReadAsync(cancellationToken)).State;
         var before = update.RotateTokens ? ReplicateTokens.Rotated(stored.Meta, configuration) : stored.Meta;
         var error = ReplicateConfigurationValidator.ValidateUpdate(configuration, before, stored.Superseded, cluster.Id, state)
-            ?? MirrorConfiguration.CheckSince(configuration!, time.GetUtcNow())
-            ?? (NeedsCurrentNodes(configuration!, stored) ? Releases.CheckNodes(state) : null);
+            ?? MirrorConfiguration.CheckSince(configuration!, time.GetUtcNow());
         return error is null ? false : throw error.ToException();
     }
-
-    // Other changes, such as a detach or the end of an RPO, must stay possible while the control plane is ahead of its nodes.
-    private static bool NeedsCurrentNodes(ReplicateConfiguration wanted, StoredConfiguration stored) =>
-        (wanted.Topics is not null && stored.Role is null) || wanted.Edges.Any(e => e?.Since is not null);
 
     // The promotion that stored the current configuration. While it runs, a repeated request joins it; later it gets "unchanged". A
     // broadcast's operation cannot be joined, since it has no result.

@@ -8,7 +8,7 @@ namespace Baton.Functions.Messaging;
 /// <summary>Sends and reads queue bodies. <see cref="FailureMessages"/> sends the reports that nodes and gateways also send.</summary>
 internal static class QueueBody
 {
-    /// <summary>The number of a probe that was never started. Control planes since 0.4.0 complete it without a write.</summary>
+    /// <summary>The number of a probe that was never started. It is completed without a write.</summary>
     public const long NoProbe = long.MaxValue;
 
     public static Task SendAsync(this IMessageQueues queues, RoutineMessage message, TimeSpan delay, CancellationToken cancellationToken) =>

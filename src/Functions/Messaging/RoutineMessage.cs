@@ -40,7 +40,7 @@ internal abstract record RoutineMessage
     /// <summary>Reads any body, in one pass.</summary>
     public static RoutineMessage Parse(ReadOnlySpan<byte> body) => QueueBody.Parse<Body, RoutineMessage>(body, Classify, Unreadable);
 
-    /// <summary>Released versions need an event id in each of these. One that lacks the type reconciles, which is harmless.</summary>
+    /// <summary>Each of these needs an event id: see <see cref="Classify"/>.</summary>
     public string ToJson()
     {
         var body = this switch

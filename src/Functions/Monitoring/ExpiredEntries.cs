@@ -4,7 +4,6 @@ using Azure;
 using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Recovery;
-using Baton.Functions.Compat;
 using Baton.Functions.Hosting;
 using Baton.Functions.Recovery;
 using Baton.Storage.Status;
@@ -26,11 +25,8 @@ internal sealed class ExpiredEntries(ControlPlaneTables tables)
         cancellationToken);
 
     /// <summary>One deletion for each batch of the recovery log.</summary>
-    public IAsyncEnumerable<Deletion> ListRecoveryLogAsync(Expiry expiry, CancellationToken cancellationToken) => ListAsync<RecoveryEntry>(
-        RecoveryLogStore.Partition,
-        expiry.Cutoff,
-        keeps: e => expiry.KeepsEntry(RecoverySessionInput.IdOf(new ReplicaKey(e.Channel, e.Replica)), e.At),
-        cancellationToken);
+    public IAsyncEnumerable<Deletion> ListRecoveryLogAsync(Expiry expiry, CancellationToken cancellationToken) =>
+        ListAsync<RecoveryEntry>(RecoveryLogStore.Partition, expiry.Cutoff, keeps: _ => false, cancellationToken);
 
     private IAsyncEnumerable<Deletion> ListAsync<T>(
         string partition, DateTimeOffset cutoff, Func<T, bool> keeps, CancellationToken cancellationToken)

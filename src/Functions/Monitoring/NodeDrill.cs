@@ -3,7 +3,6 @@ using Baton.Core.Api;
 using Baton.Core.Drill;
 using Baton.Core.HttpApi;
 using Baton.Core.Ids;
-using Baton.Functions.Compat;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
 using Baton.Functions.Recovery;
@@ -21,8 +20,7 @@ internal sealed class NodeDrill(
     private const int MaxBodyBytes = 16 * 1024;
 
     // These start automatically and yield to a failover, so they do not block a drill.
-    private static readonly string[] RoutineKinds =
-        [ReconcileOrchestration.Name, RecoveryPairOrchestration.Name, RecoverySessionOrchestration.Name];
+    private static readonly string[] RoutineKinds = [ReconcileOrchestration.Name, RecoveryPairOrchestration.Name];
 
     [Function("NodeDrill")]
     public async Task<IResult> RunAsync(

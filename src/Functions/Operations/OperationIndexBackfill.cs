@@ -6,8 +6,8 @@ using Baton.Storage.Status;
 namespace Baton.Functions.Operations;
 
 /// <summary>
-/// Adds the operations of earlier versions to the index (<see cref="OperationPlaces"/>). It indexes all of them once, and later the running
-/// ones, which an earlier version may start during an upgrade. The next call completes an interrupted one.
+/// Adds the operations that were stored before the index (<see cref="OperationPlaces"/>) to it, once. The next call completes an
+/// interrupted one.
 /// </summary>
 internal sealed class OperationIndexBackfill(ControlPlaneTables tables, ConditionalWrite conditional)
 {
@@ -33,13 +33,6 @@ internal sealed class OperationIndexBackfill(ControlPlaneTables tables, Conditio
         }
 
         _complete = true;
-    }
-
-    /// <summary>Also scans all heads for running operations that are not indexed.</summary>
-    public async Task IndexRunningAsync(CancellationToken cancellationToken)
-    {
-        await IndexAllAsync(cancellationToken);
-        await IndexAsync(TableClient.CreateQueryFilter($"Status eq {nameof(OperationStatus.Running)}"), cancellationToken);
     }
 
     private async Task IndexAsync(string condition, CancellationToken cancellationToken)

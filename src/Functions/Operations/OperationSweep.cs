@@ -40,6 +40,9 @@ internal sealed class OperationSweep(
 
     public static readonly TimeSpan MaxStallTimeout = TimeSpan.FromMinutes(4);
 
+    /// <summary>Stored data may have a running operation of this kind, which has no orchestration any more.</summary>
+    private const string RemovedKind = "RecoverySession";
+
     /// <summary>Returns whether any operation was running.</summary>
     public async Task<bool> RunAsync(DurableTaskClient client, CancellationToken cancellationToken)
     {
@@ -72,6 +75,13 @@ internal sealed class OperationSweep(
 
     private async Task SweepAsync(DurableTaskClient client, OperationHead head, CancellationToken cancellationToken)
     {
+        if (head.Kind == RemovedKind)
+        {
+            var error = new ApiError(ApiErrorCode.Unavailable, "The upgrade has ended it. A new session recovers the replica.");
+            await operations.FinishAsync(new OperationEnd(head.Id, head.InstanceId, error), cancellationToken);
+            return;
+        }
+
         var instance = await client.GetInstanceAsync(head.InstanceId, getInputsAndOutputs: true, cancellationToken);
         var lost = instance is null
             ? time.GetUtcNow() - head.AttemptAt >= StartGrace ? "its orchestration is missing" : null

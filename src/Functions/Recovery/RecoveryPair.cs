@@ -15,10 +15,6 @@ internal sealed record RecoveryPair(string Leader, string ReplicaId)
     [JsonIgnore]
     public string OperationId => $"recovery-pair-{Prefix(Leader, 16)}-{Prefix(ReplicaId, 16)}-{Hash($"pair\n{Leader}\n{ReplicaId}")}";
 
-    /// <summary>Earlier versions ran one operation per replica. A pair leaves the replica alone while that one is running.</summary>
-    public static string LegacyOperationId(ReplicaKey replica) =>
-        $"recovery-{Prefix(replica.Channel, 18)}-{Prefix(replica.ReplicaId, 18)}-{Hash($"{replica.Channel}\n{replica.ReplicaId}")}";
-
     /// <summary>The pair that starts a new session of a replica.</summary>
     public static RecoveryPair Of(ClusterState state, string channel, string replicaId) =>
         new(state.Channels.GetValueOrDefault(channel)?.Leader ?? "", replicaId);

@@ -3,7 +3,6 @@ using Baton.Core.Recovery;
 namespace Baton.Functions.Recovery;
 
 /// <summary>A session's run between two steps. It is stored as JSON.</summary>
-/// <param name="Requests">The operation's request count when the session was read; only for earlier versions' orchestrations.</param>
 /// <param name="Pin">How long the pin lasts without renewal.</param>
 /// <param name="Run">Null if the replica has no session to start.</param>
 /// <param name="Written">How many events it has had.</param>
@@ -12,7 +11,6 @@ namespace Baton.Functions.Recovery;
 /// <param name="PinnedAt">When the pin was last set or renewed (UTC).</param>
 /// <param name="Silences">Consecutive steps without a response.</param>
 internal sealed record RecoveryProgress(
-    long Requests,
     TimeSpan Pin,
     RecoveryRun? Run,
     long Written = 0,

@@ -15,7 +15,6 @@ namespace Baton.Functions.Recovery;
 internal sealed class RunRecoveries(
     RecoverySlots slots,
     OperationStore operations,
-    ControlPlaneTables tables,
     RecoveryStore recoveries,
     RecoveryLogStore log,
     ClusterStateStore states,
@@ -112,9 +111,6 @@ internal sealed class RunRecoveries(
             return;
         }
 
-        var runningOperations = (await OperationPlaces.ListRunningAsync(tables.Operations, ct))
-            .Select(r => r.Id)
-            .ToHashSet(StringComparer.Ordinal);
         var now = time.GetUtcNow();
         var due = new List<(string, SessionRunner)>();
 
@@ -129,9 +125,7 @@ internal sealed class RunRecoveries(
             {
                 due.Add((channel, SessionRunner.Resume(shared, state, stored)));
             }
-
-            // The session of an orchestration that an earlier version has started is left to it.
-            else if (!runningOperations.Contains(RecoveryPair.LegacyOperationId(new ReplicaKey(channel, pair.ReplicaId))))
+            else
             {
                 var sender = row.Senders().Single(s => s.Replica.ReplicaId == pair.ReplicaId);
                 due.Add((channel, SessionRunner.Start(shared, state, sender, options.Pin)));

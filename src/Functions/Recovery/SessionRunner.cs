@@ -75,7 +75,7 @@ internal sealed class SessionRunner
         var run = isLost
             ? new RecoveryRun { Sender = sender, SessionId = sender.Session.Id, StartedTick = tick, Pin = PinState.Wanted }
             : RecoveryRun.Start(sender, tick);
-        return new SessionRunner(shared, state, new RecoveryProgress(0, pin, run), null, isLost);
+        return new SessionRunner(shared, state, new RecoveryProgress(pin, run), null, isLost);
     }
 
     /// <summary>The runner of a stored run.</summary>

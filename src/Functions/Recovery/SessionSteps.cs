@@ -212,7 +212,7 @@ internal sealed class SessionSteps(ClusterStateStore states, WalStore logs, Reco
         }
     }
 
-    public async Task<StepOutcome> UnpinAsync(ReplicaKey replica, CancellationToken ct)
+    private async Task<StepOutcome> UnpinAsync(ReplicaKey replica, CancellationToken ct)
     {
         await logs.ReleasePinAsync(replica.Channel, PinId(replica), ct);
         return StepOutcome.Done;

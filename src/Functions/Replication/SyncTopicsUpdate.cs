@@ -35,11 +35,6 @@ internal sealed class SyncTopicsUpdate(ClusterStateStore states, NodeClient node
     private async Task<SyncTopicsChanged> CallAsync(SyncTopicsChange change, CancellationToken ct)
     {
         var state = (await states.ReadAsync(ct)).State;
-        if (change.IsChosen && Releases.CheckNodes(state) is { } refusal)
-        {
-            throw refusal.ToException();
-        }
-
         var leader = MetadataChannel.LeaderIn(state)
             ?? throw new ApiException(ApiErrorCode.Unavailable, "The metadata has no leader. `baton status` says why.");
         try

@@ -36,11 +36,6 @@ internal sealed class RestoreNodes(ClusterState state, NodeClient nodes, Cancell
 
     private Task<T> AtCoordinatorAsync<T>(HttpRoute<T> route)
     {
-        if (Releases.CheckNodes(state) is { } upgrading)
-        {
-            throw new ApiException(ApiErrorCode.Unavailable, upgrading.Detail);
-        }
-
         return CallAsync(MetadataChannel.Name, route);
     }
 

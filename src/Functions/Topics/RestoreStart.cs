@@ -116,6 +116,6 @@ internal sealed class RestoreStart(ClusterStateStore states, NodeClient nodes, O
     private async Task<RestoreNodes> NodesAsync(CancellationToken ct)
     {
         var state = (await states.ReadAsync(ct)).State;
-        return Releases.CheckNodes(state) is { } tooOld ? throw tooOld.ToException() : new(state, nodes, ct);
+        return new(state, nodes, ct);
     }
 }

@@ -2,15 +2,14 @@ using Azure;
 using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Detection;
 using Baton.Functions.Hosting;
 using Baton.Storage.Cluster;
 
 namespace Baton.Functions.Topology;
 
 /// <summary>
-/// Table <c>Nodes</c>: each node's last heartbeat, timed by the storage service's clock. A node writes its own row, unless it sends
-/// heartbeats over HTTP. Writes are unconditional, since only the newest matters.
+/// Table <c>Nodes</c>: each node's last heartbeat, timed by the storage service's clock. A node writes its own row, and its join
+/// the first one. Writes are unconditional, since only the newest matters.
 /// </summary>
 internal sealed class HeartbeatStore(ControlPlaneTables tables, TimeProvider time)
 {
@@ -70,8 +69,4 @@ internal sealed class HeartbeatStore(ControlPlaneTables tables, TimeProvider tim
 
         return times;
     }
-
-    /// <summary>For each node, a mark that changes with every heartbeat. No retries: the caller polls.</summary>
-    public Task<IReadOnlyList<SeenBeat>> ReadMarksOnceAsync(CancellationToken cancellationToken) =>
-        NodeRow.ReadMarksAsync(tables.NodesOnce, cancellationToken);
 }

@@ -52,8 +52,14 @@ internal sealed class NodeAdmission(
     /// <exception cref="ApiException">The join is refused.</exception>
     public async Task CheckReleaseAsync(JoinNodeRequest join, string nodeId, ClusterState state, CancellationToken cancellationToken)
     {
-        var blockers = await Task.WhenAll(Releases.FindBlockers(state, nodeId, join.FeatureLevel).Select(CheckStoppedAsync));
-        if ((Releases.CheckJoin(state, nodeId, join.FeatureLevel) ?? blockers.OfType<ApiError>().FirstOrDefault()) is { } refusal)
+        var refusal = Releases.CheckJoin(state, nodeId, join.Level);
+        if (refusal is null)
+        {
+            var blockers = await Task.WhenAll(Releases.FindOldMembers(state).Select(CheckStoppedAsync));
+            refusal = blockers.OfType<ApiError>().FirstOrDefault();
+        }
+
+        if (refusal is not null)
         {
             logger.LogWarning("Rejected the join of node {NodeId}: {Reason}", nodeId, refusal.Detail);
             throw refusal.ToException();

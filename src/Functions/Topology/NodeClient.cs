@@ -44,7 +44,7 @@ internal sealed class NodeCallException(NodeCallFailure failure, string message,
     public int? Status { get; init; }
 
     /// <summary>The reason of the node's error, if it has one.</summary>
-    public ErrorReason? Reason => Problems.ReasonOf(Problem);
+    public ErrorReason? Reason => Problem?.Reason;
 
     public bool Is(ApiErrorCode code) => Problem?.Code == code.ToString();
 }

@@ -70,8 +70,6 @@ internal sealed class NodeJoin(
         {
             Metadata = MetadataChannel.LeaderIn(state),
             UsesJournal = state.UsesJournal,
-            ServesConsumerProtocol = state.FeatureLevel >= FeatureLevel.Version04,
-            Level = (int)state.FeatureLevel,
             TopicNames = state.TopicNames,
             WaitsForPeer = replication.RefuseWritesWhenSuperseded,
             RetainDeletedMs = (long)deletedLogs.Retention.TotalMilliseconds,
@@ -88,18 +86,13 @@ internal sealed class NodeJoin(
             throw new ApiException(ApiErrorCode.Unavailable, $"Another process joined as node '{nodeId}' concurrently.");
         }
 
-        if (Releases.CheckJoin(state, nodeId, join.FeatureLevel) is { } tooOld)
-        {
-            throw tooOld.ToException();
-        }
-
-        var stopped = Releases.FindBlockers(state, nodeId, join.FeatureLevel);
-        if (stopped.FirstOrDefault(HasJoinedSince) is { } oldId)
+        // An instance of an older control plane may still be admitting them.
+        if (Releases.FindOldMembers(state).FirstOrDefault(HasJoinedSince) is { } oldId)
         {
             throw new ApiException(ApiErrorCode.Unavailable, $"Node '{oldId}' joined concurrently, with an older version.");
         }
 
-        var raised = Releases.Raise(state, stopped);
+        var raised = Releases.FailOldMembers(state);
         var result = ClusterMembership.Join(
             raised,
             nodeId,
@@ -109,12 +102,12 @@ internal sealed class NodeJoin(
             join.Instance,
             placement.LeaderPolicy,
             join.KnowsJournal,
-            join.KnowsConsumerProtocol,
             join.Level);
         var joined = result.Error is { } error
             ? throw error.ToException()
             : ClusterRestart.Apply(raised, result.State, nodeId, live, time.GetUtcNow(), placement.LeaderPolicy);
-        return PartitionInitializer.InitializeMetadata(joined, placement.LeaderPolicy).State with { Version = state.Version + 1 };
+        var initialized = PartitionInitializer.InitializeMetadata(joined, placement.LeaderPolicy).State;
+        return Releases.RequirePrevious(initialized) with { Version = state.Version + 1 };
 
         bool HasJoinedSince(string id) =>
             state.Nodes.TryGetValue(id, out var node) && node.Incarnation != known.Nodes.GetValueOrDefault(id)?.Incarnation;

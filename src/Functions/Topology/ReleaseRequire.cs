@@ -5,8 +5,8 @@ using Baton.Functions.Hosting;
 namespace Baton.Functions.Topology;
 
 /// <summary>
-/// <c>POST /api/release/require</c>: the metadata leader is about to write a record that old nodes cannot read. A join is a conditional
-/// write of the same row, so either that node is a member and this is refused, or its join is refused.
+/// <c>POST /api/release/require</c>: a metadata leader of 0.10.0 calls it before it stores or mirrors its first restore, and does neither
+/// without it. Every join does the same, so the call comes only between the upgrade of the control plane and that of the first node.
 /// </summary>
 internal sealed class ReleaseRequire(ClusterAccess access, ClusterStateStore states)
 {

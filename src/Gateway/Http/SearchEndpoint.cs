@@ -16,7 +16,6 @@ namespace Baton.Gateway.Http;
 
 /// <summary>
 /// <c>GET /topics/{topic}/search</c>. The caller's right is checked before the topic is looked up, and again by each leader.
-/// Gateways and nodes need 0.8.0 for a search, and 0.9.0 for a backward one, which the status page uses.
 /// </summary>
 internal static class SearchEndpoint
 {

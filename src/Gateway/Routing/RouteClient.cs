@@ -79,20 +79,6 @@ internal sealed class RouteClient : IDisposable
         return response.Status is HttpStatusCode.NotModified ? null : response.Read<T>();
     }
 
-    /// <summary>Whether the node responds that it has no such path, for any method. One that does not respond has said nothing.</summary>
-    public async Task<bool> LacksPathAsync(RouteEntry node, HttpRoute route, CancellationToken ct)
-    {
-        try
-        {
-            var response = await _nodes.Node(node.NodeId, node.Endpoint).CallAsync(PeerRequest.Of(route.AsProbe(), CallTimeout), ct);
-            return response.Status == HttpStatusCode.NotFound;
-        }
-        catch (PeerCallException)
-        {
-            return false;
-        }
-    }
-
     /// <inheritdoc cref="OwnNodes.PingAsync"/>
     public Task<ProbeResult> PingAsync(RouteEntry node, CancellationToken ct) => _nodes.PingAsync(node.Endpoint, ct);
 

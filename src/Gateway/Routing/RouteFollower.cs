@@ -19,7 +19,6 @@ internal sealed partial class RouteFollower(
     RouteTable routes,
     RouteDemand demand,
     RouteDoubt doubt,
-    OldNodeCheck oldNodes,
     GatewayMetrics metrics,
     KnownNames names,
     TimeProvider time,
@@ -156,11 +155,6 @@ internal sealed partial class RouteFollower(
             {
                 metrics.Polled("older", node is not null);
                 return $"{Name(node)} has an older route, version {route.Version}";
-            }
-
-            if (since < 0 && route is not null && await oldNodes.RunAsync(route, end.Token) is { } problem)
-            {
-                return $"{problem.Cause} {problem.Fix}";
             }
 
             doubt.Clear();

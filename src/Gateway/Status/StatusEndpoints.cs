@@ -27,7 +27,7 @@ namespace Baton.Gateway.Status;
 /// <param name="Channels">The number of channels in the route.</param>
 /// <param name="Held">How many requests it holds.</param>
 /// <param name="Kafka">The advertised address of its Kafka listener, as host:port.</param>
-/// <param name="ProgramVersion">Its version. Absent before 0.4.0.</param>
+/// <param name="ProgramVersion">Its version.</param>
 internal sealed record GatewayHealth(
     string Status, string GatewayId, long RouteVersion, int Channels, int Held, string? Kafka = null, string? ProgramVersion = null)
 {
@@ -98,7 +98,6 @@ internal static class StatusEndpoints
         IOptions<GatewaySettings> settings,
         IOptions<KafkaSettings> kafkaSettings,
         RouteTable routes,
-        OldNodeCheck oldNodes,
         HeldRequests held,
         AdvertisedBroker broker,
         TokenAuthenticator tokens,
@@ -110,11 +109,6 @@ internal static class StatusEndpoints
         List<ServiceProblem> problems =
             [.. limits.Problems(), .. overload.Problems(), .. jobs.PublicProblems(), .. outages.PublicProblems()];
         var known = routes.Version >= 0;
-        if (!known && oldNodes.Problem is { } oldNode)
-        {
-            problems.Insert(0, oldNode);
-        }
-
         var kafka = broker.Door is null ? null : $"{broker.Host}:{broker.Port}";
         return Results.Json(
             new GatewayHealth(

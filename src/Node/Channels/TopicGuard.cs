@@ -35,12 +35,9 @@ internal sealed class TopicGuard(ChannelTable channels, MetadataCopy copy, IClus
         return led is not null || error?.Code == ApiErrorCode.NotFound ? error : null;
     }
 
-    /// <summary>Whether a restore has not opened the channel. <paramref name="changed"/> completes when that may have changed.</summary>
-    public bool IsRestoring(string channel, out Task changed)
-    {
-        changed = copy.Moved;
-        return copy.State.FindImporting(channel)?.Lifecycle is TopicLifecycle.Restoring || copy.State.AwaitsSkip(channel);
-    }
+    /// <summary>Whether a restore has not opened the channel.</summary>
+    public bool IsRestoring(string channel) =>
+        copy.State.FindImporting(channel)?.Lifecycle is TopicLifecycle.Restoring || copy.State.AwaitsSkip(channel);
 
     /// <summary>Rejects a read of the unfinished copy of a restore.</summary>
     /// <exception cref="ApiException">Conflict or Unavailable.</exception>

@@ -39,7 +39,7 @@ internal sealed class ControlPlaneClient(
         return answer;
     }
 
-    /// <summary>The control plane's version; null before 0.4.0. Only the topology has it in every later release.</summary>
+    /// <summary>The control plane's version, if it names one.</summary>
     public async Task<string?> VersionAsync(CancellationToken ct)
     {
         var call = SendAsync(TopologyRoutes.ReadTopology, JoinTimeout, t => t.ClusterId is not null, ct);
@@ -49,7 +49,7 @@ internal sealed class ControlPlaneClient(
     /// <summary>Says that this node leaves and what it still serves, and hears what others have taken over.</summary>
     public Task<HeartbeatResponse> LeaveAsync(HeartbeatRequest request, CancellationToken ct)
     {
-        var route = TopologyRoutes.Beat.At(_nodeId).Sending(request with { Leaving = true });
+        var route = TopologyRoutes.Leave.At(_nodeId).Sending(request with { Leaving = true });
         var call = SendAsync(route, _timeout, a => AreWhole(a.Assignments), ct);
         return CountedAsync("leave", call);
     }
@@ -111,13 +111,6 @@ internal sealed class ControlPlaneClient(
     {
         var request = PeerRequest.Of(PairRoutes.ReportSupersession.Sending(report), _timeout);
         return CountedAsync("supersession", SendAsync(request, ct));
-    }
-
-    /// <summary>Has nodes of the previous release refused from now on. Repeating it changes nothing.</summary>
-    public Task RequireReleaseAsync(CancellationToken ct)
-    {
-        var request = PeerRequest.Of(TopologyRoutes.RequireRelease.WithEmptyBody(), JoinTimeout);
-        return CountedAsync("release", SendAsync(request, ct));
     }
 
     public void Dispose() => client.Dispose();

@@ -249,7 +249,7 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IDi
 
         return new PeerException($"{address.Authority} responded {status}: {problem.Detail}")
         {
-            Reason = Problems.ReasonOf(problem),
+            Reason = problem.Reason,
             IsPermanent = status is < 500 and not (StatusCodes.Status421MisdirectedRequest or StatusCodes.Status429TooManyRequests)
                 && problem.Code != nameof(ApiErrorCode.ReplicateViolation),
         };

@@ -6,7 +6,6 @@ using Baton.Node.Cluster;
 using Baton.Node.Hosting.Access;
 using Baton.Node.Hosting.ChannelApi;
 using Baton.Node.Hosting.ClusterApi;
-using Baton.Node.Hosting.Compat;
 using Baton.Node.Hosting.CoordinatorApi;
 using Baton.Node.Hosting.Lag;
 using Baton.Node.Hosting.Overview;
@@ -47,8 +46,6 @@ internal static class NodeRoutes
         app.MapTransactionAdmin();
         app.MapOverview();
         app.MapMessages();
-        app.MapProduceStream();
-        app.MapFetch();
         app.MapOffsets();
         app.MapRecords();
         app.MapScan();
@@ -58,11 +55,9 @@ internal static class NodeRoutes
         app.MapTransactions();
         app.MapControl();
         app.MapReplicate();
-        app.MapFeed();
         app.MapRecovery();
         app.MapRepair();
         app.MapRestoreSteps();
-        app.MapReleasedRestoreSteps();
         app.MapMetadata();
         app.MapGroups();
         app.MapKafkaTransactions();

@@ -28,7 +28,6 @@ using Baton.Node.Coordination.Transactions;
 using Baton.Node.Hosting.Access;
 using Baton.Node.Hosting.ChannelApi;
 using Baton.Node.Hosting.ClusterApi;
-using Baton.Node.Hosting.Compat;
 using Baton.Node.Hosting.CoordinatorApi;
 using Baton.Node.Hosting.Lag;
 using Baton.Node.Hosting.Overview;

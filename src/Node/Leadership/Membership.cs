@@ -232,8 +232,7 @@ internal sealed partial class Membership(
                 var endpoint = settings.Value.Endpoint ?? BoundAddress();
                 var join = new JoinNodeRequest(endpoint, settings.Value.Zone, settings.Value.Capacity, Instance, settings.Value.UseJournal)
                 {
-                    KnowsConsumerProtocol = true,
-                    Level = (int)Releases.Current,
+                    Level = Releases.Current,
                 };
                 _heartbeatBeganAt = time.GetTimestamp();
                 var joined = await channels.JoinAsync(async () =>

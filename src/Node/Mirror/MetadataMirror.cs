@@ -28,7 +28,6 @@ internal sealed class MetadataMirror(
     MirrorRole role,
     PeerClusters peers,
     PeerVersions versions,
-    RequiredRelease release,
     SecondaryPresence presence,
     SourceGuard guard,
     MirrorSurveyor surveyor,
@@ -229,11 +228,6 @@ internal sealed class MetadataMirror(
         if (own.Retired.Count != asked.Retired)
         {
             news = news with { Cut = null };
-        }
-
-        if (news.Restores is [_, ..])
-        {
-            await release.RequireAsync(ct);
         }
 
         if (own.Mirror?.Version > version)

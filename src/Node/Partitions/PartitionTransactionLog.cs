@@ -120,7 +120,6 @@ internal sealed class PartitionTransactionLog(
         return log.Machine.DescribeTransactions(request) with
         {
             MirroredLsn = epoch > 0 && log.Machine.Epoch == epoch ? log.Machine.EpochGap!.PreviousLsn : log.Machine.LastLsn,
-            AckedLsn = Math.Min(mirror.NeededFromLsn() - 1 ?? 0, log.Machine.LastLsn),
         };
     }
 }

@@ -11,11 +11,12 @@ using Microsoft.Extensions.Options;
 namespace Baton.Node.Replicas;
 
 /// <summary>
-/// Now and then compares this node's copy with the leader's state, by a hash at one LSN. They are made of the same records by the same rules, so a difference is a fault of this program or of this machine's memory: it
-/// is counted, told, and the copy is made anew from the log.
+/// Periodically compares this node's metadata with the leader's, by a hash at one LSN. Both apply the same records by the same rules, so a
+/// difference is a fault of this program or of this machine's memory. It is counted and logged, and the replica is rebuilt from the log.
 /// </summary>
 internal sealed partial class AntiEntropy(
     OwnNodes nodes,
+    ICluster cluster,
     MetadataCopy copy,
     MetadataLeader leader,
     MetadataFollower follower,
@@ -39,10 +40,10 @@ internal sealed partial class AntiEntropy(
         },
     ];
 
-    /// <summary>One comparison. Null where it could not be made: the leader did not answer, or writes so fast that the two were never at one LSN.</summary>
+    /// <summary>One comparison. Null during an upgrade, without a response, or if the two were never at one LSN.</summary>
     public async Task<bool?> CompareAsync(LeaderHint known, CancellationToken ct)
     {
-        if (await AskAsync(known, ct) is not { Hash: { } hash } theirs)
+        if (Releases.IsMixed(cluster.Known) || await AskAsync(known, ct) is not { Hash: { } hash } theirs)
         {
             return null;
         }

@@ -100,7 +100,6 @@ internal sealed class ReplicaSession(TimeProvider time, TimeSpan idle)
         }
     }
 
-    // A control plane of 0.9.0 recognises it by its text.
     private static ApiException NoSession(string why = "") =>
         new(new ApiError(ApiErrorCode.Conflict, $"no active session{why}") { Reason = new(ErrorReason.NoActiveSession) });
 }

@@ -13,7 +13,6 @@ internal sealed class LongCalls(IHostApplicationLifetime lifetime, TimeProvider 
     /// <summary>A result that nobody has asked for in this time is out of date.</summary>
     private static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(20);
 
-    /// <summary>A control plane of 0.9.0 recognises it by its text.</summary>
     public static ApiError StillWorking { get; } = new(ApiErrorCode.Unavailable, "The node is still working on it.")
     {
         Reason = new(ErrorReason.StillWorking),

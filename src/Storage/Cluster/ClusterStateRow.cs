@@ -85,12 +85,9 @@ public static class ClusterStateRow
         ArgumentNullException.ThrowIfNull(read);
         ArgumentNullException.ThrowIfNull(next);
         var row = new TableEntity(Partition, clusterId) { [VersionColumn] = next.Version };
-
-        // A cluster with old members may go back to a control plane that does not know these columns.
-        var isSeparate = next.TopicNames is not null && next.FeatureLevel >= Releases.Previous;
-        var kept = isSeparate && ReferenceEquals(next.TopicNames, read.State.TopicNames) ? read.Names : null;
-        (string Hash, int Bytes)? names = isSeparate ? kept ?? AddNames(row, next.TopicNames!) : null;
-        var json = JsonSerializer.SerializeToUtf8Bytes(isSeparate ? next with { TopicNames = null } : next, BatonJson.Options);
+        var kept = ReferenceEquals(next.TopicNames, read.State.TopicNames) ? read.Names : null;
+        (string Hash, int Bytes)? names = next.TopicNames is null ? null : kept ?? AddNames(row, next.TopicNames);
+        var json = JsonSerializer.SerializeToUtf8Bytes(next with { TopicNames = null }, BatonJson.Options);
         LargeValue.WriteUtf8(row, json);
 
         // Pieces that a merge leaves behind have fitted beside the same names before.

@@ -20,7 +20,6 @@ public static class NodeRow
     /// </summary>
     public const string AtColumn = "At";
 
-    // Here and not in the cluster's state, from which a control plane of an earlier version would drop it.
     private const string VersionColumn = "ProgramVersion";
     private const string BytesPerSecondColumn = "BytesPerSecond";
     private const string CoresColumn = "Cores";

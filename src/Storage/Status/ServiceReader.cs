@@ -44,7 +44,8 @@ public sealed class ServiceReader(BatonStorage storage, string clusterId, TimePr
             return report;
         }
 
-        var tooOld = new ServiceProblem(ServiceProblem.Node, oldId, Releases.DescribeOld(check.State, oldId), Releases.WaysUp);
+        var cause = Releases.DescribeOld(oldId, check.State.Nodes[oldId].Level);
+        var tooOld = new ServiceProblem(ServiceProblem.Node, oldId, cause, Releases.WaysUp);
         return report with { Problems = [tooOld, .. report.Problems] };
     }
 

@@ -57,26 +57,4 @@ public sealed class AttachGuardTests
 
         Assert.Equal(400, (await a.UpdateAsync(new(await a.ConfigurationAsync()) { ReadOnly = true })).Status);
     });
-
-    [Fact]
-    public Task Topics_are_not_mirrored_while_a_node_is_of_an_earlier_version() =>
-        TwoChannels.StandaloneAsync(TwoChannels.Plan with { Nodes = 2 }, async a =>
-        {
-            await a.ControlPlane.Service<ClusterStateStore>().UpdateAsync(
-                state => state with
-                {
-                    Version = state.Version + 1,
-                    Nodes = new Dictionary<string, NodeState>(state.Nodes, StringComparer.Ordinal)
-                    {
-                        ["a-node2"] = state.Nodes["a-node2"] with { KnowsJournal = false, KnowsConsumerProtocol = false, Level = null },
-                    },
-                },
-                CancellationToken.None);
-
-            var response = await a.UpdateAsync(new(TwoChannels.FromA with { Topics = TopicFilter.All }));
-
-            Assert.Equal(409, response.Status);
-            Assert.Contains("Node a-node2", response.Problem!.Detail, StringComparison.Ordinal);
-            Assert.Null((await a.StoredAsync()).Meta.Configuration);
-        });
 }

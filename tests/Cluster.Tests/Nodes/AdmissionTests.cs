@@ -28,7 +28,7 @@ public sealed class AdmissionTests
             {
                 var tap = Tap.Rewrite<ProcessIdentity>(node, Health, (_, real) => identity ?? real);
 
-                var join = new JoinNodeRequest(new Uri($"http://{node}"), Instance: "first") { Level = (int)Releases.Current };
+                var join = new JoinNodeRequest(new Uri($"http://{node}"), Instance: "first") { Level = Releases.Current };
                 var response = await cluster.A.Client.AsNodeAsync<JoinNodeResponse>(HttpMethod.Put, "api/nodes/new", join);
 
                 var problem = response.AssertProblem(ApiErrorCode.Unavailable);

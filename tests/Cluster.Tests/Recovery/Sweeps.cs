@@ -4,7 +4,6 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Functions;
-using Baton.Functions.Compat;
 using Baton.Functions.Operations;
 using Baton.Functions.Recovery;
 
@@ -35,7 +34,7 @@ internal static class Sweeps
     /// <summary>Waits until no operation runs sessions.</summary>
     public static Task UntilSessionsEndAsync(this TestCluster cluster) => cluster.EventuallyAsync(
         "all sessions have ended",
-        async () => !(await RunningAsync(cluster)).Any(o => o.Kind is RecoveryPairOrchestration.Name or RecoverySessionOrchestration.Name));
+        async () => !(await RunningAsync(cluster)).Any(o => o.Kind == RecoveryPairOrchestration.Name));
 
     private static async Task<IEnumerable<OperationHead>> RunningAsync(TestCluster cluster) =>
         await cluster.A.ControlPlane.Service<OperationStore>().ListRunningAsync(default);

@@ -133,25 +133,24 @@ public sealed class RestoredRightsTests
     {
         var (gateway, node) = (client.Region.Gateways[0].Host, client.Region.Nodes[0].Host);
         var channel = await client.ChannelOfAsync(KafkaNames.TopicOf(topic));
-        (string Host, string Path, object? Body)[] reads =
+        (string Host, string Path)[] reads =
         [
-            (gateway, $"topics/{topic}/partitions/0/messages?offset=earliest&waitMs=1000", null),
-            (gateway, $"topics/{topic}/search", null),
-            (node, $"channels/{topic}-0/messages?waitMs=1000", null),
-            (node, $"channels/{topic}-0/records", null),
-            (node, $"channels/{topic}-0/scan", null),
-            (node, $"channels/{channel}/checksum", null),
-            (node, "channels/fetch", new FetchRequest([new(channel, 1)], WaitMs: 1_000)),
+            (gateway, $"topics/{topic}/partitions/0/messages?offset=earliest&waitMs=1000"),
+            (gateway, $"topics/{topic}/search"),
+            (node, $"channels/{topic}-0/messages?waitMs=1000"),
+            (node, $"channels/{topic}-0/records"),
+            (node, $"channels/{topic}-0/scan"),
+            (node, $"channels/{channel}/checksum"),
         ];
 
         var statuses = new List<int>();
-        foreach (var (host, path, body) in reads)
+        foreach (var (host, path) in reads)
         {
             var response = await client.ExchangeAsync<object>(
-                body is null ? HttpMethod.Get : HttpMethod.Post,
+                HttpMethod.Get,
                 host,
                 path,
-                body,
+                null,
                 headers => headers.Add("Authorization", TestUsers.Basic(user, KafkaUsers.Password)));
             statuses.Add(response.Status);
         }

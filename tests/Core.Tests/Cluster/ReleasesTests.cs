@@ -1,3 +1,4 @@
+using Baton.Core.Api;
 using Baton.Core.Cluster;
 
 namespace Baton.Core.Tests.Cluster;
@@ -21,9 +22,9 @@ public sealed class ReleasesTests
     }
 
     [Theory]
-    [InlineData(null, 10, "version 0.3.0 or older, which is too old for a node of 0.11.0")]
+    [InlineData(null, 10, "version 0.4.0 or older, which is too old for a node of 0.11.0")]
     [InlineData("0.9.0", 10, "version 0.9.0, which is too old for a node of 0.11.0")]
-    [InlineData("0.10.0", 9, "Upgrade that node to 0.10.0, or the control plane to 0.11.0")]
+    [InlineData("0.10.0", 9, "Node old is too old to run beside a node of 0.11.0")]
     public void A_node_refuses_a_control_plane_that_cannot_keep_old_nodes_out(string? version, int level, string reason) => Assert.Contains(
         reason, Releases.CheckControlPlane(version, With(Old with { Level = level }))?.Detail, StringComparison.Ordinal);
 
@@ -36,25 +37,40 @@ public sealed class ReleasesTests
         Assert.Null(Releases.CheckControlPlane(version, With(Old with { Level = level })));
 
     [Theory]
-    [InlineData(null, false, true)]
-    [InlineData(8, true, true)]
-    [InlineData(8, false, false)]
-    public void A_raised_member_keeps_the_journal_off_only_if_it_has_declined_it(int? level, bool knowsJournal, bool usesJournal)
-    {
-        var raised = Releases.Raise(With(Old with { Level = level, KnowsJournal = knowsJournal }), ["old"]);
+    [InlineData(null, false)]
+    [InlineData("", false)]
+    [InlineData("0.9.0", false)]
+    [InlineData("0.10.0", true)]
+    [InlineData("0.12.0-preview", true)]
+    [InlineData("1.0.0", true)]
+    public void A_peer_must_name_the_previous_release_or_a_later_one(string? version, bool isAccepted) =>
+        Assert.Equal(isAccepted, Releases.Accepts(version));
 
-        Assert.Equal((Releases.Previous, usesJournal), (raised.FeatureLevel, raised.UsesJournal));
+    [Fact]
+    public void Nodes_join_with_the_minor_number_of_their_version() =>
+        Assert.Equal(Releases.Current, Version.Parse(ProgramVersion.Number).Minor);
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(8)]
+    public void An_old_member_that_has_stopped_can_return_with_the_previous_release(int? level)
+    {
+        var state = Releases.FailOldMembers(With(Old with { Level = level, KnowsJournal = false }));
+
+        Assert.True(state.Nodes["old"].Failed);
+        Assert.True(state.UsesJournal);
+        Assert.Empty(Releases.FindOldMembers(state));
     }
 
     [Fact]
-    public void A_restore_keeps_old_nodes_out_and_leaves_the_way_back_to_the_previous_release()
+    public void The_required_level_keeps_old_nodes_out_and_leaves_the_way_back_to_the_previous_release()
     {
-        var required = Releases.RequirePrevious(With(Old with { Level = (int)Releases.Current }));
+        var required = Releases.RequirePrevious(With(Old with { Level = Releases.Current }));
 
-        Assert.Equal((int)Releases.Previous, required.RequiredLevel);
+        Assert.Equal(Releases.Previous, required.RequiredLevel);
         Assert.Null(Releases.CheckJoin(required, "back", Releases.Previous));
         Assert.Same(required, Releases.RequirePrevious(required));
-        Assert.Throws<Core.Api.ApiException>(() => Releases.RequirePrevious(With(Old with { Failed = true })));
+        Assert.Throws<ApiException>(() => Releases.RequirePrevious(With(Old with { Failed = true })));
     }
 
     [Fact]
@@ -62,15 +78,7 @@ public sealed class ReleasesTests
     {
         var later = With(Old with { Level = 99 }) with { RequiredLevel = 99 };
 
-        Assert.Contains("only 0.99.0 can read", Releases.CheckJoin(later, "back", Releases.Current)?.Detail, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void An_old_node_that_got_in_beside_a_new_one_cannot_join_again()
-    {
-        var mixed = ClusterMembership.Join(With(Old), "new", new Uri("http://new"), null, null, level: (int)Releases.Current).State;
-
-        Assert.NotNull(Releases.CheckJoin(mixed, "old", FeatureLevel.Version09));
+        Assert.Contains("this cluster needs 0.99.0", Releases.CheckJoin(later, "back", Releases.Current)?.Detail, StringComparison.Ordinal);
     }
 
     private static ClusterState With(NodeState old) =>

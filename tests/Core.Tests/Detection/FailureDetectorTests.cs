@@ -14,8 +14,7 @@ public sealed class FailureDetectorTests
     [Theory]
     [InlineData("a", "b c")]
     [InlineData("b", "a")]
-    [InlineData(FailureDetector.ControlPlane, "a b c")]
-    public void The_metadata_leader_and_the_control_plane_report_any_silent_node_and_other_nodes_only_that_leader(
+    public void The_metadata_leader_reports_any_silent_node_and_other_nodes_only_that_leader(
         string observer, string expected)
     {
         var check = PollForFiveSeconds(observer, State);

@@ -64,7 +64,7 @@ public sealed class GroupConfigTests
         Assert.Equal(new(timeoutMs, intervalMs), new GroupTimeouts(9_000, 1_000).With(new("g", ownTimeoutMs, ownIntervalMs)));
 
     [Fact]
-    public void Configs_outlive_their_group_and_a_snapshot_has_the_new_version_only_while_there_are_any()
+    public void Configs_outlive_their_group_until_they_are_removed()
     {
         var state = Catalogue.Of(Set("g", Session, "50000"), new CreateConsumerGroup("g"), Set("My Group", Interval, "6000"))
             .With(new DeleteConsumerGroup("g"));
@@ -73,7 +73,7 @@ public sealed class GroupConfigTests
         var restored = MetadataSnapshot.TryDecode(MetadataSnapshot.Encode(state), out _)!;
 
         Assert.Equal([new("g", 50_000), new("My Group", null, 6_000)], restored.GroupConfigs.Values);
-        Assert.Equal(MetadataSnapshot.VersionBeforeKafka, MetadataSnapshot.Encode(emptied)[0]);
+        Assert.Empty(emptied.GroupConfigs);
     }
 
     [Fact]

@@ -62,7 +62,7 @@ public sealed class RestoreTests
     {
         var plain = Run(Live, new DeleteTopic("orders"));
 
-        Assert.Equal(MetadataSnapshot.Version, MetadataSnapshot.Encode(plain)[0]);
+        Assert.False(plain.UsesRestore);
         Assert.Equal(plain.Skip(plain.LastLsn + 1), Run(Live, Delete, new ForgetDeletedTopic(Id)));
     }
 

@@ -109,7 +109,7 @@ public sealed class MirroredMetadataTests
     }
 
     [Fact]
-    public void A_snapshot_of_version_3_keeps_the_state_origins_base_epochs_and_retired_topics()
+    public void A_snapshot_keeps_the_state_origins_base_epochs_and_retired_topics()
     {
         var primary = Primary.With(new SetMirrorState(State with { Epoch = 8, HighestEpoch = 9, BaseEpoch = 8 }), new CreateTopic("late"));
         var state = Synced(Catalogue.Of(new CreateTopic("own", 2)), primary);
@@ -117,19 +117,9 @@ public sealed class MirroredMetadataTests
 
         var restored = MetadataSnapshot.TryDecode(bytes, out _)!;
 
-        Assert.Equal(MetadataSnapshot.VersionWithMirror, bytes[0]);
         Assert.Equal(primary.Mirror! with { Source = "a", Version = 1 }, restored.Mirror);
         Assert.Equal((primary.Topics["late"].OriginIn("a"), 8), (restored.Topics["late"].Origin, restored.Topics["late"].BaseEpoch));
         Assert.Equal(Assert.Single(state.Retired), Assert.Single(restored.Retired));
-    }
-
-    [Fact]
-    public void A_snapshot_without_mirroring_stays_readable_for_older_nodes()
-    {
-        var state = Catalogue.Of(Catalogue.OneOfEach);
-        var withKafka = state.With(new SetGroupMembership("g", "g", new GroupMembership(1, null, null, null, [])));
-
-        Assert.Equal((1, 2), (MetadataSnapshot.Encode(state)[0], MetadataSnapshot.Encode(withKafka)[0]));
     }
 
     private static IReadOnlyList<MetadataCommand> Commands(MetadataState own, MetadataState primary) =>

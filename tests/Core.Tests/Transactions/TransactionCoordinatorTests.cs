@@ -164,14 +164,12 @@ public sealed class TransactionCoordinatorTests
     }
 
     [Fact]
-    public void The_metadata_snapshot_keeps_its_version_until_there_is_a_transactional_producer()
+    public void No_transactions_are_mirrored_until_there_is_a_transactional_producer()
     {
-        Assert.Equal(MetadataSnapshot.VersionWithMirror, MetadataSnapshot.Encode(_a.State)[0]);
-        Assert.Equal(MetadataSnapshot.VersionWithMirror, MetadataSnapshot.Encode(_a.Secondary())[0]);
         Assert.Null(PortableMetadata.Between(null, _a.State, "a").Transactions);
 
         _a.Init();
 
-        Assert.Equal(MetadataSnapshot.VersionWithTransactions, MetadataSnapshot.Encode(_a.State)[0]);
+        Assert.NotNull(PortableMetadata.Between(null, _a.State, "a").Transactions);
     }
 }

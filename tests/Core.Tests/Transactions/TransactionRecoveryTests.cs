@@ -9,7 +9,7 @@ namespace Baton.Core.Tests.Transactions;
 /// <summary>Forced promotions of a secondary whose metadata, or whose recovery, stops after any command.</summary>
 public sealed class TransactionRecoveryTests
 {
-    private static readonly PartitionTransactions Empty = new(0, 0, MirroredLsn: 0, 0);
+    private static readonly PartitionTransactions Empty = new(MirroredLsn: 0);
 
     private readonly TestCoordinator _a = new();
 

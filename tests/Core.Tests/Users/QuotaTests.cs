@@ -23,7 +23,7 @@ public sealed class QuotaTests
     [InlineData("ann", null, 1)]
     [InlineData("", "=a/b", 3_000_000_000)]
     [InlineData(null, "", long.MaxValue)]
-    public void A_quota_survives_a_snapshot_of_a_released_version_and_is_no_config_of_a_group(string? user, string? clientId, long rate)
+    public void A_quota_survives_a_snapshot_and_is_no_config_of_a_group(string? user, string? clientId, long rate)
     {
         var quota = new Quota(Quota.Consume, user, clientId, rate);
         var command = Assert.IsType<UpdateGroupConfig>(StoredQuotas.CommandFor(quota));
@@ -31,7 +31,6 @@ public sealed class QuotaTests
         var snapshot = MetadataSnapshot.Encode(MetadataState.Empty.Apply(1, DateTimeOffset.UnixEpoch, command));
         var state = MetadataSnapshot.TryDecode(snapshot, out _)!;
 
-        Assert.Equal(MetadataSnapshot.VersionWithGroupConfigs, snapshot[0]);
         Assert.Equal((1L, quota), (state.QuotasLsn, Assert.Single(StoredQuotas.ViewOf(state).Quotas)));
         Assert.Empty(MetadataViews.GroupConfigs(state).Rows);
         var removal = Assert.IsType<UpdateGroupConfig>(StoredQuotas.CommandFor(quota with { BytesPerSecond = null }));

@@ -134,23 +134,16 @@ public sealed class UserCommandTests
         Assert.InRange(MetadataCodec.Encode(command).Length, 750_000, 1_024 * 1_024);
     }
 
-    // The hash is the one that release cdb49c6 computes for this state.
-    [Fact]
-    public void A_cluster_that_never_had_a_user_has_the_hash_of_the_released_version() => Assert.Equal(
-        "ffe1d85928c134a9c5e97eb8db51a215ce181919e126ccf354dffad81d3ef393",
-        Catalogue.Of(Catalogue.OneOfEach).With(new SetGroupMembership("g", "g", new GroupMembership(1, null, null, null, []))).Hash());
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_snapshot_keeps_users_ACLs_and_their_LSN_in_a_version_of_its_own(bool isMirrored)
+    public void A_snapshot_keeps_users_ACLs_and_their_LSN(bool isMirrored)
     {
         var state = isMirrored ? Ann.With(new SetMirrorState(new MirrorState(Guid.Empty, "a", ["a"], TopicFilter.All))) : Ann;
         var bytes = MetadataSnapshot.Encode(state);
 
         var restored = MetadataSnapshot.TryDecode(bytes, out _)!;
 
-        Assert.Equal(MetadataSnapshot.VersionWithUsers, bytes[0]);
         Assert.Equal((state.Mirror, Json(state)), (restored.Mirror, Json(restored)));
         Assert.Equal((2, 1, 2), (restored.UsersLsn, restored.Users.Users.Count, restored.Users.Acls.Count()));
     }

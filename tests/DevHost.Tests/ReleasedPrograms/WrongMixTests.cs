@@ -16,21 +16,16 @@ public sealed class WrongMixTests() : OneCluster("wrong-mix")
     {
         var topic = await NumberedTopic.CreateAsync(Cluster);
         await AssertRefusedAsync(released: false, "The control plane has version 0.9.0, which is too old for a node of 0.11.0.");
-        await using (var gateway = Cluster.StartFurtherGateway(2))
-        {
-            await gateway.WaitForLineAsync(line => line.Contains("runs 0.9.0 or older", StringComparison.Ordinal), Patience, default);
-        }
-
         await ReplaceNodeAsync(1, released: true);
 
         // The control plane goes too far.
         await ReplaceControlPlaneAsync(released: false);
-        await AssertRefusedAsync(released: false, "A node of 0.11.0 cannot join while node a-node1 runs 0.9.0");
-        await ReplaceNodeAsync(1, released: true);
-        await FailOverAsync(topic);
         await AssertStatusSaysAsync("has version 0.9.0, which is too old for a control plane of 0.11.0.");
+        await AssertRefusedAsync(released: false, "No node can join while node a-node1 runs 0.9.0");
+        await topic.WriteAsync(Cluster);
 
         await ReplaceControlPlaneAsync(released: true);
+        await ReplaceNodeAsync(1, released: true);
         await FailOverAsync(topic);
 
         await Cluster.KillEverythingAsync();
@@ -38,7 +33,7 @@ public sealed class WrongMixTests() : OneCluster("wrong-mix")
         await DevHost.Mirror.Mirroring.RestartAsync(Cluster, default);
         await topic.WriteAsync(Cluster);
 
-        await AssertRefusedAsync(released: true, "Node a-node2 has version 0.9.0, but this cluster has been upgraded and needs 0.10.0");
+        await AssertRefusedAsync(released: true, "Node a-node2 has version 0.9.0, which is too old for a control plane of 0.11.0.");
         await topic.WriteAsync(Cluster);
         await ReplaceNodeAsync(1, released: false);
         await FailOverAsync(topic);

@@ -22,7 +22,6 @@ internal sealed class ApiOperations(ApiSchemas schemas, DocComments comments)
             ["operationId"] = JsonNamingPolicy.CamelCase.ConvertName(property.Name),
             ["summary"] = comments.SummaryOf(property) ?? throw new InvalidDataException($"{route} has no <summary>."),
             ["tags"] = new JsonArray(NameOf(route.Tag)),
-            ["deprecated"] = route.IsDeprecated,
             ["parameters"] = new JsonArray([.. route.Parameters.Select(Parameter)]),
             ["responses"] = Responses(route, types[^1], comment),
         };

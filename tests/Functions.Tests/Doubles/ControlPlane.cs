@@ -12,7 +12,6 @@ using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
 using Baton.Edge.Queues;
 using Baton.Functions.Broadcasts;
-using Baton.Functions.Compat;
 using Baton.Functions.ForcedPromotion;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
@@ -161,7 +160,7 @@ internal sealed class ControlPlane : IAsyncDisposable
     public Task<IReadOnlyList<HeldLock>> LocksAsync() => Get<LockStore>().ListAsync(CancellationToken.None);
 
     /// <summary>The join of a process that responds at its address while it joins, whatever is there before and after.</summary>
-    public async Task<Answer> JoinAsync(string nodeId, Uri endpoint, string? instance = null, FeatureLevel level = Releases.Current)
+    public async Task<Answer> JoinAsync(string nodeId, Uri endpoint, string? instance = null, int? level = Releases.Current)
     {
         using (JoiningNodes.Answer(endpoint, new ProcessIdentity(nodeId, ClusterId, instance, 0)))
         {
@@ -170,19 +169,18 @@ internal sealed class ControlPlane : IAsyncDisposable
     }
 
     /// <summary><c>PUT /api/nodes/{nodeId}</c>.</summary>
-    public Task<Answer> ApplyAsync(string nodeId, Uri endpoint, string? instance = null, FeatureLevel level = Releases.Current) =>
+    public Task<Answer> ApplyAsync(string nodeId, Uri endpoint, string? instance = null, int? level = Releases.Current) =>
         CallAsync<Functions.Topology.NodeJoin>(
             (f, r) => f.RunAsync(r, default),
-            new JoinNodeRequest(endpoint, Instance: instance, KnowsJournal: true)
-            {
-                KnowsConsumerProtocol = true,
-                Level = (int)level,
-            },
+            new JoinNodeRequest(endpoint, Instance: instance, KnowsJournal: true) { Level = level },
             ("nodeId", nodeId));
 
-    /// <summary><c>POST /api/nodes/{nodeId}/heartbeat</c>, with what the node leads.</summary>
-    public Task<Answer> BeatAsync(string nodeId, long incarnation, params HeartbeatChannel[] channels) => CallAsync<NodeHeartbeat>(
-        (f, r) => f.RunAsync(r, default), new HeartbeatRequest(incarnation, channels), ("nodeId", nodeId));
+    /// <summary>Writes a node's heartbeat row, and returns what that node then reads from the state.</summary>
+    public async Task<HeartbeatResponse> BeatAsync(string nodeId, long incarnation, params HeartbeatChannel[] channels)
+    {
+        await Get<Functions.Topology.HeartbeatStore>().WriteAsync(nodeId, channels, CancellationToken.None);
+        return Assignments.Answer(await StateAsync(), nodeId, incarnation);
+    }
 
     public async Task AddChannelAsync(string name)
     {

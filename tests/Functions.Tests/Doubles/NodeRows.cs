@@ -2,7 +2,7 @@ using Baton.Core.Api;
 
 namespace Baton.Functions.Tests.Doubles;
 
-/// <summary>Nodes that are only rows: the real functions take their joins and heartbeats. See <see cref="NodeNetwork"/>.</summary>
+/// <summary>Nodes that are only rows: the real functions take their joins. See <see cref="NodeNetwork"/>.</summary>
 internal static class NodeRows
 {
     /// <summary>Each joins, or joins again, in this order.</summary>
@@ -43,7 +43,7 @@ internal static class NodeRows
         {
             var led = state.Channels.Where(channel => channel.Value.Leader == nodeId)
                 .Select(channel => new HeartbeatChannel(channel.Key, channel.Value.Term, "leader", 0, 0));
-            Assert.Equal(200, (await plane.BeatAsync(nodeId, state.Nodes[nodeId].Incarnation, [.. led])).Status);
+            await plane.BeatAsync(nodeId, state.Nodes[nodeId].Incarnation, [.. led]);
         }
     }
 }

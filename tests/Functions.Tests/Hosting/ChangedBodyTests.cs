@@ -32,7 +32,7 @@ public sealed class ChangedBodyTests(ModelAccounts storage) : IClassFixture<Mode
         ["DELETE topics/channels"] = """{"metadataTerm":1,"channels":[{"name":"orders-0","topicId":5}]}""",
         ["PUT nodes/n3"] = """{"endpoint":"http://127.0.0.1:9/","zone":"z1","capacity":1,"instance":"i1","level":10}""",
         ["POST nodes/n1/heartbeat"] = """
-            {"incarnation":1,"leaving":false,"channels":[{"name":"ch1","term":1,"role":"leader","flushedLsn":1,"committedLsn":1,
+            {"incarnation":1,"leaving":true,"channels":[{"name":"ch1","term":1,"role":"leader","flushedLsn":1,"committedLsn":1,
               "lastTerm":1,"lastCrc":1,"state":"following","awayMs":1,
               "missing":[{"source":"b","target":"a","ranges":[{"firstLsn":1,"lastLsn":2}]}],
               "cdc":[{"targetCluster":"a","phase":"shipping","ackedLsn":1,"lagMs":1,"reason":"r","broadcastId":1,

@@ -40,7 +40,7 @@ public sealed partial class MapTests(ModelAccounts storage) : IClassFixture<Mode
     public void The_map_lists_each_orchestration_with_its_starters_and_activities() => AssertRows(
         "Orchestrations",
         from f in OfKind("Orchestration")
-        let starters = IsRetired(f) ? "*retired*" : List(Orchestrations.StartersOf(f.Name))
+        let starters = List(Orchestrations.StartersOf(f.Name))
         select $"| `{f.Name}` | `{f.Folder}` | {starters} | {List(ActivitiesOf(f))} |");
 
     [Fact]
@@ -59,9 +59,8 @@ public sealed partial class MapTests(ModelAccounts storage) : IClassFixture<Mode
         OfKind("Activity").Select(f => f.Name).Except(OfKind("Orchestration").SelectMany(ActivitiesOf), StringComparer.Ordinal));
 
     [Fact]
-    public void Exactly_the_retired_orchestrations_are_in_Compat() => AssertNone(
-        "These have a starter and are in Compat, or have none and are outside it",
-        OfKind("Orchestration").Where(f => IsRetired(f) != (f.Folder == "Compat")).Select(f => f.Name));
+    public void Every_orchestration_has_a_starter() => AssertNone(
+        "Nothing starts these", OfKind("Orchestration").Select(f => f.Name).Where(name => !Orchestrations.StartersOf(name).Any()));
 
     [Fact]
     public void Released_functions_keep_their_names_and_routes()
@@ -76,23 +75,19 @@ public sealed partial class MapTests(ModelAccounts storage) : IClassFixture<Mode
     [Fact]
     public void The_manual_names_only_live_orchestrations()
     {
-        var names = OfKind("Orchestration").ToLookup(IsRetired, f => f.Name);
+        var names = OfKind("Orchestration").Select(f => f.Name).ToList();
         var pages = Directory.EnumerateFiles(Path.Combine(DocsPage.Root, "docs"), "*.md", SearchOption.AllDirectories).Append("README.md");
 
         AssertNone(
-            "Nothing starts these orchestrations. Only compatibility.md may name a retired one",
+            "These orchestrations do not exist",
             from page in pages
-            where Path.GetFileName(page) != "compatibility.md"
             let text = Read(page)
-            let retired = names[true].Where(name => text.Contains($"`{name}`", StringComparison.Ordinal))
-            from name in NamedOrchestration.Matches(text).Select(match => match.Groups["name"].Value).Concat(retired)
-            where !names[false].Contains(name, StringComparer.Ordinal)
+            from name in NamedOrchestration.Matches(text).Select(match => match.Groups["name"].Value)
+            where !names.Contains(name, StringComparer.Ordinal)
             select $"{page}: {name}");
     }
 
     private static IEnumerable<AppFunction> OfKind(string kind) => Functions.Where(f => f.Kind == kind);
-
-    private static bool IsRetired(AppFunction orchestration) => !Orchestrations.StartersOf(orchestration.Name).Any();
 
     private static IEnumerable<string> ActivitiesOf(AppFunction orchestration) =>
         OfKind("Activity").Select(f => f.Name).Intersect(Orchestrations.LiteralsOf(orchestration.Method), StringComparer.Ordinal);

@@ -5,7 +5,6 @@ using Baton.Core.Operations;
 using Baton.Core.Recovery;
 using Baton.Core.Replication;
 using Baton.Functions.Broadcasts;
-using Baton.Functions.Compat;
 using Baton.Functions.ForcedPromotion;
 using Baton.Functions.Hosting;
 using Baton.Functions.Monitoring;
@@ -79,20 +78,17 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
     public async Task An_unfinished_operation_keeps_its_rows_entries_and_lost_attempts_until_30_days_after_its_end()
     {
         await using var plane = await StartAsync();
-        var id = RecoverySessionInput.IdOf(new ReplicaKey("ch1", "n1"));
+        const string id = "unfinished";
         await plane.Operations.NextAttemptAsync(await plane.BeginAsync(id), "its worker died", default);
         await plane.AddInstanceAsync($"{id}-1");
         await AddEntryAsync(plane, "own", id);
         await AddEntryAsync(plane, "other");
-        await AddRecoveryEntryAsync(plane, "n1");
-        await AddRecoveryEntryAsync(plane, "n2");
         var rows = await plane.RowsOfAsync(id);
 
         await TestMachine.AdvanceAsync(TimeSpan.FromDays(400));
         await plane.ExpireAsync();
         Assert.Equal(rows, await plane.RowsOfAsync(id));
         Assert.Equal("own", Assert.Single(await plane.TimelineAsync()).Id);
-        Assert.Equal("n1", Assert.Single(await RecoveryLogAsync(plane)).Replica);
 
         await FinishAsync(plane, id);
         await TestMachine.AdvanceAsync(TimeSpan.FromDays(29));

@@ -61,7 +61,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
         await using var plane = await StartAsync();
         await RemoveAsync(plane);
 
-        var beat = (await plane.BeatAsync("n1", 1)).Read<HeartbeatResponse>();
+        var beat = await plane.BeatAsync("n1", 1);
         var same = await plane.JoinProcessAsync("n1", "process-1");
         var other = await plane.JoinProcessAsync("n1", "process-2");
 

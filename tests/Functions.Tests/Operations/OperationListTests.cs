@@ -53,7 +53,7 @@ public sealed class OperationListTests(ModelAccounts storage) : IClassFixture<Mo
 
     // As the first release wrote them: heads, and nothing that leads to them.
     [Fact]
-    public async Task Operations_of_an_earlier_version_are_listed_and_looked_after_also_one_that_it_begins_beside_this_one()
+    public async Task Operations_that_were_stored_before_the_index_are_listed_and_resumed()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), ("History:RetentionDays", "0"));
         await AddHeadAsync(plane, "old-end", OperationStatus.Failed, daysAgo: 300);
@@ -61,15 +61,12 @@ public sealed class OperationListTests(ModelAccounts storage) : IClassFixture<Mo
         Assert.Equal(["old-run"], (await plane.Operations.ListRunningAsync(default)).Select(h => h.Id));
 
         Assert.Equal(["old-run running", "old-end failed"], await ListAsync(plane));
-        await AddHeadAsync(plane, "late-run", OperationStatus.Running, daysAgo: 0);
         await plane.BackstopAsync();
 
-        var running = await plane.Operations.ListRunningAsync(default);
-        Assert.Equal(["late-run", "old-run"], running.Select(h => h.Id).Order(StringComparer.Ordinal));
-        Assert.Equal(2, (await plane.Operations.ReadHeadAsync("late-run", default))!.Attempt);
+        Assert.Equal(2, (await plane.Operations.ReadHeadAsync("old-run", default))!.Attempt);
         await FinishAsync(plane, "old-run");
         await BeginAsync(plane, "old-end");
-        Assert.Equal(["old-end running", "late-run running", "old-run succeeded"], await ListAsync(plane));
+        Assert.Equal(["old-end running", "old-run succeeded"], await ListAsync(plane));
     }
 
     private static async Task<IReadOnlyList<string>> ListAsync(ControlPlane plane, string query = "")

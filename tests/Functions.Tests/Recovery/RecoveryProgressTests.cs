@@ -17,7 +17,7 @@ public sealed class RecoveryProgressTests
     [Fact]
     public void Sixty_actions_in_a_row_that_nobody_answers_end_a_session_however_many_executions_they_took()
     {
-        var progress = new RecoveryProgress(1, Pin, RecoveryRun.Start(Sender, 0));
+        var progress = new RecoveryProgress(Pin, RecoveryRun.Start(Sender, 0));
         progress = Enumerable.Range(0, 59).Aggregate(progress, (p, _) => HandedOn(p).After(new StepOutcome(RecoveryResult.NoAnswer), DateTime.UnixEpoch));
         Assert.True(progress.Run!.Sender.HasActiveSession);
 
@@ -65,7 +65,7 @@ public sealed class RecoveryProgressTests
             .Handshaken(new ReplicaPosition(100, new RecordMark(2, 1)), new RetainedHistory(100, 40, 100), new RecordMark(3, 1), 0).Run
             .CommonFound(90, 0).Run.Pinned(0).Run;
         var (pinned, later) = (DateTime.UnixEpoch, DateTime.UnixEpoch + Pin);
-        RecoveryProgress At(RecoveryRun r) => new(1, Pin, r, PinnedAt: pinned);
+        RecoveryProgress At(RecoveryRun r) => new(Pin, r, PinnedAt: pinned);
 
         Assert.Equal(RecoveryActionKind.Truncate, run.Next.Kind);
         Assert.False(At(run).MustRenewPin(later));
@@ -87,7 +87,7 @@ public sealed class RecoveryProgressTests
         var run = RecoveryRun.Start(Sender.Supersede(8, kind, budget).Sender, 0).Connected(0).Run
             .Handshaken(new ReplicaPosition(70, mark), new RetainedHistory(100, 70, 100), mark, 0).Run.Pinned(0).Run;
         return Enumerable.Range(1, reports).Aggregate(
-            new RecoveryProgress(1, Pin, run),
+            new RecoveryProgress(Pin, run),
             (p, n) => p.After(new StepOutcome(RecoveryResult.Done, Lsn: 70 + (7 * n), Bytes: 70 * n), DateTime.UnixEpoch.AddSeconds(n)));
     }
 }

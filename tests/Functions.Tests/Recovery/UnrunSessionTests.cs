@@ -1,7 +1,6 @@
 using Azure;
 using Baton.Core.Operations;
 using Baton.Core.Recovery;
-using Baton.Functions.Compat;
 using Baton.Functions.Operations;
 using Baton.Functions.Recovery;
 using Baton.Storage.Wal.Store;
@@ -41,25 +40,16 @@ public sealed class UnrunSessionTests(ModelAccounts storage) : IClassFixture<Mod
         Assert.Equal(["n2 /replicas/ch1/release"], plane.Network.Requests.Select(r => $"{r.NodeId} {r.Path}"));
     }
 
-    // That run was killed between the row, which says that the session is over, and the manifest.
     [Fact]
-    public async Task The_pin_of_a_lost_run_of_an_earlier_version_is_released_by_the_next_attempt()
+    public async Task A_stored_operation_of_one_replica_is_ended_and_a_pair_runs_the_session()
     {
-        await using var plane = await storage.StartInSyncAsync();
-        var logs = plane.Get<WalStore>();
-        await logs.PrepareAsync(default);
-        await (await logs.OpenAsync("ch1", 1, "n1", null, default)).DisposeAsync();
-        await logs.PinAsync("ch1", "recovery-n2", 1, TimeSpan.FromHours(1), default);
-        var input = new RecoverySessionInput(RecoverySessionInput.IdOf(RecoveryScene.Replica), RecoveryScene.Replica);
-        await plane.Operations.RequestAsync(input.OperationId, RecoverySessionOrchestration.Name, input, OperationStarter.Always, default);
-        plane.Engine.BeforeActivity = name => name == nameof(RunRecoveries) ? new TaskCompletionSource().Task : Task.CompletedTask;
-        await TestMachine.AdvanceAsync(OperationSweep.StartGrace);
+        await using var plane = await storage.StartRecoveriesAsync();
+        await plane.Operations.RequestAsync("recovery-ch1-n2", "RecoverySession", RecoveryScene.Replica, OperationStarter.Always, default);
 
         await plane.SweepAsync();
-        await plane.Engine.EndOfAsync($"{input.OperationId}-2");
+        await plane.SweepRecoveriesAsync();
 
-        Assert.Equal(OperationStatus.Succeeded, (await plane.Operations.ReadHeadAsync(input.OperationId, default))!.Status);
-        Assert.True((await plane.SenderAsync())!.IsInSync);
-        Assert.Empty((await logs.ReadManifestAsync("ch1", default))!.Pins);
+        Assert.Equal(OperationStatus.Failed, (await plane.Operations.ReadHeadAsync("recovery-ch1-n2", default))!.Status);
+        Assert.Equal($"{RecoveryScene.Pair.OperationId}-1", Assert.Single(plane.Engine.InstanceIds));
     }
 }

@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Operations;
 using Baton.Core.Replication;
-using Baton.Functions.Compat;
 using Baton.Functions.Replication;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ForcedPromotion;
@@ -226,9 +225,9 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
         var channel = (await plane.StateAsync()).Channels["ch1"];
         var progress = new CdcProgress("a", CdcPhase.Shipping, 17, 30);
 
-        await BeatAsync(plane, channel.Leader!, new HeartbeatChannel("ch1", channel.Term, Assignments.Leader, 20, 20, Cdc: [progress]));
+        await plane.BeatAsync(channel.Leader!, 1, new HeartbeatChannel("ch1", channel.Term, Assignments.Leader, 20, 20, Cdc: [progress]));
         var told = await plane.TasksAsync("?state=running");
-        await BeatAsync(plane, channel.Leader!, new HeartbeatChannel("ch1", channel.Term - 1, Assignments.Leader, 20, 20, Cdc: [progress]));
+        await plane.BeatAsync(channel.Leader!, 1, new HeartbeatChannel("ch1", channel.Term - 1, Assignments.Leader, 20, 20, Cdc: [progress]));
         var ofAnOldTerm = await plane.TasksAsync();
 
         Assert.Equal([progress, null], told.Tasks.Select(t => t.Progress));
@@ -254,7 +253,7 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
             {
                 Missing = missing is null ? null : [new MissingRecords("b", "a", missing)],
             };
-            await CdcTaskTests.BeatAsync(plane, channel.Leader!, said);
+            await plane.BeatAsync(channel.Leader!, 1, said);
         }
 
         // What a leader says of an earlier task of the pair tells nothing of this one.
@@ -302,11 +301,4 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
 
     private static IEnumerable<(string, CdcPhase?)> Standings(Answer answer) =>
         answer.Read<UpdateReplicateConfigurationResponse>().Targets!.Select(t => (t.ClusterId, t.Phase));
-
-    private static async Task BeatAsync(ControlPlane plane, string nodeId, params HeartbeatChannel[] channels)
-    {
-        var answer = await plane.CallAsync<NodeHeartbeat>(
-            (f, r) => f.RunAsync(r, default), new HeartbeatRequest(1, channels), ("nodeId", nodeId));
-        Assert.Equal(200, answer.Status);
-    }
 }

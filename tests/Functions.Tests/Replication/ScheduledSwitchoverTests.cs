@@ -93,7 +93,7 @@ public sealed class ScheduledSwitchoverTests(ModelAccounts storage) : IClassFixt
         foreach (var (name, channel) in state.PChannels)
         {
             var said = new HeartbeatChannel(name, channel.Term, "leader", 9, 9, Cdc: [new CdcProgress("a", phase, 9, 20)]);
-            Assert.Equal(200, (await plane.BeatAsync(channel.Leader!, state.Nodes[channel.Leader!].Incarnation, said)).Status);
+            await plane.BeatAsync(channel.Leader!, state.Nodes[channel.Leader!].Incarnation, said);
         }
     }
 }

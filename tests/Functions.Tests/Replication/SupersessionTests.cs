@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.Functions.Broadcasts;
-using Baton.Functions.Compat;
 using Baton.Functions.Hosting;
 using Baton.Functions.Replication;
 using Baton.Functions.Tests.Doubles;
@@ -18,20 +17,19 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task The_first_report_of_a_promoted_target_supersedes_the_cluster_and_nodes_hear_of_it_at_the_same_version()
     {
         await using var plane = await SourceAsync();
-        Assert.Equal(new ReplicateStanding(1, Replicates: true), await BeatAsync(plane));
+        Assert.Equal(new ReplicateStanding(1, Replicates: true), await StandingAsync(plane));
 
         await plane.ReportAsync("ch1", "a", await DepartedAsync(plane, "ch1"));
         await plane.ReportAsync("ch1", "a", await DepartedAsync(plane, "ch1"));
         await plane.ReportAsync("ch2", "a", await DepartedAsync(plane, "ch2"));
 
-        var standing = await BeatAsync(plane);
-        Assert.Equal((1, true, "a", 900L, true), (standing!.Version, standing.Replicates, standing.Superseded!.By, standing.Superseded.BroadcastId, standing.Superseded.RefusesWrites));
+        var standing = await StandingAsync(plane);
+        Assert.Equal((1, true, "a", 900L, true), (standing.Version, standing.Replicates, standing.Superseded!.By, standing.Superseded.BroadcastId, standing.Superseded.RefusesWrites));
         Assert.All((await plane.TasksAsync()).Tasks, t => Assert.Equal(CdcTaskState.Superseded, t.State));
         Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Superseded);
         Assert.Equal("a", (await plane.CallAsync<ReplicateConfigurationRead>((f, r) => f.RunAsync(r, default))).Read<ReplicateConfigurationView>().Superseded!.By);
         var joined = (await plane.JoinAsync("n1", NodeNetwork.EndpointOf("n1"))).Read<JoinNodeResponse>();
         Assert.Equal(standing, joined.Replication);
-        Assert.Null(await BeatAsync(plane));
     }
 
     [Fact]
@@ -227,10 +225,8 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
         return new CdcReport(task.BroadcastId, Departure: new ReplicateDeparture("a", 900, new ReplicateCheckpoint("b", channel, 60, 600)));
     }
 
-    private static async Task<ReplicateStanding?> BeatAsync(ControlPlane plane) =>
-        (
-            await plane.CallAsync<NodeHeartbeat>(
-                (f, r) => f.RunAsync(r, default), new HeartbeatRequest(1, []), ("nodeId", "n1"))).Read<HeartbeatResponse>().Replication;
+    private static Task<ReplicateStanding> StandingAsync(ControlPlane plane) =>
+        plane.Get<ReplicateConfigurationStore>().ReadStandingAsync(default);
 
     private static async Task<SalvageView> SalvageAsync(ControlPlane plane) => (await plane.CallAsync<SalvageRead>((f, r) => f.RunAsync(r, default))).Read<SalvageView>();
 }

@@ -20,11 +20,11 @@ public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<Mo
         await plane.JoinNodesAsync("n1");
 
         var joined = (await plane.JoinProcessAsync("n2")).Read<JoinNodeResponse>();
-        var beat = (await plane.BeatAsync("n2", 1)).Read<HeartbeatResponse>();
+        var beat = await plane.BeatAsync("n2", 1);
         var state = await plane.StateAsync();
         await plane.HandleAsync(UrgentQueue.Report("n2"));
         await plane.HandleAsync(UrgentQueue.Report("n1"));
-        var alone = (await plane.BeatAsync("n2", 1)).Read<HeartbeatResponse>();
+        var alone = await plane.BeatAsync("n2", 1);
 
         Assert.Equal((-1, "n1", 1L, 1), (state.Channels[MetadataChannel.Name].Index, state.Channels[MetadataChannel.Name].Leader, state.Channels[MetadataChannel.Name].Term, state.Channels.Count));
         Assert.Equal(2, state.Version);
@@ -39,7 +39,7 @@ public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<Mo
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoChannelsAsync();
         await plane.States.UpdateAsync(s => s with { Version = s.Version + 1, Channels = s.PChannels.ToDictionary(StringComparer.Ordinal) }, default);
-        Assert.Null((await plane.BeatAsync("n1", 1)).Read<HeartbeatResponse>().Metadata);
+        Assert.Null((await plane.BeatAsync("n1", 1)).Metadata);
         var before = await plane.StateAsync();
 
         var joined = (await plane.JoinProcessAsync("n1")).Read<JoinNodeResponse>();
@@ -177,7 +177,7 @@ public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<Mo
         Assert.Equal(["orders-0", "orders-1", "orders-2", "orders-3"], deleted.Deleted);
         Assert.Equal((deleted.Version, 0), (again.Version, again.Deleted.Count));
         Assert.Equal(["other-0"], (await plane.StateAsync()).PChannels.Select(c => c.Key));
-        Assert.DoesNotContain((await plane.BeatAsync("n1", 1)).Read<HeartbeatResponse>().Assignments, a => a.Channel.StartsWith("orders", StringComparison.Ordinal));
+        Assert.DoesNotContain((await plane.BeatAsync("n1", 1)).Assignments, a => a.Channel.StartsWith("orders", StringComparison.Ordinal));
     }
 
     [Fact]

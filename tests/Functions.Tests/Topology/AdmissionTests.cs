@@ -1,5 +1,5 @@
 using Baton.Core.Api;
-using Baton.Functions.Compat;
+using Baton.Functions.Failover;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Topology;
 
@@ -67,7 +67,7 @@ public sealed class AdmissionTests(ModelAccounts storage) : IClassFixture<ModelA
 
         await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(3));
         Assert.Equal(200, (await plane.JoinAsync("n1", Elsewhere, "b")).Status);
-        Assert.True((await plane.BeatAsync("n1", 1)).Read<HeartbeatResponse>().MustRejoin);
+        Assert.True((await plane.BeatAsync("n1", 1)).MustRejoin);
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class AdmissionTests(ModelAccounts storage) : IClassFixture<ModelA
         // A refused connection would prove that the first has ended.
         plane.Network.TimesOut = _ => true;
         var leaving = new HeartbeatRequest(1, [], Leaving: true);
-        await plane.CallAsync<NodeHeartbeat>((f, r) => f.RunAsync(r, default), leaving, ("nodeId", "n1"));
+        await plane.CallAsync<NodeLeave>((f, r) => f.RunAsync(r, default), leaving, ("nodeId", "n1"));
 
         Assert.Equal(200, (await plane.JoinAsync("n1", Elsewhere, "b")).Status);
     }

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Baton.Core.Api;
-using Baton.Functions.Compat;
+using Baton.Functions.Failover;
 using Baton.Functions.Hosting;
 using Baton.Functions.Messaging;
 using Baton.Functions.Tests.Doubles;
@@ -148,7 +148,7 @@ public sealed class LeavingTests(ModelAccounts storage) : IClassFixture<ModelAcc
         ControlPlane plane, long incarnation, IReadOnlyList<HeartbeatChannel> held)
     {
         var sent = plane.Sent.In(QueueNames.Routine).Count;
-        var answer = await plane.CallAsync<NodeHeartbeat>(
+        var answer = await plane.CallAsync<NodeLeave>(
             (f, r) => f.RunAsync(r, default), new HeartbeatRequest(incarnation, held, Leaving: true), ("nodeId", "n1"));
         var reconcile = plane.Sent.In(QueueNames.Routine).Count > sent
             ? plane.Sent.LastIn<RoutineMessage.Reconcile>(QueueNames.Routine)

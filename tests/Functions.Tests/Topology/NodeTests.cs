@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Functions.Compat;
 using Baton.Functions.Failover;
 using Baton.Functions.Hosting;
 using Baton.Functions.Monitoring;
@@ -19,15 +18,15 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.JoinNodesAsync("n1");
         await plane.AddChannelAsync("ch1");
-        var first = (await BeatAsync(plane, "n1", 1)).Assignments;
+        var first = (await plane.BeatAsync("n1", 1)).Assignments;
 
         var again = (await plane.JoinProcessAsync("n1")).Read<JoinNodeResponse>();
 
         Assert.Equal(2, again.Incarnation);
         Assert.Equal([MetadataChannel.Name, "ch1"], first.Select(a => a.Channel));
         Assert.Equal(first.Select(a => a with { Term = a.Term + 1 }), again.Assignments);
-        Assert.True((await BeatAsync(plane, "n1", 1)).MustRejoin);
-        Assert.Equal(again.Assignments, (await BeatAsync(plane, "n1", 2)).Assignments);
+        Assert.True((await plane.BeatAsync("n1", 1)).MustRejoin);
+        Assert.Equal(again.Assignments, (await plane.BeatAsync("n1", 2)).Assignments);
     }
 
     [Fact]
@@ -42,19 +41,13 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     }
 
     [Fact]
-    public async Task A_node_counts_as_heard_of_where_the_replicate_configuration_cannot_be_read_and_a_join_changes_nothing_then()
+    public async Task A_join_changes_nothing_while_the_replicate_configuration_cannot_be_read()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.JoinNodesAsync("n1");
         var before = await plane.StateAsync();
-        var heard = (await plane.Get<HeartbeatStore>().ReadAllAsync(default))["n1"];
-        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(1));
         plane.Storage.Before = call => call == "GET ReplicateConfig" ? throw new InvalidDataException("damaged") : Task.CompletedTask;
 
-        var answer = await BeatAsync(plane, "n1", 1);
-
-        Assert.Null(answer.Replication);
-        Assert.True((await plane.Get<HeartbeatStore>().ReadAllAsync(default))["n1"] > heard);
         await Assert.ThrowsAnyAsync<Exception>(() => plane.JoinProcessAsync("n1"));
         Assert.Equal(before.Version, (await plane.StateAsync()).Version);
     }
@@ -199,8 +192,8 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         await plane.JoinNodesAsync("n1", "n2");
         await plane.CallAsync<ChannelCreate>((f, r) => f.RunAsync(r, default), new CreateChannelRequest(2), ("name", "ch1"));
         var before = await ReplicaAsync(plane);
-        var beat = new HeartbeatRequest(1, [new HeartbeatChannel("ch1", 1, "replica", 41, 42, 1, 7, FollowState.Following), new HeartbeatChannel("ch2", 1, "replica", 99, 99)]);
-        await plane.CallAsync<NodeHeartbeat>((f, r) => f.RunAsync(r, default), beat, ("nodeId", before.NodeId));
+        var replica = new HeartbeatChannel("ch1", 1, "replica", 41, 42, 1, 7, FollowState.Following);
+        await plane.BeatAsync(before.NodeId, 1, replica, new HeartbeatChannel("ch2", 1, "replica", 99, 99));
 
         var after = await ReplicaAsync(plane);
 
@@ -246,11 +239,6 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     private static Task<Answer> ReportAsync(ControlPlane plane) =>
         plane.CallAsync<NodeFailed>(
             (f, r) => f.RunAsync(r, default), new NodeFailedRequest("reset", "gateway", "e-1", 3), ("nodeId", "n1"));
-
-    private static async Task<HeartbeatResponse> BeatAsync(ControlPlane plane, string nodeId, long incarnation) =>
-        (
-            await plane.CallAsync<NodeHeartbeat>(
-                (f, r) => f.RunAsync(r, default), new HeartbeatRequest(incarnation, []), ("nodeId", nodeId))).Read<HeartbeatResponse>();
 
     private static Task<Answer> CreateAsync(ControlPlane plane, string channel) =>
         plane.CallAsync<ChannelCreate>((f, r) => f.RunAsync(r, default), new CreateChannelRequest(), ("name", channel));

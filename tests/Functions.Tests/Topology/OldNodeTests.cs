@@ -8,38 +8,29 @@ namespace Baton.Functions.Tests.Topology;
 /// <summary>Joins of, and beside, nodes that are older than the previous release.</summary>
 public sealed class OldNodeTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
-    private const FeatureLevel Old = FeatureLevel.Version09;
+    private const int Old = 9;
 
     [Theory]
-    [InlineData(Releases.Previous)]
-    [InlineData(Releases.Current)]
-    public async Task An_upgraded_cluster_refuses_an_old_node_and_writes_nothing(FeatureLevel level)
+    [InlineData(null, "0.4.0 or older")]
+    [InlineData(Old, "0.9.0")]
+    public async Task An_old_node_is_refused_and_nothing_is_written(int? level, string version)
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await JoinAsync(plane, "n1", level);
-        var before = await plane.StateAsync();
 
-        Answer[] responses = [await JoinAsync(plane, "n1", Old), await JoinAsync(plane, "n2", Old)];
+        AssertRefused(await JoinAsync(plane, "n1", level), $"Node n1 has version {version}, which is too old");
 
-        Assert.All(responses, r => AssertRefused(r, "has version 0.9.0, but this cluster has been upgraded and needs 0.10.0"));
-        Assert.Equal(before.Version, (await plane.StateAsync()).Version);
-        Assert.Equal(["n1"], (await plane.Get<HeartbeatStore>().ReadAllAsync(default)).Keys);
-        Assert.Equal(200, (await JoinAsync(plane, "n2", Releases.Previous)).Status);
+        Assert.Equal(0, (await plane.StateAsync()).Version);
+        Assert.Empty(await plane.Get<HeartbeatStore>().ReadAllAsync(default));
     }
 
     [Fact]
-    public async Task Old_nodes_and_those_of_the_previous_release_join_until_the_last_old_one_is_upgraded()
+    public async Task A_join_keeps_old_nodes_out_after_a_rollback_of_the_control_plane()
     {
-        await using var plane = await StartWithOldNodesAsync();
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         Assert.Equal(200, (await JoinAsync(plane, "n1", Releases.Previous)).Status);
-        Assert.Equal(200, (await JoinAsync(plane, "n1", Old)).Status);
-        Assert.Equal(200, (await JoinAsync(plane, "n1", Releases.Previous)).Status);
-        Assert.NotNull(Releases.CheckNodes(await plane.StateAsync()));
-        Assert.Equal(200, (await JoinAsync(plane, "n2", Releases.Previous)).Status);
 
-        Assert.Null(Releases.CheckNodes(await plane.StateAsync()));
-        Assert.Equal(503, (await JoinAsync(plane, "n1", Old)).Status);
+        Assert.Equal(Releases.Previous, (await plane.StateAsync()).RequiredLevel);
     }
 
     [Fact]
@@ -51,7 +42,8 @@ public sealed class OldNodeTests(ModelAccounts storage) : IClassFixture<ModelAcc
         Assert.Equal(200, (await JoinAsync(plane, "n3", Releases.Current)).Status);
 
         var state = await plane.StateAsync();
-        Assert.Equal((before.Version + 1, Releases.Previous), (state.Version, state.FeatureLevel));
+        Assert.Equal(before.Version + 1, state.Version);
+        Assert.Empty(Releases.FindOldMembers(state));
         Assert.Equal(["n3"], state.Nodes.Where(n => n.Value.IsLive).Select(n => n.Key));
         Assert.All(state.Channels, c => Assert.Equal(("n3", before.Channels[c.Key].Term + 1), (c.Value.Leader, c.Value.Term)));
     }
@@ -63,34 +55,36 @@ public sealed class OldNodeTests(ModelAccounts storage) : IClassFixture<ModelAcc
         plane.Network.TimesOut = request => request.NodeId == "n2";
         var before = await plane.StateAsync();
 
-        AssertRefused(await JoinAsync(plane, "n3", Releases.Current), "A node of 0.11.0 cannot join while node n2 runs 0.9.0");
+        AssertRefused(await JoinAsync(plane, "n3", Releases.Current), "No node can join while node n2 runs 0.9.0");
         Assert.Equal(before.Version, (await plane.StateAsync()).Version);
 
         await TestMachine.AdvanceAsync(plane.Get<FailoverOptions>().HeartbeatTimeout);
         Assert.Equal(200, (await JoinAsync(plane, "n3", Releases.Current)).Status);
-        Assert.True((await plane.BeatAsync("n2", 1)).Read<HeartbeatResponse>().MustRejoin);
-        AssertRefused(await JoinAsync(plane, "n2", Old), "has been upgraded");
+        Assert.True((await plane.BeatAsync("n2", 1)).MustRejoin);
+        AssertRefused(await JoinAsync(plane, "n2", Old), "too old");
     }
 
-    [Theory]
-    [InlineData(Old, Releases.Current)]
-    [InlineData(Releases.Current, Old)]
-    public async Task Of_an_old_and_a_new_node_that_join_at_once_only_the_first_to_write_is_admitted(FeatureLevel first, FeatureLevel last)
+    [Fact]
+    public async Task A_join_fails_if_an_old_control_plane_has_admitted_an_old_node_meanwhile()
     {
         await using var plane = await StartWithOldNodesAsync();
-        var checkedLast = new TaskCompletionSource();
-        var joinedFirst = new TaskCompletionSource();
-        plane.Storage.Before = call => call == "PUT Nodes" && checkedLast.TrySetResult() ? joinedFirst.Task : Task.CompletedTask;
-        var joiningLast = JoinAsync(plane, "n1", last);
-        await checkedLast.Task;
+        var isChecked = new TaskCompletionSource();
+        var isAdmitted = new TaskCompletionSource();
+        plane.Storage.Before = call => call == "PUT Nodes" && isChecked.TrySetResult() ? isAdmitted.Task : Task.CompletedTask;
+        var joining = JoinAsync(plane, "n1", Releases.Current);
+        await isChecked.Task;
 
-        Assert.Equal(200, (await JoinAsync(plane, "n2", first)).Status);
-        joinedFirst.SetResult();
+        await AdmitOldAsync(plane, "n2");
+        isAdmitted.SetResult();
 
-        Assert.Equal(503, (await joiningLast).Status);
+        AssertRefused(await joining, "Node 'n2' joined concurrently");
     }
 
-    private static Task<Answer> JoinAsync(ControlPlane plane, string nodeId, FeatureLevel level) =>
+    // As a control plane of that release does.
+    private static Task<ClusterState> AdmitOldAsync(ControlPlane plane, string nodeId) => plane.Get<ClusterStateStore>().UpdateAsync(
+        state => ClusterMembership.Join(state, nodeId, NodeNetwork.EndpointOf(nodeId), null, null, "old", level: Old).State, default);
+
+    private static Task<Answer> JoinAsync(ControlPlane plane, string nodeId, int? level) =>
         plane.JoinAsync(nodeId, NodeNetwork.EndpointOf(nodeId), $"{TestMachine.Ids.NewGuid():N}", level);
 
     private static void AssertRefused(Answer response, string reason)
@@ -102,9 +96,10 @@ public sealed class OldNodeTests(ModelAccounts storage) : IClassFixture<ModelAcc
     private async Task<ControlPlane> StartWithOldNodesAsync()
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        Assert.Equal(200, (await JoinAsync(plane, "n1", Old)).Status);
-        Assert.Equal(200, (await JoinAsync(plane, "n2", Old)).Status);
+        await plane.JoinNodesAsync("n1", "n2");
         await plane.AddChannelAsync("ch1");
+        await AdmitOldAsync(plane, "n1");
+        await AdmitOldAsync(plane, "n2");
         return plane;
     }
 }

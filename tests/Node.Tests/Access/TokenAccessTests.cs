@@ -58,7 +58,7 @@ public sealed class TokenAccessTests(NodeFixture fixture) : IClassFixture<NodeFi
             await TestNode.ProblemAsync(SendAsync(_issuer.Token("one", 600, "writer"), "GET", path), ApiErrorCode.Forbidden);
         }
 
-        foreach (var path in new[] { "link", "produce", "feeds", "mirror/route", "channels/t-0/feed" })
+        foreach (var path in new[] { "link", "mirror/route", "channels/t-0/history" })
         {
             await TestNode.ProblemAsync(SendAsync(_issuer.AdminToken(), "GET", path), ApiErrorCode.Forbidden);
         }
@@ -79,7 +79,8 @@ public sealed class TokenAccessTests(NodeFixture fixture) : IClassFixture<NodeFi
 
         await TestNode.ProblemAsync(node.Client.GetAsync("metadata/status"), ApiErrorCode.Unauthorized);
         await TestNode.OkAsync<MetadataStatus>(node.Anonymous.SendAsAsync($"Bearer {gateway}", "GET", "metadata/status"));
-        await TestNode.ProblemAsync(node.Anonymous.SendAsAsync($"Bearer {gateway}", "GET", "feeds"), ApiErrorCode.Unauthorized);
+        var betweenNodes = node.Anonymous.SendAsAsync($"Bearer {gateway}", "GET", "channels/t-0/history");
+        await TestNode.ProblemAsync(betweenNodes, ApiErrorCode.Unauthorized);
         await TestNode.OkAsync<MetadataCommandsResponse>(node.Anonymous.SendAsAsync(
             $"Bearer {_issuer.AdminToken()}", "POST", "metadata/commands", """{"commands":[{"type":"CreateTopic","name":"u"}]}"""));
     }

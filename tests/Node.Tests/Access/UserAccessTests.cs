@@ -173,9 +173,8 @@ public sealed class UserAccessTests(NodeFixture fixture) : IClassFixture<NodeFix
         var node = scene.Leader;
 
         await ForbiddenAsync(SendAsync(node, Alice, new DeleteTopic("mine"), new DeleteTopic("other")));
-        await ForbiddenAsync(PostAsync(node, "channels/fetch", new FetchRequest([new("mine-0", 1), new("other-0", 1)])));
         await ForbiddenAsync(PostAsync(node, "channels/offsets", new OffsetsRequest([new("mine-0", -1), new("other-0", -1)])));
-        await TestNode.ProblemAsync(PostAsync(node, "channels/fetch", new FetchRequest([null!])), ApiErrorCode.InvalidArgument);
+        await TestNode.ProblemAsync(PostAsync(node, "channels/offsets", new OffsetsRequest([null!])), ApiErrorCode.InvalidArgument);
         var elsewhere = """{"messages":[{"payload":"YQ==","vchannel":"other-0_v1"}]}""";
         await TestNode.ProblemAsync(AppendAsync(node, "mine-0", body: elsewhere), ApiErrorCode.InvalidArgument);
 
@@ -245,7 +244,6 @@ public sealed class UserAccessTests(NodeFixture fixture) : IClassFixture<NodeFix
             nodes: 1, new CreateTopic("t"), Put("bob"), Put("carol"), new CreateAcls([OnTopic(Acl.Wildcard, Read, "t")]));
         var node = scene.Leader;
         await node.AppendAsync("t-0", "first");
-        var fetch = PostAsync(node, "channels/fetch", new FetchRequest([new("t-0", 2)], WaitMs: 60_000));
         string[] readers = [Alice, "bob", "carol"];
         var polls = readers.Select(user => GetAsync(node, "channels/t-0/messages?from=2&waitMs=60000", user)).ToArray();
         await Eventually.HoldsAsync(() => node.WaitingReaders("t-0") == 3, "the polls wait");
@@ -253,7 +251,6 @@ public sealed class UserAccessTests(NodeFixture fixture) : IClassFixture<NodeFix
         await CatalogueScene.WriteAsync(node, new DeleteUser(Alice), new CreateAcls([OnTopic("bob", Read, "t", deny: true)]));
 
         await Eventually.HoldsAsync(() => node.WaitingReaders("t-0") == 1, "two polls have ended");
-        await TestNode.ProblemAsync(fetch, ApiErrorCode.Unauthorized);
         await TestNode.ProblemAsync(polls[0], ApiErrorCode.Unauthorized);
         await ForbiddenAsync(polls[1]);
         await node.AppendAsync("t-0", "second");

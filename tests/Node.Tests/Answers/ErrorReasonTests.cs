@@ -10,48 +10,20 @@ namespace Baton.Node.Tests.Answers;
 
 public sealed class ErrorReasonTests
 {
-    /// <summary>By the sentences of 0.9.0, whose programs compare them.</summary>
-    private static readonly Dictionary<string, Func<ApiError>> Released = new(StringComparer.Ordinal)
-    {
-        ["Topic 'orders' exists. Use it, or delete it first."] = () => MetadataRules.TopicExists("orders"),
-        ["this cluster is not a secondary"] = () => MirrorAccess.NotSecondary,
-        ["Writes are paused for a switchover to cluster b.west."] = () => MirrorAccess.Paused("b.west"),
-        ["The node is still working on it."] = () => LongCalls.StillWorking,
-        ["no active session"] = () => Assert.Throws<ApiException>(() => NewSession().Call(1)).Error,
-        ["no active session: session 1 was released"] = BindAfterRelease,
-    };
-
-    public static TheoryData<string> Sentences() => [.. Released.Keys];
-
-    [Theory]
-    [MemberData(nameof(Sentences))]
-    public void An_error_keeps_its_released_sentence_which_gives_the_same_reason(string sentence)
-    {
-        var error = Released[sentence]();
-
-        var fromOldPeer = Received(Problem.From(error) with { Reason = null });
-
-        Assert.Equal(sentence, error.Detail);
-        Assert.NotNull(error.Reason);
-        Assert.Equal(error.Reason, fromOldPeer.Reason);
-    }
-
-    [Theory]
-    [MemberData(nameof(Sentences))]
-    public void A_reason_arrives_whatever_the_sentence(string sentence)
-    {
-        var error = Released[sentence]() with { Detail = "In other words." };
-
-        Assert.Equal(error.Reason, Received(Problem.From(error)).Reason);
-    }
-
     [Fact]
-    public void An_old_secondary_passes_on_that_a_topic_exists()
+    public void A_reason_arrives_whatever_the_sentence()
     {
-        var exists = MetadataRules.TopicExists("orders");
-        var passedOn = ApiError.Conflict($"cluster a has not created the topic: 127.0.0.1:7101 responded 409: {exists.Detail}");
+        ApiError[] errors =
+        [
+            MetadataRules.TopicExists("orders"), MirrorAccess.NotSecondary, MirrorAccess.Paused("b.west"), LongCalls.StillWorking,
+            Assert.Throws<ApiException>(() => NewSession().Call(1)).Error, BindAfterRelease(),
+        ];
 
-        Assert.Equal(exists.Reason, Received(Problem.From(passedOn)).Reason);
+        Assert.All(errors, error =>
+        {
+            Assert.NotNull(error.Reason);
+            Assert.Equal(error.Reason, Received(Problem.From(error with { Detail = "In other words." })).Reason);
+        });
     }
 
     [Fact]
@@ -59,7 +31,7 @@ public sealed class ErrorReasonTests
     {
         const string Json = """{"type":"t","title":"t","status":409,"detail":"d","code":"Conflict","reason":{"code":"New","offset":3}}""";
 
-        Assert.Equal(new ErrorReason("New"), Problems.ReasonOf(JsonSerializer.Deserialize<Problem>(Json, BatonJson.Options)));
+        Assert.Equal(new ErrorReason("New"), JsonSerializer.Deserialize<Problem>(Json, BatonJson.Options)!.Reason);
     }
 
     [Fact]

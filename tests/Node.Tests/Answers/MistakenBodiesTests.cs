@@ -77,7 +77,6 @@ public sealed class MistakenBodiesTests(NodeFixture fixture) : IClassFixture<Nod
                 """, "followed-3"),
             new("channels/plain/messages/delete", """{"beforeLsn":1}""", Takes: false),
             new("transactions/partitions", """{"channels":["plain"],"txnId":424242,"producerId":7,"commit":true,"sinceTxnId":1}"""),
-            new("channels/plain/replicas/n2", """{"term":1,"flushedLsn":0}""", "plain"),
 
             // Nobody has assigned this one, so that the next heartbeat closes it whatever these say.
             new("channels/open", """{"channels":[{"channel":"opened","term":424242}]}"""),

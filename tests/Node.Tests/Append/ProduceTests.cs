@@ -1,7 +1,6 @@
 using System.Net;
 using Baton.Core.Api;
 using Baton.Edge.Bodies;
-using Baton.Edge.Compat;
 using Baton.Edge.Links;
 using Baton.Edge.Produce;
 using Baton.Kafka.Records;
@@ -131,27 +130,10 @@ public sealed class ProduceTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     }
 
     [Fact]
-    public async Task The_produce_stream_of_an_old_gateway_is_served_until_an_invalid_frame()
+    public async Task An_upgrade_requires_the_client_secret_and_its_protocol()
     {
-        using var upgraded = await UpgradeAsync(_node.Client, "/produce", ProduceStreamFrames.Protocol);
-        await using var stream = await upgraded.Content.ReadAsStreamAsync();
-        var batch = RecordBatch.Of([new KafkaRecord(0, 1_000, null, new byte[10], [])]);
-
-        await stream.WriteAsync(ProduceStreamFrames.Write(7, ProduceMessages.Write(new BatchHeader(_channel, 1, null, false), batch)));
-        var (id, response) = await ProduceStreamFrames.ReadAsync(stream, isRequest: false, default);
-        await stream.WriteAsync(Enumerable.Repeat((byte)0x7F, 38).ToArray());
-
-        Assert.Equal((7, 1L), (id, ProduceMessages.ReadResponse(response).Written!.FirstLsn));
-        await Assert.ThrowsAnyAsync<IOException>(() => ProduceStreamFrames.ReadAsync(stream, isRequest: false, default));
-    }
-
-    [Theory]
-    [InlineData("/link", LinkPool.Protocol)]
-    [InlineData("/produce", ProduceStreamFrames.Protocol)]
-    public async Task An_upgrade_requires_the_client_secret_and_its_protocol(string path, string protocol)
-    {
-        await TestNode.ProblemAsync(UpgradeAsync(_node.Anonymous, path, protocol), ApiErrorCode.Unauthorized);
-        await TestNode.ProblemAsync(UpgradeAsync(_node.Client, path, "baton-produce/1"), ApiErrorCode.InvalidArgument);
+        await TestNode.ProblemAsync(UpgradeAsync(_node.Anonymous, "/link", LinkPool.Protocol), ApiErrorCode.Unauthorized);
+        await TestNode.ProblemAsync(UpgradeAsync(_node.Client, "/link", "baton-produce/1"), ApiErrorCode.InvalidArgument);
     }
 
     [Theory]

@@ -48,7 +48,7 @@ internal sealed partial class TestControlPlane
                 ? state.Nodes.Where(node => node.Key != NodeWithoutJournal).ToDictionary(StringComparer.Ordinal)
                 : With(state.Nodes, NodeWithoutJournal, new NodeState(ClosedPort.Address, Incarnation: 1, Failed: true)
                 {
-                    Level = (int)Releases.Current,
+                    Level = Releases.Current,
                 }),
         });
     }
@@ -94,8 +94,7 @@ internal sealed partial class TestControlPlane
             new NodeState(endpoint ?? ClosedPort.Address, Incarnation: 1)
             {
                 KnowsJournal = true,
-                KnowsConsumerProtocol = true,
-                Level = (int)Releases.Current,
+                Level = Releases.Current,
             }),
     });
 

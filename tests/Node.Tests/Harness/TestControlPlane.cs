@@ -36,7 +36,7 @@ internal sealed partial class TestControlPlane : IAsyncDisposable
         services.AddSingleton<StorageClientSetup>(client => NodeFixture.Connect(client, Account));
         _services = services.BuildServiceProvider();
         _taps["NodeJoin"] = Joins;
-        _taps["NodeHeartbeat"] = Leaves;
+        _taps["NodeLeave"] = Leaves;
         _taps["BroadcastAck"] = Acks;
         _taps["CdcReport"] = CdcReports;
         _taps["TopicChannelsCreate"] = TopicCreations;

@@ -95,10 +95,8 @@ public sealed class FetchProgressTests(NodeFixture fixture) : IClassFixture<Node
 
         async Task<IReadOnlyList<FetchedChannel>> FetchAsync()
         {
-            using var response = await node.PostAsync("channels/fetch", new FetchRequest([new(slow, 1, Term: 1), new(fast, 1, Term: 1)]));
-            var body = await response.Content.ReadAsByteArrayAsync();
-            var length = BinaryPrimitives.ReadInt32LittleEndian(body);
-            return JsonSerializer.Deserialize<FetchHead>(body.AsSpan(4, length), BatonJson.Options)!.Channels;
+            var reads = await node.FetchAsync(new FetchRequest([new(slow, 1, Term: 1), new(fast, 1, Term: 1)]));
+            return [.. reads.Select(read => read.Head)];
         }
 
         async Task<IReadOnlyList<FoundOffset>> LookUpAsync() => (await TestNode.OkAsync<OffsetsAnswer>(

@@ -123,18 +123,6 @@ public sealed class KafkaChannelTests(NodeFixture fixture) : IClassFixture<NodeF
     }
 
     [Fact]
-    public async Task A_read_waits_for_what_comes()
-    {
-        var waiting = FetchAsync(1, waitMs: 60_000);
-        var readers = _node.Services.GetRequiredService<WaitingReaders>();
-        await Eventually.HoldsAsync(() => readers.Count == 1, "it waits");
-
-        await _node.AppendAsync(_channel, "now");
-
-        Assert.Equal([(0, "now")], Texts((await waiting).Batches));
-    }
-
-    [Fact]
     public async Task Batches_of_an_idempotent_producer_that_overtake_each_other_are_written_once_and_in_order()
     {
         byte[] stamped(int sequence) => Stamped(RecordBatch.Of([Record(0, null, $"{sequence}")]), producerId: 7, sequence);
@@ -223,28 +211,9 @@ public sealed class KafkaChannelTests(NodeFixture fixture) : IClassFixture<NodeF
 
         async Task<IEnumerable<(bool HasBatches, bool HasMore)>> FoundAsync(int maxBytes)
         {
-            using var fetched = await _node.PostAsync(
-                "channels/fetch", new FetchRequest([.. channels.Select(c => new ChannelToFetch(c, 1))], MaxBytes: maxBytes));
-            return (await HeadAsync(fetched)).Head.Channels.Select(c => (c.Bytes > 0, c.HasMore));
+            var reads = await _node.FetchAsync(new FetchRequest([.. channels.Select(c => new ChannelToFetch(c, 1))], MaxBytes: maxBytes));
+            return reads.Select(read => (read.Head.Bytes > 0, read.Head.HasMore));
         }
-    }
-
-    [Fact]
-    public async Task A_read_that_waits_for_many_bytes_gets_each_message_once_and_does_not_wait_for_more_than_fit()
-    {
-        await _node.AppendAsync(_channel, "first");
-        var waiting = _node.PostAsync(
-            "channels/fetch", new FetchRequest([new ChannelToFetch(_channel, 1, MaxBytes: 1_000)], WaitMs: 60_000, MinBytes: 5_000));
-        var readers = _node.Services.GetRequiredService<WaitingReaders>();
-        await Eventually.HoldsAsync(() => readers.Count == 1, "it waits");
-
-        await _node.AppendAsync(_channel, "second");
-        await _node.AppendAsync(_channel, new string('x', 2_000));
-
-        using var fetched = await waiting;
-        var (head, batches) = await HeadAsync(fetched);
-        Assert.Equal([(0, "first"), (1, "second")], Texts(batches));
-        Assert.True(head.Channels[0].HasMore);
     }
 
     [Fact]
@@ -261,14 +230,12 @@ public sealed class KafkaChannelTests(NodeFixture fixture) : IClassFixture<NodeF
         var first = (await fixture.OpenStore().ReadManifestAsync(damaged, CancellationToken.None))!.Segments[0].BlobName(damaged);
         await fixture.Logs().Segments.DeleteAsync(first, CancellationToken.None);
 
-        using var fetched = await _node.PostAsync(
-            "channels/fetch", new FetchRequest([new ChannelToFetch(damaged, 1), new ChannelToFetch(whole, 1)]));
-        var (head, batches) = await HeadAsync(fetched);
+        var reads = await _node.FetchAsync(new FetchRequest([new ChannelToFetch(damaged, 1), new ChannelToFetch(whole, 1)]));
         var offsets = await TestNode.OkAsync<OffsetsAnswer>(
             _node.PostAsync("channels/offsets", new OffsetsRequest([new ChannelTime(damaged, 1), new ChannelTime(whole, 1)])));
 
-        Assert.Equal([ApiErrorCode.CorruptMessage, null], head.Channels.Select(c => c.Error));
-        Assert.Equal([(0, "kept")], Texts(batches));
+        Assert.Equal([ApiErrorCode.CorruptMessage, null], reads.Select(read => read.Head.Error));
+        Assert.Equal([(0, "kept")], Texts(reads[1].Batches));
         Assert.Equal([(ApiErrorCode.CorruptMessage, 0L), (null, 1L)], offsets.Channels.Select(c => (c.Error, c.Lsn)));
     }
 
@@ -313,21 +280,10 @@ public sealed class KafkaChannelTests(NodeFixture fixture) : IClassFixture<NodeF
         return await _node.Client.PostAsync(new Uri($"channels/{_channel}/messages", UriKind.Relative), content);
     }
 
-    private async Task<(FetchedChannel Head, byte[] Batches)> FetchAsync(
-        long from, Isolation isolation = Isolation.Committed, int waitMs = 0)
+    private async Task<(FetchedChannel Head, byte[] Batches)> FetchAsync(long from, Isolation isolation = Isolation.Committed)
     {
-        using var answer = await _node.PostAsync(
-            "channels/fetch", new FetchRequest([new ChannelToFetch(_channel, from)], waitMs, Isolation: isolation));
-        var (head, batches) = await HeadAsync(answer);
-        return (head.Channels[0] with { Bytes = 0 }, batches);
-    }
-
-    private static async Task<(FetchHead Head, byte[] Batches)> HeadAsync(HttpResponseMessage answer)
-    {
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        var body = await answer.Content.ReadAsByteArrayAsync();
-        var length = BinaryPrimitives.ReadInt32LittleEndian(body);
-        return (JsonSerializer.Deserialize<FetchHead>(body.AsSpan(4, length), BatonJson.Options)!, body[(4 + length)..]);
+        var (head, batches) = (await _node.FetchAsync(new FetchRequest([new ChannelToFetch(_channel, from)], Isolation: isolation)))[0];
+        return (head with { Channel = _channel, Bytes = 0 }, batches);
     }
 
     private async Task LeadAsync(long term, params string[] channels)

@@ -12,7 +12,6 @@ public sealed partial class ErrorWordingTests
     [
         "DevHost/Demo/PromotionDemo.cs", // It checks that the released sentences are sent.
         "DevHost/FunctionsHost/Worker/Workers.cs", // It has only the output of a process that has died.
-        "Edge/Compat/ReleasedSentences.cs",
         "Node/Mirror/Fetcher.cs", // It does not log the same failure twice.
     ];
 

@@ -16,7 +16,6 @@ public sealed class FunctionsLayerTests
         "Replication",
         "ForcedPromotion",
         "Topics",
-        "Compat",
         "Monitoring",
         Symbol.Root,
     ];

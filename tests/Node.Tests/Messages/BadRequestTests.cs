@@ -85,7 +85,6 @@ public sealed class BadRequestTests(NodeFixture fixture) : IClassFixture<NodeFix
     [Theory]
     [InlineData("channels/{0}/open", """{}""", "term")]
     [InlineData("channels/open", """{"channels":[{"channel":"a","term":1},{"channel":"b"}]}""", "channels[1].term")]
-    [InlineData("channels/{0}/replicas/n2", """{"term":1}""", "flushedLsn")]
     [InlineData("replicas/{0}/truncate", """{"sessionId":1}""", "lsn")]
     [InlineData("replicas/{0}/catch-up", """{"sessionId":1,"waitMs":0}""", "targetLsn")]
     [InlineData("channels/{0}/replicate", """{"clusterId":"a","channel":"c","records":[{"lsn":1,"timeTick":1,"payload":""}]}""",

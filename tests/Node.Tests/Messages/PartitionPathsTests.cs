@@ -55,7 +55,7 @@ public sealed class PartitionPathsTests(NodeFixture fixture) : IClassFixture<Nod
     }
 
     [Fact]
-    public async Task A_gateway_that_routed_by_the_name_is_told_the_channel_and_a_released_one_deletes_records_by_channel()
+    public async Task A_gateway_that_routed_by_the_name_is_told_the_channel()
     {
         await using var topic = await StartAsync(fixture);
         await topic.WriteAsync(new DeleteTopic("t"), new CreateTopic("t", 1, 1));
@@ -64,9 +64,10 @@ public sealed class PartitionPathsTests(NodeFixture fixture) : IClassFixture<Nod
         node.Client.DefaultRequestHeaders.Add(BatonHeaders.Term, "1");
 
         var problem = await TestNode.ProblemAsync(node.PostRawAsync("channels/t-0/messages", Message), ApiErrorCode.NotFound);
-        var deleted = await TestNode.OkAsync<DeletedMessages>(node.PostRawAsync("channels/t-0/messages/delete", """{"beforeLsn":2}"""));
+        var delete = node.PostRawAsync("channels/t-0/messages/delete", """{"beforeLsn":2}""");
 
-        Assert.Equal(("t-0-g2", 2), (problem.Channel, deleted.FirstLsn));
+        Assert.Equal("t-0-g2", problem.Channel);
+        Assert.Equal("t-0-g2", (await TestNode.ProblemAsync(delete, ApiErrorCode.NotFound)).Channel);
     }
 
     [Theory]

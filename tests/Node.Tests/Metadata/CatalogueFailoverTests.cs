@@ -170,6 +170,19 @@ public sealed class CatalogueFailoverTests(NodeFixture fixture) : IClassFixture<
     }
 
     [Fact]
+    public async Task Nodes_neither_give_nor_compare_hashes_while_one_runs_another_release()
+    {
+        await using var scene = await CatalogueScene.StartAsync(fixture, 2);
+        var services = scene.Follower.Services;
+
+        scene.Plane.ChangeNode(scene.Leader.Id, node => node with { Level = Releases.Previous });
+
+        await Eventually.HoldsAsync(async () => (await CatalogueScene.StatusAsync(scene.Follower, hash: true)).Hash is null, "no hash");
+        var leader = services.GetRequiredService<MetadataLeader>().Known!;
+        Assert.Null(await services.GetRequiredService<AntiEntropy>().CompareAsync(leader, CancellationToken.None));
+    }
+
+    [Fact]
     public async Task With_Quorum_an_answer_waits_for_a_majority_and_without_one_says_what_stands_in_the_log()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, 3, ("Metadata:Commit", "Quorum"), ("Metadata:QuorumTimeoutMs", "500"), ("Metadata:ForwardTimeoutMs", "800"));

@@ -130,11 +130,11 @@ public sealed class LostTailTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         await log.Leader.AppendAsync(log.Channel, "tail");
         await _pair.FollowAsync(former);
         await HidesAsync(log, ApiErrorCode.Unavailable);
-        var fetch = log.FetchAsync(0, waitMs: LongMs);
+        var fetch = log.FetchWhenAvailableAsync(0);
 
         await _pair.ServeAsync(promoted);
 
-        Assert.Equal(2, (await fetch).Head.EndLsn);
+        Assert.Equal(2, (await fetch).EndLsn);
         await EqualAsync();
         Assert.Equal("kept", await log.ReadAsync());
     }

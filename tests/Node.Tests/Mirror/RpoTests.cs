@@ -108,14 +108,14 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
         await TimesOutAsync(AppendAsync(2));
         await FailOverAsync();
         Ack(1);
-        var fetch = _log.FetchAsync(1, waitMs: LongMs);
+        var fetch = _log.FetchWhenAvailableAsync(1);
 
         await TimesOutAsync(_log.Led.Partition!.Kafka.EndsAsync(default));
         await TestNode.ProblemAsync(_log.Leader.Client.GetAsync($"channels/{_log.Channel}/messages"), ApiErrorCode.Unavailable);
         Assert.Equal("m m", await _log.ReadAsync("salvage=true"));
         Ack(2);
 
-        Assert.Equal(3, (await fetch).Head.EndLsn);
+        Assert.Equal(3, (await fetch).EndLsn);
     }
 
     [Fact]
@@ -128,7 +128,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
         await TimesOutAsync(AppendAsync());
         await FailOverAsync();
 
-        Assert.Equal(2, (await _log.FetchAsync(0, waitMs: LongMs)).Head.EndLsn);
+        Assert.Equal(2, (await _log.FetchWhenAvailableAsync(0)).EndLsn);
         await TimesOutAsync(_log.Led.Partition!.Kafka.FetchAsync(2, 1_000, Isolation.All, default));
         await TimesOutAsync(_log.Led.Partition!.Kafka.EndsAsync(default));
     }

@@ -64,8 +64,6 @@ public sealed class WrongSourceTests(NodeFixture fixture) : IClassFixture<NodeFi
         await Eventually.HoldsAsync(() => RoleOf(_b).Metadata.Retired.Count == 1, "the topic is retired");
 
         var (http, ann) = (_b.Leader.Anonymous, TestUsers.Basic("ann"));
-        const string fetch = """{"channels":[{"channel":"t-0","fromLsn":1}]}""";
-        await TestNode.ProblemAsync(http.SendAsAsync(ann, "POST", "channels/fetch", fetch), ApiErrorCode.NotFound);
         await TestNode.ProblemAsync(http.SendAsAsync(ann, "GET", "channels/t-0/checksum?keys=true"), ApiErrorCode.NotFound);
         Assert.Single((await TestNode.OkAsync<ReadResponse>(_b.Leader.Client.GetAsync("channels/t-0/messages?salvage=true"))).Messages);
     }

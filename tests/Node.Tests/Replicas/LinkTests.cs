@@ -1,8 +1,6 @@
-using System.Net.WebSockets;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Node.Channels;
-using Baton.Node.Hosting.Compat;
 using Baton.Node.Log.Feed;
 using Baton.Node.Replicas;
 using Baton.Node.Tests.Harness;
@@ -246,57 +244,6 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         calls.Released.SetResult();
         await AllAsync(follower, [hanging], FollowState.Following, 1);
     }
-
-    [Fact]
-    public async Task A_silent_follower_is_disconnected()
-    {
-        await using var scene = await ReplicaScene.StartAsync(fixture);
-        await using var leader = await scene.LeadAsync(settings: ("Follow:SilenceMs", "200"));
-        using var socket = await ConnectAsync(leader);
-
-        await AssertClosedAsync(socket);
-    }
-
-    [Fact]
-    public async Task The_released_socket_needs_the_control_secret_and_an_upgrade_and_ends_at_an_invalid_frame()
-    {
-        await using var scene = await ReplicaScene.StartAsync(fixture);
-        await using var leader = await StartAsync(scene, "node-1", new ChannelCalls());
-        await TestNode.ProblemAsync(leader.Client.GetAsync("feeds?replica=r"), ApiErrorCode.Unauthorized);
-        await TestNode.ProblemAsync(leader.Control.GetAsync("feeds?replica=r"), ApiErrorCode.InvalidArgument);
-        SocketFrame[] invalid =
-        [
-            new((SocketFrameKind)99, 1, 1),
-            new(SocketFrameKind.Batch, 1, 1),
-            new(SocketFrameKind.Bounds, Call: 0, Term: 1),
-            new(SocketFrameKind.Bounds, Call: 1, Term: 0),
-            new(SocketFrameKind.Progress, 1, Lsn: -1),
-            new(SocketFrameKind.Bounds, 1, 1, Body: new byte[2_000]),
-        ];
-        foreach (var frame in invalid)
-        {
-            using var socket = await ConnectAsync(leader);
-            await new FeedSocket(socket, 0, new FollowSettings(), TestMachine.Time).SendAsync(frame);
-            await AssertClosedAsync(socket);
-        }
-    }
-
-    private static async Task<ClientWebSocket> ConnectAsync(TestNode leader)
-    {
-        var socket = new ClientWebSocket();
-        var address = new Uri($"ws://{ReplicaScene.AddressOf(leader).Authority}/feeds?replica=r");
-        await socket.ConnectAsync(address, leader.Control, CancellationToken.None);
-        return socket;
-    }
-
-    private static Task<WebSocketException> AssertClosedAsync(ClientWebSocket socket) => Assert.ThrowsAsync<WebSocketException>(async () =>
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(120), TestMachine.Time);
-        while (true)
-        {
-            await socket.ReceiveAsync(new byte[1024], limit.Token);
-        }
-    });
 
     private static async Task LeadAsync(ReplicaScene scene, TestNode node, string[] channels, long term)
     {

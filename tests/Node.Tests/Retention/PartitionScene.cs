@@ -151,11 +151,8 @@ internal sealed class PartitionScene : IAsyncDisposable
         long offset, Isolation isolation = Isolation.Committed, int maxBytes = int.MaxValue)
     {
         var request = new FetchRequest([new ChannelToFetch(Channel, offset + 1, MaxBytes: maxBytes)], Isolation: isolation);
-        using var response = await Leader.PostAsync("channels/fetch", request);
-        var body = await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync();
-        var length = BinaryPrimitives.ReadInt32LittleEndian(body);
-        var head = JsonSerializer.Deserialize<FetchHead>(body.AsSpan(4, length), BatonJson.Options)!.Channels[0];
-        return (head, [.. TestBatches.Read(body.AsMemory(4 + length)).Where(m => m.Offset >= offset)]);
+        var (head, batches) = (await Leader.FetchAsync(request))[0];
+        return (head, [.. TestBatches.Read(batches).Where(m => m.Offset >= offset)]);
     }
 
     /// <summary>Reads as a consumer that takes its next offset from the last message, and must get to the partition's end so.</summary>

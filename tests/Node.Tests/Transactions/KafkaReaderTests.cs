@@ -80,12 +80,11 @@ public sealed class KafkaReaderTests(NodeFixture fixture) : IClassFixture<NodeFi
 
         var path = $"channels/{_log.Channel}/messages?from=3&waitMs=60000&local=true";
         var polls = Task.WhenAll(new[] { _scene.Leader, replica }.Select(n => TestNode.OkAsync<ReadResponse>(n.Client.GetAsync(path))));
-        var fetch = _log.FetchAsync(offset: 5, waitMs: 60_000);
         await Eventually.HoldsAsync(() => _scene.Leader.WaitingReaders(_log.Channel) == 1, "the reader waits");
         await _log.MarkAsync(Txn.Of(3), commit: true);
 
         Assert.All(await polls, page => Assert.Equal([(6L, Txn.Of(3).Id), (7, 0)], page.Messages.Select(m => (m.Lsn, m.TxnId ?? 0))));
-        Assert.Equal(["3", "4"], TestBatches.Read((await fetch).Batches).Select(m => m.Value));
+        Assert.Equal(["3", "4"], TestBatches.Read((await _log.FetchAsync(offset: 5)).Batches).Select(m => m.Value));
     }
 
     [Fact]

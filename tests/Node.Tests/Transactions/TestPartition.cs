@@ -97,15 +97,23 @@ internal sealed class TestPartition(Func<TestNode> leader, string channel)
     }
 
     public async Task<(FetchedChannel Head, ReadOnlyMemory<byte> Batches)> FetchAsync(
-        long offset, Isolation isolation = Isolation.Committed, int maxBytes = int.MaxValue, int waitMs = 0)
+        long offset, Isolation isolation = Isolation.Committed, int maxBytes = int.MaxValue)
     {
-        var request = new FetchRequest([new ChannelToFetch(channel, offset + 1, MaxBytes: maxBytes)], waitMs, Isolation: isolation);
-        using var response = await Leader.PostAsync("channels/fetch", request);
-        var body = await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync();
-        var length = BinaryPrimitives.ReadInt32LittleEndian(body);
-        var head = JsonSerializer.Deserialize<FetchHead>(body.AsSpan(4, length), BatonJson.Options)!.Channels[0];
+        var request = new FetchRequest([new ChannelToFetch(channel, offset + 1, MaxBytes: maxBytes)], Isolation: isolation);
+        var (head, batches) = (await Leader.FetchAsync(request))[0];
         Assert.Null(head.Error);
-        return (head, body.AsMemory(4 + length));
+        return (head, batches);
+    }
+
+    /// <summary>Fetches again while the partition is unavailable, as a gateway does.</summary>
+    public async Task<FetchedChannel> FetchWhenAvailableAsync(long offset)
+    {
+        var request = new FetchRequest([new ChannelToFetch(channel, offset + 1)]);
+        FetchedChannel head = null!;
+        await Eventually.HoldsAsync(
+            async () => (head = (await Leader.FetchAsync(request))[0].Head).Error != ApiErrorCode.Unavailable, "it is available");
+        Assert.Null(head.Error);
+        return head;
     }
 
     /// <summary>The offset for a timestamp of ListOffsets; -1 for none.</summary>

@@ -34,8 +34,7 @@ internal sealed class ControlPlane(World world, Region region)
         node.Instance,
         world.Policy,
         knowsJournal: true,
-        knowsConsumerProtocol: true,
-        (int)Releases.Current).State;
+        Releases.Current).State;
 
     public Task<NodeState?> JoinAsync(SimNode node) => world.Network.CallAsync(node.Actor, Actor, async () =>
     {

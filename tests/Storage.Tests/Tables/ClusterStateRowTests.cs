@@ -1,5 +1,7 @@
+using System.Text.Json;
 using Azure;
 using Azure.Data.Tables;
+using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Storage.Cluster;
 using Baton.Storage.Tables;
@@ -29,31 +31,40 @@ public sealed class ClusterStateRowTests(StorageFixture fixture) : IClassFixture
     }
 
     [Fact]
-    public async Task Whatever_a_reader_knew_it_gets_the_stored_names_and_an_older_node_finds_them_inside_the_state()
+    public async Task Whatever_a_reader_knew_it_gets_the_stored_names()
     {
         var table = await fixture.NewTableAsync();
         List<StoredClusterState> known = [None];
-        ClusterState[] states =
-        [
-            State(1, "Orders", FeatureLevel.Version05), State(2, "Orders"), State(3, "Payments"), State(4, null), State(5, "Orders"),
-            State(6, "Orders", FeatureLevel.Version05),
-        ];
+        ClusterState[] states = [State(1, "Orders"), State(2, "Orders"), State(3, "Payments"), State(4, null), State(5, "Orders")];
         foreach (var state in states)
         {
             known.Add(await WriteAsync(table, known[^1], state));
 
             var reads = await Task.WhenAll(known.Select(earlier => ReadAsync(table, earlier)));
             Assert.All(reads, read => Assert.Equal(state.TopicNames, read.State.TopicNames));
-            Assert.Equal(
-                state.FeatureLevel == FeatureLevel.Version05 ? state.TopicNames : null,
-                LargeValue.Read<ClusterState>(await RowAsync(table))!.TopicNames);
+            Assert.Null(LargeValue.Read<ClusterState>(await RowAsync(table))!.TopicNames);
         }
     }
 
-    private static ClusterState State(long version, string? topic, FeatureLevel level = Releases.Current) => None.State with
+    [Fact]
+    public async Task Names_that_were_stored_inside_the_state_are_read_and_move_to_their_columns()
+    {
+        var table = await fixture.NewTableAsync();
+        var row = new TableEntity(ClusterStateRow.Partition, "a") { [ClusterStateRow.VersionColumn] = 1L };
+        LargeValue.WriteUtf8(row, JsonSerializer.SerializeToUtf8Bytes(State(1, "Orders"), BatonJson.Options));
+        await table.AddEntityAsync(row);
+
+        var read = await ReadAsync(table);
+        await WriteAsync(table, read, read.State with { Version = 2 });
+
+        Assert.Equal("Orders", (await ReadAsync(table)).State.TopicNames!["hashed"]);
+        Assert.Null(LargeValue.Read<ClusterState>(await RowAsync(table))!.TopicNames);
+    }
+
+    private static ClusterState State(long version, string? topic) => None.State with
     {
         Version = version,
-        Nodes = new Dictionary<string, NodeState>(StringComparer.Ordinal) { ["n"] = new(new("http://n.test"), 1) { Level = (int)level } },
+        Nodes = new Dictionary<string, NodeState>(StringComparer.Ordinal) { ["n"] = new(new("http://n.test"), 1) },
         TopicNames = topic is null ? null : new Dictionary<string, string>(StringComparer.Ordinal) { ["hashed"] = topic },
     };
 

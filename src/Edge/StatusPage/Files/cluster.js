@@ -31,7 +31,6 @@ export function pollCluster(intervalMs) {
 export const CLUSTER_REFUSALS = {
   403: 'You may not see nodes, replication or the timeline. That needs Describe on the cluster, and Describe and DescribeConfigs on all '
     + 'topics and groups.',
-  404: 'The nodes run an earlier version that does not support this page. Upgrade them.',
 };
 
 /** "Orders-0". A channel without a topic keeps its name. */

@@ -7,7 +7,6 @@ import { card, heading, loaded, measured, name, none, state, unknown } from './p
 import { poll, route } from './polling.js';
 import { throttledConsumers } from './quotas.js';
 import { listing, searchField, table } from './table.js';
-import { TOPICS_REFUSALS } from './topics.js';
 
 const GRADES = { Stable: 'good', Empty: 'quiet' };
 
@@ -24,7 +23,7 @@ export function groupList({ prefix, pageSize, sort: first }) {
   const groups = poll(`groups ${pageSize}`, route('status/groups', { search, sort, skip, max }));
   const build = ({ at, groups: rows, matched }) =>
     groupTable(list, { at, rows, total: matched, empty: 'There is no consumer group that you can see.' });
-  return [searchField(list, groups.body), loaded(groups, build, TOPICS_REFUSALS)];
+  return [searchField(list, groups.body), loaded(groups, build)];
 }
 
 /** A table of groups. With a `topic`, their lag is that on the topic. */

@@ -8,7 +8,7 @@ import { nodeList } from './nodes.js';
 import { card, figure, loaded, measured } from './parts.js';
 import { replication } from './replication.js';
 import { recentEvents } from './timeline.js';
-import { throughputCards, TOPICS_REFUSALS, topicList } from './topics.js';
+import { throughputCards, topicList } from './topics.js';
 
 const ROWS = 6;
 
@@ -23,7 +23,7 @@ export function overview() {
     content: [
       content,
       element('div', { class: 'tiles' },
-        throughputCards(topics.poll, body => body.summary, TOPICS_REFUSALS),
+        throughputCards(topics.poll, body => body.summary),
         seesCluster() === false ? card({ id: 'size', title: 'Size' }, loaded(topics.poll, size))
           : clusterCard({ id: 'replication', title: 'Replication' }, replication)),
       element('div', { class: 'halves' },

@@ -4,9 +4,6 @@ import { escaped, HIDDEN_CHARACTER } from './format.js';
 
 const PREVIEW_LENGTH = 300;
 
-/** During an upgrade, an older gateway may respond. */
-const NOT_RENDERED = { text: '(not shown: this gateway is older than the page)' };
-
 /** Each mark of a hidden character or a match is an element, so only so many are marked. */
 const MOST_MARKS = 50;
 
@@ -23,13 +20,13 @@ export function bytesOf(base64) {
 }
 
 /** A tag with the type of a decoded key or value, or one that says that it has a schema and was not decoded. */
-export function schemaTag({ schemaId, reason, typeName } = NOT_RENDERED) {
+export function schemaTag({ schemaId, reason, typeName }) {
   const label = reason ? (schemaId ? `schema id ${schemaId}` : 'not decoded') : typeName?.split('.').at(-1);
   return label && [element('span', { class: 'tag', title: reason ?? typeName }, label), ' '];
 }
 
 /** Its start, on one line. */
-export function preview({ text, shownBytes } = NOT_RENDERED) {
+export function preview({ text, shownBytes }) {
   return text ? [onOneLine(startOf(text, PREVIEW_LENGTH)), (text.length > PREVIEW_LENGTH || shownBytes > 0) && '…'] : absent(text);
 }
 

@@ -6,10 +6,8 @@ import { card, heading, loaded, name, none, note } from './parts.js';
 import { poll } from './polling.js';
 import { atControlPlane } from './session.js';
 import { listing, pageOf, searchField, table } from './table.js';
-import { TOPICS_REFUSALS } from './topics.js';
 
-const REFUSALS = { ...TOPICS_REFUSALS, 403: 'To see quotas, you need the right DescribeConfigs on the cluster.' };
-const THROTTLED_REFUSALS = { ...REFUSALS, 404: 'The gateway is too old to tell.' };
+const REFUSALS = { 403: 'To see quotas, you need the right DescribeConfigs on the cluster.' };
 const CONSUME = 'consumer_byte_rate';
 
 /** The view at #/quotas. */
@@ -18,7 +16,7 @@ export const quotasView = () => ({
   content: [
     heading('Quotas'),
     card({ id: 'quotas' }, atControlPlane ? note('Open this page at a gateway to see quotas.') : quotaList()),
-    !atControlPlane && card({ id: 'throttled', title: 'Throttled clients' }, loaded(pollThrottled(), throttledTable, THROTTLED_REFUSALS)),
+    !atControlPlane && card({ id: 'throttled', title: 'Throttled clients' }, loaded(pollThrottled(), throttledTable, REFUSALS)),
   ],
 });
 

@@ -7,9 +7,6 @@ import { card, figure, heading, loaded, measured, name, state } from './parts.js
 import { poll, route } from './polling.js';
 import { listing, searchField, table } from './table.js';
 
-/** Why there is no list of topics or groups. */
-export const TOPICS_REFUSALS = { 404: 'The metadata leader runs an earlier version, which does not report this. Upgrade the nodes.' };
-
 const messageRate = value => `${decimal(value)}/s`;
 const byteRate = value => `${bytes(value)}/s`;
 
@@ -32,7 +29,7 @@ export function topicList({ prefix, pageSize, sort: first }) {
     empty: body.reader.seesCluster ? 'No topics yet. “baton topics create” makes one.' : 'There is no topic that you may describe.',
     columns: columns(spanOf(rates(body.summary, 'messages'))),
   });
-  return { poll: topics, content: [searchField(list, topics.body), loaded(topics, build, TOPICS_REFUSALS)] };
+  return { poll: topics, content: [searchField(list, topics.body), loaded(topics, build)] };
 }
 
 /** A field of a topic's usage, which is a lower bound while some partitions are unknown. */
@@ -58,11 +55,11 @@ export const trouble = usage => [
 ];
 
 /** The cards of messages and bytes written, for the usage that `select` finds in a poll's body. */
-export function throughputCards(data, select, refusals) {
+export function throughputCards(data, select) {
   const rate = (field, format, unit, formatPeak) => loaded(data, body => [
     figure(usageOf(select(body), `${field}PerSecond`, format), unit),
     chart(rates(select(body), field), formatPeak),
-  ], refusals);
+  ]);
   return [
     card({ id: 'message-rate', title: 'Messages in' }, rate('messages', decimal, 'per second', messageRate)),
     card({ id: 'byte-rate', title: 'Bytes in' }, rate('bytes', bytes, 'per second', byteRate)),

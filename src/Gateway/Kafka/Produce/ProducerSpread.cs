@@ -17,7 +17,7 @@ namespace Baton.Gateway.Kafka.Produce;
 /// batches for two brokers at once                                 one is rejected, so that the producer asks for Metadata
 /// </code>
 /// Without pacing, one broker is enough while responses are quick, so the table applies once a connection has a backlog.
-/// Gateways share no state. A producer that asks on a new connection, or at an older gateway, is shown one broker again. It then sends all
+/// Gateways share no state. A producer that asks on a new connection is shown one broker again. It then sends all
 /// its batches there, and the last row brings it back. Every connection serves every partition, so that costs only time.
 /// <para>
 /// Without a backlog an unpaced cluster keeps one id. It is usually local, and further ids would name localhost, which a client may resolve
@@ -149,7 +149,7 @@ internal sealed class SpreadState
     /// <summary>More batches than librdkafka can still send to a partition's former leader.</summary>
     private const int MinStreak = 8;
 
-    /// <summary>A producer that does not move, because an older gateway responds to it, loses one backoff in this time.</summary>
+    /// <summary>A producer that does not move loses one backoff in this time.</summary>
     public static readonly TimeSpan RedirectInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>

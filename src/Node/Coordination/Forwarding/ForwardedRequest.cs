@@ -109,7 +109,7 @@ internal sealed class ForwardedAnswer(int status, string? contentType, string? r
         contentType?.StartsWith(Problem.MediaType, StringComparison.Ordinal) == true
         && JsonSerializer.Deserialize<Problem>(body, BatonJson.Options) is { } problem
         && Enum.TryParse<ApiErrorCode>(problem.Code, out var code)
-            ? new ApiError(code, problem.Detail) { LimitName = problem.Limit, Reason = Problems.ReasonOf(problem) }
+            ? new ApiError(code, problem.Detail) { LimitName = problem.Limit, Reason = problem.Reason }
             : null;
 
     public async Task ExecuteAsync(HttpContext httpContext)

@@ -15,7 +15,6 @@ internal sealed class RestoreRequests(
     CommandWriter commands,
     RestoreRunner runner,
     RestorePlans plans,
-    RequiredRelease release,
     MirrorRole role,
     TimeProvider time)
 {
@@ -56,7 +55,6 @@ internal sealed class RestoreRequests(
 
             var plan = await plans.MakeAsync(state, step, ct);
             plan = (await plans.ExamineAsync(plan, ct)).ToStore();
-            await release.RequireAsync(ct);
             await commands.WriteAsync(plan.Commands(role.Mirror?.Topics, ClusterId), producer: null, author: null, ct, CheckUnchanged);
             runner.Wake();
         }
@@ -153,7 +151,6 @@ internal sealed class RestoreRequests(
 
     private async Task CancelEarlyAsync(RestoreRecord cancelled, CancellationToken ct)
     {
-        await release.RequireAsync(ct);
         var write = MetadataWrite.Decided(head => head.FindRestore(cancelled.Id) is null
             ? [.. new RestoreTable(head, ClusterId).RoomFor(cancelled), new PutRestore(cancelled)]
             : []);

@@ -31,9 +31,8 @@ internal sealed class UserAccess(
             : (await passwords.AuthenticateAsync(header, copy.State.Users, CurrentUsersAsync, ct)).Identity;
         var request = Attach(context, identity);
 
-        // A superuser's token opens what the client secret opens, except the gateways' streams, which would outlive it.
-        var isStream = ReferenceEquals(route, PeerRoutes.OpenLink) || ReferenceEquals(route, PeerRoutes.OpenProduceStream);
-        if (!identity.IsSuperuser || route.Caller != Caller.Client || isStream)
+        // A superuser's token opens what the client secret opens, except the gateways' links, which would outlive it.
+        if (!identity.IsSuperuser || route.Caller != Caller.Client || ReferenceEquals(route, PeerRoutes.OpenLink))
         {
             await AuthorizeAsync(request, route, context);
         }

@@ -19,8 +19,7 @@ internal static class RestoreEndpoints
         services.AddSingleton<LongCalls>()
             .AddSingleton<PastTopics>()
             .AddSingleton<PastPartitions>()
-            .AddSingleton<RestorePlans>()
-            .AddSingleton<RequiredRelease>();
+            .AddSingleton<RestorePlans>();
 
     public static void MapRestoreSteps(this IEndpointRouteBuilder routes)
     {

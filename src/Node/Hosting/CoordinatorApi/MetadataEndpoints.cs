@@ -175,6 +175,7 @@ internal static class MetadataEndpoints
         MetadataLeader leader,
         MetadataFollower follower,
         ChannelTable channels,
+        ICluster cluster,
         IOptions<NodeSettings> node)
     {
         var state = copy.State;
@@ -182,7 +183,7 @@ internal static class MetadataEndpoints
         var hash = context.Request.Query["hash"].ToString() switch
         {
             "" or "false" => null,
-            "true" => copy.HashOf(state),
+            "true" => Releases.IsMixed(cluster.Known) ? null : copy.HashOf(state),
             _ => throw new ApiException(ApiErrorCode.InvalidArgument, "hash must be true or false"),
         };
         return Results.Json(

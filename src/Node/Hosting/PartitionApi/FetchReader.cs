@@ -25,24 +25,19 @@ internal sealed class FetchReader(FetchRequest request, int roomBytes, TopicGuar
     private readonly Part[] _parts = [.. request.Channels!.Select(c => new Part(c))];
     private readonly int _maxBytes = Math.Clamp(Math.Min(request.MaxBytes, roomBytes), 1, MaxBytes);
 
-    /// <summary>A channel has more than fits, or an error that waiting does not end.</summary>
-    public bool EndsWait => Array.Exists(_parts, p => p.Found.HasMore || (p.Found.Error is not null && p.Pending is null));
-
-    /// <summary>What the unavailable channels wait for.</summary>
-    public IEnumerable<Task> Pending => _parts.Select(p => p.Pending).OfType<Task>();
-
     public ChannelRead[] Reads() => Array.ConvertAll(_parts, p => new ChannelRead(p.Found, p.Batches, p.IsWatched));
 
-    /// <summary>Adds what has come since the last call; bytes of all that there is now.</summary>
+    /// <summary>Reads each channel once, and returns the bytes of all batches.</summary>
     public async Task<int> ReadAsync(Partition?[] led, CancellationToken ct)
     {
         using var giveUp = new CancellationTokenSource(slowReads.TimeoutFor(_parts[0].Wanted.Term), time);
         using var registration = ct.UnsafeRegister(_ => giveUp.Cancel(), null);
         var inFlight = new Queue<(Part Part, int Room, Task<KafkaRead> Read)>();
-        var (bytes, promised) = (_parts.Sum(p => p.Found.Bytes), 0);
+        var bytes = 0;
+        var promised = 0;
         foreach (var (part, channel) in _parts.Zip(led))
         {
-            var wanted = (int)Math.Clamp((long)part.Wanted.MaxBytes - part.Found.Bytes, 1, _maxBytes);
+            var wanted = Math.Clamp(part.Wanted.MaxBytes, 1, _maxBytes);
             while (inFlight.Count == AtOnce || (inFlight.Count > 0 && bytes + promised + wanted > _maxBytes))
             {
                 await TakeOldestAsync();
@@ -54,7 +49,7 @@ internal sealed class FetchReader(FetchRequest request, int roomBytes, TopicGuar
             var read = ReadAsync(channel, part, room, giveUp.Token);
             if (read.IsCompleted && await read is { Batches.Count: 0 } nothing)
             {
-                part.Add(nothing);
+                part.Set(nothing);
                 continue;
             }
 
@@ -78,18 +73,17 @@ internal sealed class FetchReader(FetchRequest request, int roomBytes, TopicGuar
             // The first that has something gives a whole batch, however large: else a client could never go on behind it.
             if (bytes > 0 && read.Found.Bytes > Math.Max(0, Math.Min(room, _maxBytes - bytes)))
             {
-                read = new KafkaRead(read.Found with { Bytes = 0, HasMore = true }, part.NextLsn, []);
+                read = new KafkaRead(read.Found with { Bytes = 0, HasMore = true }, part.Wanted.FromLsn, []);
             }
 
-            part.Add(read);
+            part.Set(read);
             (bytes, promised) = (bytes + read.Found.Bytes, promised - room);
         }
     }
 
     private async Task<KafkaRead> ReadAsync(Partition? led, Part part, int room, CancellationToken giveUp)
     {
-        var (from, isolation) = (part.NextLsn, request.Isolation);
-        part.Pending = null;
+        var (from, isolation) = (part.Wanted.FromLsn, request.Isolation);
         if (topics.Check(part.Wanted.Channel, led, part.Wanted.TopicId) is { } mismatch)
         {
             return Failed(mismatch.Code);
@@ -101,15 +95,8 @@ internal sealed class FetchReader(FetchRequest request, int roomBytes, TopicGuar
         }
 
         // A consumer's offset may lie beyond what is copied or skipped so far, and "out of range" would reset it.
-        if (topics.IsRestoring(part.Wanted.Channel, out var restore))
+        if (topics.IsRestoring(part.Wanted.Channel) || led.Visible.Limits(from) is null)
         {
-            part.Pending = restore;
-            return Failed(ApiErrorCode.Unavailable);
-        }
-
-        if (led.Visible.Limits(from) is null)
-        {
-            part.Pending = led.Log.Progress.Moved;
             return Failed(ApiErrorCode.Unavailable);
         }
 
@@ -123,7 +110,7 @@ internal sealed class FetchReader(FetchRequest request, int roomBytes, TopicGuar
 
             var keyBytes = room == 0 ? -1 : Math.Max(0, Math.Min(part.Wanted.MaxBytes, request.MaxBytes));
             object key = (led, led.Log.Voids, from, isolation, keyBytes);
-            (var read, part.Pending) = await slowReads.RunAsync<KafkaRead>(
+            var (read, _) = await slowReads.RunAsync<KafkaRead>(
                 key,
                 room,
                 (earlier, ct) => earlier is not null
@@ -146,33 +133,21 @@ internal sealed class FetchReader(FetchRequest request, int roomBytes, TopicGuar
         KafkaRead Failed(ApiErrorCode error) => new(new FetchedChannel("", error), from, []);
     }
 
-    /// <summary>A channel, and what the response has of it so far.</summary>
+    /// <summary>A channel, and what the response has of it.</summary>
     private sealed class Part(ChannelToFetch wanted)
     {
         public ChannelToFetch Wanted => wanted;
 
         public FetchedChannel Found { get; private set; } = new(wanted.Channel, null);
 
-        public long NextLsn { get; private set; } = wanted.FromLsn;
-
-        public List<ReadOnlyMemory<byte>> Batches { get; } = [];
-
-        /// <summary>Its read, while that is slow; or a new leader's wait for the secondaries.</summary>
-        public Task? Pending { get; set; }
+        public IReadOnlyList<ReadOnlyMemory<byte>> Batches { get; private set; } = [];
 
         public bool IsWatched { get; set; }
 
-        public void Add(KafkaRead read)
+        public void Set(KafkaRead read)
         {
-            if (read.Found.Error is not null && Batches.Count > 0)
-            {
-                // What was read before goes out at once, and the next fetch gets the error.
-                Found = Found with { HasMore = true };
-                return;
-            }
-
-            Batches.AddRange(read.Batches);
-            (Found, NextLsn) = (read.Found with { Channel = wanted.Channel, Bytes = Batches.Sum(b => b.Length) }, read.NextLsn);
+            Batches = read.Batches;
+            Found = read.Found with { Channel = wanted.Channel, Bytes = Batches.Sum(b => b.Length) };
         }
     }
 }

@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.HttpApi;
 using Baton.Core.Ids;
 using Baton.Edge.Fetch;
 using Baton.Edge.Links;
@@ -26,6 +25,9 @@ internal sealed class FetchSession(
     TimeProvider time,
     IdSource ids) : ILinkHandler, IDisposable
 {
+    /// <summary>What the request metrics call a fetch.</summary>
+    private const string RouteLabel = "/channels/fetch";
+
     /// <summary>A gateway that gives up a read reuses its memory, although the response may still be queued here.</summary>
     private const int MaxQueuedBytes = 64 * 1024 * 1024;
 
@@ -64,7 +66,7 @@ internal sealed class FetchSession(
         }
         finally
         {
-            metrics.CallEnded(MessageRoutes.Fetch.Path, status, ct.IsCancellationRequested, started);
+            metrics.CallEnded(RouteLabel, status, ct.IsCancellationRequested, started);
         }
     }
 
@@ -90,15 +92,8 @@ internal sealed class FetchSession(
 
     private ChannelRead Readable(ChannelRead read, ChannelToFetch wanted)
     {
-        var isUnavailable = read.Found.Error switch
-        {
-            // A gateway that names no topic is older than that error. A retired partition has it too.
-            ApiErrorCode.NotFound => wanted.TopicId == 0,
-
-            // The gateway's route is right. It would have the nodes poll the storage for a newer one, beside the takeover.
-            ApiErrorCode.NotLeader => channels.IsOpening(wanted.Channel, wanted.Term),
-            _ => false,
-        };
+        // The gateway's route is right. It would have the nodes poll the storage for a newer one, beside the takeover.
+        var isUnavailable = read.Found.Error == ApiErrorCode.NotLeader && channels.IsOpening(wanted.Channel, wanted.Term);
         return isUnavailable ? read with { Found = read.Found with { Error = ApiErrorCode.Unavailable } } : read;
     }
 

@@ -26,7 +26,7 @@ internal static class ImportEndpoint
         return await drain.AnswerAsync(context, async ct =>
         {
             var partition = topics.Partition(channel, write.TopicId);
-            if (topics.IsRestoring(channel, out _))
+            if (topics.IsRestoring(channel))
             {
                 throw new ApiException(ApiErrorCode.Conflict, $"channel {channel} is being restored, not imported");
             }

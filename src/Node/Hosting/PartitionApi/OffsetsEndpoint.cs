@@ -33,7 +33,7 @@ internal static class OffsetsEndpoint
         return await drain.AnswerAsync(context, async ct => Results.Json(await lookup.RunAsync(barrier, ct), BatonJson.Options));
     }
 
-    public static void CheckChannels(IReadOnlyList<object?>? channels)
+    private static void CheckChannels(IReadOnlyList<object?>? channels)
     {
         if (channels is not { Count: >= 1 and <= FetchRequest.MaxChannels } || channels.Contains(null))
         {

@@ -30,7 +30,7 @@ internal static partial class LinkEndpoint
 
     /// <summary>Switches a request's connection to <paramref name="protocol"/>.</summary>
     /// <exception cref="ApiException">400: the request does not ask for that.</exception>
-    public static Task<Stream> UpgradeAsync(HttpContext context, string protocol)
+    private static Task<Stream> UpgradeAsync(HttpContext context, string protocol)
     {
         if (context.Features.Get<IHttpUpgradeFeature>() is not { IsUpgradableRequest: true } upgrade
             || context.Request.Headers.Upgrade != protocol)
@@ -47,7 +47,6 @@ internal static partial class LinkEndpoint
         var log = services.GetRequiredService<ILogger<LinkServer>>();
         var server = new LinkServer(services.GetRequiredService<BodyBudget>(), services.GetRequiredService<TimeProvider>(), log);
         var isOfGateway = context.Request.Headers.Upgrade == LinkPool.GatewayProtocol;
-        context.Response.Headers[BatonHeaders.ReadsSenders] = "true";
         var stream = await UpgradeAsync(context, isOfGateway ? LinkPool.GatewayProtocol : LinkPool.Protocol);
         var end = await server.RunAsync(stream, CreateHandler, services.GetRequiredService<Drain>().Over, context.RequestAborted);
         LogEnded(log, end.Fault == LinkFault.Closed ? LogLevel.Debug : LogLevel.Warning, context.Connection.RemoteIpAddress, end.Message);

@@ -92,12 +92,6 @@ internal sealed class PartitionPaths(MetadataCopy copy, ICluster cluster, TopicG
     private static bool IsRouted(HttpRequest request) =>
         request.Headers.ContainsKey(BatonHeaders.Term) || request.Headers.ContainsKey(BatonHeaders.TopicId);
 
-    // A gateway before 0.5.0 has resolved the topic of a Kafka request itself, and does not say which it is.
-    private static bool IsOfReleasedKafkaGateway(HttpRequest request) =>
-        request.Headers.ContainsKey(BatonHeaders.Term) && !request.Headers.ContainsKey(BatonHeaders.TopicId)
-        && (request.Path.Value!.EndsWith("/delete", StringComparison.Ordinal)
-            || request.ContentType?.StartsWith(KafkaBatch.MediaType, StringComparison.Ordinal) == true);
-
     /// <summary>Null if the request is for a channel as such.</summary>
     private Target? Resolve(HttpRequest request, string name)
     {
@@ -114,7 +108,7 @@ internal sealed class PartitionPaths(MetadataCopy copy, ICluster cluster, TopicG
             return null;
         }
 
-        var isByTopic = PartitionChannels.TryParse(name, out var topicName, out var partition) && !IsOfReleasedKafkaGateway(request);
+        var isByTopic = PartitionChannels.TryParse(name, out var topicName, out var partition);
         if (isByTopic && state.Topics.TryGetValue(topicName!, out var topic) && partition < topic.PartitionCount)
         {
             var channel = topic.ChannelOf(partition);

@@ -44,7 +44,7 @@ internal sealed class FeedSession : IDisposable
 
     public static ApiException Closed() => new(ApiErrorCode.Conflict, "the leader has closed the session");
 
-    public static string CheckNodeId(string nodeId)
+    private static string CheckNodeId(string nodeId)
     {
         if (!Names.IsValidId(nodeId))
         {

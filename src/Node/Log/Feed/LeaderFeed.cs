@@ -117,17 +117,6 @@ internal sealed class LeaderFeed(ChannelLog log, LogPosition opened, TopicPolici
         throw log.NotLeader();
     }
 
-    /// <summary>Notes a replica's progress, if it follows.</summary>
-    /// <exception cref="ApiException">Conflict: it follows another term.</exception>
-    public void Progress(long term, string nodeId, long flushedLsn)
-    {
-        CheckTerm(term);
-        lock (_gate)
-        {
-            Find(nodeId)?.Report(flushedLsn);
-        }
-    }
-
     /// <summary>The replicas that follow.</summary>
     public IReadOnlyList<ReplicaStatus> Status()
     {

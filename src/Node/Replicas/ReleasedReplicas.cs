@@ -4,7 +4,7 @@ using Baton.Storage.Disks;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
 
-namespace Baton.Node.Hosting.Compat;
+namespace Baton.Node.Replicas;
 
 /// <summary>The replicas that a node before 0.4.0 has left: a folder of segments for each channel.</summary>
 internal sealed partial class ReleasedReplicas(string root, string owner, ILogger log)
