@@ -15,17 +15,17 @@ public sealed class ReleasedRetentionTests(ReleasedKafkaPair pair) : IClassFixtu
     {
         var old = new TopicPartition("audit", 0);
         using var admin = KafkaPair.Admin(pair.A);
+
+        // Retention would also wait for the secondary.
+        await ClusterClient.UntilAsync(
+            $"b has {old}", async () => (await KafkaPair.ReadAsync(pair.B, old)).Count > 0, OneCluster.Patience, CancellationToken.None);
         await SetAsync(admin, old.Topic, "retention.ms", "1");
 
-        // Topics are checked together, so the old one has been checked with its new limit once two later ones have expired in turn.
-        foreach (var name in (string[])["first", "second"])
-        {
-            await admin.CreateTopicsAsync([new TopicSpecification { Name = name, NumPartitions = 1, ReplicationFactor = 1 }]);
-            using var producer = KafkaPair.Producer(pair.A);
-            await KafkaPair.ProduceAsync(producer, new TopicPartition(name, 0), "new");
-            await SetAsync(admin, name, "retention.ms", "1");
-            await UntilEmptyAsync(new TopicPartition(name, 0));
-        }
+        // A node checks its partitions together, so the held one has been checked with its limit when these have expired.
+        await SetAsync(admin, "orders", "retention.ms", "1");
+        await SetAsync(admin, "orders", "baton.cleanup", "enabled");
+        await UntilEmptyAsync(new TopicPartition("orders", 0));
+        await UntilEmptyAsync(new TopicPartition("orders", 1));
 
         Assert.Equal(pair.Recorded(pair.A, old), await KafkaPair.ReadAsync(pair.A, old));
         var stored = await pair.A.Client.StampedAsync<MetadataAnswer>(
