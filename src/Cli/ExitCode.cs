@@ -94,9 +94,6 @@ internal class CannotLookException(string problem, string advice) : Exception(pr
     /// <summary>What to do about it.</summary>
     public string Advice { get; } = advice;
 
-    /// <summary>The status of a response whose body was not the API's, if that is the cause.</summary>
-    public int? HttpStatus { get; init; }
-
     /// <summary>Whether a server rejected a key or a secret.</summary>
     public bool IsSecretRejected { get; init; }
 }

@@ -51,10 +51,6 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
 
     private string ControlPlane => $"The control plane at {Cluster.Profile.ControlPlane}";
 
-    /// <summary>Whether a call failed with 404. That of Azure's host has no body; that of Baton's own servers is a problem.</summary>
-    public static bool IsUnknownRoute(Exception e) =>
-        e is CannotLookException { HttpStatus: 404 } or RefusedException { Code: nameof(ApiErrorCode.NotFound) };
-
     /// <summary>Calls the control plane, with the key that the route needs.</summary>
     public Task<T> CallAsync<T>(HttpRoute<T> route, CancellationToken cancellationToken) =>
         ControlPlaneAsync(route, TimeSpan.Zero, cancellationToken);
@@ -270,10 +266,7 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
             ({ } problem, _) => new RefusedException(problem.Detail) { Code = problem.Code },
             _ => new CannotLookException(
                 $"{who} returned HTTP {status} with an unexpected body.",
-                "Check the address, and that the CLI and the cluster have the same version.")
-            {
-                HttpStatus = status,
-            },
+                "Check the address, and that the CLI and the cluster have the same version."),
         };
     }
 

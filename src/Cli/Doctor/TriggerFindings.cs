@@ -2,7 +2,6 @@ using System.CommandLine;
 using Baton.Cli.Clusters;
 using Baton.Cli.Text;
 using Baton.Core.HttpApi;
-using Baton.Core.Queues;
 using Baton.DevHost.Commands;
 
 namespace Baton.Cli.Doctor;

@@ -4,7 +4,6 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.HttpApi;
 using Baton.Core.Metadata;
-using Baton.Core.Operations;
 using Baton.Core.Restore;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;

@@ -5,7 +5,6 @@ using Baton.Cluster.Tests.Kafka;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Functions.Hosting;
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Cluster.Tests.Commands;

@@ -4,7 +4,6 @@ using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
-using Baton.Core.Restore;
 using Baton.Node.Cluster;
 using GroupMember = Baton.Cluster.Tests.Clients.GroupMember;
 

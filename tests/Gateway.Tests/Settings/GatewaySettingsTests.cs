@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Baton.Edge.Settings;
 using Baton.Gateway.Settings;
 using Baton.Gateway.Tests.Harness;
 using Microsoft.AspNetCore.Builder;
