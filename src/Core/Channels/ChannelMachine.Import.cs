@@ -8,7 +8,7 @@ using Baton.Core.Wal;
 namespace Baton.Core.Channels;
 
 /// <content>
-/// An importing partition, whose batches land at their source's offsets. It uses only records that 0.3.0 reads, and adds no state.
+/// An importing partition, whose batches land at their source's offsets. It adds no state.
 /// </content>
 public sealed partial class ChannelMachine
 {

@@ -15,35 +15,30 @@ namespace Baton.Core.Channels;
 /// </content>
 public sealed partial class ChannelMachine
 {
-    private const long SnapshotVersion = 3;
+    private const long VersionWithHistories = 3;
 
-    /// <summary>Version 3, or 2 without a configuration, and then epochs and void tails. Written only for a log that has either.</summary>
+    /// <summary>Version 3, or 2 without a configuration, and then epochs and void tails.</summary>
     private const long VersionWithEpochs = 4;
 
-    /// <summary>Version 4, and then open Kafka transactions and markers. Written only for a log that has either.</summary>
+    /// <summary>Version 4, and then open Kafka transactions and markers. The only one that is written.</summary>
     private const long VersionWithMarkers = 5;
 
-    /// <summary>
-    /// Without what is remembered of former sources. Written for a channel that no configuration ever named, which has none: so nodes of
-    /// the version before can open it. Read for every channel, since the log before such a snapshot may have been deleted.
-    /// </summary>
+    /// <summary>Without what is remembered of former sources. Later versions keep this form for a channel without a configuration.</summary>
     private const long VersionBeforeHistories = 2;
 
-    /// <summary>Without the departure either. Written no more.</summary>
+    /// <summary>Without the departure either.</summary>
     private const long VersionBeforeDepartures = 1;
 
     /// <summary>The state behind <see cref="LastLsn"/>. Machines that stand at the same place give the same bytes, however they got there.</summary>
-    public byte[] EncodeSnapshot() => Encode(
-        !_markers.IsEmpty || OpenKafkaTransactions.Count > 0 ? VersionWithMarkers
-        : _epochs.Count + Voids.Count > 0 ? VersionWithEpochs
-        : GateVersion(_gate.Configuration));
+    public byte[] EncodeSnapshot() => Encode(VersionWithMarkers);
 
-    /// <summary>The digests of the producers' batches. They are stored apart, so that versions before 0.6.0 can read the rest.</summary>
+    /// <summary>The digests of the producers' batches. They are stored apart.</summary>
     public byte[]? EncodeDigests() => _producers.EncodeDigests();
 
     private static long GateVersion(ReplicateConfiguration? configuration) =>
-        configuration is null ? VersionBeforeHistories : SnapshotVersion;
+        configuration is null ? VersionBeforeHistories : VersionWithHistories;
 
+    // Earlier versions are encoded only to check what was read.
     private byte[] Encode(long version)
     {
         var writer = new SnapshotWriter();
@@ -75,9 +70,7 @@ public sealed partial class ChannelMachine
     /// <param name="content">The snapshot.</param>
     /// <param name="problem">Why the answer is null.</param>
     /// <param name="limits">Bounds. Where they are lower than those it was written under, the tables shrink as they next grow.</param>
-    /// <param name="forgotten">
-    /// Its <see cref="Forgotten"/>, which a partition's leader needs. It is stored apart, so that versions before 0.5.0 can read the rest.
-    /// </param>
+    /// <param name="forgotten">Its <see cref="Forgotten"/>, which a partition's leader needs.</param>
     /// <param name="digests">Its <see cref="EncodeDigests"/>.</param>
     /// <param name="skipped">Its <see cref="Skipped"/>.</param>
     /// <returns>Null where the content is damaged, of an unknown version, or another channel's: the log itself is then to be read.</returns>

@@ -92,6 +92,20 @@ public sealed class ChannelSnapshotTests
         Assert.Contains("version 6 is unknown", problem, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(2, false, 4)]
+    [InlineData(3, true, 4)]
+    [InlineData(4, false, 2)]
+    [InlineData(4, true, 2)]
+    public void A_snapshot_of_an_earlier_version_lacks_the_last_lists_and_is_read(byte version, bool isConfigured, int missingLists)
+    {
+        var machine = (isConfigured ? Secondary() : new LiveChannel()).Machine;
+        var bytes = machine.EncodeSnapshot();
+        byte[] earlier = [version, .. bytes[1..^missingLists]];
+
+        Assert.Equal(bytes, ChannelMachine.TryRestore(machine.ClusterId, machine.Channel, earlier, out _)?.EncodeSnapshot());
+    }
+
     [Fact]
     public void A_snapshot_of_version_1_is_read_and_knows_of_no_departure_nor_of_former_sources()
     {
@@ -199,7 +213,7 @@ public sealed class ChannelSnapshotTests
         var tick = channel.Log[0].TimeTick;
         string[] expected =
         [
-            "02", // version
+            "05", // version
             "026331", // cluster c1
             "03636831", // channel ch1
             "01", // last LSN
@@ -208,6 +222,8 @@ public sealed class ChannelSnapshotTests
             "0000", // no open transactions, none ended
             "01" + "0170" + "01" + "070101" + Varint(tick), // one producer, p, one write: sequence, first LSN, last LSN, time tick
             "00", // no broadcasts
+            "0000", // no epochs, no void records
+            "0000", // no open Kafka transactions, no markers
         ];
         Assert.Equal(string.Concat(expected), Convert.ToHexStringLower(channel.Machine.EncodeSnapshot()));
     }

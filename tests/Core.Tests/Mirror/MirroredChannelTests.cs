@@ -53,17 +53,6 @@ public sealed class MirroredChannelTests
         Assert.Equal([(1L, 4L), (5, 6)], Ship().Select(b => (b.FirstLsn, b.LastLsn)));
     }
 
-    [Fact]
-    public void A_snapshot_with_a_gap_is_of_version_4_and_one_without_stays_readable_for_older_nodes()
-    {
-        _primary.Append(LiveChannel.Messages("m"));
-        var before = _primary.Machine.EncodeSnapshot();
-
-        Apply(_primary.Machine, _primary.Machine.PrepareEpoch(1)!);
-
-        Assert.Equal((2, 4), (before[0], _primary.Machine.EncodeSnapshot()[0]));
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -45,20 +45,6 @@ public sealed class PartitionTransactionTests
     }
 
     [Fact]
-    public void The_snapshot_keeps_its_version_until_there_is_a_transaction()
-    {
-        Produce(0, 1);
-        Assert.Equal(2, _log.Machine.EncodeSnapshot()[0]);
-        _log.Put(_log.Machine.PrepareEpoch(1)!);
-        Assert.Equal(4, _log.Machine.EncodeSnapshot()[0]);
-
-        Produce(7, 2);
-
-        Assert.Equal(5, _log.Machine.EncodeSnapshot()[0]);
-        _log.Reopen();
-    }
-
-    [Fact]
     public void An_idle_producer_expires_unless_its_transaction_is_open_and_may_return_at_any_sequence()
     {
         Produce(7, 1);
