@@ -127,7 +127,8 @@ internal sealed class WalDiscard(IWalStorage storage, WalSweep sweep, DirectoryC
 
     private async Task<bool> StepAsync(VersionedManifest read, TimeSpan retention, CancellationToken cancellationToken)
     {
-        if (read.Manifest.OpenId != Nobody)
+        var isResumed = read.Manifest.OpenId == Nobody;
+        if (!isResumed)
         {
             var next = Next(read.Manifest, retention, time.GetUtcNow());
             if (next is { OpenId: Nobody } && read.Manifest.IsJournalled)
@@ -148,7 +149,9 @@ internal sealed class WalDiscard(IWalStorage storage, WalSweep sweep, DirectoryC
         }
 
         var channel = read.Manifest.Channel;
-        if ((await directory.ReadAsync(cancellationToken).ConfigureAwait(false)).TermOf(channel) > 0)
+
+        // An erasure that was cut short may have dropped the tenures, and left their segments.
+        if ((await directory.ReadAsync(cancellationToken).ConfigureAwait(false)).TermOf(channel) > 0 || isResumed)
         {
             await directory.ChangeAsync(d => d.Without(channel, read.Manifest.Term), cancellationToken).ConfigureAwait(false);
             await directory.SweepAsync(cancellationToken).ConfigureAwait(false);
