@@ -395,12 +395,14 @@ internal sealed partial class Journal : IAsyncDisposable
 
         var mark = Growth.Written(segment, Appender.Window, written);
         var durable = written.ToHashSet(ReferenceEqualityComparer.Instance);
+        List<JournalledWriter> completed = [];
         for (var i = 0; i < block.Writers.Count; i++)
         {
             var writer = block.Writers[i];
             if (durable.Contains(block.Entries[i]))
             {
                 block.Completed.Add(writer.CompleteBatch(mark));
+                completed.Add(writer);
                 Queued(0, writer);
             }
             else
@@ -409,7 +411,7 @@ internal sealed partial class Journal : IAsyncDisposable
             }
         }
 
-        block.Writers.ForEach(writer => writer.CompleteBlock());
+        completed.ForEach(writer => writer.CompleteBlock());
         block.Settle();
         DropHandedOver();
         if (UnflushedBytes >= Budget.SpillFromBytes || Growth.Debt.IsDue(ListedJournals)
