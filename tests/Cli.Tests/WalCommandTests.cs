@@ -120,7 +120,8 @@ public sealed class WalCommandTests(ModelAccounts storage) : IClassFixture<Model
         var account = BatonStorage.Open(new StorageOptions { ConnectionString = _account });
         var store = new WalStore(account, new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
         await store.PrepareAsync(default);
-        await using var writer = await store.OpenAsync("orders-0", 1, "n1", null, default);
+        await using var journal = store.NewJournal("n1", opensAtOnce: 1);
+        var writer = await journal.OpenAsync("orders-0", 1, TestWalStore.Ignore);
         byte[][] batches = [plain, plain[..^1], compressed];
         var record = new WalRecord { Type = WalRecordType.KafkaBatch, TimeTick = 0, Positions = 2 };
         await writer.Append([.. batches.Select((b, i) => record with { Payload = b, TimeTick = 10 * (i + 1) })]).Durable;

@@ -5,7 +5,6 @@ using Baton.Storage;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;
 using Baton.Storage.Wal.Verification;
-using Baton.Storage.Wal.Writers;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Cli.Tests;
@@ -36,7 +35,8 @@ internal sealed class WrittenLog(string connectionString, string channel)
     {
         var store = new WalStore(_storage, new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
         await store.PrepareAsync(CancellationToken.None);
-        await using var writer = await store.OpenAsync(Channel, term, "node-1", null, CancellationToken.None);
+        await using var journal = store.NewJournal("node-1", opensAtOnce: 1);
+        var writer = await journal.OpenAsync(Channel, term, TestWalStore.Ignore);
         var durable = Task.CompletedTask;
         foreach (var record in records)
         {
@@ -49,12 +49,14 @@ internal sealed class WrittenLog(string connectionString, string channel)
         }
 
         await durable;
+        await journal.ReleaseAsync(writer);
     }
 
     public async Task SnapshotAsync(long term, long lsn, byte[] content)
     {
         var store = new WalStore(_storage, new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
-        await using var writer = await store.OpenAsync(Channel, term, "node-1", null, CancellationToken.None);
+        await using var journal = store.NewJournal("node-1", opensAtOnce: 1);
+        var writer = await journal.OpenAsync(Channel, term, TestWalStore.Ignore);
         await writer.WriteSnapshotAsync(lsn, content, CancellationToken.None);
     }
 

@@ -1,19 +1,19 @@
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Takeover;
 using Baton.Storage.Wal.Writers;
 
 namespace Baton.WalApp;
 
-/// <summary>An open channel whose state is its last LSN. In a journal it provides that state for checkpoints, as a node does.</summary>
+/// <summary>An open channel whose state is its last LSN. It provides that state for checkpoints, as a node does.</summary>
 public sealed class CountedLog
 {
     private readonly Lock _gate = new();
     private long _lastLsn;
     private Task _durable = Task.CompletedTask;
 
-    public IWalWriter Writer { get; private set; } = null!;
+    public JournalledWriter Writer { get; private set; } = null!;
 
     /// <summary>Takes a channel over into a journal.</summary>
     public static async Task<CountedLog> OpenAsync(NodeJournal journal, string channel, long term)
@@ -30,10 +30,6 @@ public sealed class CountedLog
         _ = writer.TrySaveStateAsync();
         return log;
     }
-
-    /// <summary>Takes a channel over with the direct writer.</summary>
-    public static async Task<CountedLog> OpenDirectAsync(WalStore store, string channel, long term) =>
-        new() { Writer = await store.OpenAsync(channel, term, "wal-app", null, CancellationToken.None) };
 
     public WalAppend Append(IReadOnlyList<WalRecord> records)
     {

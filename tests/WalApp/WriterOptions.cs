@@ -9,19 +9,16 @@ namespace Baton.WalApp;
 /// <param name="Appends">How many appends a writer makes for each <c>go</c>; 0 for no end.</param>
 /// <param name="SegmentBlocks">When a segment is rolled.</param>
 /// <param name="Seed">Makes counts and sizes.</param>
-/// <param name="IsDirect">Uses the direct writer instead of a journal.</param>
-public sealed record WriterOptions(string Channel, long Term, int Writers, int Appends, int SegmentBlocks, int Seed, bool IsDirect)
+public sealed record WriterOptions(string Channel, long Term, int Writers, int Appends, int SegmentBlocks, int Seed)
 {
     /// <summary>The arguments that stand for this.</summary>
-    public IReadOnlyList<string> Arguments() =>
-        [IsDirect ? "direct" : "journal", Channel, Text(Term), Text(Writers), Text(Appends), Text(SegmentBlocks), Text(Seed)];
+    public IReadOnlyList<string> Arguments() => [Channel, Text(Term), Text(Writers), Text(Appends), Text(SegmentBlocks), Text(Seed)];
 
     /// <summary>What <see cref="Arguments"/> stands for.</summary>
     public static WriterOptions Parse(IReadOnlyList<string> arguments) =>
-        arguments is [("journal" or "direct") and var mode, var channel, var term, var writers, var appends, var blocks, var seed]
-            ? new WriterOptions(channel, Number(term), Number(writers), Number(appends), Number(blocks), Number(seed), mode == "direct")
-            : throw new ArgumentException(
-                "Usage: journal|direct <channel> <term> <writers> <appends> <segment blocks> <seed>", nameof(arguments));
+        arguments is [var channel, var term, var writers, var appends, var blocks, var seed]
+            ? new WriterOptions(channel, Number(term), Number(writers), Number(appends), Number(blocks), Number(seed))
+            : throw new ArgumentException("Usage: <channel> <term> <writers> <appends> <segment blocks> <seed>", nameof(arguments));
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 

@@ -3,7 +3,6 @@ using Baton.Core.Wal;
 using Baton.Storage;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;
-using Baton.Storage.Wal.Takeover;
 using Baton.Storage.Wal.Writers;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -38,7 +37,7 @@ public sealed class Writers(WriterOptions options, Reports reports, TextReader c
 
         try
         {
-            var writer = await OpenAsync(store, journal, options.Channel, options.Term);
+            var writer = await CountedLog.OpenAsync(journal, options.Channel, options.Term);
             reports.Say(Reports.Opened);
             return await ObeyAsync(writer);
         }
@@ -71,15 +70,12 @@ public sealed class Writers(WriterOptions options, Reports reports, TextReader c
         return new WalStore(storage, wal, new FastTime(), NullLoggerFactory.Instance);
     }
 
-    private Task<CountedLog> OpenAsync(WalStore store, NodeJournal journal, string channel, long term) =>
-        options.IsDirect ? CountedLog.OpenDirectAsync(store, channel, term) : CountedLog.OpenAsync(journal, channel, term);
-
     // Code is compiled and connections are open before the moment that counts. Nobody else knows the channel.
     private async Task WarmUpAsync(WalStore store)
     {
         var channel = $"warm-{Guid.NewGuid():N}";
         await using var journal = store.NewJournal("warm-up", opensAtOnce: 1);
-        var writer = await OpenAsync(store, journal, channel, 1);
+        var writer = await CountedLog.OpenAsync(journal, channel, 1);
         for (var i = 0; i < Math.Min(options.SegmentBlocks, WarmUpAppends); i++)
         {
             await writer.Append([new ProofRecord(0, 0, i, 1, 16).Encode()]).Durable;

@@ -71,7 +71,8 @@ internal static class CatchUp
 
     private static async Task FillAsync(WalStore store, CancellationToken cancellationToken)
     {
-        await using var writer = await store.OpenAsync(Channel, 1, "bench", null, cancellationToken);
+        await using var journal = store.NewJournal("bench", opensAtOnce: 1);
+        var writer = await journal.OpenAsync(Channel, 1, new WalReplay(_ => ValueTask.CompletedTask), cancellationToken);
         var payload = new byte[RecordBytes];
         new Random(1).NextBytes(payload);
         var batch = Enumerable.Repeat(Appends.Record(payload), RecordsPerBatch).ToList();
@@ -79,5 +80,7 @@ internal static class CatchUp
         {
             await writer.Append(batch).Durable;
         }
+
+        await writer.FlushAsync(cancellationToken);
     }
 }

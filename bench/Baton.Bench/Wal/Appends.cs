@@ -4,7 +4,6 @@ using Azure.Storage.Blobs.Specialized;
 using Baton.Core.Wal;
 using Baton.Storage;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
 using Baton.WalApp;
 
 namespace Baton.Bench.Wal;
@@ -61,7 +60,7 @@ internal static class Appends
             },
             cancellationToken)));
 
-        await ((JournalledWriter)writer.Writer).FlushAsync(cancellationToken);
+        await writer.Writer.FlushAsync(cancellationToken);
         return (counts.Sum() / clock.Elapsed.TotalSeconds, batches.Mean, (GC.GetTotalAllocatedBytes() - allocated) / counts.Sum());
     }
 

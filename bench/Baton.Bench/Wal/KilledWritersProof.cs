@@ -18,26 +18,24 @@ internal static class KilledWritersProof
         var seed = WholeNumber.Option(
             "--seed", "Random seed for sizes and kill times; random by default", 0, 1_000_000, () => Random.Shared.Next(1_000_000));
         var kills = WholeNumber.Option("--kills", "How many writers are killed", 1, 1_000_000, () => 200);
-        var direct = new Option<bool>("--direct") { Description = "Kills direct writers, which __metadata uses, instead of journals" };
         var profile = StorageProfileOption.Create();
         var command = new Command("wal-killed", "Kills log writers and checks that every acknowledged append is there, once and intact.")
         {
-            seed, kills, direct, profile,
+            seed, kills, profile,
         };
         command.SetAction((parsed, cancellationToken) =>
-            RunAsync(parsed.GetValue(seed), parsed.GetValue(kills), parsed.GetValue(direct), parsed.GetValue(profile), cancellationToken));
+            RunAsync(parsed.GetValue(seed), parsed.GetValue(kills), parsed.GetValue(profile), cancellationToken));
         return command;
     }
 
-    private static async Task<int> RunAsync(
-        int seed, int kills, bool isDirect, StorageProfile? profile, CancellationToken cancellationToken)
+    private static async Task<int> RunAsync(int seed, int kills, StorageProfile? profile, CancellationToken cancellationToken)
     {
         Console.WriteLine($"Seed {seed}: repeat the same writers and kills with --seed {seed}.");
         var (tally, clock) = (new KillTally(), Stopwatch.StartNew());
         var nextReport = ReportEvery;
         await BenchAccount.UseAsync(
             profile,
-            account => new KilledWriterRun(account, seed, tally, isDirect).RunAsync(kills, Report, cancellationToken),
+            account => new KilledWriterRun(account, seed, tally).RunAsync(kills, Report, cancellationToken),
             cancellationToken);
         Print(tally);
         Console.WriteLine($"{clock.Elapsed.TotalSeconds:0} s, {BenchAccount.Describe(profile)}");

@@ -4,7 +4,6 @@ using Azure.Storage.Blobs.Models;
 using Baton.Core.Wal;
 using Baton.Storage;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Store;
 using Baton.WalApp;
 
@@ -65,7 +64,7 @@ internal static class ReadBack
             await writer.Append(batch).Durable;
         }
 
-        await ((JournalledWriter)writer.Writer).FlushAsync(cancellationToken);
+        await writer.Writer.FlushAsync(cancellationToken);
     }
 
     private static async Task ReadAsync(WalStore store, CancellationToken cancellationToken)

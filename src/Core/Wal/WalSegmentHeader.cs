@@ -9,20 +9,14 @@ namespace Baton.Core.Wal;
 /// <param name="CreatedAt">When it was created (UTC, milliseconds).</param>
 public sealed record WalSegmentHeader(string Channel, long Term, long FirstLsn, DateTimeOffset CreatedAt)
 {
-    /// <summary>The first version: every record takes one LSN.</summary>
-    public const ushort FirstVersion = WalHeaderCodec.FormatVersion;
-
-    /// <summary>There may be records of type <see cref="WalRecordType.KafkaBatch"/>.</summary>
-    public const ushort KafkaVersion = 2;
-
-    /// <summary>The newest version: there may be gaps, holes, inert records and Kafka transactions.</summary>
-    public const ushort MirrorVersion = 3;
+    /// <summary>The version that is written. Earlier ones only lack some kinds of records, and are read alike.</summary>
+    public const ushort CurrentVersion = 3;
 
     /// <summary>Bytes at the start that say how long the header is.</summary>
     public const int PrefixSizeBytes = WalHeaderCodec.PrefixSizeBytes;
 
     /// <summary>The format version. Programs that do not know it refuse the segment by it.</summary>
-    public ushort Version { get; init; } = FirstVersion;
+    public ushort Version { get; init; } = CurrentVersion;
 
     private static ReadOnlySpan<byte> Magic => "BATONWAL"u8;
 
@@ -32,7 +26,7 @@ public sealed record WalSegmentHeader(string Channel, long Term, long FirstLsn, 
     /// <summary>Bytes of the whole header that begins with <paramref name="start"/>, of which <see cref="PrefixSizeBytes"/> are enough.</summary>
     /// <exception cref="WalFormatException">It is no segment, or one of another format version.</exception>
     public static int SizeOf(ReadOnlySpan<byte> start) =>
-        WalHeaderCodec.SizeOf(start, Magic, "not a log segment: it does not begin with BATONWAL", MirrorVersion);
+        WalHeaderCodec.SizeOf(start, Magic, "not a log segment: it does not begin with BATONWAL", CurrentVersion);
 
     /// <summary>Decodes exactly one header.</summary>
     /// <exception cref="WalFormatException">It is not one whole, undamaged header.</exception>

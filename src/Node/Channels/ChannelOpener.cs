@@ -5,8 +5,8 @@ using Baton.Node.Channels.Recovery;
 using Baton.Node.Runtime;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Takeover;
-using Baton.Storage.Wal.Writers;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Channels;
@@ -18,11 +18,11 @@ namespace Baton.Node.Channels;
 internal sealed partial class ChannelOpener(
     ChannelDependencies shared, NodeJournal journal, OpeningHolds holds, IOptions<ClusterSettings> cluster)
 {
-    /// <summary>Whether a channel moves into the journal when it is next opened. No channel leaves it.</summary>
-    public bool UsesJournal { get; set; }
-
-    /// <summary>The join in flight. An open command can overtake the join's response, which says where channels are opened.</summary>
+    /// <summary>The join in flight. An open command can overtake the join's response, which the metadata replica must see first.</summary>
     public Task Joining { get; set; } = Task.CompletedTask;
+
+    /// <inheritdoc cref="NodeJournal.OpeningsWaiting"/>
+    public int Waiting => journal.OpeningsWaiting;
 
     /// <summary>The error for a request that reached the wrong node.</summary>
     public ApiException NotLeader(string channel) => shared.Log.NotLeader(channel);
@@ -46,7 +46,8 @@ internal sealed partial class ChannelOpener(
         // This node or another may have repaired the log since a read failed.
         shared.Store.ReadFailures.Forget(channel);
         var started = shared.Time.GetTimestamp();
-        var (writer, recovery) = await ClaimAsync(channel, term, withdrawn);
+        var writer = await ClaimAsync(channel, term, withdrawn);
+        var recovery = (ChannelRecovery)writer.Restored!;
         await OutlastLeaseAsync(channel, term, started);
         var machine = recovery.Machine;
         recovery.Sizes.Keep([.. machine.OpenTransactions.Select(t => t.TxnId)]);
@@ -66,7 +67,7 @@ internal sealed partial class ChannelOpener(
         ? Waits.UntilElapsedAsync(began, ReadLease.OfTerm.Wait, shared.Time)
         : Task.CompletedTask;
 
-    private async Task<LedChannel> LeadAsync(ChannelRecovery recovery, IWalWriter writer)
+    private async Task<LedChannel> LeadAsync(ChannelRecovery recovery, JournalledWriter writer)
     {
         try
         {
@@ -79,37 +80,18 @@ internal sealed partial class ChannelOpener(
         }
     }
 
-    private async Task<(IWalWriter Writer, ChannelRecovery Recovery)> ClaimAsync(string channel, long term, CancellationToken withdrawn)
+    private async Task<JournalledWriter> ClaimAsync(string channel, long term, CancellationToken withdrawn)
     {
         var recovery = NewRecovery(channel);
         var replay = recovery.Replay with { Resume = recovery.Metadata is null ? null : held => recovery.Resume(shared.Metadata, held) };
         try
         {
-            if (await TryOpenOwnLogAsync(channel, term, replay) is { } own)
-            {
-                return (own, recovery);
-            }
-
-            var journalled = await journal.OpenAsync(channel, term, replay, withdrawn);
-            return (journalled, (ChannelRecovery)journalled.Restored!);
+            return await journal.OpenAsync(channel, term, replay, withdrawn);
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
             shared.Metrics.OpenFailed(refused: e is WalTermRefusedException);
             throw;
-        }
-    }
-
-    /// <summary>Null if the channel belongs in the journal.</summary>
-    private async Task<IWalWriter?> TryOpenOwnLogAsync(string channel, long term, WalReplay replay)
-    {
-        try
-        {
-            return UsesJournal ? null : await shared.Store.OpenAsync(channel, term, shared.Settings.Id, replay, CancellationToken.None);
-        }
-        catch (WalJournalledException)
-        {
-            return null;
         }
     }
 

@@ -4,7 +4,6 @@ using Baton.Core.Wal;
 using Baton.Node.Channels.Recovery;
 using Baton.Node.Log;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Channels;
 
@@ -14,19 +13,13 @@ internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependenci
     /// <summary>No snapshot is taken while pending acks hold more payload. The next opening then reads them from the log.</summary>
     private const long MaxOwedBytes = 16L * 1024 * 1024;
 
-    /// <summary>
-    /// An opening that reads this many segments asks for a snapshot, however few the records. Each change of leader starts a segment,
-    /// and each segment costs the next opening a call, so a quiet channel would fail over more slowly each time.
-    /// </summary>
-    private const int MaxSegmentsRead = 4;
-
     private readonly ChannelLog _log = led.Log;
     private readonly SnapshotWorker _worker = new(
         led.Name, shared.Settings.SnapshotEveryRecords, shared.SnapshotTurns, ct => led.Snapshots.WriteAndTrimAsync(ct), shared.Time,
         shared.Metrics, shared.Logger)
     {
-        TakesEarly = led.Metadata is not null || !led.Log.Storage.Manifest.IsJournalled,
-        Pace = led.Metadata is null ? TimeSpan.Zero : shared.Store.Budget.OwnLogPace,
+        TakesEarly = led.Metadata is not null,
+        Pace = led.Metadata is null ? TimeSpan.Zero : shared.Store.Budget.SlowestPace,
     };
 
     /// <summary>The content of a snapshot that may be partly written. A retry at the same LSN must have the same bytes.</summary>
@@ -40,8 +33,7 @@ internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependenci
     /// <summary>Counts what the opening read towards the next snapshot, and offers the state to the journal.</summary>
     public void Begin(ChannelRecovery recovery)
     {
-        var isLong = _log.Storage.SegmentsBehind(recovery.SnapshotLsn) >= MaxSegmentsRead;
-        _worker.Grown(isLong ? shared.Settings.SnapshotEveryRecords : recovery.Records + recovery.ResumedRecords, recovery.PayloadBytes);
+        _worker.Grown(recovery.Records + recovery.ResumedRecords, recovery.PayloadBytes);
         _log.Storage.OfferState(CaptureStateAsync);
     }
 

@@ -136,16 +136,8 @@ internal sealed partial class ChannelTable
 
     /// <summary>Waits, for <c>Node:OpenWaitMs</c> at most, until the channel was opened here at <paramref name="term"/> or above, or that has failed, or it is seen to be another's.</summary>
     /// <exception cref="OperationCanceledException"><paramref name="ct"/> has ended it.</exception>
-    public Task WaitForTermAsync(string channel, long term, CancellationToken ct) => waits.WaitAsync(
-        channel,
-        term,
-        TimeSpan.FromMilliseconds(settings.Value.OpenWaitMs),
-        () =>
-        {
-            orders.Prefer(channel);
-            return TermSeen(channel) >= term;
-        },
-        ct);
+    public Task WaitForTermAsync(string channel, long term, CancellationToken ct) =>
+        waits.WaitAsync(channel, term, TimeSpan.FromMilliseconds(settings.Value.OpenWaitMs), () => TermSeen(channel) >= term, ct);
 
     /// <summary>Waits as long as the channel is being opened here and that has not failed, for a caller with a deadline.</summary>
     public async Task WaitWhileOpeningAsync(string channel, long term, CancellationToken deadline)

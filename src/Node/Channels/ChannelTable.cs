@@ -76,23 +76,11 @@ internal sealed partial class ChannelTable(
         opener.Joining = ended.Task;
         try
         {
-            var joined = await join();
-            UseJournal(joined.UsesJournal);
-            return joined;
+            return await join();
         }
         finally
         {
             ended.SetResult();
-        }
-    }
-
-    /// <summary>Sets whether channels enter the journal. Open ones need a new term for that, so the node then joins again.</summary>
-    public void UseJournal(bool usesJournal)
-    {
-        opener.UsesJournal = orders.IsUnbounded = usesJournal;
-        if (usesJournal && Held().Any(led => !led.Log.Storage.Manifest.IsJournalled))
-        {
-            RaiseTrouble("every node now knows the journal, and its channels enter it at their next term");
         }
     }
 
@@ -104,8 +92,7 @@ internal sealed partial class ChannelTable(
         from slot in _slots let failure = slot.Value.Failure where failure is not null select (slot.Key, failure);
 
     /// <summary>It leads something, or is about to open or close it.</summary>
-    public bool OwnsAny =>
-        orders.UnderWay > 0 || orders.Waiting > 0 || _slots.Values.Any(s => s.Current is { Log.Ended: false } || s.Turn.CurrentCount == 0);
+    public bool OwnsAny => orders.UnderWay > 0 || _slots.Values.Any(s => s.Current is { Log.Ended: false } || s.Turn.CurrentCount == 0);
 
     /// <summary>It has led something since the process began.</summary>
     public bool HasLed => _hasLed;
@@ -116,8 +103,8 @@ internal sealed partial class ChannelTable(
     /// <summary>Openings under way.</summary>
     public int OpeningsUnderWay => orders.UnderWay;
 
-    /// <summary>Orders to open that wait for their turn.</summary>
-    public int OpeningsWaiting => orders.Waiting;
+    /// <summary>Those of them that wait for <c>Node:OpensAtOnce</c>.</summary>
+    public int OpeningsWaiting => opener.Waiting;
 
     /// <summary>Requests that wait for a channel to be opened here.</summary>
     public int RequestsWaiting => waits.Count;

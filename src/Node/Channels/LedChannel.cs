@@ -8,7 +8,7 @@ using Baton.Node.Metadata;
 using Baton.Node.Partitions;
 using Baton.Node.PChannels;
 using Baton.Node.Replication;
-using Baton.Storage.Wal.Writers;
+using Baton.Storage.Wal.Journals;
 
 namespace Baton.Node.Channels;
 
@@ -23,7 +23,7 @@ internal sealed class LedChannel : IAsyncDisposable
     private readonly ExpiryWatch? _expiry;
 
     /// <exception cref="InvalidDataException">The log has a record of a later term.</exception>
-    public LedChannel(ChannelRecovery recovery, IWalWriter storage, ChannelDependencies dependencies)
+    public LedChannel(ChannelRecovery recovery, JournalledWriter storage, ChannelDependencies dependencies)
     {
         var (role, time) = (dependencies.Role, dependencies.Time);
         _dependencies = dependencies;

@@ -3,7 +3,6 @@ using Baton.Node.Channels.Recovery;
 using Baton.Node.Partitions.Restore;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal.Store;
-using Baton.Storage.Wal.Writers;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Channels;

@@ -1,53 +1,21 @@
 namespace Baton.Node.Channels;
 
 /// <summary>
-/// The channels that this node is to open, and how many it opens at a time. A process that takes over ten thousand channels must not have ten thousand openings under way: orders wait here, an
-/// entry each, and what is not being opened has no task. Channels that somebody waits for go first, the others in the order in which they were ordered.
+/// The channels that this node is opening. Each opening begins at once, so that the journal takes them over together, and the journal
+/// bounds their storage calls. A higher term of a channel waits for the opening in flight.
 /// </summary>
-/// <remarks>
-/// A place is taken before a channel's turn, by everybody: whoever holds a turn never waits for a place. Who closes a channel takes no place, so that places become free again, and closing waits for the
-/// log for a bounded time.
-/// </remarks>
-/// <param name="most">How many are opened at the same time.</param>
-/// <param name="waits">Who waits for what.</param>
-internal sealed class OpenOrders(int most, TermWaits waits)
+internal sealed class OpenOrders
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Order> _orders = new(StringComparer.Ordinal);
-    private readonly LinkedList<Order> _awaited = [];
-    private readonly LinkedList<Order> _others = [];
     private TaskCompletionSource? _busy;
     private int _underWay;
 
-    /// <summary>Orders begin at once, so that the journal takes them over together. It bounds their storage calls itself.</summary>
-    public bool IsUnbounded { get; set; }
+    /// <summary>Openings in flight.</summary>
+    public int UnderWay => Volatile.Read(ref _underWay);
 
-    /// <summary>Openings under way.</summary>
-    public int UnderWay
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _underWay;
-            }
-        }
-    }
-
-    /// <summary>Completes when no opening is in flight or waiting.</summary>
+    /// <summary>Completes when no opening is in flight.</summary>
     public Task Idle => Volatile.Read(ref _busy)?.Task ?? Task.CompletedTask;
-
-    /// <summary>Orders that wait for a place.</summary>
-    public int Waiting
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _awaited.Count + _others.Count;
-            }
-        }
-    }
 
     /// <summary>The highest term at which the channel is being opened or is to be opened; 0 = none.</summary>
     public long TermOf(string channel)
@@ -58,10 +26,10 @@ internal sealed class OpenOrders(int most, TermWaits waits)
         }
     }
 
-    /// <summary>Orders a channel to be opened behind the caller's back. False where it is ordered at this term, or a higher one, already.</summary>
+    /// <summary>Opens a channel in the background. False where it is being opened at this term, or a higher one, already.</summary>
     /// <param name="channel">The channel.</param>
     /// <param name="term">The term.</param>
-    /// <param name="openAsync">Opens it, unless a higher term is ordered before it begins. Fails never.</param>
+    /// <param name="openAsync">Opens it, unless a higher term is requested before it begins. Never fails.</param>
     public bool Add(string channel, long term, Func<string, long, Task> openAsync)
     {
         lock (_lock)
@@ -71,126 +39,97 @@ internal sealed class OpenOrders(int most, TermWaits waits)
                 return false;
             }
 
-            var order = _orders.GetValueOrDefault(channel) ?? new Order(channel);
+            var order = _orders.GetValueOrDefault(channel) ?? new Order();
             order.Next = (term, () => openAsync(channel, term));
             if (_orders.TryAdd(channel, order))
             {
-                Enqueue(order);
+                Begin();
+                _ = WorkAsync(channel, order);
             }
 
             return true;
         }
     }
 
-    /// <summary>Runs <paramref name="openAsync"/>, whose caller waits for it, when there is a place for it.</summary>
-    public Task<T> RunAsync<T>(Func<Task<T>> openAsync)
+    /// <summary>Counts an opening whose caller waits for it.</summary>
+    public async Task<T> RunAsync<T>(Func<Task<T>> openAsync)
     {
-        var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_lock)
+        Begin();
+        try
         {
-            Enqueue(new Order(null) { Next = (0, OpenAsync) });
+            return await openAsync();
         }
-
-        return result.Task;
-
-        async Task OpenAsync()
+        finally
         {
-            try
-            {
-                result.SetResult(await openAsync());
-            }
-            catch (Exception e)
-            {
-                // The waiting caller's, like the result.
-                result.SetException(e);
-            }
+            End();
         }
     }
 
-    /// <summary>Somebody waits for the channel: it goes before those for which nobody does.</summary>
-    public void Prefer(string channel)
-    {
-        lock (_lock)
-        {
-            if (_orders.TryGetValue(channel, out var order) && order.Place.List == _others)
-            {
-                _others.Remove(order.Place);
-                _awaited.AddLast(order.Place);
-            }
-        }
-    }
-
-    /// <summary>Forgets what has not been begun, but for what a caller waits for. What has been begun is not begun again at another term.</summary>
+    /// <summary>Forgets the terms that wait for an opening in flight.</summary>
     public void Clear()
     {
         lock (_lock)
         {
-            foreach (var order in _orders.Values.ToArray())
+            foreach (var order in _orders.Values)
             {
                 order.Next = null;
-                if (order.Place.List is { } list)
-                {
-                    list.Remove(order.Place);
-                    _orders.Remove(order.Channel!);
-                }
             }
-        }
-    }
-
-    private void Enqueue(Order order)
-    {
-        (order.Channel is null || waits.IsAwaited(order.Channel) ? _awaited : _others).AddLast(order.Place);
-        BeginWaiting();
-    }
-
-    private void BeginWaiting()
-    {
-        while ((_underWay < most || IsUnbounded) && (_awaited.First ?? _others.First)?.Value is { Next: { } next } order)
-        {
-            _underWay++;
-            _busy ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            order.Place.List!.Remove(order.Place);
-            (order.BegunTerm, order.Next) = (next.Term, null);
-            _ = WorkAsync(order, next.OpenAsync);
         }
     }
 
     // Never fails, since no opening does.
-    private async Task WorkAsync(Order order, Func<Task> openAsync)
+    private async Task WorkAsync(string channel, Order order)
     {
-        // Off the caller's thread, and out of the lock, from the first line on.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        await openAsync();
+        while (TakeNext(channel, order) is { } openAsync)
+        {
+            // Leaves the caller's thread, and its lock.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            await openAsync();
+        }
+    }
+
+    private Func<Task>? TakeNext(string channel, Order order)
+    {
         lock (_lock)
         {
-            _underWay--;
-            if (order.Next is not null)
+            if (order.Next is not { } next)
             {
-                Enqueue(order);
-            }
-            else if (order.Channel is not null)
-            {
-                _orders.Remove(order.Channel);
+                _orders.Remove(channel);
+                End();
+                return null;
             }
 
-            BeginWaiting();
-            if (_underWay == 0)
+            order.BegunTerm = next.Term;
+            order.Next = null;
+            return next.OpenAsync;
+        }
+    }
+
+    private void Begin()
+    {
+        lock (_lock)
+        {
+            _underWay++;
+            _busy ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        }
+    }
+
+    private void End()
+    {
+        lock (_lock)
+        {
+            if (--_underWay == 0)
             {
                 Interlocked.Exchange(ref _busy, null)?.SetResult();
             }
         }
     }
 
-    /// <summary>One channel's order, waiting while its place is in a list; or one that a caller waits for, which has no name.</summary>
-    private sealed class Order(string? channel)
+    private sealed class Order
     {
-        public string? Channel => channel;
-
         public long BegunTerm { get; set; }
 
         /// <summary>The opening that has not begun. A higher term replaces it.</summary>
         public (long Term, Func<Task> OpenAsync)? Next { get; set; }
-
-        public LinkedListNode<Order> Place => field ??= new(this);
     }
 }

@@ -90,8 +90,6 @@ internal sealed partial class StateFollower(
             var state = cluster.Known;
             if (state is not null)
             {
-                channels.UseJournal(state.UsesJournal);
-
                 // A node that leads nothing but the metadata has the smallest share, in addition to the budget.
                 var led = assignments.Where(a => a.Role == Assignments.Leader).ToList();
                 budget.Leaders = led is [{ Channel: MetadataChannel.Name }] ? WritePace.MaxShares : state.FindLeaders().Count();

@@ -12,15 +12,6 @@ internal sealed class TermWaits(int most, TimeProvider time)
     /// <summary>Requests that wait now.</summary>
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>Whether anybody waits for the channel.</summary>
-    public bool IsAwaited(string channel)
-    {
-        lock (_lock)
-        {
-            return _waits.ContainsKey(channel);
-        }
-    }
-
     /// <summary>An opening at <paramref name="term"/> has ended, in whatever way, or the channel was seen at it: nobody waits for that term, or a lower one, any longer.</summary>
     public void Settled(string channel, long term)
     {

@@ -162,8 +162,7 @@ internal static class NodeServices
         services.AddSingleton<ChannelDependencies>();
         services.AddSingleton<ChannelOpener>();
         services.AddSingleton(s => new TermWaits(TermHeader.MaxWaiting, s.GetRequiredService<TimeProvider>()));
-        services.AddSingleton(s => new OpenOrders(
-            s.GetRequiredService<IOptions<NodeSettings>>().Value.OpensAtOnce, s.GetRequiredService<TermWaits>()));
+        services.AddSingleton<OpenOrders>();
         services.AddSingleton<CannotLead>();
         services.AddSingleton<ChannelTable>();
         services.AddRepair();

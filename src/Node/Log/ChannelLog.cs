@@ -4,7 +4,7 @@ using Baton.Core.Topics;
 using Baton.Edge.Jobs;
 using Baton.Node.Runtime;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Writers;
+using Baton.Storage.Wal.Journals;
 
 namespace Baton.Node.Log;
 
@@ -44,7 +44,7 @@ internal sealed partial class ChannelLog : IWalBatchObserver, IAsyncDisposable
     /// <param name="storage">The stored log, fenced at this leader's term.</param>
     /// <param name="dependencies">What all logs share.</param>
     /// <exception cref="InvalidDataException">The log has a record of a later term.</exception>
-    public ChannelLog(ChannelMachine machine, long lastTerm, TimeIndex index, IWalWriter storage, LogDependencies dependencies)
+    public ChannelLog(ChannelMachine machine, long lastTerm, TimeIndex index, JournalledWriter storage, LogDependencies dependencies)
     {
         if (lastTerm > storage.Term)
         {
@@ -80,7 +80,7 @@ internal sealed partial class ChannelLog : IWalBatchObserver, IAsyncDisposable
     public ChannelMachine Machine { get; }
 
     /// <summary>The manifest and the segments, for snapshots and cleanup. Only this class appends to it.</summary>
-    public IWalWriter Storage { get; }
+    public JournalledWriter Storage { get; }
 
     /// <summary>The records by time.</summary>
     public ChannelTimeIndex Index { get; }

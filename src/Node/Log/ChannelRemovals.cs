@@ -1,13 +1,13 @@
 using Baton.Core.Topics;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Store;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Log;
 
 /// <summary>
 /// The restore window of a led partition. It records each removal before the manifest changes, and erases the records when their window
-/// ends. docs/design/restore.md has the crash table. Its methods fail as those of <see cref="WalWriterHistory"/> do.
+/// ends. docs/design/restore.md has the crash table. Its methods fail as those of <see cref="JournalledWriter"/> do.
 /// <para>
 /// With a deadline, a pass ends <c>max.compaction.lag.ms</c> after the oldest record that was uncompacted when it began, because no value
 /// that it has removed was replaced earlier. A search costs about the reads of a pass, and a damaged blob counts as a replaced value. A
@@ -19,7 +19,7 @@ namespace Baton.Node.Log;
 /// a <see cref="ReplacementSearch"/> has found a value that is due. The result is not stored: a new leader searches again.
 /// If a search finds no replaced value, the removal stays, and the leader searches again when the next new record reaches the deadline.
 /// </remarks>
-internal sealed class ChannelRemovals(IWalWriter log, ChannelTimeIndex index, WalStore store, TimeProvider time)
+internal sealed class ChannelRemovals(JournalledWriter log, ChannelTimeIndex index, WalStore store, TimeProvider time)
 {
     private readonly Lock _gate = new();
     private Task _changing = Task.CompletedTask;

@@ -3,8 +3,8 @@ using Baton.Core.Time;
 using Baton.Core.Topics;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Pages;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Log;
 
@@ -16,7 +16,7 @@ namespace Baton.Node.Log;
 /// <param name="writer">The log.</param>
 /// <param name="pages">Its pages.</param>
 /// <param name="records">Its records, void or not.</param>
-internal sealed class ChannelTimeIndex(TimeIndex index, IWalWriter writer, LogPages pages, ReadLog records) : IChannelObserver
+internal sealed class ChannelTimeIndex(TimeIndex index, JournalledWriter writer, LogPages pages, ReadLog records) : IChannelObserver
 {
     /// <summary>Above so many ranges from pages, the index goes back to the coarse ones.</summary>
     private const int MaxListedRanges = 4_096;

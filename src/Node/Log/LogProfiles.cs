@@ -7,7 +7,7 @@ namespace Baton.Node.Log;
 internal static class LogProfiles
 {
     /// <summary>Every node has the metadata in memory, groups and transactions wait for it, and its history is restorable.</summary>
-    public static LogProfile Metadata { get; } = new() { HasTail = true, HasPriority = true, KeepsSnapshots = true, IsPaced = true };
+    public static LogProfile Metadata { get; } = new() { HasTail = true, HasPriority = true, KeepsSnapshots = true };
 
     public static LogProfile Of(string channel) => MetadataChannel.Is(channel) ? Metadata : LogProfile.Default;
 }

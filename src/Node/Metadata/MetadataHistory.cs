@@ -11,7 +11,7 @@ namespace Baton.Node.Metadata;
 /// <summary>
 /// The metadata as of an earlier time. It reads only storage, so it works on every node.
 /// <para>
-/// After a repair the history begins at the first snapshot after the lost commands. A leader of 0.7.0 or earlier sweeps the old snapshots.
+/// After a repair the history begins at the first snapshot after the lost commands.
 /// The history then begins at the manifest's older snapshot, or with the log if that is whole and short enough.
 /// </para>
 /// </summary>

@@ -31,10 +31,6 @@ internal sealed record MetadataAppend(long FirstLsn, long LastLsn, int Commands,
 /// <summary>
 /// The log of <c>__metadata</c> at its leader. Commands are checked under the log's lock against everything queued so far. A state is
 /// published to this node's <see cref="MetadataCopy"/> when it is durable. Only the coordinator's store appends.
-/// <para>
-/// With <c>Node:UseJournal=false</c> the leader appends to the metadata's own log. That log may then write a third of
-/// <c>Wal:WritesPerSecond</c>, on top of the partitions' writes.
-/// </para>
 /// </summary>
 internal sealed class MetadataLog : IChannelObserver
 {

@@ -6,7 +6,6 @@ using Baton.Core.Wal;
 using Baton.Node.Log;
 using Baton.Node.Replication;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Partitions;
 
@@ -66,11 +65,8 @@ internal sealed partial class PartitionCleanup(
     /// <summary>Its compaction.</summary>
     public PartitionCompaction Compaction => compaction;
 
-    /// <summary>The opening is over: the manifest has the end of the previous leader's segment.</summary>
-    public bool IsReady => log.Storage.IsListed;
-
-    /// <summary>Its bytes in the storage account. A journalled log knows the size of its last segment only after a flush.</summary>
-    public long SizeBytes => Math.Max(log.Storage.SizeBytes, log.Storage.Manifest.IsJournalled ? log.Index.Read(i => i.Bytes) : 0);
+    /// <summary>Its bytes in the storage account. A leader knows the size of its last segment only after a flush.</summary>
+    public long SizeBytes => Math.Max(log.Storage.SizeBytes, log.Index.Read(i => i.Bytes));
 
     /// <summary>When it was first opened after a version that did not apply topic configs had written it.</summary>
     public DateTimeOffset? UpgradedAt => log.Storage.Manifest.UpgradedAt;
@@ -248,11 +244,6 @@ internal sealed partial class PartitionCleanup(
 
     private async Task<(TopicPolicy Policy, CleanupBounds Bounds)?> ReadAsync(Func<TopicPolicy?> currentPolicy, CancellationToken ct)
     {
-        if (!IsReady)
-        {
-            return null;
-        }
-
         await salvage.CountAsync(ct);
         await LoadPagesAsync(currentPolicy(), ct);
         return await BoundsAsync() is { } bounds && currentPolicy() is { } policy ? (policy, bounds) : null;

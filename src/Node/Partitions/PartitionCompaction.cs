@@ -6,7 +6,6 @@ using Baton.Node.Replication;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Manifests;
 using Baton.Storage.Wal.Pages;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Partitions;
 

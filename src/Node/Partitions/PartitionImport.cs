@@ -14,8 +14,7 @@ namespace Baton.Node.Partitions;
 /// Writes a source's batches at their offsets. The log's end is the only checkpoint: docs/design/import.md has the states.
 /// <para>
 /// A forced promotion, a detach and a lossy repair all use up offsets, so the import must then begin again.
-/// Status reports only the first two. The importer names the source's end only if all nodes run 0.9.0 or later. Without it, only the first
-/// write is dated back.
+/// Status reports only the first two.
 /// </para>
 /// </summary>
 internal sealed class PartitionImport(ChannelLog log, WritePolicy writes, KafkaLog kafka, TimeProvider time)
@@ -133,7 +132,7 @@ internal sealed class PartitionImport(ChannelLog log, WritePolicy writes, KafkaL
             return what;
         }
 
-        // A secondary of an older version does not know imports, and accepts producers while it is the primary.
+        // Stored logs can have these: a release that knew no imports accepted producers while it was the primary.
         if (machine.HasProducers)
         {
             return "a client has written to it";

@@ -44,7 +44,7 @@ internal sealed class StandbyRefresh(
     {
         await channels.YieldToClientsAsync(run.Token);
         var messages = replicas.Messages;
-        if (cluster.Known is not { UsesJournal: true } state || (state.Version, messages) == _refreshed)
+        if (cluster.Known is not { } state || (state.Version, messages) == _refreshed)
         {
             return;
         }

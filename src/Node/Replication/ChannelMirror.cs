@@ -5,7 +5,6 @@ using Baton.Core.Replication;
 using Baton.Core.Topics;
 using Baton.Node.Cluster;
 using Baton.Node.Log;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Replication;
 

@@ -39,7 +39,6 @@ internal sealed class ScratchNode : ILinks, IAsyncDisposable
     {
         _link = new(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5), time);
         _app = Build(log, time);
-        Channels.UseJournal(usesJournal: true);
         _app.Services.GetRequiredService<HeardStanding>().Hear(null);
         _linked = RunLinkAsync(((IApplicationBuilder)_app).Build());
     }

@@ -19,7 +19,4 @@ public sealed record LogProfile
 
     /// <summary>Snapshots that leave the manifest stay, until the owner deletes them through the log's archive.</summary>
     public bool KeepsSnapshots { get; init; }
-
-    /// <summary>Outside a journal, its writes keep to <see cref="WritePace.OfOwnLog"/>, and its manifest locates recent blocks.</summary>
-    public bool IsPaced { get; init; }
 }

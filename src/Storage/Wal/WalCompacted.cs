@@ -9,7 +9,7 @@ public sealed record WalCompacted(IReadOnlyList<WalExtent> Segments, IReadOnlyLi
 {
     /// <summary>
     /// Where the pass ended inside a segment: when that segment's first record was appended. <c>max.compaction.lag.ms</c> counts from here,
-    /// since the segment still has what the pass removed. Versions before 0.5.0 write none, and drop it.
+    /// since the segment still has what the pass removed. Older manifests lack it.
     /// </summary>
     public long? UnerasedSinceMs { get; init; }
 }

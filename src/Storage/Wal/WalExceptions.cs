@@ -16,15 +16,6 @@ public sealed class WalTermRefusedException : Exception
     public long CurrentTerm { get; }
 }
 
-/// <summary>The log continues in a journal, so only a <c>NodeJournal</c> can open it.</summary>
-public sealed class WalJournalledException : Exception
-{
-    internal WalJournalledException(string channel)
-        : base($"Channel '{channel}' is journalled.")
-    {
-    }
-}
-
 /// <summary>Another opener has taken the channel. What fails with this is not in the log and never will be.</summary>
 public sealed class WalFencedException : Exception
 {
@@ -32,9 +23,6 @@ public sealed class WalFencedException : Exception
         : base(string.Create(CultureInfo.InvariantCulture, $"The writer of channel '{channel}' at term {term} is fenced: {how}."))
     {
     }
-
-    /// <summary>The change of the manifest that fails with this lost a response, and may have come in before the other opener.</summary>
-    internal bool IsChangeUncertain { get; set; }
 
     /// <summary>The segment is gone. Only the manifest or the directory can tell whether a successor deleted it.</summary>
     internal bool IsBlobMissing { get; init; }

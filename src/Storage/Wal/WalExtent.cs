@@ -14,10 +14,7 @@ public abstract record WalExtent(long Term, long FirstLsn, long? LastLsn, long? 
     /// <summary>When its last segment was sealed; retention by age counts from here.</summary>
     public DateTimeOffset? SealedAt { get; init; }
 
-    /// <summary>
-    /// The version that its header says. Absent where it is the first: earlier programs know no other, and drop this when they rewrite the
-    /// manifest.
-    /// </summary>
+    /// <summary>The version that its header says. Absent where it is the first.</summary>
     public ushort FormatVersion { get; init; }
 
     /// <summary>The earlier term at which its records were journalled, where they were flushed by a later leader.</summary>
@@ -65,7 +62,7 @@ public abstract record WalExtent(long Term, long FirstLsn, long? LastLsn, long? 
 public sealed record WalSegment(long Term, long FirstLsn, long? LastLsn = null, long? LengthBytes = null)
     : WalExtent(Term, FirstLsn, LastLsn, LengthBytes)
 {
-    /// <summary>Its seek index: the LSN and offset of a batch in every 4 MiB. Versions before 0.4.0 write none, and drop it.</summary>
+    /// <summary>Its seek index: the LSN and offset of a batch in every 4 MiB. Older manifests lack it.</summary>
     public string? Places { get; init; }
 
     /// <summary>In a page: its time index, as base64. Null if its records were never indexed.</summary>

@@ -56,7 +56,7 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long RemovedTombstoneLsn { get; init; }
 
-    /// <summary>The highest <see cref="Core.Mirror.LogEnd.BaseLsnFor"/> that a primary has reported. Earlier versions drop it.</summary>
+    /// <summary>The highest <see cref="Core.Mirror.LogEnd.BaseLsnFor"/> that a primary has reported.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long PrimaryBaseLsn { get; init; }
 
@@ -102,7 +102,7 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long WantedFromLsn { get; init; }
 
-    /// <summary>Which messages were deleted below <see cref="WantedFromLsn"/>. Earlier versions write none, and drop it.</summary>
+    /// <summary>Which messages were deleted below <see cref="WantedFromLsn"/>. Older manifests lack it.</summary>
     public LogStart? WantedStart { get; init; }
 
     /// <summary><see cref="FirstWantedLsn"/>, with what is known of the messages below it.</summary>
@@ -115,7 +115,7 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     /// <summary>The snapshots kept, oldest first; the last is the current one.</summary>
     public IReadOnlyList<WalSnapshotEntry> Snapshots { get; init; } = [];
 
-    /// <summary>Of a paced log: the places of recent blocks. Versions before 0.4.0 write none, and drop them.</summary>
+    /// <summary>Term, LSN and offset of recent blocks. Only read: up to 0.10.0 a metadata log outside the journal wrote them.</summary>
     public string? RecentPlaces { get; init; }
 
     /// <summary>What readers have asked to be kept for them.</summary>

@@ -26,8 +26,7 @@ public sealed class WalOptions
     /// <summary>Records that one call carries when more are waiting. A single append of more goes alone.</summary>
     public int MaxBatchRecords { get; set; } = 100_000;
 
-    /// <summary>How long a batch that could be written waits for company, in milliseconds. 0: not at all, and what comes while a call is in flight shares the next one all the same.
-    /// More: fewer and larger calls where calls cost money, and every lone append is that much slower.</summary>
+    /// <summary>The least milliseconds from one write of a journal to the next, where that is more than its pace.</summary>
     public int LingerMs { get; set; }
 
     /// <summary>The milliseconds from one write of a journal to the next, unless a block is full.</summary>
@@ -86,12 +85,6 @@ public sealed class WalOptions
     /// </summary>
     public int ReadRangeBytes { get; set; } = DefaultReadRangeBytes;
 
-    /// <summary>Has no effect. It is accepted because released versions had it.</summary>
-    public int PollDelayMs { get; set; } = 10;
-
-    /// <inheritdoc cref="PollDelayMs"/>
-    public int PollMaxDelayMs { get; set; } = 1_000;
-
     /// <summary>Bytes that a snapshot may have. It is held in memory whole when it is written and when a channel is opened.</summary>
     public long MaxSnapshotBytes { get; set; } = 512L * 1024 * 1024;
 
@@ -142,8 +135,6 @@ public sealed class WalOptions
         Require(RetryMaxDelayMs, RetryDelayMs, 60_000, nameof(RetryMaxDelayMs));
         Require(CloseTimeoutMs, 0, 600_000, nameof(CloseTimeoutMs));
         Require(ReadRangeBytes, 4 * 1024, 16 * 1024 * 1024, nameof(ReadRangeBytes));
-        Require(PollDelayMs, 1, 60_000, nameof(PollDelayMs));
-        Require(PollMaxDelayMs, PollDelayMs, 600_000, nameof(PollMaxDelayMs));
         Require(MaxSnapshotBytes, 1, Core.Wal.WalSnapshotCodec.MaxContentSizeBytes, nameof(MaxSnapshotBytes));
         Require(SnapshotsKept, 1, 100, nameof(SnapshotsKept));
         Require(RetainMs, 0, 100L * 366 * 24 * 60 * 60 * 1_000, nameof(RetainMs));

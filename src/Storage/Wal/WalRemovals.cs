@@ -8,8 +8,7 @@ namespace Baton.Storage.Wal;
 /// What a partition has removed within its restore window, and the blobs that still have those records. It is a row beside the manifest,
 /// which no takeover reads. Every method is pure. docs/design/restore.md has the rules and the crash table.
 /// <para>
-/// The end of a removal also ends those before it, and raises the earliest time. A version before 0.8.0 sweeps the kept blobs, and a
-/// restore then fails at the first missing one.
+/// The end of a removal also ends those before it, and raises the earliest time.
 /// </para>
 /// </summary>
 public sealed record WalRemovals

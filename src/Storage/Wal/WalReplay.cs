@@ -12,7 +12,7 @@ public sealed record WalReplay(Func<WalEntry, ValueTask> OnRecord, Func<WalSnaps
     /// <summary>What it rebuilds, for <c>JournalledWriter.Restored</c>.</summary>
     public object? Target { get; init; }
 
-    /// <summary>Gives the <c>IWalWriter.CaptureSeekIndex</c> that the accepted snapshot carried.</summary>
+    /// <summary>Gives the <c>JournalledWriter.CaptureSeekIndex</c> that the accepted snapshot carried.</summary>
     public Func<WalSeekIndex?>? SeekIndex { get; init; }
 
     /// <summary>Reduces an appended batch to what the state needs of it, for a journal's incremental checkpoints.</summary>

@@ -9,9 +9,6 @@ internal static class WalTrace
 
     private static readonly ActivitySource Spans = new("Baton.Wal");
 
-    /// <summary>Begins a step of the span that this code runs in; null where that is none of a failover.</summary>
-    public static Activity? Step(string step) => Activity.Current?.Source.Name == Failover ? Spans.StartActivity(step) : null;
-
     /// <summary>The span that this code runs in, if it is one of a failover.</summary>
     public static Activity? Current => Activity.Current is { Source.Name: Failover } span ? span : null;
 

@@ -35,8 +35,8 @@ public sealed class WriteBudget(WalOptions options, TimeProvider time)
         }
     } = double.PositiveInfinity;
 
-    /// <summary>The interval of a paced log outside the journal. It is zero only if the node is not paced at all.</summary>
-    public TimeSpan OwnLogPace => WritePace.OfOwnLog(options);
+    /// <inheritdoc cref="WritePace.Slowest"/>
+    public TimeSpan SlowestPace => WritePace.Slowest(options);
 
     /// <summary>The pace of this node's journal in blobs.</summary>
     public WritePace JournalPace =>

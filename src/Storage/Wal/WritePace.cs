@@ -38,6 +38,6 @@ public readonly record struct WritePace(TimeSpan Interval, TimeSpan HurriedInter
         return new(TimeSpan.FromSeconds(1) / rate, TimeSpan.FromSeconds(1) / Math.Min(2 * rate, budget));
     }
 
-    /// <summary>The interval of a paced log outside the journal: that of the smallest share, wherever the leaders are.</summary>
-    public static TimeSpan OfOwnLog(WalOptions options) => OfJournal(options, MaxShares).Interval;
+    /// <summary>The interval of the smallest share, wherever the leaders are. It is zero only without pacing.</summary>
+    public static TimeSpan Slowest(WalOptions options) => OfJournal(options, MaxShares).Interval;
 }

@@ -24,10 +24,10 @@ public sealed class PagedLogTests
         Timeout = TimeSpan.FromMinutes(8),
     };
 
-    /// <summary>Each append is a segment.</summary>
+    /// <summary>Each second of appends is a segment.</summary>
     private static readonly ClusterPlan RollingPlan = Plan with
     {
-        Settings = [.. Plan.Settings, "Node:UseJournal=false", "Wal:MaxSegmentBlocks=2", "Node:SnapshotEveryRecords=100"],
+        Settings = [.. Plan.Settings, "Wal:FlushAfterMs=1000", "Wal:MaxSegmentBlocks=2", "Node:SnapshotEveryRecords=100"],
     };
 
     [Theory]

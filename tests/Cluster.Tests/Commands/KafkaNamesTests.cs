@@ -147,6 +147,7 @@ public sealed partial class KafkaNamesTests
 
     private async Task RepairAsync()
     {
+        await _cluster.FlushJournalsAsync();
         _cluster.DamageMessage(ChannelOf(Orders), "second");
         await RunAsync("repair --dry-run", 1, $"{Orders}-0 is damaged");
         await RunAsync("status", 1, $"{Orders}-0");

@@ -123,6 +123,7 @@ public sealed class OffsetGapTests
     {
         await s.Cluster.ExpectAsync("topics produce t broken");
         await s.Cluster.ExpectAsync("topics produce t intact");
+        await s.Cluster.FlushJournalsAsync();
         s.Cluster.DamageMessage("t-0", "broken");
 
         Assert.Equal((1, "counted in offsets: the log is damaged"), await ShiftAsync(s.Cluster, s.Cluster.A, 0, 1));

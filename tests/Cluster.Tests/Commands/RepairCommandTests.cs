@@ -58,6 +58,7 @@ public sealed class RepairCommandTests
         await a.AppendAsync(Channel, "second", "third");
         await a.AppendAsync(Channel, "fourth");
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+        await cluster.FlushJournalsAsync();
         cluster.DamageMessage(Channel, "second");
         return a;
     }

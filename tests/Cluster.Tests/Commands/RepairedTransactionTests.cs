@@ -105,6 +105,7 @@ public sealed class RepairedTransactionTests
         await SendAsync(producer, 0, "second");
         await SendAsync(producer, 0, "third");
         await c.A.Client.AppendAsync(Damaged, "later");
+        await c.FlushJournalsAsync();
         Assert.NotNull(c.A.Storage.DamageLog($"{Damaged}/", "second"));
 
         await c.ExpectAsync("repair --yes", 0, Aborts);
@@ -122,6 +123,7 @@ public sealed class RepairedTransactionTests
         await producer.AddPartitionsAsync(new TopicPartitions(Topic, [0]));
         await SendAsync(producer, 0, "third");
         await c.A.Nodes[0].Service<ChannelTable>().Led(Damaged).Snapshots.WriteAsync(default);
+        await c.FlushJournalsAsync();
         Assert.NotNull(c.A.Storage.DamageLog($"{Damaged}/", "second"));
 
         await c.ExpectAsync("repair --yes", 0, "loses offset 1.");
@@ -137,6 +139,7 @@ public sealed class RepairedTransactionTests
             var producer = await BeginAsync(c);
             await SendAsync(producer, 0, "second");
             await c.AdvanceAsync(TimeSpan.FromSeconds(1));
+            await c.FlushJournalsAsync();
             Assert.NotNull(c.A.Storage.DamageLog($"{Damaged}/", "first"));
 
             await c.ExpectAsync("repair", 0, "restores offset 0");
@@ -289,8 +292,10 @@ public sealed class RepairedTransactionTests
     {
         var (blobs, blob) = (cluster.A.Nodes[0].Service<WalStore>().Wal.Storage.Segments, new WalSegment(1, 1).BlobName(Damaged));
         var bytes = new byte[64 * 1024];
+        await cluster.FlushJournalsAsync();
         var before = await blobs.ReadAsync(blob, 0, bytes, default);
         await write();
+        await cluster.FlushJournalsAsync();
         var after = await blobs.ReadAsync(blob, 0, bytes, default);
         bytes[(before + after) / 2] ^= 1;
         await blobs.DeleteAsync(blob, default);

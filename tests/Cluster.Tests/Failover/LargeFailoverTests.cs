@@ -6,7 +6,6 @@ using Baton.Cluster.Tests.Platform;
 using Baton.Core.Cluster;
 using Baton.Node.Channels;
 using Baton.Node.Replicas;
-using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Takeover;
 
 namespace Baton.Cluster.Tests.Failover;
@@ -39,7 +38,7 @@ public sealed class LargeFailoverTests
 
             Assert.InRange(calls, 1, 60);
             var led = region.Nodes.Where(n => n != leader).SelectMany(n => n.Service<ChannelTable>().Partitions());
-            Assert.Equal(Partitions, led.Count(p => standbys.Contains(((JournalledWriter)p.Log.Storage).Restored)));
+            Assert.Equal(Partitions, led.Count(p => standbys.Contains(p.Log.Storage.Restored)));
         }
     });
 

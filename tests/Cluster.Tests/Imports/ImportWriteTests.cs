@@ -178,6 +178,7 @@ public sealed class ImportWriteTests
             await topic.WriteAsync(offset, offset + 1, Batch([offset]));
         }
 
+        await scenario.Cluster.FlushJournalsAsync();
         scenario.Cluster.DamageMessage(topic.Channel, "value 0");
         await scenario.Cluster.ExpectAsync("repair --yes");
 

@@ -1,6 +1,9 @@
 using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Runtime;
 using Baton.Cluster.Tests.Scenarios;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.Takeover;
 
 namespace Baton.Cluster.Tests.Life;
 
@@ -19,7 +22,7 @@ public sealed class DamageTests
             await cluster.A.Client.AppendAsync("ch", "first");
             await cluster.A.Client.AppendAsync("ch", "second");
 
-            cluster.DamageMessage("ch", "first");
+            cluster.DamageMessage(JournalFormat.NameOf(cluster.A.Nodes[0].Service<NodeJournal>().Current!.Id), "first");
             cluster.A.Nodes[0].Kill(TimeSpan.FromSeconds(1));
 
             await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));

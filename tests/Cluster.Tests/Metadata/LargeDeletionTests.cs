@@ -17,7 +17,7 @@ public sealed class LargeDeletionTests
             var sweep = cluster.A.ControlPlane.Service<DeletedLogSweep>();
             var logs = cluster.A.ControlPlane.Service<WalStore>();
             var segments = logs.Wal.Storage.Segments;
-            await (await logs.OpenAsync("huge-0", 1, "gone", null, default)).DisposeAsync();
+            await logs.CreateLogAsync("huge-0");
             await Task.WhenAll(Enumerable.Range(2, Blobs)
                 .Select(lsn => segments.CreateAsync(new WalSegment(1, lsn).BlobName("huge-0"), default)));
             await sweep.RunAsync(default);

@@ -13,7 +13,6 @@ namespace Baton.Cluster.Tests.Metadata;
 /// <summary><c>baton repair</c> of a metadata log that has lost commands.</summary>
 public sealed class LostMetadataTests
 {
-    /// <summary>Outside the journal, each command is in one place only.</summary>
     private static readonly ClusterPlan Plan = new() { Nodes = 2, Gateways = 1, Settings = LogDamage.Settings };
 
     [Fact]
@@ -85,6 +84,7 @@ public sealed class LostMetadataTests
         await UntilEqualAsync(cluster, cluster.A);
         var restarted = await a.LeaderAsync(MetadataChannel.Name);
         var survivor = cluster.A.Nodes.Single(node => node != restarted);
+        await cluster.FlushJournalsAsync();
         cluster.DamageMessage(MetadataChannel.Name, "kept");
         survivor.Pause(TimeSpan.FromSeconds(20));
         restarted.Kill(TimeSpan.Zero);
@@ -128,6 +128,7 @@ public sealed class LostMetadataTests
     private static async Task CrashAsync(Region region, string lose)
     {
         var cluster = region.Client.Cluster;
+        await cluster.FlushJournalsAsync();
         var start = region.LoseUntilReleased();
         cluster.DamageMessage(MetadataChannel.Name, lose);
         start();

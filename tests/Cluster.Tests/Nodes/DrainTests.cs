@@ -6,7 +6,6 @@ using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.JournalFormats;
-using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Takeover;
 using static Baton.Cluster.Tests.Nodes.NodeControls;
 
@@ -38,11 +37,10 @@ public sealed class DrainTests
     });
 
     [Theory]
-    [InlineData(true, true)]
-    [InlineData(false, true)]
-    [InlineData(false, false)]
-    public Task It_serves_until_another_has_each_channel_also_one_that_nobody_writes_to(bool writes, bool journal) =>
-        RunAsync(nodes: 2, [WaitsLong, NoFailover, $"Node:UseJournal={journal}"], async (cluster, node) =>
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task It_serves_until_another_has_each_channel_also_one_that_nobody_writes_to(bool writes) =>
+        RunAsync(nodes: 2, [WaitsLong, NoFailover], async (cluster, node) =>
         {
             var (next, leaves) = (cluster.A.OtherThan(node), Tap.Watch(cluster.A.ControlPlane, node.LeaveRoute()));
             var joins = Tap.Watch(cluster.A.ControlPlane, node.JoinRoute());
@@ -111,7 +109,7 @@ public sealed class DrainTests
             var stopping = node.TerminateForNowAsync();
             await cluster.UntilAsync("another node leads", () => Successor() is not null);
             leaves.Remove();
-            var log = (JournalledWriter)Successor()!.Service<ChannelTable>().Led("ch").Log.Storage;
+            var log = Successor()!.Service<ChannelTable>().Led("ch").Log.Storage;
             await Assert.ThrowsAsync<WalDamagedException>(log.RollAsync);
             await cluster.UntilAsync("the channel is closed", () => Successor() is null);
 

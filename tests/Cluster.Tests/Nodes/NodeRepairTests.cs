@@ -19,6 +19,7 @@ public sealed class NodeRepairTests
                 await node.AppendAsync("ch", text);
             }
 
+            await cluster.FlushJournalsAsync();
             cluster.DamageMessage("ch", "second");
             var (poll, term) = (new RepairRequest("r1"), (await a.ChannelAsync("ch")).Term);
             await cluster.EventuallyAsync("the scan has ended", async () => !(await SendAsync(poll with { Scan = ["ch"] })).Running);

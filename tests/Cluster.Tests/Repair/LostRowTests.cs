@@ -1,5 +1,6 @@
 using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
+using Baton.Node.Channels;
 using Baton.Storage.Wal.Store;
 using static Baton.Cluster.Tests.Repair.DamageScene;
 using static Baton.Cluster.Tests.Repair.StorageDamage;
@@ -124,6 +125,10 @@ public sealed class LostRowTests
             await s.Http.AppendAsync("lost-0", "expires");
             var store = s.Node.Service<WalStore>();
             await s.Cluster.EventuallyAsync("it is trimmed", async () => (await store.ReadManifestAsync("lost-0", default))!.FirstLsn > 1);
+            var channels = s.Node.Service<ChannelTable>();
+            await channels.CloseAsync("lost-0", channels.Led("lost-0").Term);
+            await s.Cluster.EventuallyAsync(
+                "no journal has its state", async () => (await store.ReadJournalledTermsAsync(default))("lost-0") == 0);
             s.Node.Kill(TimeSpan.FromSeconds(1));
             var account = s.Cluster.A.Storage.Account;
             All(account).FindAll(d => d is { Store: Snapshots, Harm: Harm.Delete }).ForEach(d => d.ApplyTo(account));

@@ -1,13 +1,26 @@
 using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Nodes;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Takeover;
 
 namespace Baton.Cluster.Tests.Scenarios;
 
 /// <summary>Damage to a log in storage.</summary>
 internal static class LogDamage
 {
-    /// <summary>Each append is a block of its channel's own segment, and no node keeps it in memory.</summary>
-    public static string[] Settings => ["Node:UseJournal=false", "Node:MaxRecentBytes=0"];
+    /// <summary>No node keeps a flushed record in memory.</summary>
+    public static string[] Settings => ["Node:MaxRecentBytes=0"];
+
+    /// <summary>Leaves each record of region a in its channel's own log, and in no journal.</summary>
+    public static async Task FlushJournalsAsync(this TestCluster cluster)
+    {
+        foreach (var journal in cluster.A.Nodes.Select(node => node.Service<NodeJournal>().Current).OfType<Journal>())
+        {
+            await Task.WhenAll(journal.Writers.Select(writer => writer.FlushAsync(default)));
+            await journal.CheckpointAsync(rolls: true);
+        }
+    }
 
     /// <summary>Flips a bit of a message in the first segment of a channel of region a.</summary>
     /// <remarks>A journal's name may stand for the channel.</remarks>

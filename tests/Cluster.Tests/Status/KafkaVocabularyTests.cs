@@ -147,6 +147,7 @@ public sealed partial class KafkaVocabularyTests
             await a.AppendAsync("Orders-0", Enumerable.Repeat("more", 100));
             await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
             await cluster.Operator.InsistAsync("status");
+            await cluster.FlushJournalsAsync();
             cluster.DamageMessage(channel, "first");
 
             await cluster.ExpectAsync("repair --dry-run", 1);

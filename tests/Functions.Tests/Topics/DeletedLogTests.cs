@@ -91,7 +91,7 @@ public sealed class DeletedLogTests(ModelAccounts storage) : IClassFixture<Model
         await logs.PrepareAsync(default);
         foreach (var channel in Channels)
         {
-            await (await logs.OpenAsync(channel, 1, "n1", null, default)).DisposeAsync();
+            await logs.CreateLogAsync(channel);
         }
 
         return plane;

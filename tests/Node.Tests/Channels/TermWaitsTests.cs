@@ -20,10 +20,9 @@ public sealed class TermWaitsTests
         await third;
         await TestMachine.UntilIdleAsync();
         Assert.False(fifth.IsCompleted);
-        Assert.True(_waits.IsAwaited("a"));
         _waits.Settled("a", 5);
         await fifth;
-        Assert.Equal((0, false), (_waits.Count, _waits.IsAwaited("a")));
+        Assert.Equal(0, _waits.Count);
     }
 
     [Fact]
@@ -31,7 +30,6 @@ public sealed class TermWaitsTests
     {
         var waiting = new[] { WaitAsync("a", 1), WaitAsync("b", 1) };
         await WaitAsync("c", 1).AtOnceAsync();
-        Assert.False(_waits.IsAwaited("c"));
         await TestMachine.UntilIdleAsync();
         Assert.DoesNotContain(waiting, w => w.IsCompleted);
         _waits.Settled("a", 1);
@@ -58,7 +56,7 @@ public sealed class TermWaitsTests
         var waiting = _waits.WaitAsync("a", 1, Long, () => false, gone.Token);
         await gone.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-        await Eventually.HoldsAsync(() => _waits.Count == 0 && !_waits.IsAwaited("a"), "nobody waits");
+        await Eventually.HoldsAsync(() => _waits.Count == 0, "nobody waits");
     }
 
     private Task WaitAsync(string channel, long term) => _waits.WaitAsync(channel, term, Long, () => false, CancellationToken.None);

@@ -2,7 +2,6 @@ using Baton.Node.Partitions;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Writers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Compaction;

@@ -15,7 +15,6 @@ internal sealed partial class TestControlPlane
 {
     // It leads what the test has given to nobody. The next node to join would get a channel without a leader.
     private const string AbsentNode = "absent";
-    private const string NodeWithoutJournal = "no-journal";
 
     private ReplicateStanding? _replication;
 
@@ -36,21 +35,6 @@ internal sealed partial class TestControlPlane
     {
         get => _replication;
         set => WriteConfiguration(_replication = value ?? new(0, Replicates: false), configuration: null);
-    }
-
-    /// <summary>While false, the cluster has a failed node with <c>Node:UseJournal=false</c>.</summary>
-    public bool UsesJournal
-    {
-        get => !State.Nodes.ContainsKey(NodeWithoutJournal);
-        set => Change(state => state with
-        {
-            Nodes = value
-                ? state.Nodes.Where(node => node.Key != NodeWithoutJournal).ToDictionary(StringComparer.Ordinal)
-                : With(state.Nodes, NodeWithoutJournal, new NodeState(ClosedPort.Address, Incarnation: 1, Failed: true)
-                {
-                    Level = Releases.Current,
-                }),
-        });
     }
 
     /// <summary>Writes the next version of the state. The rule runs again if a function has written meanwhile.</summary>

@@ -33,10 +33,9 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
 
     private Seat Other => _seats[1 - _leader];
 
-    public static async Task<HistoryNodes> StartAsync(NodeFixture fixture, bool journal)
+    public static async Task<HistoryNodes> StartAsync(NodeFixture fixture)
     {
         var nodes = new HistoryNodes(fixture, await TestControlPlane.StartAsync(fixture));
-        nodes._plane.UsesJournal = journal;
         foreach (var seat in nodes._seats)
         {
             seat.Node = await nodes.StartAsync(seat);

@@ -17,13 +17,11 @@ public sealed class HistoryTests(NodeFixture fixture) : IClassFixture<NodeFixtur
             shortenings: 5_000,
             history => HistoryRun.RunAsync(new LogInMemory(), history));
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Any_history_of_two_nodes_reads_as_the_model_says(bool journal)
+    [Fact]
+    public async Task Any_history_of_two_nodes_reads_as_the_model_says()
     {
-        await using var nodes = await HistoryNodes.StartAsync(fixture, journal);
-        await HistorySeeds.TryAsync(count: Sampled.Count(journal ? 15 : 5, all: 200), longest: 40, shortenings: 100, async history =>
+        await using var nodes = await HistoryNodes.StartAsync(fixture);
+        await HistorySeeds.TryAsync(count: Sampled.Count(15, all: 200), longest: 40, shortenings: 100, async history =>
         {
             await nodes.NewChannelAsync();
             await HistoryRun.RunAsync(nodes, history);

@@ -2,7 +2,6 @@ using Baton.Node.Channels.Recovery;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
 using Baton.Storage.Wal.JournalFormats;
-using Baton.Storage.Wal.Writers;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Node.Tests.Kafka;

@@ -1,7 +1,7 @@
 using Baton.Node.Log;
 using Baton.Node.Metadata;
 using Baton.Node.Replication;
-using Baton.Storage.Wal.Writers;
+using Baton.Storage.Wal.Journals;
 
 namespace Baton.Node.Tests.Layers;
 
@@ -65,7 +65,7 @@ public sealed class NodeLayerTests
 
     [Fact]
     public void Only_the_channel_log_appends_to_storage() =>
-        Assert.Equal(["Log.ChannelLog"], Node.Types.CallersOf(typeof(IWalWriter), nameof(IWalWriter.Append)));
+        Assert.Equal(["Log.ChannelLog"], Node.Types.CallersOf(typeof(JournalledWriter), nameof(JournalledWriter.Append)));
 
     // The two beside the write policy and the metadata log append what no client waits for: replicated records, and expiries.
     [Fact]

@@ -46,9 +46,4 @@ public sealed class StorageLayerTests
     public void Storage_does_not_know_the_metadata_channel() => Assert.All(
         Directory.EnumerateFiles(Path.Combine(SourceProject.Repository, "src", "Storage"), "*.cs", SearchOption.AllDirectories),
         file => Assert.DoesNotMatch(@"Metadata[A-Z]|[a-z]Metadata|_metadata", File.ReadAllText(file)));
-
-    [Fact]
-    public void The_node_names_neither_kind_of_writer() => Assert.All(
-        Directory.EnumerateFiles(Path.Combine(SourceProject.Repository, "src", "Node"), "*.cs", SearchOption.AllDirectories),
-        file => Assert.DoesNotMatch(@"\b(Journalled|Wal)Writer\b", File.ReadAllText(file)));
 }

@@ -11,15 +11,12 @@ public sealed class CannotLeadTests(NodeFixture fixture) : IClassFixture<NodeFix
 {
     private static readonly (string, string)[] FewAttempts = [("Wal:MaxAttempts", "2"), ("Wal:RetryDelayMs", "1"), ("Wal:GiveUpMs", "100")];
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Half_opened_it_is_reported_once_and_another_node_leads_it_while_this_one_keeps_its_own(bool journal)
+    [Fact]
+    public async Task Half_opened_it_is_reported_once_and_another_node_leads_it_while_this_one_keeps_its_own()
     {
         var (bad, good) = (NodeFixture.NewChannel(), NodeFixture.NewChannel());
         var fault = new StorageFault { Kind = LogCallKind.Seal };
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.UsesJournal = journal;
         await using (var former = await TestNode.LeadingAsync(fixture, plane, bad, id: "node-0"))
         {
             await former.AppendAsync(bad, "earlier");
@@ -135,9 +132,9 @@ public sealed class CannotLeadTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task A_damaged_log_is_not_reported_as_no_other_node_could_open_it()
     {
         var channel = NodeFixture.NewChannel();
-        await using (await fixture.OpenStore().OpenAsync(channel, 1, "another node", null, CancellationToken.None))
+        await using (var writer = await fixture.OpenStore().OpenAsync(channel, 1, TestWalStore.Ignore))
         {
-            // Only its segment is wanted.
+            await writer.FlushAsync(default);
         }
 
         var manifest = await fixture.OpenStore().ReadManifestAsync(channel, CancellationToken.None);

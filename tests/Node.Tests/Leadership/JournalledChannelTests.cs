@@ -1,7 +1,8 @@
 using Baton.Core.Api;
+using Baton.Core.Wal;
 using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
-using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Leadership;
@@ -12,24 +13,26 @@ public sealed class JournalledChannelTests(AzureNodeFixture fixture) : IClassFix
     private readonly string _channel = NodeFixture.NewChannel();
 
     [Fact]
-    public async Task When_the_last_node_knows_the_journal_a_leader_joins_again_and_its_channel_enters_it_whole()
+    public async Task A_node_takes_a_log_into_its_journal_although_another_member_declines_the_journal()
     {
+        var released = new UnjournalledLog(fixture.Logs(), _channel, 1);
+        var record = new WalRecord { Type = WalRecordType.Message, TimeTick = 1, Payload = "before"u8.ToArray() };
+        Assert.True(await released.TryCreateAsync());
+        await released.AppendAsync(record);
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.UsesJournal = false;
-        await using var node = await TestNode.LeadingAsync(fixture, plane, _channel);
-        await node.AppendAsync(_channel, "before");
+        plane.AddNode("released");
+        plane.ChangeNode("released", member => member with { KnowsJournal = false });
 
-        plane.UsesJournal = true;
-        await node.LeadsAsync(_channel, 2);
+        await using var node = await TestNode.LeadingAsync(fixture, plane, _channel, term: 2);
         await node.AppendAsync(_channel, "after");
 
-        Assert.IsType<JournalledWriter>(node.Services.GetRequiredService<ChannelTable>().Led(_channel).Log.Storage);
+        await Assert.ThrowsAsync<WalFencedException>(() => released.AppendAsync(record));
         Assert.Equal(["before", "after"], await node.TextsAsync(_channel));
-        Assert.Equal(2, plane.Joins.Count);
+        Assert.True(Assert.Single(plane.Joins).Body.KnowsJournal);
     }
 
     [Fact]
-    public async Task A_command_to_open_that_overtakes_the_join_response_opens_the_channel_in_the_journal()
+    public async Task A_command_to_open_that_overtakes_the_join_response_waits_for_it()
     {
         var (joinArrived, respond) = (NewSignal(), NewSignal());
         await using var plane = await TestControlPlane.StartAsync(fixture);
@@ -44,25 +47,10 @@ public sealed class JournalledChannelTests(AzureNodeFixture fixture) : IClassFix
         var channels = node.Services.GetRequiredService<ChannelTable>();
 
         channels.Order([new ChannelAtTerm(_channel, 1)]);
-        await Eventually.HoldsAsync(() => channels.OpeningsUnderWay > 0 || channels.HasLed, "the opening has begun");
+        await TestMachine.UntilIdleAsync();
+        Assert.False(channels.HasLed);
         respond.SetResult();
         await node.LeadsAsync(_channel, 1);
-
-        Assert.IsType<JournalledWriter>(channels.Led(_channel).Log.Storage);
-    }
-
-    [Fact]
-    public async Task A_node_that_is_not_told_of_the_journal_opens_a_journalled_log_in_it_all_the_same()
-    {
-        await using var plane = await TestControlPlane.StartAsync(fixture);
-        await using var first = await TestNode.LeadingAsync(fixture, plane, _channel);
-        await first.AppendAsync(_channel, "journalled");
-
-        first.Tables.IsDown = true;
-        plane.UsesJournal = false;
-        await using var second = await TestNode.LeadingAsync(fixture, plane, _channel, term: 2, id: "node-2");
-
-        Assert.Equal(["journalled"], await second.TextsAsync(_channel));
     }
 
     [Fact]

@@ -221,7 +221,7 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        await using (var writer = await fixture.OpenStore().OpenAsync(channel, 6, "somebody", null, CancellationToken.None))
+        await using (var writer = await fixture.OpenStore().OpenAsync(channel, 6, TestWalStore.Ignore))
         {
             Assert.Equal(6, writer.Term);
         }

@@ -5,62 +5,35 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Leadership;
 
-/// <summary>One order, or one answer, that gives a node many channels. Only the direct writer's openings queue by priority.</summary>
+/// <summary>One order, or one answer, that gives a node many channels.</summary>
 public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task An_order_is_answered_at_once_and_opened_behind_the_answer_a_few_at_a_time(bool journal)
+    [Fact]
+    public async Task An_order_is_answered_at_once_and_opened_behind_the_answer_a_few_at_a_time()
     {
         var channels = Enumerable.Range(0, 12).Select(_ => NodeFixture.NewChannel()).ToArray();
         var gate = new StorageGate();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.UsesJournal = journal;
         await using var node = await StartAsync(plane, gate, ("Node:OpensAtOnce", "3"));
 
         Assert.Equal(12, await OrderAsync(node, 1, channels));
         await Eventually.HoldsAsync(() => gate.Held == 3, "as many are being opened as may be");
         var table = node.Services.GetRequiredService<ChannelTable>();
-        var waiting = journal ? 0 : 9;
-        Assert.Equal((12 - waiting, waiting), (table.OpeningsUnderWay, table.OpeningsWaiting));
+        Assert.Equal((12, 9), (table.OpeningsUnderWay, table.OpeningsWaiting));
         Assert.Equal(0, await OrderAsync(node, 1, channels));
 
         // What it is to open keeps no heartbeat waiting, and an answer that says the same orders nothing twice.
         plane.Assign(node.Id, term: 1, channels);
         await node.HeartbeatsAsync(3);
-        Assert.Equal((3, 12 - waiting, waiting), (gate.Held, table.OpeningsUnderWay, table.OpeningsWaiting));
+        Assert.Equal((3, 12, 9), (gate.Held, table.OpeningsUnderWay, table.OpeningsWaiting));
 
         gate.Open();
         await Eventually.HoldsAsync(() => table.Held().Count == 12 && table.OpeningsUnderWay == 0, "all are open");
         Assert.Equal(channels.Order(StringComparer.Ordinal), gate.Channels.Order(StringComparer.Ordinal));
         Assert.Equal((0, 0), (table.OpeningsUnderWay, table.OpeningsWaiting));
         Assert.Equal(0, await OrderAsync(node, 1, channels));
-    }
-
-    [Fact]
-    public async Task Those_for_which_a_request_waits_go_first_then_as_ordered()
-    {
-        var channels = Enumerable.Range(0, 5).Select(_ => NodeFixture.NewChannel()).ToArray();
-        var gate = new StorageGate();
-        await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.UsesJournal = false;
-        await using var node = await StartAsync(plane, gate, ("Node:OpensAtOnce", "1"), ("Node:OpenWaitMs", "60000"));
-        plane.Assign(node.Id, term: 1, channels);
-        await OrderAsync(node, 1, channels);
-        await Eventually.HoldsAsync(() => gate.Held == 1, "the first is being opened");
-
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"channels/{channels[3]}/messages") { Headers = { { BatonHeaders.Term, "1" } } };
-        var waiting = node.Client.SendAsync(request);
-        await Eventually.HoldsAsync(() => node.Services.GetRequiredService<ChannelTable>().RequestsWaiting == 1, "the request waits");
-        gate.Open();
-        using var answer = await waiting;
-
-        Assert.Equal(200, (int)answer.StatusCode);
-        await Eventually.HoldsAsync(() => gate.Channels.Count == 5, "all are open");
-        Assert.Equal([channels[0], channels[3], channels[1], channels[2], channels[4]], gate.Channels);
     }
 
     [Fact]
@@ -78,39 +51,11 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
     }
 
     [Fact]
-    public async Task A_single_order_takes_a_turn_as_well()
-    {
-        var channels = Enumerable.Range(0, 3).Select(_ => NodeFixture.NewChannel()).ToArray();
-        var gate = new StorageGate();
-        await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.UsesJournal = false;
-        await using var node = await StartAsync(plane, gate, ("Node:OpensAtOnce", "1"));
-        // Not the third: a heartbeat would order it as well.
-        plane.Assign(node.Id, term: 1, channels[..2]);
-        await OrderAsync(node, 1, channels[..2]);
-        await Eventually.HoldsAsync(() => gate.Held == 1, "the first is being opened");
-        var single = TestNode.OkAsync<ChannelStatus>(node.PostAsync($"channels/{channels[2]}/open", new OpenChannelRequest(1), node.Control));
-        await Eventually.HoldsAsync(() => node.Services.GetRequiredService<ChannelTable>().OpeningsWaiting == 2, "it waits for its turn");
-        Assert.Equal(1, gate.Held);
-
-        // Otherwise the first heartbeat after its opening would release it, perhaps before the response.
-        plane.Assign(node.Id, term: 1, channels);
-        gate.Open();
-
-        Assert.Equal((1L, "leader"), await single is var opened ? (opened.Term, opened.Role) : default);
-        await node.LeadsAsync(channels[1], 1);
-        Assert.Equal([channels[0], channels[2], channels[1]], gate.Channels);
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_node_that_stops_begins_nothing_that_it_had_not_begun(bool journal)
+    public async Task A_node_that_stops_begins_nothing_that_it_had_not_begun()
     {
         var channels = Enumerable.Range(0, 20).Select(_ => NodeFixture.NewChannel()).ToArray();
         var gate = new StorageGate();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.UsesJournal = journal;
         await using var node = await StartAsync(plane, gate, ("Node:OpensAtOnce", "1"));
         await OrderAsync(node, 1, channels);
         await Eventually.HoldsAsync(() => gate.Held == 1, "the first is being opened");
@@ -138,19 +83,16 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
         Assert.Equal(0, node.Services.GetRequiredService<ChannelTable>().TermOrdered("ok"));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Twenty_thousand_channels_are_an_order_and_one_more_is_not(bool journal)
+    [Fact]
+    public async Task Twenty_thousand_channels_are_an_order_and_one_more_is_not()
     {
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.UsesJournal = journal;
         var gate = new StorageGate();
         await using (var node = await StartAsync(plane, gate, ("Node:OpensAtOnce", "1")))
         {
             var tooMany = Enumerable.Range(0, 20_001).Select(i => (Channel: $"many-{Guid.NewGuid():N}", Term: 1L)).ToArray();
             await TestNode.ProblemAsync(node.PostAsync("channels/open", Body(tooMany), node.Control), ApiErrorCode.InvalidArgument);
-            Assert.Equal(0, node.Services.GetRequiredService<ChannelTable>().OpeningsWaiting);
+            Assert.Equal(0, Openings(node));
 
             Assert.Equal(20_000, await OrderAsync(node, tooMany[1..]));
             await Eventually.HoldsAsync(() => gate.Held > 0, "the first is being opened");
@@ -173,11 +115,7 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
         Assert.Equal(0, node.Services.GetRequiredService<ChannelTable>().TermOrdered("stolen"));
     }
 
-    private static int Openings(TestNode node)
-    {
-        var table = node.Services.GetRequiredService<ChannelTable>();
-        return table.OpeningsUnderWay + table.OpeningsWaiting;
-    }
+    private static int Openings(TestNode node) => node.Services.GetRequiredService<ChannelTable>().OpeningsUnderWay;
 
     private static OpenChannelsRequest Body(params (string Channel, long Term)[] channels) => new([.. channels.Select(c => new ChannelAtTerm(c.Channel, c.Term))]);
 

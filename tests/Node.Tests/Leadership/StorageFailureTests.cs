@@ -8,15 +8,12 @@ public sealed class StorageFailureTests(NodeFixture fixture) : IClassFixture<Nod
     private const string Write = """{"messages":[{"payload":"YQ=="}],"producer":{"id":"p1","sequence":1}}""";
     private static readonly (string, string)[] FewAttempts = [("Wal:MaxAttempts", "2"), ("Wal:RetryDelayMs", "1")];
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_write_that_may_have_happened_is_unavailable_and_the_node_joins_again_for_a_new_term(bool journal)
+    [Fact]
+    public async Task A_write_that_may_have_happened_is_unavailable_and_the_node_joins_again_for_a_new_term()
     {
         var channel = NodeFixture.NewChannel();
         var fault = new StorageFault();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.UsesJournal = journal;
         plane.Assign("node-1", term: 1, channel);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault, FewAttempts);
         await node.LeadsAsync(channel, 1);
@@ -54,15 +51,12 @@ public sealed class StorageFailureTests(NodeFixture fixture) : IClassFixture<Nod
         Assert.Equal((2, 2), await node.StatusAsync(channel) is var after ? (after.LastLsn, after.LastConfirmedLsn) : default);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task An_open_that_fails_half_way_is_repaired_at_the_next_term(bool journal)
+    [Fact]
+    public async Task An_open_that_fails_half_way_is_repaired_at_the_next_term()
     {
         var channel = NodeFixture.NewChannel();
         var fault = new StorageFault { Broken = true };
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.UsesJournal = journal;
         plane.Assign("node-1", term: 1, channel);
         plane.Joins.BeforeResponse = () => Task.FromResult(plane.Joins.IsDown = true);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault, [.. FewAttempts, ("Node:OpenGiveUpMs", "100")]);

@@ -33,18 +33,14 @@ public sealed class WritesInFlightTests(NodeFixture fixture) : IClassFixture<Nod
     }
 
     [Theory]
-    [InlineData(Loss.Fenced, 1, true)]
-    [InlineData(Loss.Fenced, 1, false)]
-    [InlineData(Loss.Closed, 2, true)]
-    [InlineData(Loss.Closed, 2, false)]
-    [InlineData(Loss.Faulted, 3, true)]
-    [InlineData(Loss.Faulted, 3, false)]
-    public async Task Sent_again_with_its_stamp_each_is_there_once_in_order_and_where_its_answer_says(Loss loss, int seed, bool journal)
+    [InlineData(Loss.Fenced, 1)]
+    [InlineData(Loss.Closed, 2)]
+    [InlineData(Loss.Faulted, 3)]
+    public async Task Sent_again_with_its_stamp_each_is_there_once_in_order_and_where_its_answer_says(Loss loss, int seed)
     {
         var random = new Random(Seeds.First + seed);
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.UsesJournal = journal;
         LostAnswer[] lost = [new(), new()];
         await using var one = await StartAsync(plane, "node-1", lost[0]);
         await using var two = await StartAsync(plane, "node-2", lost[1]);

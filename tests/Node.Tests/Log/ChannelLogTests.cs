@@ -32,7 +32,7 @@ public sealed class ChannelLogTests(NodeFixture fixture) : IClassFixture<NodeFix
     {
         _plane = await TestControlPlane.StartAsync(fixture);
         _node = await TestNode.LeadingAsync(fixture, _plane, NodeFixture.NewChannel());
-        var storage = await Dependencies.Store.OpenAsync(_channel, Term, _node.Id, replay: null, default);
+        var storage = await Dependencies.Store.OpenAsync(_channel, Term, TestWalStore.Ignore);
         _log = new ChannelLog(new ChannelMachine(TestNode.ClusterId, _channel), lastTerm: 0, new(), storage, Dependencies);
         _log.Start([this], this);
     }

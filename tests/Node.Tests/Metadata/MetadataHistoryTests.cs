@@ -100,9 +100,10 @@ public sealed class MetadataHistoryTests(NodeFixture fixture) : IClassFixture<No
     [InlineData(true)]
     public async Task A_repair_costs_only_the_history_up_to_the_damage(bool isFromMemory)
     {
-        await using var scene = await CatalogueScene.StartAsync(
-            fixture, 2, OftenSnapshots, ("Wal:MaxSegmentBlocks", "3"), ("Node:UseJournal", $"{!isFromMemory}"));
+        await using var scene = await CatalogueScene.StartAsync(fixture, 2, OftenSnapshots, ("Wal:MaxSegmentBlocks", "3"));
         await WriteAsync(scene, seconds: 13);
+        await scene.Leader.FlushAsync();
+        await scene.Leader.CheckpointAsync(rolls: true);
         var manifest = await ManifestAsync(scene);
         var lost = manifest.Segments.Last(s => s.FirstLsn <= _past[isFromMemory ? 12 : 2].State.LastLsn);
         await scene.Leader.Services.GetRequiredService<ChannelTable>().CloseAsync(Channel, manifest.Term);

@@ -9,7 +9,6 @@ using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Transactions;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.JournalFormats;
-using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Store;
 using Baton.Storage.Wal.Takeover;
 using Microsoft.Extensions.DependencyInjection;
@@ -162,19 +161,17 @@ public sealed class RepairTests(NodeFixture fixture) : IClassFixture<NodeFixture
     }
 
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    [InlineData(true, true)]
-    public async Task Metadata_whose_segment_is_deleted_is_restored_from_memory(bool isLeaderLost, bool isInJournal)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Metadata_whose_segment_is_deleted_is_restored_from_memory(bool isLeaderLost)
     {
-        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2, ("Node:UseJournal", $"{isInJournal}"));
+        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2);
         await scene.KnownByAllAsync();
         await CatalogueScene.WriteAsync(scene.Leader, new CreateConsumerGroup("before"));
         await scene.EqualAsync();
         var (storage, leader) = (fixture.Logs(scene.Account), scene.Leader);
         var writer = leader.Services.GetRequiredService<ChannelTable>().Led(MetadataChannel.Name).Log.Storage;
-        await (writer is JournalledWriter journalled ? journalled.FlushAsync(default) : Task.CompletedTask);
+        await writer.FlushAsync(default);
         await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(2));
         var manifest = (await storage.ReadManifestAsync(MetadataChannel.Name, default))!.Manifest;
         if (isLeaderLost)
@@ -194,7 +191,7 @@ public sealed class RepairTests(NodeFixture fixture) : IClassFixture<NodeFixture
             leader, new RepairRequest("job", Apply: [manifest.Channel]), v => scene.Plane.Change(s => RepairTerms.Grant(s, leader.Id, v)));
 
         var repair = Assert.Single(view.Channels);
-        Assert.Equal((RepairStatus.Repaired, null, isLeaderLost && !isInJournal), (repair.Status, repair.Error, repair.LosesRecords()));
+        Assert.Equal((RepairStatus.Repaired, null, false), (repair.Status, repair.Error, repair.LosesRecords()));
         await CatalogueScene.WriteAsync(leader, new CreateConsumerGroup("after"));
         var added = await scene.AddAsync("n3");
         await scene.EqualAsync();

@@ -10,13 +10,11 @@ public sealed class FollowingTests(NodeFixture fixture) : IClassFixture<NodeFixt
     private static readonly (string, string)[] FewAttempts = [("Wal:MaxAttempts", "2"), ("Wal:RetryDelayMs", "1")];
 
     [Theory]
-    [InlineData(ReplicaMode.Sync, true)]
-    [InlineData(ReplicaMode.Async, true)]
-    [InlineData(ReplicaMode.Sync, false)]
-    public async Task A_replica_that_follows_under_load_ends_with_the_log_record_for_record(ReplicaMode mode, bool usesJournal)
+    [InlineData(ReplicaMode.Sync)]
+    [InlineData(ReplicaMode.Async)]
+    public async Task A_replica_that_follows_under_load_ends_with_the_log_record_for_record(ReplicaMode mode)
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
-        scene.Plane.UsesJournal = usesJournal;
         long last;
         await using (var leader = await scene.LeadAsync())
         {

@@ -5,7 +5,6 @@ using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;
-using Baton.Storage.Wal.Writers;
 using Microsoft.Extensions.DependencyInjection;
 using static Baton.Node.Tests.Restore.PastScene;
 

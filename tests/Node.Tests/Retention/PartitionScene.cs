@@ -91,7 +91,6 @@ internal sealed class PartitionScene : IAsyncDisposable
         var channels = Leader.Services.GetRequiredService<ChannelTable>();
         await Task.WhenAll(channels.Held().Where(led => led.Name != Channel).Select(led => channels.CloseAsync(led.Name, led.Term)));
         await TestNode.OkAsync<ChannelStatus>(Leader.PostAsync($"channels/{Channel}/open", new OpenChannelRequest(_term), Leader.Control));
-        await Eventually.HoldsAsync(() => Led.Partition!.Cleanup.IsReady, "the leader's segment is listed");
     }
 
     /// <summary>Starts a third node, with a replica of the log.</summary>

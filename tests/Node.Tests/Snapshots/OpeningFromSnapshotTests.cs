@@ -2,24 +2,21 @@ using System.Globalization;
 using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Replication;
+using Baton.Core.Wal;
 using Baton.Node.Tests.Harness;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Node.Tests.Snapshots;
 
-/// <summary>What the next node finds when it opens from a journal's checkpoint, or from the direct writer's snapshot.</summary>
+/// <summary>What the next node finds when it opens from a journal's checkpoint, or from a snapshot.</summary>
 public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private static readonly (string, string) Every100 = ("Node:SnapshotEveryRecords", "100");
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Only_the_records_behind_the_snapshot_are_read_and_the_state_is_whole(bool journal)
+    [Fact]
+    public async Task Only_the_records_behind_the_snapshot_are_read_and_the_state_is_whole()
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.UsesJournal = journal;
         var write = new AppendRequest([new MessageBody("once"u8.ToArray())], new ProducerStamp("p", 7));
         AppendResponse first;
         long txnId;
@@ -45,36 +42,10 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_direct_log_that_changes_hands_often_and_is_written_to_seldom_is_not_read_from_all_its_segments()
+    public async Task A_transactions_size_goes_on_counting()
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.UsesJournal = false;
-        for (var term = 1; term <= 4; term++)
-        {
-            await using var node = await TestNode.LeadingAsync(fixture, plane, channel, term: term, id: $"node-{term}");
-            await node.AppendAsync(channel, $"of term {term}");
-            Assert.Equal(0, await MetricAsync(node, "baton_wal_snapshots_total{status=\"written\"}"));
-        }
-
-        await using (var fifth = await TestNode.LeadingAsync(fixture, plane, channel, term: 5, id: "node-5"))
-        {
-            await SnapshotsAsync(fifth, 1);
-        }
-
-        await using var next = await TestNode.LeadingAsync(fixture, plane, channel, term: 6, id: "node-6");
-        Assert.Equal(0, await MetricAsync(next, $"baton_wal_replayed_records_total{{channel=\"{channel}\"}}"));
-        Assert.Equal(Enumerable.Range(1, 4).Select(t => $"of term {t}"), await next.TextsAsync(channel));
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_transactions_size_goes_on_counting(bool journal)
-    {
-        var channel = NodeFixture.NewChannel();
-        await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.UsesJournal = journal;
         var large = new AppendRequest([.. Enumerable.Repeat(new MessageBody(new byte[1 << 20]), 5)]);
         long txnId;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Every100))
@@ -95,15 +66,12 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
         await TestNode.ProblemAsync(next.PostAsync($"channels/{channel}/transactions/{txnId}/messages", large), ApiErrorCode.PayloadTooLarge);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Acks_that_were_delivered_are_not_sent_again_and_those_still_owed_are(bool journal)
+    [Fact]
+    public async Task Acks_that_were_delivered_are_not_sent_again_and_those_still_owed_are()
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.UsesJournal = journal;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Every100))
         {
             await pair.FollowAsync(node);
@@ -127,14 +95,11 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
         Assert.True((await pair.FollowAsync(next)).Duplicate);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task An_opening_that_read_much_leaves_a_snapshot_for_the_next(bool journal)
+    [Fact]
+    public async Task An_opening_that_read_much_leaves_a_snapshot_for_the_next()
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.UsesJournal = journal;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel))
         {
             await GrowAsync(node, channel, 150);
@@ -157,13 +122,10 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        await using (var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: ("Node:UseJournal", "false")))
+        await using (var writer = await fixture.OpenStore().OpenAsync(channel, 2, TestWalStore.Ignore))
         {
-            await GrowAsync(node, channel, 20);
-        }
-
-        await using (var writer = await fixture.OpenStore().OpenAsync(channel, 2, "of another version", null, CancellationToken.None))
-        {
+            var messages = Enumerable.Range(1, 20).Select(n => new WalRecord { Type = WalRecordType.Message, TimeTick = n });
+            await writer.Append([.. messages]).Durable;
             await writer.WriteSnapshotAsync(20, "{\"version\":2}"u8.ToArray(), CancellationToken.None);
         }
 
@@ -172,15 +134,12 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
         Assert.Equal(21, (await next.AppendAsync(channel, "next")).FirstLsn);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task While_too_much_is_owed_to_the_control_plane_there_is_no_snapshot_and_everything_else_goes_on(bool journal)
+    [Fact]
+    public async Task While_too_much_is_owed_to_the_control_plane_there_is_no_snapshot_and_everything_else_goes_on()
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.UsesJournal = journal;
         plane.Acks.IsDown = true;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Every100))
         {

@@ -4,7 +4,6 @@ using Baton.Storage.Tests.Wal;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Cache;
 using Baton.Storage.Wal.Calls;
-using Baton.Storage.Wal.Writers;
 using static Baton.Storage.Tests.Cache.CachingLeader;
 
 namespace Baton.Storage.Tests.Cache;
@@ -30,16 +29,6 @@ public sealed class BlockCacheTests
         Assert.True((await flushed)[0].Record.Payload.Equals(unflushed[0].Record.Payload));
         await log.DisposeAsync();
         Assert.Equal(0, node.Store.Cache.Bytes);
-    }
-
-    [Fact]
-    public async Task A_log_outside_the_journal_has_its_tail_cached_too()
-    {
-        await using var node = new CachingLeader(_model);
-        await using var log = await node.Store.OpenAsync("p0", 1, "node", null, default);
-        await FillAsync(10, KiB, log);
-
-        Assert.Equal((0, 0), await node.CountAsync(() => node.FetchAsync(1, 10)));
     }
 
     [Fact]

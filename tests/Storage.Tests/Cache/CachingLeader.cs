@@ -7,7 +7,6 @@ using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Store;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Cache;
 
@@ -44,7 +43,7 @@ internal sealed class CachingLeader : ILogInterceptor, IAsyncDisposable
         new() { Type = WalRecordType.Message, TimeTick = lsn, Payload = new byte[bytes] };
 
     /// <summary>Appends batches of one record to each log in turn.</summary>
-    public static async Task FillAsync(int batches, int bytes, params IWalWriter[] logs)
+    public static async Task FillAsync(int batches, int bytes, params JournalledWriter[] logs)
     {
         for (var i = 0; i < batches; i++)
         {
@@ -53,7 +52,7 @@ internal sealed class CachingLeader : ILogInterceptor, IAsyncDisposable
     }
 
     /// <summary>A pass of compaction that leaves every record with so many bytes.</summary>
-    public static async Task CompactAsync(IWalWriter log, int bytes)
+    public static async Task CompactAsync(JournalledWriter log, int bytes)
     {
         await log.RollAsync();
         var pass = await log.BeginCompactionAsync(default);

@@ -29,14 +29,14 @@ public sealed class GapRecordsTests(StorageFixture fixture) : IClassFixture<Stor
             read.Add(entry.Lsn);
         }
 
-        // The new segment comes into the manifest after the opening, and before the first acknowledgement.
         var appended = next.Append([Message(timeTick: 12)]);
         await appended.Durable;
+        await next.FlushAsync(default);
         var manifest = (await store.ReadManifestAsync(channel, default))!;
 
         Assert.Equal([1, gapLsn, gapLsn + 1], replayed.Select(r => r.Lsn));
         Assert.Equal([gapLsn, gapLsn + 1], read);
-        Assert.Equal([0, 3, 3], manifest.Segments.Select(s => (int)s.FormatVersion));
+        Assert.Equal([3, 3], manifest.Segments.Select(s => (int)s.FormatVersion));
         Assert.Empty((await verifier.VerifyAsync(manifest, null, default)).Damages);
         Assert.Equal(gapLsn + 2, appended.FirstLsn);
     }

@@ -29,26 +29,6 @@ public sealed class KafkaRecordsTests(StorageFixture fixture) : IClassFixture<St
         Assert.Equal(6, next.Append([WalTestExtensions.Message("next")]).FirstLsn);
     }
 
-    [Fact]
-    public async Task Who_knows_only_the_first_version_can_read_the_log_until_one_comes_and_is_told_from_there_on()
-    {
-        var store = await fixture.NewWalAsync();
-        await using (var writer = await store.OpenAsync(_channel, 1))
-        {
-            await writer.AppendAsync("plain");
-            await writer.Append([Batch(3)]).Durable;
-            await writer.AppendAsync("plain");
-        }
-
-        await using (await store.OpenAsync(_channel, 2))
-        {
-        }
-
-        Assert.Equal(
-            [(1, 0), (2, 2), (6, 2)],
-            (await store.ReadManifestAsync(_channel, default))!.Segments.Select(s => (s.FirstLsn, (int)s.FormatVersion)));
-    }
-
     private static WalRecord Batch(int positions) =>
         new() { Type = WalRecordType.KafkaBatch, TimeTick = 9, Positions = positions, Payload = new byte[] { 1, 2 } };
 

@@ -11,16 +11,14 @@ public sealed class KilledWriterTests(AzuriteStorageFixture azurite, ITestOutput
     // A failure names its seed: set BATON_SEED to see it again.
     private static readonly int Seed = Seeds.First;
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Whenever_a_writer_is_killed_what_it_acknowledged_is_there_once_and_whole(bool isDirect)
+    [Fact]
+    public async Task Whenever_a_writer_is_killed_what_it_acknowledged_is_there_once_and_whole()
     {
-        var kills = Sampled.Count(isDirect ? 4 : 6, all: 40);
+        var kills = Sampled.Count(6, all: 40);
         var tally = new KillTally();
         output.WriteLine($"Seed {Seed}.");
 
-        await new KilledWriterRun(azurite.ConnectionString, Seed, tally, isDirect).RunAsync(kills, _ => { }, CancellationToken.None);
+        await new KilledWriterRun(azurite.ConnectionString, Seed, tally).RunAsync(kills, _ => { }, CancellationToken.None);
 
         output.WriteLine($"{tally.Kills} kills, {tally.WhileOpening} while opening; {tally.Acknowledged} appends acknowledged, {tally.Unacknowledged} more found, {tally.Records} records; {tally.Segments} segments and {tally.SegmentsAbandoned} abandoned.");
         Assert.True(tally.Problems.Count == 0, string.Join('\n', tally.Problems.Take(20)));

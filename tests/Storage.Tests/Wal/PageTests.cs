@@ -2,9 +2,9 @@ using System.Globalization;
 using Baton.Core.Topics;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Store;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -93,7 +93,7 @@ public sealed class PageTests
             await AssertWholeAsync(log);
         }
 
-        async Task RunAsync(string work, WalWriter log)
+        async Task RunAsync(string work, JournalledWriter log)
         {
             await (work == "roll and sweep" ? AppendAsync(log, 1) : Task.CompletedTask);
             await (work switch
@@ -162,17 +162,17 @@ public sealed class PageTests
     private static IEnumerable<string> Texts(long firstLsn, long lastLsn) =>
         Enumerable.Range((int)firstLsn, (int)(lastLsn - firstLsn + 1)).Select(lsn => lsn.ToString("D5", CultureInfo.InvariantCulture));
 
-    private static async Task AppendAsync(WalWriter log, int records)
+    private static async Task AppendAsync(JournalledWriter log, int records)
     {
         foreach (var text in Texts(log.LastDurableLsn + 1, log.LastDurableLsn + records))
         {
-            await log.AppendAsync(text);
+            await log.StoreAsync(text);
         }
 
         await log.WriteSnapshotAsync(log.LastDurableLsn, new byte[1], default);
     }
 
-    private static async Task EraseBelowAsync(WalWriter log, long lsn)
+    private static async Task EraseBelowAsync(JournalledWriter log, long lsn)
     {
         await log.GiveUpBelowAsync(LogStart.At(lsn), default);
         for (var trims = 0; log.ObsoleteThroughLsn(long.MaxValue, long.MaxValue) > 0; trims++)
@@ -185,20 +185,20 @@ public sealed class PageTests
     private WalStore NewStore() => TestWalStore.On(
         new InterceptedLogs(_model.Direct(), _calls), new WalOptions { MaxSegmentBlocks = 2, RetryDelayMs = 0, RetryMaxDelayMs = 0 });
 
-    private async Task<WalWriter> WriteAsync(long term, int records)
+    private async Task<JournalledWriter> WriteAsync(long term, int records)
     {
-        var log = await _store.OpenAsync(Channel, term, "node", replay: null, default);
+        var log = await _store.OpenAsync(Channel, term, TestWalStore.Ignore);
         await AppendAsync(log, records);
         return log;
     }
 
-    private Task PageAsync(WalWriter log) => _store.Pages.PageAsync(log, long.MaxValue, _ => [], default);
+    private Task PageAsync(JournalledWriter log) => _store.Pages.PageAsync(log, long.MaxValue, _ => [], default);
 
     private async Task<List<string>> NamesAsync(string suffix) =>
         [.. (await Blobs.ListAsync(Channel, default)).Where(name => name.EndsWith(suffix, StringComparison.Ordinal))];
 
     /// <summary>A rebuild would hide a page that was deleted by mistake, and it begins by listing blobs.</summary>
-    private async Task AssertWholeAsync(WalWriter log)
+    private async Task AssertWholeAsync(JournalledWriter log)
     {
         var lists = _calls.Lists;
         var firstLsn = log.Manifest.FirstLsn;

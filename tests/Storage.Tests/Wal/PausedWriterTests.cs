@@ -15,17 +15,15 @@ public sealed class PausedWriterTests(AzuriteStorageFixture azurite) : IClassFix
 
     /// <summary>Segment blocks: many, so that it is stopped within appends; or as few as there can be, so that nearly every call is one of a roll.</summary>
     [Theory]
-    [InlineData(2, false)]
-    [InlineData(2, true)]
-    [ExtraData(1_000, false)]
-    [ExtraData(1_000, true)]
-    public async Task A_writer_stopped_under_load_is_fenced_when_it_goes_on(int segmentBlocks, bool isDirect)
+    [InlineData(2)]
+    [ExtraData(1_000)]
+    public async Task A_writer_stopped_under_load_is_fenced_when_it_goes_on(int segmentBlocks)
     {
         var seed = Seeds.First;
         for (var round = 0; round < Rounds; round++)
         {
             var ledger = new LogLedger();
-            await using var old = await StartAsync(segmentBlocks, appends: 0, seed + round, isDirect, ledger);
+            await using var old = await StartAsync(segmentBlocks, appends: 0, seed + round, ledger);
 
             // Some rounds right after the opening, some far into the work.
             await WriterConditions.UntilAsync(() => ledger.Count >= round * 60, "appends");
@@ -38,22 +36,19 @@ public sealed class PausedWriterTests(AzuriteStorageFixture azurite) : IClassFix
     [Fact]
     public async Task An_idle_writer_that_was_replaced_while_it_was_stopped_learns_so_at_its_next_append()
     {
-        foreach (var isDirect in (bool[])[false, true])
-        {
-            var ledger = new LogLedger();
-            await using var old = await StartAsync(segmentBlocks: 100, appends: 3, seed: 1, isDirect, ledger);
-            await WriterConditions.UntilAsync(() => old.Idles == 1, "the first round");
-            Assert.Equal(3 * Writers, ledger.Count);
-            await old.PauseAsync();
+        var ledger = new LogLedger();
+        await using var old = await StartAsync(segmentBlocks: 100, appends: 3, seed: 1, ledger);
+        await WriterConditions.UntilAsync(() => old.Idles == 1, "the first round");
+        Assert.Equal(3 * Writers, ledger.Count);
+        await old.PauseAsync();
 
-            await TakeOverAsync(old, ledger, old.GoAsync);
-        }
+        await TakeOverAsync(old, ledger, old.GoAsync);
     }
 
-    private async Task<WriterProcess> StartAsync(int segmentBlocks, int appends, int seed, bool isDirect, LogLedger ledger)
+    private async Task<WriterProcess> StartAsync(int segmentBlocks, int appends, int seed, LogLedger ledger)
     {
         await NewStore().PrepareAsync(CancellationToken.None);
-        var options = new WriterOptions(WalTestExtensions.NewChannel(), 1, Writers, appends, segmentBlocks, seed, isDirect);
+        var options = new WriterOptions(WalTestExtensions.NewChannel(), 1, Writers, appends, segmentBlocks, seed);
         var process = WriterProcess.Start(options, azurite.ConnectionString, ledger.Note);
         try
         {
@@ -74,9 +69,7 @@ public sealed class PausedWriterTests(AzuriteStorageFixture azurite) : IClassFix
     {
         var channel = old.Options.Channel;
         await using var journal = NewStore().NewJournal("test", opensAtOnce: 1);
-        var log = await (old.Options.IsDirect
-            ? CountedLog.OpenDirectAsync(NewStore(), channel, 2)
-            : CountedLog.OpenAsync(journal, channel, 2));
+        var log = await CountedLog.OpenAsync(journal, channel, 2);
         await using var writer = log.Writer;
         var firstOfNew = await AppendAsync(log, 1, ledger);
         await beforeItGoesOn();

@@ -21,24 +21,15 @@ public sealed class SilentCallTests(ModelAccounts fixture) : IClassFixture<Model
         await using var first = new JournalNode(storage);
         await using var second = new JournalNode(storage);
 
-        await RunAsync();
+        var log = await first.OpenAsync("ch", 1);
+        await log.Append("a").Durable;
+        await log.Writer.RollAsync();
+        await log.Append("b").Durable;
+        var successor = await second.OpenAsync("ch", 2);
+        await successor.Writer.FlushAsync(default);
 
-        async Task RunAsync()
-        {
-            await using var direct = await first.Store.OpenAsync("direct", 1);
-            await direct.AppendAsync("a");
-            await direct.RollAsync();
-            await direct.AppendAsync("b");
-            List<(long, string)> replayed = [];
-            await using var successor = await second.Store.OpenAsync("direct", 2, replayed);
-            await successor.Listed;
-            Assert.Equal([(1L, "a"), (2L, "b")], replayed);
-
-            var log = await first.OpenAsync("journalled", 1);
-            await log.Append("c").Durable;
-            await log.Append("d").Durable;
-            Assert.Equal(["c", "d"], (await second.OpenAsync("journalled", 2)).State.Texts);
-        }
+        Assert.Equal(["a", "b"], successor.State.Texts);
+        Assert.Equal(["a", "b"], await second.Store.ReadTextsAsync("ch"));
     }
 
     [Theory]

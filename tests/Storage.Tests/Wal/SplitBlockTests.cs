@@ -5,7 +5,6 @@ using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.Segments;
 using Baton.Storage.Wal.Verification;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -24,14 +23,13 @@ public sealed class SplitBlockTests
     {
         var storage = new Interrupted(_model.Direct());
         await using JournalNode first = new(storage), second = new(_model.Direct());
-        await using var writer = await first.Store.OpenAsync("ch", 1);
+        var writer = (await first.OpenAsync("ch", 1)).Writer;
         string[] before = isFirst ? [] : ["a"];
-        await (isFirst ? writer.Listed : writer.AppendAsync(before));
+        await (isFirst ? Task.CompletedTask : writer.AppendAsync(before));
         storage.After(stored, async () =>
         {
             await AssertLogAsync("ch", before);
-            await using var successor = await second.Store.OpenAsync("ch", 2);
-            await successor.AppendAsync("b");
+            await (await second.OpenAsync("ch", 2)).Append("b").Durable;
         });
 
         await Assert.ThrowsAsync<WalFencedException>(() => writer.AppendAsync("with it", _large));
@@ -39,19 +37,35 @@ public sealed class SplitBlockTests
         await AssertLogAsync("ch", [.. before, "b"]);
     }
 
+    [Fact]
+    public async Task A_log_enters_the_journal_without_the_batch_that_its_seal_tears()
+    {
+        var storage = new Interrupted(_model.Direct());
+        await using var node = new JournalNode(_model.Direct());
+        var old = new UnjournalledLog(storage, "ch", 1);
+        Assert.True(await old.TryCreateAsync());
+        await old.AppendAsync(WalTestExtensions.Message("a"));
+        storage.After(1, async () => await (await node.OpenAsync("ch", 2)).Writer.StoreAsync("b"));
+
+        await Assert.ThrowsAsync<WalFencedException>(() => old.AppendAsync(WalTestExtensions.Message(_large)));
+
+        await AssertLogAsync("ch", "a", "b");
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [InlineData(5)]
     public async Task A_batch_is_in_the_log_once_whichever_of_its_appends_loses_its_response(int stored)
     {
         var storage = new Interrupted(_model.Direct());
         await using var node = new JournalNode(storage);
-        await using var writer = await node.Store.OpenAsync("ch", 1);
+        var writer = (await node.OpenAsync("ch", 1)).Writer;
         storage.After(stored, () => throw new WalStorageUncertainException("append"));
 
-        await writer.AppendAsync(_large);
-        await writer.AppendAsync("a");
+        await writer.StoreAsync(_large);
+        await writer.StoreAsync("a");
 
         await AssertLogAsync("ch", _large, "a");
     }
@@ -119,8 +133,8 @@ public sealed class SplitBlockTests
     public async Task A_compaction_keeps_a_record_above_4_MiB()
     {
         await using var node = new JournalNode(_model.Direct());
-        await using var writer = await node.Store.OpenAsync("ch", 1);
-        await writer.AppendAsync("a");
+        var writer = (await node.OpenAsync("ch", 1)).Writer;
+        await writer.StoreAsync("a");
         await writer.RollAsync();
 
         var pass = await writer.BeginCompactionAsync(default);
@@ -138,9 +152,9 @@ public sealed class SplitBlockTests
     public async Task A_batch_that_ends_within_an_append_or_before_the_listed_end_is_damage(bool isSealed, int keptBytes)
     {
         await using var node = new JournalNode(_model.Direct());
-        await using var writer = await node.Store.OpenAsync("ch", 1);
+        var writer = (await node.OpenAsync("ch", 1)).Writer;
         var segment = writer.OpenSegment;
-        await writer.AppendAsync(_large);
+        await writer.StoreAsync(_large);
         await (isSealed ? writer.RollAsync() : Task.CompletedTask);
 
         _model.Tamper(segment.BlobName("ch"), bytes => bytes[..(segment.HeaderSizeBytes("ch") + keptBytes)]);

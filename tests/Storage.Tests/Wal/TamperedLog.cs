@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Baton.Core.Wal;
+using Baton.Storage.Tests.Wal.Journals;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Store;
@@ -130,7 +131,8 @@ internal sealed class TamperedLog
 
     private async Task WriteAsync(long term, IEnumerable<string[]> batches)
     {
-        await using var writer = await NewStore().OpenAsync(Channel, term);
+        await using var node = new JournalNode(Storage);
+        var writer = await node.Journal.OpenAsync(Channel, term, TestWalStore.Ignore);
         foreach (var texts in batches)
         {
             var first = Texts.Count + 1L;
@@ -141,5 +143,7 @@ internal sealed class TamperedLog
 
             await writer.Append([.. texts.Select((text, i) => Record(first + i, text))]).Durable;
         }
+
+        await node.Journal.ReleaseAsync(writer);
     }
 }

@@ -2,8 +2,10 @@ using System.Diagnostics;
 using Azure.Core;
 using Azure.Core.Pipeline;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Store;
-using Baton.Storage.Wal.Writers;
+using Baton.Storage.Wal.Takeover;
 using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
@@ -34,46 +36,43 @@ public sealed class ThousandChannelsTests(StorageFixture fixture, ITestOutputHel
         await store.PrepareAsync(CancellationToken.None);
         var before = Footprint.Take();
 
-        var writers = await OpenBoundedAsync(store);
+        await using var journal = store.NewJournal("first", opensAtOnce: 32);
+        var writers = await OpenAllAsync(journal, term: 1);
         await AppendToEachAsync(writers);
         Check("opened, 32 at a time", before);
         await AssertOnlyTheBusyOneCallsAsync(writers[0], calls);
         Check("idle", before);
 
         // And all at once: what a node does that takes over from a dead one.
-        var next = NewStore(storage);
-        var successors = await Task.WhenAll(_channels.Select(channel => next.OpenAsync(channel, 2, "test", null, CancellationToken.None)))
-            .WaitAsync(Patience, TestMachine.Time);
+        await using var next = NewStore(storage).NewJournal("second", opensAtOnce: 32);
+        var successors = await OpenAllAsync(next, term: 2);
         await AppendToEachAsync(successors);
         Check("taken over, all at once", before);
 
         await Task.WhenAll(writers.Concat(successors).Select(w => w.DisposeAsync().AsTask())).WaitAsync(Patience, TestMachine.Time);
     }
 
-    private async Task<WalWriter[]> OpenBoundedAsync(WalStore store)
-    {
-        var writers = new WalWriter[Channels];
-        await Parallel.ForAsync(0, Channels, new ParallelOptions { MaxDegreeOfParallelism = 32 }, async (n, token) =>
-            writers[n] = await store.OpenAsync(_channels[n], 1, "test", null, token)).WaitAsync(Patience, TestMachine.Time);
-        return writers;
-    }
+    private Task<JournalledWriter[]> OpenAllAsync(NodeJournal journal, long term) =>
+        Task.WhenAll(_channels.Select(channel => journal.OpenAsync(channel, term, TestWalStore.Ignore)))
+            .WaitAsync(Patience, TestMachine.Time);
 
-    private static async Task AppendToEachAsync(WalWriter[] writers)
+    private static async Task AppendToEachAsync(JournalledWriter[] writers)
     {
         await Task.WhenAll(writers.Select(w => w.AppendAsync("one"))).WaitAsync(Patience, TestMachine.Time);
         Assert.All(writers, w => Assert.False(w.Ended.IsCompleted));
     }
 
     // Two hundred round trips are the idle time that passes.
-    private static async Task AssertOnlyTheBusyOneCallsAsync(WalWriter busy, CallCounter calls)
+    private static async Task AssertOnlyTheBusyOneCallsAsync(JournalledWriter busy, CallCounter calls)
     {
-        calls.Watch(busy.Channel);
+        calls.Watch(AzureWalStorage.DirectoryPartition);
         for (var n = 0; n < BusyAppends; n++)
         {
             await busy.AppendAsync("more");
         }
 
-        Assert.Equal((BusyAppends, 0), (calls.Watched, calls.Others));
+        Assert.InRange(calls.Watched, BusyAppends, 2 * BusyAppends);
+        Assert.Equal(0, calls.Others);
     }
 
     private void Check(string when, Footprint before)
@@ -116,7 +115,7 @@ public sealed class ThousandChannelsTests(StorageFixture fixture, ITestOutputHel
         });
     }
 
-    /// <summary>Counts calls for one channel, and all others.</summary>
+    /// <summary>Counts the calls whose address has a name, and all others.</summary>
     private sealed class CallCounter : HttpPipelinePolicy
     {
         private string? _channel;

@@ -62,8 +62,9 @@ public sealed class WalDamageTests(StorageFixture fixture) : IClassFixture<Stora
     public async Task A_sealed_segment_that_ends_early_is_damage()
     {
         var (segment, offsets) = await FillAsync();
-        await using (await (await fixture.NewWalAsync()).OpenAsync(_channel, 2))
+        await using (var next = await (await fixture.NewWalAsync()).OpenAsync(_channel, 2))
         {
+            await next.FlushAsync(default);
             await RewriteAsync(segment, bytes => bytes[..offsets[3]]);
         }
 
@@ -103,12 +104,12 @@ public sealed class WalDamageTests(StorageFixture fixture) : IClassFixture<Stora
         var store = await fixture.NewWalAsync();
         var offsets = new List<int>();
         await using var writer = await store.OpenAsync(_channel, 1);
-        await writer.Listed;
+        await writer.FlushAsync(default);
         var segment = (await store.ReadManifestAsync(_channel, CancellationToken.None))!.Tail!;
         foreach (var text in new[] { "a", "b", "c", "d" })
         {
             offsets.Add((int)(await Blob(segment).GetPropertiesAsync()).Value.ContentLength);
-            await writer.AppendAsync(text);
+            await writer.StoreAsync(text);
         }
 
         return (segment, offsets);

@@ -1,14 +1,15 @@
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.JournalFormats;
+using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Store;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>The log of a deleted channel goes after its retention, whatever is cut short; what somebody wants stays.</summary>
 public sealed class WalDiscardTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
-    private static readonly TimeSpan Retention = TimeSpan.FromDays(7);
+    private static readonly TimeSpan Retention = TimeSpan.FromMinutes(1);
 
     private readonly string _channel = WalTestExtensions.NewChannel();
     private readonly TimeProvider _time = TestMachine.Time;
@@ -41,7 +42,7 @@ public sealed class WalDiscardTests(StorageFixture fixture) : IClassFixture<Stor
         await DiscardAsync(store);
 
         await using var writer = await store.OpenAsync(_channel, 3);
-        await writer.AppendAsync("anew");
+        await writer.StoreAsync("anew");
         Assert.Empty(await DiscardAsync(store));
 
         Assert.Equal(["anew"], await store.ReadTextsAsync(_channel));
@@ -101,6 +102,7 @@ public sealed class WalDiscardTests(StorageFixture fixture) : IClassFixture<Stor
         var cut = 0;
         for (var nth = 1; ; nth++)
         {
+            Assert.True(nth < 30, "an erasure takes a handful of writes");
             var faults = new FaultInjectingPolicy();
             var store = await StoreAsync(faults);
             await WriteAsync(whole, term: nth * 10);
@@ -120,10 +122,13 @@ public sealed class WalDiscardTests(StorageFixture fixture) : IClassFixture<Stor
             await DiscardAsync(whole);
             Assert.Empty(await BlobsAsync());
             Assert.DoesNotContain(_channel, await ListAsync());
+            Assert.DoesNotContain(
+                await whole.Wal.Storage.Segments.ListAsync(JournalFormat.Folder, default),
+                blob => JournalFormat.ParseBlobName(blob) is var (id, segment) && whole.Directory.Known.IsObsolete(id, segment));
         }
 
-        // The manifest, the removals, each blob, the manifest.
-        Assert.Equal(3 + 3, cut);
+        // The manifest, the directory, the journal's checkpoint and segments, the removals, three blobs, the manifest.
+        Assert.InRange(cut, 9, 20);
     }
 
     private async Task<WalStore> StoreAsync(FaultInjectingPolicy? faults = null)
@@ -147,12 +152,12 @@ public sealed class WalDiscardTests(StorageFixture fixture) : IClassFixture<Stor
     }
 
     // Two segments and a snapshot.
-    private async Task<WalWriter> WriteAsync(WalStore store, long term = 1)
+    private async Task<JournalledWriter> WriteAsync(WalStore store, long term = 1)
     {
         var writer = await store.OpenAsync(_channel, term);
         foreach (var text in new[] { "a", "b", "c" })
         {
-            await writer.AppendAsync(text);
+            await writer.StoreAsync(text);
         }
 
         await writer.WriteSnapshotAsync(1, "a"u8.ToArray(), CancellationToken.None);

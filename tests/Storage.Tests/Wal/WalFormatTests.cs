@@ -12,7 +12,8 @@ public sealed class WalFormatTests
     private static readonly byte[] GoldenHeader = Golden[..49];
     private static readonly byte[] GoldenBatch = Golden[49..];
 
-    private static readonly WalSegmentHeader Header = new("orders-1", 7, 41, new DateTimeOffset(2026, 11, 21, 3, 4, 5, 123, TimeSpan.Zero));
+    private static readonly WalSegmentHeader Header =
+        new("orders-1", 7, 41, new DateTimeOffset(2026, 11, 21, 3, 4, 5, 123, TimeSpan.Zero)) { Version = 1 };
 
     private static readonly WalRecord[] Records =
     [
@@ -132,7 +133,7 @@ public sealed class WalFormatTests
     [Fact]
     public void A_header_of_the_version_with_kafka_batches_is_read_and_written()
     {
-        var header = Header with { Version = WalSegmentHeader.KafkaVersion };
+        var header = Header with { Version = 2 };
 
         Assert.Equal(header, WalSegmentHeader.Decode(header.Encode()));
         Assert.Equal(2, header.Encode()[8]);

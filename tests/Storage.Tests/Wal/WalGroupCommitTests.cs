@@ -1,8 +1,8 @@
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Store;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -27,7 +27,7 @@ public sealed class WalGroupCommitTests
         storage.Release();
         await Task.WhenAll(later.Select(a => a.Durable)).AtOnceAsync();
 
-        Assert.Equal(2, storage.Batches);
+        Assert.Equal(2, storage.Blocks);
         Assert.Equal(101, writer.LastDurableLsn);
     }
 
@@ -46,47 +46,20 @@ public sealed class WalGroupCommitTests
         storage.Release();
         await Task.WhenAll([first.Durable, nine.Durable, .. three.Select(a => a.Durable), .. four.Select(a => a.Durable)]).AtOnceAsync();
 
-        Assert.Equal([1, 3, 3, 3, 9, 4], storage.Counts);
-    }
-
-    [Fact]
-    public async Task A_lingering_batch_goes_when_it_is_full_and_when_the_writer_closes_without_waiting_its_time_out()
-    {
-        var storage = new HeldStorage(new ModelWalStorage().Direct());
-        var writer = await OpenAsync(storage, new WalOptions { LingerMs = 10_000, MaxBatchRecords = 2 });
-
-        var full = Enumerable.Range(0, 3).Select(_ => writer.Append(Messages(1))).ToList();
-        await full[1].Durable.AtOnceAsync();
-        await TestMachine.UntilIdleAsync();
-        Assert.False(full[2].Durable.IsCompleted);
-        await writer.DisposeAsync().AsTask().AtOnceAsync();
-        await full[2].Durable.AtOnceAsync();
-
-        Assert.Equal([2, 1], storage.Counts);
-    }
-
-    [Fact]
-    public async Task A_lingering_batch_goes_when_no_more_may_wait()
-    {
-        var storage = new HeldStorage(new ModelWalStorage().Direct());
-        await using var writer = await OpenAsync(
-            storage, new WalOptions { LingerMs = 10_000, MaxQueuedBytes = 30 });
-
-        var appends = new[] { writer.Append(Messages(1)), writer.Append(Messages(1)) };
-        await Task.WhenAll(appends.Select(a => a.Durable)).AtOnceAsync();
-
-        Assert.Equal([2], storage.Counts);
+        var batches = await Store(storage, WalTestExtensions.Quick).ReadBatchesAsync(Channel, 1, long.MaxValue, default).ToListAsync();
+        Assert.Equal([1, 3, 3, 3, 9, 4], batches.Select(batch => batch.LastLsn - batch.FirstLsn + 1));
     }
 
     [Fact]
     public async Task A_lingering_batch_goes_when_its_time_is_over()
     {
-        var storage = new HeldStorage(new ModelWalStorage().Direct());
-        await using var writer = await OpenAsync(storage, new WalOptions { LingerMs = 1 });
+        await using var writer = await OpenAsync(new HeldStorage(new ModelWalStorage().Direct()), new WalOptions { LingerMs = 300 });
+        await writer.AppendAsync("first");
+        var began = TestMachine.Time.GetTimestamp();
 
-        await writer.Append(Messages(1)).Durable;
+        await writer.AppendAsync("next");
 
-        Assert.Equal([1], storage.Counts);
+        Assert.Equal(TimeSpan.FromMilliseconds(300), TestMachine.Time.GetElapsedTime(began));
     }
 
     [Fact]
@@ -178,5 +151,6 @@ public sealed class WalGroupCommitTests
     private static WalStore Store(IWalStorage storage, WalOptions options) =>
         TestWalStore.On(storage, options);
 
-    private static Task<WalWriter> OpenAsync(HeldStorage storage, WalOptions options) => Store(storage, options).OpenAsync(Channel, 1);
+    private static Task<JournalledWriter> OpenAsync(HeldStorage storage, WalOptions options) =>
+        Store(storage, options).OpenAsync(Channel, 1);
 }

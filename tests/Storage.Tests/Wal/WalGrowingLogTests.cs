@@ -42,7 +42,7 @@ public sealed class WalGrowingLogTests
         await using var writer = await Open(storage).OpenAsync(Channel, 1);
         for (var i = 0; i < AtFirst; i++)
         {
-            await writer.AppendAsync($"{i}");
+            await writer.StoreAsync($"{i}");
         }
 
         var looks = 0;
@@ -50,7 +50,7 @@ public sealed class WalGrowingLogTests
         {
             if (++looks < EndOfPatience)
             {
-                await writer.AppendAsync($"at look {looks}");
+                await writer.StoreAsync($"at look {looks}");
             }
         };
 

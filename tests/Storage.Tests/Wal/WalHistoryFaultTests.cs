@@ -1,8 +1,8 @@
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Store;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -64,7 +64,7 @@ public sealed class WalHistoryFaultTests(StorageFixture fixture) : IClassFixture
         var stopped = Store(new InterceptedLogs(storage, crash), attempts: 1);
         await (await FillAsync(Store(storage), channel)).DisposeAsync();
         var writer = await stopped.OpenAsync(channel, 2);
-        await writer.Listed;
+        await writer.FlushAsync(default);
         crash.CallsLeft = nth - 1;
         var done = true;
         try
@@ -79,9 +79,9 @@ public sealed class WalHistoryFaultTests(StorageFixture fixture) : IClassFixture
 
         var state = new LogState();
         var store = Store(storage);
-        await using var next = await store.OpenAsync(channel, 9, "test", state.Replay, CancellationToken.None);
+        await using var next = await store.OpenAsync(channel, 9, state.Replay);
         Assert.Equal("abcd", string.Concat(state.Texts));
-        await next.Listed;
+        await next.FlushAsync(default);
         await store.SweepAsync(channel, LogProfile.Default, CancellationToken.None);
         var manifest = (await store.ReadManifestAsync(channel, CancellationToken.None))!;
         await CheckAsync(storage, channel, manifest, "abcd"[(int)(manifest.FirstLsn - 1)..]);
@@ -89,7 +89,7 @@ public sealed class WalHistoryFaultTests(StorageFixture fixture) : IClassFixture
     }
 
     // Pins hold 2 and 3; 2 is released; what remains may go up to 3.
-    private static async Task<WalTrim> ChangeAsync(WalStore store, WalWriter writer, string channel)
+    private static async Task<WalTrim> ChangeAsync(WalStore store, JournalledWriter writer, string channel)
     {
         await writer.WriteSnapshotAsync(2, "a\nb"u8.ToArray(), CancellationToken.None);
         await store.PinAsync(channel, "goes", 2, TimeSpan.FromMinutes(1), CancellationToken.None);
@@ -101,12 +101,12 @@ public sealed class WalHistoryFaultTests(StorageFixture fixture) : IClassFixture
     }
 
     // Four records, a segment each.
-    private static async Task<WalWriter> FillAsync(WalStore store, string channel)
+    private static async Task<JournalledWriter> FillAsync(WalStore store, string channel)
     {
         var writer = await store.OpenAsync(channel, 1);
         foreach (var text in new[] { "a", "b", "c", "d" })
         {
-            await writer.AppendAsync(text);
+            await writer.StoreAsync(text);
         }
 
         return writer;

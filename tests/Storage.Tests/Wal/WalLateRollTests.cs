@@ -1,6 +1,5 @@
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -15,12 +14,12 @@ public sealed class WalLateRollTests
     {
         var options = new WalOptions { MaxSegmentBlocks = 2, RetainMs = 0, RetryDelayMs = 0, RetryMaxDelayMs = 0 };
         await using var old = await Store(options).OpenAsync(Channel, 1);
-        await old.AppendAsync("a");
+        await old.StoreAsync("a");
         await using var now = await Store(options).OpenAsync(Channel, 2);
         await now.WriteSnapshotAsync(1, "a"u8.ToArray(), CancellationToken.None);
         Assert.Equal(1, (await now.TrimAsync(long.MaxValue, CancellationToken.None)).Segments);
 
-        await Assert.ThrowsAsync<WalFencedException>(() => old.AppendAsync("late"));
+        await Assert.ThrowsAsync<WalFencedException>(old.RollAsync);
         Assert.Equal(WalEndReason.Fenced, (await old.Ended).Reason);
     }
 

@@ -1,5 +1,4 @@
 using Azure;
-using Azure.Storage.Blobs.Models;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
@@ -28,13 +27,13 @@ public sealed class WalLimitsTests
         await using var writer = await store.OpenAsync(_channel, 1);
         for (var n = 1; n <= Appends; n++)
         {
-            await writer.AppendAsync("x");
+            await writer.StoreAsync("x");
         }
 
         Assert.Equal(Appends, writer.LastDurableLsn);
-        Assert.All(storage.Blobs.Blobs, blob => Assert.InRange(blob.Blocks, 2, 45_000));
-        Assert.Equal([45_000, 45_000, 10_004], storage.Blobs.Blobs.Select(b => b.Blocks));
-        Assert.Equal([true, true, false], storage.Blobs.Blobs.Select(b => b.Sealed));
+        Assert.All(storage.Blobs.Blobs, blob => Assert.InRange(blob.Blocks, 1, 45_000));
+        Assert.Equal([45_000, 45_000, 10_004], storage.Blobs.Blobs.Where(b => !InterceptedStorage.IsJournal(b.Name)).Select(b => b.Blocks));
+        Assert.Equal([true, true, false], storage.Blobs.Blobs.Where(b => !InterceptedStorage.IsJournal(b.Name)).Select(b => b.Sealed));
         await AssertSegmentsFollowAsync(store, segments: 3);
         Assert.Equal(Appends, (await NewStore(storage).ReadTextsAsync(_channel)).Count);
         Assert.Equal(Appends + 1, await NextLsnAsync(NewStore(storage)));
@@ -61,7 +60,7 @@ public sealed class WalLimitsTests
         await AppendLargeAsync(NewStore(storage));
 
         // A header, and two appends for each batch.
-        Assert.Equal([127, 15], storage.Blobs.Blobs.Select(b => b.Blocks));
+        Assert.Equal([127, 15], storage.Blobs.Blobs.Where(b => !InterceptedStorage.IsJournal(b.Name)).Select(b => b.Blocks));
         await AssertSegmentsFollowAsync(NewStore(storage), segments: 2);
         await AssertLargeAsync(NewStore(storage), fromLsn: 1);
     }
@@ -83,7 +82,7 @@ public sealed class WalLimitsTests
         }
         finally
         {
-            await foreach (var blob in container.GetBlobsAsync(new GetBlobsOptions { Prefix = _channel }))
+            await foreach (var blob in container.GetBlobsAsync())
             {
                 await container.DeleteBlobIfExistsAsync(blob.Name);
             }
@@ -92,11 +91,13 @@ public sealed class WalLimitsTests
 
     private async Task AppendLargeAsync(WalStore store)
     {
-        await using var writer = await store.OpenAsync(_channel, 1, "test", null, CancellationToken.None);
+        await using var journal = store.NewJournal("test", opensAtOnce: 1);
+        var writer = await journal.OpenAsync(_channel, 1, TestWalStore.Ignore);
         for (var n = 1; n <= LargeAppends; n++)
         {
             var append = writer.Append([new WalRecord { Type = WalRecordType.Message, TimeTick = n, Payload = FourMebibytes }]);
             await append.Durable;
+            await writer.FlushAsync(default);
             Assert.Equal(n, append.FirstLsn);
         }
     }
@@ -129,7 +130,7 @@ public sealed class WalLimitsTests
 
     private async Task<long> NextLsnAsync(WalStore store)
     {
-        await using var writer = await store.OpenAsync(_channel, 2, "test", null, CancellationToken.None);
+        await using var writer = await store.OpenAsync(_channel, 2, TestWalStore.Ignore);
         var append = writer.Append([WalTestExtensions.Message("next")]);
         await append.Durable;
         return append.FirstLsn;

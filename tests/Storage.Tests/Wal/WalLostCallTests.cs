@@ -1,5 +1,5 @@
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Writers;
+using Baton.Storage.Wal.Journals;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -13,6 +13,7 @@ public sealed class WalLostCallTests(StorageFixture fixture) : IClassFixture<Sto
         var store = await fixture.NewWalAsync(WalTestExtensions.Quick, faults);
         var channel = WalTestExtensions.NewChannel();
         await using var writer = await store.OpenAsync(channel, 1);
+        await TestMachine.UntilIdleAsync();
         var lost = 0;
 
         // The append's answer, and then the first two reads of the block.
@@ -30,6 +31,7 @@ public sealed class WalLostCallTests(StorageFixture fixture) : IClassFixture<Sto
         var store = await fixture.NewWalAsync(WalTestExtensions.Quick, faults);
         var channel = WalTestExtensions.NewChannel();
         await using var writer = await store.OpenAsync(channel, 1);
+        await TestMachine.UntilIdleAsync();
         faults.Lose(Loss.Answer, FaultInjectingPolicy.IsAppend, times: 1_000);
 
         var first = writer.Append([WalTestExtensions.Message("a")]);
@@ -48,6 +50,7 @@ public sealed class WalLostCallTests(StorageFixture fixture) : IClassFixture<Sto
         var store = await fixture.NewWalAsync(
             new WalOptions { MaxAttempts = 1_000, GiveUpMs = 1, RetryDelayMs = 2, RetryMaxDelayMs = 2 }, faults);
         await using var writer = await store.OpenAsync(WalTestExtensions.NewChannel(), 1);
+        await TestMachine.UntilIdleAsync();
         faults.Lose(Loss.BeforeSending, FaultInjectingPolicy.IsAppend, times: int.MaxValue / 2);
 
         await Assert.ThrowsAsync<WalFaultedException>(() => writer.AppendAsync("a"));
@@ -63,6 +66,7 @@ public sealed class WalLostCallTests(StorageFixture fixture) : IClassFixture<Sto
             new WalOptions { MaxAttempts = 1_000, GiveUpMs = 600_000, RetryDelayMs = 5, RetryMaxDelayMs = 60_000, CloseTimeoutMs = 50 },
             faults);
         var writer = await store.OpenAsync(WalTestExtensions.NewChannel(), 1);
+        await TestMachine.UntilIdleAsync();
         faults.Lose(Loss.BeforeSending, FaultInjectingPolicy.IsAppend, times: int.MaxValue / 2);
         var append = writer.Append([WalTestExtensions.Message("a")]);
 
@@ -80,7 +84,8 @@ public sealed class WalLostCallTests(StorageFixture fixture) : IClassFixture<Sto
         var storage = BatonStorage.Open(new StorageOptions { ConnectionString = azurite.ConnectionString.Replace(azurite.Account.Key, Convert.ToBase64String("wrong"u8), StringComparison.Ordinal) });
         var store = TestWalStore.On(storage, WalTestExtensions.Quick);
 
-        var failure = await Assert.ThrowsAsync<WalFaultedException>(() => store.OpenAsync("ch", 1));
+        await using var journal = store.NewJournal("test", opensAtOnce: 1);
+        var failure = await Assert.ThrowsAsync<WalFaultedException>(() => journal.OpenAsync("ch", 1, TestWalStore.Ignore));
 
         Assert.Contains("403", failure.Message, StringComparison.Ordinal);
     }
@@ -94,7 +99,7 @@ public sealed class WalLostCallTests(StorageFixture fixture) : IClassFixture<Sto
         await using var old = await store.OpenAsync(channel, 1);
         var opener = await fixture.NewWalAsync();
         await TestMachine.UntilIdleAsync();
-        var opened = new TaskCompletionSource<WalWriter>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var opened = new TaskCompletionSource<JournalledWriter>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // Before the second attempt, another has taken the channel over.
         faults.Lose(Loss.Answer, FaultInjectingPolicy.IsAppend);

@@ -1,9 +1,9 @@
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Manifests;
 using Baton.Storage.Wal.Store;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -52,7 +52,7 @@ public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageF
         await store.PinAsync(_channel, "copy", 2, TimeSpan.FromMinutes(1), CancellationToken.None);
 
         var state = new LogState();
-        await using var second = await store.OpenAsync(_channel, 2, "test", state.Replay, CancellationToken.None);
+        await using var second = await store.OpenAsync(_channel, 2, state.Replay);
 
         Assert.Equal(2, (await second.TrimAsync(long.MaxValue, CancellationToken.None)).FirstLsn);
         Assert.Equal("abcd", string.Concat(state.Texts));
@@ -121,7 +121,8 @@ public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageF
         var (pinned, open) = (false, true);
         model.Start("trim", async storage =>
         {
-            var writer = await Store(storage).OpenAsync("ch", 2, "trim", null, CancellationToken.None);
+            var writer = await Store(storage).OpenAsync("ch", 2, TestWalStore.Ignore);
+            await writer.FlushAsync(default);
             open = false;
             await writer.TrimAsync(long.MaxValue, CancellationToken.None);
         });
@@ -160,15 +161,15 @@ public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageF
 
     private static WalStore Store(IWalStorage storage) => TestWalStore.On(storage, KeepNothing);
 
-    private Task<WalWriter> FillAsync(WalStore store) => FillAsync(store, _channel);
+    private Task<JournalledWriter> FillAsync(WalStore store) => FillAsync(store, _channel);
 
     // Four records, a segment each, and a snapshot of all of them: everything but the tail may go.
-    private static async Task<WalWriter> FillAsync(WalStore store, string channel)
+    private static async Task<JournalledWriter> FillAsync(WalStore store, string channel)
     {
         var writer = await store.OpenAsync(channel, 1);
         foreach (var text in new[] { "a", "b", "c", "d" })
         {
-            await writer.AppendAsync(text);
+            await writer.StoreAsync(text);
         }
 
         await writer.WriteSnapshotAsync(4, "a\nb\nc\nd"u8.ToArray(), CancellationToken.None);

@@ -106,15 +106,17 @@ public sealed class WalReadTests(StorageFixture fixture) : IClassFixture<Storage
     {
         var leader = await fixture.NewWalAsync();
         var follower = await fixture.NewWalAsync();
-        await using (await leader.OpenAsync(_channel, 1))
+        await using (var first = await leader.OpenAsync(_channel, 1))
         {
+            await first.FlushAsync(default);
             Assert.Empty(await follower.ReadTextsAsync(_channel));
         }
 
         var empty = (await leader.ReadManifestAsync(_channel, CancellationToken.None))!.Tail!;
         await using var writer = await leader.OpenAsync(_channel, 2);
+        await writer.FlushAsync(default);
         await DeleteAsync(empty);
-        await writer.AppendAsync("a");
+        await writer.StoreAsync("a");
 
         Assert.Equal(["a"], await follower.ReadTextsAsync(_channel));
     }
@@ -141,7 +143,7 @@ public sealed class WalReadTests(StorageFixture fixture) : IClassFixture<Storage
         var expected = Enumerable.Range(1, 30).Select(Text).ToList();
         foreach (var text in expected)
         {
-            await writer.AppendAsync(text);
+            await writer.StoreAsync(text);
         }
 
         var cut = new CuttingPolicy(fromCall: 3, async () =>
@@ -149,7 +151,7 @@ public sealed class WalReadTests(StorageFixture fixture) : IClassFixture<Storage
             if (grown)
             {
                 expected.Add("more");
-                await writer.AppendAsync("more");
+                await writer.StoreAsync("more");
             }
         });
         var reader = TestWalStore.On(fixture.Open(blobs: options => Add(options, cut)), WalTestExtensions.Quick);
@@ -178,7 +180,7 @@ public sealed class WalReadTests(StorageFixture fixture) : IClassFixture<Storage
         await using var writer = await store.OpenAsync(_channel, 1);
         foreach (var text in expected)
         {
-            await writer.AppendAsync(text);
+            await writer.StoreAsync(text);
         }
 
         return expected;

@@ -4,7 +4,7 @@ using Baton.Core.Wal;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
-using Baton.Storage.Wal.Writers;
+using Baton.Storage.Wal.Journals;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -38,7 +38,7 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
                 offered.Add((snapshot.Lsn, Encoding.UTF8.GetString(snapshot.Content.Span)));
                 return ValueTask.FromResult(true);
             });
-        await using var next = await store.OpenAsync(_channel, 2, "test", replay, CancellationToken.None);
+        await using var next = await store.OpenAsync(_channel, 2, replay);
 
         Assert.Equal([(7L, "a\nb\nc\nd\ne\nf\ng")], offered);
         Assert.Equal([8], records);
@@ -47,17 +47,15 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
         Assert.Equal([7], segments.Where(s => read.Any(c => c.Contains(s.BlobName(_channel), StringComparison.Ordinal))).Select(s => s.FirstLsn));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Within_a_long_segment_recovery_begins_at_the_place_that_the_snapshot_names(bool replayed)
+    [Fact]
+    public async Task Within_a_long_segment_recovery_begins_at_the_place_that_the_snapshot_names()
     {
         var store = await fixture.NewWalAsync();
         await using (var writer = await store.OpenAsync(_channel, 1))
         {
             for (var n = 0; n < 40; n++)
             {
-                await writer.AppendAsync(new string('x', 128 * 1024));
+                await writer.StoreAsync(new string('x', 128 * 1024));
             }
 
             await writer.WriteSnapshotAsync(39, "39"u8.ToArray(), CancellationToken.None);
@@ -72,12 +70,12 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
                 return ValueTask.CompletedTask;
             },
             _ => ValueTask.FromResult(true));
-        await using var next = await (await fixture.NewWalAsync(faults: faults)).OpenAsync(
-            _channel, 2, "test", replayed ? replay : null, CancellationToken.None);
+        await using var next = await (await fixture.NewWalAsync(faults: faults)).OpenAsync(_channel, 2, replay);
 
         Assert.Equal(41, next.Append([WalTestExtensions.Message("i")]).FirstLsn);
-        Assert.Equal(replayed ? [40L] : [], records);
-        Assert.InRange(faults.Calls.Count(c => c.StartsWith("GET", StringComparison.Ordinal) && c.Contains(".seg", StringComparison.Ordinal)), 1, 5);
+        Assert.Equal([40L], records);
+        var reads = faults.Calls.Where(c => c.StartsWith("GET", StringComparison.Ordinal));
+        Assert.InRange(reads.Count(c => c.Contains($"/wal/{_channel}/", StringComparison.Ordinal)), 1, 5);
     }
 
     [Theory]
@@ -88,18 +86,18 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
         var store = await fixture.NewWalAsync();
         await using (var writer = await store.OpenAsync(_channel, 1))
         {
-            await writer.AppendAsync("a", "b");
+            await writer.StoreAsync("a", "b");
             Assert.Equal(["a", "b"], await store.ReadTextsAsync(_channel));
             await writer.WriteSnapshotAsync(2, "a\nb"u8.ToArray(), CancellationToken.None);
         }
 
         await using (var second = await store.OpenAsync(_channel, 2))
         {
-            await second.AppendAsync(new string('c', later));
+            await second.StoreAsync(new string('c', later));
         }
 
         var state = new LogState();
-        await using var next = await (await fixture.NewWalAsync()).OpenAsync(_channel, 3, "test", state.Replay, CancellationToken.None);
+        await using var next = await (await fixture.NewWalAsync()).OpenAsync(_channel, 3, state.Replay);
 
         Assert.Equal((2L, 3L), (state.RestoredLsn, next.LastDurableLsn));
         Assert.Equal(["a", "b", new string('c', later)], state.Texts);
@@ -117,7 +115,7 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
         await DamageAsync(7, damage);
 
         var state = new LogState();
-        await using var next = await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, "test", state.Replay, CancellationToken.None);
+        await using var next = await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, state.Replay);
 
         Assert.Equal(3, state.RestoredLsn);
         Assert.Equal("abcdefgh", string.Concat(state.Texts));
@@ -128,10 +126,9 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
     {
         await (await FillAsync(Small, snapshots: [3, 7])).DisposeAsync();
         await DamageAsync(7, "flipped");
-        await using (var second = await (await fixture.NewWalAsync(Small)).OpenAsync(
-            _channel, 2, "test", new LogState().Replay, CancellationToken.None))
+        await using (var second = await (await fixture.NewWalAsync(Small)).OpenAsync(_channel, 2, new LogState().Replay))
         {
-            await second.AppendAsync("i");
+            await second.StoreAsync("i");
             await second.WriteSnapshotAsync(9, "a\nb\nc\nd\ne\nf\ng\nh\ni"u8.ToArray(), CancellationToken.None);
             await second.TrimAsync(long.MaxValue, CancellationToken.None);
             Assert.Equal(
@@ -141,7 +138,7 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
 
         await DamageAsync(9, "cut", term: 2);
         var state = new LogState();
-        await using var third = await (await fixture.NewWalAsync()).OpenAsync(_channel, 3, "test", state.Replay, CancellationToken.None);
+        await using var third = await (await fixture.NewWalAsync()).OpenAsync(_channel, 3, state.Replay);
 
         Assert.Equal(3, state.RestoredLsn);
         Assert.Equal("abcdefghi", string.Concat(state.Texts));
@@ -156,7 +153,6 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
         await using var next = await (await fixture.NewWalAsync()).OpenAsync(
             _channel,
             2,
-            "test",
             new WalReplay(
                 entry =>
                 {
@@ -167,8 +163,7 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
                 {
                     offered.Add(snapshot.Lsn);
                     return ValueTask.FromResult(false);
-                }),
-            CancellationToken.None);
+                }));
 
         Assert.Equal([7, 3], offered);
         Assert.Equal("abcdefgh", string.Concat(texts));
@@ -186,7 +181,7 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
 
         await DamageAsync(7, damage);
         var state = new LogState();
-        await using var next = await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, "test", state.Replay, CancellationToken.None);
+        await using var next = await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, state.Replay);
 
         Assert.Equal("abcdefgh", string.Concat(state.Texts));
     }
@@ -203,7 +198,7 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
         await DamageAsync(7, "flipped");
         var state = new LogState();
         var failure = await Assert.ThrowsAsync<WalDamagedException>(
-            async () => await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, "test", state.Replay, CancellationToken.None));
+            async () => await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, state.Replay));
 
         Assert.Contains("none of 2 snapshots", failure.Message, StringComparison.Ordinal);
         Assert.Equal((1L, (long?)2L), (failure.FirstMissingLsn, failure.LastMissingLsn));
@@ -220,7 +215,7 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
         var store = await fixture.NewWalAsync();
         await using (var writer = await store.OpenAsync(_channel, 1))
         {
-            await writer.AppendAsync("a");
+            await writer.StoreAsync("a");
             await writer.WriteSnapshotAsync(1, content, CancellationToken.None);
         }
 
@@ -228,9 +223,7 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
         await using var next = await store.OpenAsync(
             _channel,
             2,
-            "test",
-            new WalReplay(_ => ValueTask.CompletedTask, snapshot => ValueTask.FromResult(same = snapshot.Content.Span.SequenceEqual(content))),
-            CancellationToken.None);
+            new WalReplay(_ => ValueTask.CompletedTask, snapshot => ValueTask.FromResult(same = snapshot.Content.Span.SequenceEqual(content))));
 
         Assert.True(same);
     }
@@ -263,11 +256,11 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
     }
 
     [Fact]
-    public async Task A_deposed_writer_can_neither_list_a_snapshot_nor_trim()
+    public async Task A_deposed_writer_can_neither_list_a_snapshot_nor_trim_once_its_successor_has_flushed()
     {
         await using var old = await FillAsync(Small, snapshots: [3]);
-        await using var now = await (await fixture.NewWalAsync()).OpenAsync(
-            _channel, 2, "test", new LogState().Replay, CancellationToken.None);
+        await using var now = await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, new LogState().Replay);
+        await now.FlushAsync(default);
 
         await Assert.ThrowsAsync<WalFencedException>(() => old.WriteSnapshotAsync(7, default, CancellationToken.None));
         await Assert.ThrowsAsync<WalFencedException>(() => old.TrimAsync(long.MaxValue, CancellationToken.None));
@@ -308,13 +301,13 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
     }
 
     // Records a to h, one an append, and snapshots of the state at the given LSNs.
-    private async Task<WalWriter> FillAsync(WalOptions options, long[] snapshots)
+    private async Task<JournalledWriter> FillAsync(WalOptions options, long[] snapshots)
     {
         var writer = await (await fixture.NewWalAsync(options)).OpenAsync(_channel, 1);
         var state = new LogState();
         foreach (var text in "abcdefgh".Select(c => c.ToString()))
         {
-            await writer.AppendAsync(text);
+            await writer.StoreAsync(text);
             state.Add(text);
             if (snapshots.Contains(state.Texts.Count))
             {

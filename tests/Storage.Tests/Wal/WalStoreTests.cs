@@ -104,6 +104,7 @@ public sealed class WalStoreTests(StorageFixture fixture) : IClassFixture<Storag
         var big = Enumerable.Range(0, 50).Select(n => WalTestExtensions.Message($"{n,10}")).ToList();
 
         await Task.WhenAll(writer.Append(big).Durable, writer.Append(big).Durable, writer.Append(big).Durable);
+        await writer.FlushAsync(default);
         var last = (await store.ReadManifestAsync(_channel, CancellationToken.None))!.Tail!;
         var batches = await ReadBatchesAsync(fixture, _channel, (WalSegment)last);
 
@@ -122,7 +123,7 @@ public sealed class WalStoreTests(StorageFixture fixture) : IClassFixture<Storag
         {
             foreach (var text in expected)
             {
-                await writer.AppendAsync(text);
+                await writer.StoreAsync(text);
             }
         }
 
@@ -145,16 +146,16 @@ public sealed class WalStoreTests(StorageFixture fixture) : IClassFixture<Storag
         var follower = await fixture.NewWalAsync();
         await using (var writer = await leader.OpenAsync(_channel, 1))
         {
-            await writer.AppendAsync("a");
+            await writer.StoreAsync("a");
             Assert.Equal("a", string.Concat(await follower.ReadTextsAsync(_channel)));
             foreach (var text in new[] { "b", "c", "d", "e" })
             {
-                await writer.AppendAsync(text);
+                await writer.StoreAsync(text);
             }
         }
 
         await using var second = await leader.OpenAsync(_channel, 2);
-        await second.AppendAsync("f");
+        await second.StoreAsync("f");
 
         Assert.Equal("abcdef", string.Concat(await follower.ReadTextsAsync(_channel)));
         Assert.Equal("ef", string.Concat(await follower.ReadTextsAsync(_channel, 5)));
@@ -171,7 +172,7 @@ public sealed class WalStoreTests(StorageFixture fixture) : IClassFixture<Storag
         {
             for (var n = 1; n <= 150; n++)
             {
-                await writer.AppendAsync($"{n}{padding}");
+                await writer.StoreAsync($"{n}{padding}");
             }
         });
 
@@ -195,10 +196,11 @@ public sealed class WalStoreTests(StorageFixture fixture) : IClassFixture<Storag
         for (var term = 1; term <= 5; term++)
         {
             await using var writer = await store.OpenAsync(_channel, term);
+            await writer.FlushAsync(default);
         }
 
         await using var last = await store.OpenAsync(_channel, 6);
-        await last.AppendAsync("a");
+        await last.StoreAsync("a");
 
         Assert.Single((await store.ReadManifestAsync(_channel, CancellationToken.None))!.Segments);
         Assert.Equal("a", string.Concat(await store.ReadTextsAsync(_channel)));

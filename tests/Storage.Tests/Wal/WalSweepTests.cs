@@ -2,7 +2,6 @@ using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Manifests;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -58,7 +57,7 @@ public sealed class WalSweepTests(StorageFixture fixture) : IClassFixture<Storag
         var writer = await (await fixture.NewWalAsync(options, faults)).OpenAsync(_channel, 1);
         foreach (var text in new[] { "a", "b", "c", "d", "e" })
         {
-            await writer.AppendAsync(text);
+            await writer.StoreAsync(text);
         }
 
         // Two snapshots, of which the first is put out, and a trim: whatever they delete stays behind.
@@ -79,7 +78,7 @@ public sealed class WalSweepTests(StorageFixture fixture) : IClassFixture<Storag
             (await storage.Snapshots.ListAsync(_channel + "/", CancellationToken.None)).Snapshots());
 
         var state = new LogState();
-        await using var next = await store.OpenAsync(_channel, 2, "test", state.Replay, CancellationToken.None);
+        await using var next = await store.OpenAsync(_channel, 2, state.Replay);
         Assert.Equal((5, "abcde"), (manifest.FirstLsn, string.Concat(state.Texts)));
     }
 

@@ -2,9 +2,9 @@ using System.Text;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Segments;
 using Baton.Storage.Wal.Store;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -35,18 +35,25 @@ internal static class WalTestExtensions
         return TestWalStore.On(storage, options ?? Quick);
     }
 
-    public static Task<WalWriter> OpenAsync(this WalStore store, string channel, long term, List<(long Lsn, string Text)>? replayed = null) => store.OpenAsync(
+    public static Task<JournalledWriter> OpenAsync(
+        this WalStore store, string channel, long term, List<(long Lsn, string Text)>? replayed = null) => store.OpenAsync(
         channel,
         term,
-        "test",
         new WalReplay(entry =>
         {
             replayed?.Add((entry.Lsn, entry.Record.Text()));
             return ValueTask.CompletedTask;
-        }),
-        CancellationToken.None);
+        }));
 
-    public static Task AppendAsync(this WalWriter writer, params string[] texts) => writer.Append([.. texts.Select(Message)]).Durable;
+    public static Task AppendAsync(this JournalledWriter writer, params string[] texts) =>
+        writer.Append([.. texts.Select(Message)]).Durable;
+
+    /// <summary>Appends, and flushes: the batch is then a block of the channel's own log.</summary>
+    public static async Task StoreAsync(this JournalledWriter writer, params string[] texts)
+    {
+        await writer.AppendAsync(texts);
+        await writer.FlushAsync(default);
+    }
 
     /// <summary>The texts of a channel, in order, after checking that the LSNs are dense from <paramref name="from"/>.</summary>
     public static async Task<List<string>> ReadTextsAsync(this WalStore store, string channel, long from = 1, long through = long.MaxValue)
@@ -85,7 +92,7 @@ internal static class WalTestExtensions
     }
 
     /// <summary>Offers a state, and has the journal write it now.</summary>
-    public static Task SaveStateAsync(this IWalWriter writer, Func<CancellationToken, Task<WalSnapshot?>> capture)
+    public static Task SaveStateAsync(this JournalledWriter writer, Func<CancellationToken, Task<WalSnapshot?>> capture)
     {
         writer.OfferState(capture);
         return writer.TrySaveStateAsync();

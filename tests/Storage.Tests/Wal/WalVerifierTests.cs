@@ -142,8 +142,9 @@ public sealed class WalVerifierTests
     {
         var log = await TamperedLog.CreateAsync(batches: 6, inTail: 0);
         var store = log.NewStore();
-        await using (await store.OpenAsync(TamperedLog.Channel, 3))
+        await using (var writer = await store.OpenAsync(TamperedLog.Channel, 3))
         {
+            await writer.FlushAsync(default);
             Assert.Equal(1, await store.SweepAsync(TamperedLog.Channel, LogProfile.Default, CancellationToken.None));
         }
 

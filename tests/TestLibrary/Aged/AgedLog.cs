@@ -52,7 +52,7 @@ internal sealed class AgedLog
         return new WalSegment(Term, firstLsn, lastLsn, (count * _headerBytes) + ((lastLsn - firstLsn + 1) * _batchBytes))
         {
             SealedAt = DateTimeOffset.FromUnixTimeMilliseconds(TimestampOf(lastLsn)).AddTicks(new Random((int)number).Next(10_000)),
-            FormatVersion = WalSegmentHeader.MirrorVersion,
+            FormatVersion = WalSegmentHeader.CurrentVersion,
         };
     }
 
@@ -123,7 +123,7 @@ internal sealed class AgedLog
     private byte[] Header(long firstLsn) =>
         new WalSegmentHeader(Channel, Term, firstLsn, DateTimeOffset.FromUnixTimeMilliseconds(TimestampOf(firstLsn)))
         {
-            Version = WalSegmentHeader.MirrorVersion,
+            Version = WalSegmentHeader.CurrentVersion,
         }.Encode();
 
     private byte[] Batch(long lsn)

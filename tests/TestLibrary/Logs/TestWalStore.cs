@@ -1,7 +1,9 @@
 using Baton.Storage;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Store;
+using Baton.Storage.Wal.Takeover;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.TestLibrary;
@@ -14,4 +16,26 @@ internal static class TestWalStore
 
     public static WalStore On(IWalStorage storage, WalOptions options, TimeProvider? time = null) =>
         new(storage, options, time ?? TestMachine.Time, NullLoggerFactory.Instance, new SeededRandom()) { Ids = TestMachine.Ids };
+
+    /// <summary>Accepts any snapshot and record, for an opener that needs no state.</summary>
+    public static WalReplay Ignore { get; } = new(_ => ValueTask.CompletedTask, _ => ValueTask.FromResult(true));
+
+    /// <summary>Takes a channel over into a journal of its own, which runs until the virtual machine of the test's class ends.</summary>
+    public static Task<JournalledWriter> OpenAsync(this WalStore store, string channel, long term, WalReplay replay) =>
+        store.NewJournal("test", opensAtOnce: 1).OpenAsync(channel, term, replay);
+
+    /// <summary>Flushes and closes a channel, and takes it out of the journal, so that each record is stored once.</summary>
+    public static async Task ReleaseAsync(this NodeJournal journal, JournalledWriter writer)
+    {
+        await writer.FlushAsync(default);
+        await writer.DisposeAsync();
+        await journal.Current!.TrimAsync(checkpoint: null);
+    }
+
+    /// <summary>Leaves a log of term 1 with one empty segment, and without a leader.</summary>
+    public static async Task CreateLogAsync(this WalStore store, string channel)
+    {
+        await using var journal = store.NewJournal("test", opensAtOnce: 1);
+        await journal.ReleaseAsync(await journal.OpenAsync(channel, 1, Ignore));
+    }
 }

@@ -11,8 +11,8 @@ namespace Baton.Node.Channels.Recovery;
 /// <param name="Sizes">Payload bytes of the open local transactions, by id.</param>
 /// <param name="Owed">Acks that the control plane had not taken, in the log's order.</param>
 /// <param name="Metadata">The catalogue, in a snapshot of the channel that is its log.</param>
-/// <param name="TimeIndex">The time index. Earlier versions ignore it, and write none.</param>
-/// <param name="LastMessageLsn">What earlier versions write in place of <see cref="EndLsn"/>. It does not count abort markers.</param>
+/// <param name="TimeIndex">The time index. Older snapshots lack it.</param>
+/// <param name="LastMessageLsn">What older snapshots have in place of <see cref="EndLsn"/>. It does not count abort markers.</param>
 /// <param name="LastRecord">In a journal only: the record at this LSN, by which replicas verify their end.</param>
 internal sealed record ChannelSnapshot(
     int Version,
@@ -27,22 +27,22 @@ internal sealed record ChannelSnapshot(
     /// <summary>The version that this node writes.</summary>
     public const int Present = 1;
 
-    /// <summary>The abort index. Earlier versions ignore it, and write none.</summary>
+    /// <summary>The abort index. Older snapshots lack it.</summary>
     public byte[]? Aborts { get; init; }
 
-    /// <summary>Where the log's newest batches are. Earlier versions ignore it, and write none.</summary>
+    /// <summary>Where the log's newest batches are. Older snapshots lack it.</summary>
     public WalSeekIndex? SeekIndex { get; init; }
 
-    /// <summary>The commit markers whose decisions the metadata may lack. Earlier versions ignore them, and write none.</summary>
+    /// <summary>The commit markers whose decisions the metadata may lack. Older snapshots lack them.</summary>
     public Core.Mirror.MarkerRun? Pending { get; init; }
 
-    /// <summary>The bound on the producers that the machine has forgotten. Versions before 0.5.0 ignore it, and write none.</summary>
+    /// <summary>The bound on the producers that the machine has forgotten. Older snapshots lack it.</summary>
     public Core.Producers.ForgottenProducers? Forgotten { get; init; }
 
-    /// <summary>The digests of the batches that the machine remembers. Versions before 0.6.0 ignore them, and write none.</summary>
+    /// <summary>The digests of the batches that the machine remembers. Older snapshots lack them.</summary>
     public byte[]? Digests { get; init; }
 
-    /// <summary>The gaps that no epoch lists. Versions before 0.9.0 ignore them, and write none.</summary>
+    /// <summary>The gaps that no epoch lists. Older snapshots lack them.</summary>
     public IReadOnlyList<Core.Replication.LsnRange>? Skipped { get; init; }
 
     /// <summary>In a journal only: the last LSN that Kafka consumers pass, if no transaction is open and all have the same.</summary>

@@ -64,7 +64,7 @@ internal sealed partial class SnapshotWorker(
     /// <summary>False where the journal's checkpoints keep the next opening short.</summary>
     public bool TakesEarly { get; init; } = true;
 
-    /// <summary>The interval between the log's own writes, if they are paced.</summary>
+    /// <summary>The interval between the log's writes, if they are paced.</summary>
     public TimeSpan Pace { get; init; }
 
     /// <summary>The log has grown.</summary>

@@ -35,7 +35,7 @@ internal sealed partial class LogCleaner(
     private readonly TimeSpan _interval = TimeSpan.FromMilliseconds(node.Value.CleanupIntervalMs);
 
     /// <summary>Pacing says that blob writes cost money.</summary>
-    private readonly CleanupBudget? _budget = WritePace.OfOwnLog(wal.Value) > TimeSpan.Zero && node.Value.MaxCleanupDelayMs > 0
+    private readonly CleanupBudget? _budget = WritePace.Slowest(wal.Value) > TimeSpan.Zero && node.Value.MaxCleanupDelayMs > 0
         ? new(TimeSpan.FromMilliseconds(node.Value.MaxCleanupDelayMs))
         : null;
 
@@ -55,9 +55,9 @@ internal sealed partial class LogCleaner(
     /// <exception cref="ApiException">Unavailable.</exception>
     public async Task<ErasureResult> RunAsync(Partition led, Func<Task<ErasureResult>> requestAsync, CancellationToken ct)
     {
-        if (!led.Cleanup.IsReady || CurrentPolicy(led) is null)
+        if (CurrentPolicy(led) is null)
         {
-            throw new ApiException(ApiErrorCode.Unavailable, $"channel {led.Name} is still opening, or its leader's metadata is stale");
+            throw new ApiException(ApiErrorCode.Unavailable, $"the leader of channel {led.Name} has stale metadata");
         }
 
         ErasureResult? result = null;

@@ -54,7 +54,7 @@ internal sealed class RestoreWindows(MetadataCopy metadata, ControlPlaneClient c
             await InSlotAsync(limits.Deletions, IsDue, () => removals.ExpireAsync(ct), ct);
         }
 
-        bool IsSearchDue() => currentPolicy() is { HasCompactionDeadline: true } && led.Cleanup.IsReady && removals.IsSearchDue;
+        bool IsSearchDue() => currentPolicy() is { HasCompactionDeadline: true } && removals.IsSearchDue;
 
         // The search for restores goes through all topics, so it comes last.
         bool IsDue() => currentPolicy() is { } policy && RestoreWindow.Of(policy, controlPlane.RetainDeleted) is var window

@@ -89,14 +89,8 @@ internal sealed class NodeSettings
     /// <summary>Keys that a pass of compaction holds in memory, about 22 bytes each. More new keys take several passes.</summary>
     public int MaxCompactionKeys { get; set; } = 3_000_000;
 
-    /// <summary>
-    /// Channels that this node opens at the same time, whoever ordered them; the others wait for their turn. More are done sooner when a node takes thousands over, as far as the storage
-    /// keeps up; each costs some calls and what its log needs to be read.
-    /// </summary>
+    /// <summary>Openings that may have storage calls of their own in flight, such as those of new channels. The others wait.</summary>
     public int OpensAtOnce { get; set; } = 32;
-
-    /// <summary>False on any node keeps channels from entering the journal. Each then appends to its own log.</summary>
-    public bool UseJournal { get; set; } = true;
 
     /// <summary>
     /// Milliseconds that a request waits for its channel to be opened here, where it comes by a route of a higher term than this node has seen. Longer suits channels that take long to open; 0: it is answered at once,

@@ -14,7 +14,7 @@ namespace Baton.Storage.Wal.Cache;
 /// DeleteRecords, a void tail             no batch changes: the callers hide those records, as they do for storage
 /// </code>
 /// </remarks>
-internal sealed class CachedLog(ILedLog writer, IJournalledReads? journalled, BlockCache cache, RangeSource ranges)
+internal sealed class CachedLog(ILedLog writer, IJournalledReads journalled, BlockCache cache, RangeSource ranges)
 {
     /// <summary>A Kafka fetch takes 1 MiB of a partition, and looks at one more batch.</summary>
     private const int MaxExpectedBytes = 1536 * 1024;
@@ -37,13 +37,13 @@ internal sealed class CachedLog(ILedLog writer, IJournalledReads? journalled, Bl
 
     public ILedLog Writer => writer;
 
-    public IJournalledReads? Journalled => journalled;
+    public IJournalledReads Journalled => journalled;
 
     /// <summary>The batches as they were written.</summary>
     public CachedBatches Batches { get; } = new(cache);
 
     /// <summary>The log's own segments reach at least this far.</summary>
-    public long StoredLsn => Journalled?.FlushedLsn ?? writer.LastDurableLsn;
+    public long StoredLsn => Journalled.FlushedLsn;
 
     /// <summary>What the last read that missed took in all. The next one probably takes as much.</summary>
     public long LastReadBytes { get; set; }
@@ -52,7 +52,7 @@ internal sealed class CachedLog(ILedLog writer, IJournalledReads? journalled, Bl
     public WalRawBatch? Find(long lsn, bool compacted)
     {
         // In this order, since a flush moves batches from the one to the other.
-        if (Journalled?.Find(lsn) is { } unflushed)
+        if (Journalled.Find(lsn) is { } unflushed)
         {
             return unflushed;
         }
@@ -164,7 +164,7 @@ internal sealed class CachedLog(ILedLog writer, IJournalledReads? journalled, Bl
     /// <summary>A page if the segment is not known yet; null if the LSN is not flushed.</summary>
     private WalExtent? SegmentAt(long lsn, CachedBatches batches)
     {
-        if (lsn > StoredLsn && Journalled?.HasLeftJournal(lsn) != true)
+        if (lsn > StoredLsn && !Journalled.HasLeftJournal(lsn))
         {
             return null;
         }
@@ -260,7 +260,7 @@ internal sealed class CachedLog(ILedLog writer, IJournalledReads? journalled, Bl
             }
 
             var read = loaded.Count > 0 ? null
-                : load.Segment is null ? Journalled?.ReadAsync(load.FirstLsn, load.ThroughLsn, load.Bytes, isContinued)
+                : load.Segment is null ? Journalled.ReadAsync(load.FirstLsn, load.ThroughLsn, load.Bytes, isContinued)
                 : load.ReadAsync();
             loaded = read is null ? loaded : await read.ConfigureAwait(false);
             return loaded;

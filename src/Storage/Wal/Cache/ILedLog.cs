@@ -15,12 +15,6 @@ public interface ILedLog
     /// <summary>The manifest as the writer last knew it.</summary>
     public WalManifest Manifest { get; }
 
-    /// <summary>The first LSN that is retained and was not given up: where the channel begins for its clients.</summary>
-    public long FirstWantedLsn => Manifest.FirstWantedLsn;
-
-    /// <summary>The first LSN that was not given up, retained or not.</summary>
-    public long WantedFromLsn => Math.Max(1, Manifest.WantedFromLsn);
-
     /// <summary>Completes, and never fails, when the writer has ended. Its owner must then stop serving the channel.</summary>
     public Task<WalEnd> Ended { get; }
 }

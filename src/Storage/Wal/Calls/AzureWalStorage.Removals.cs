@@ -4,7 +4,7 @@ using Baton.Storage.Tables;
 
 namespace Baton.Storage.Wal.Calls;
 
-/// <content>A channel's removals are a second row in the partition of its manifest. Earlier versions never read it.</content>
+/// <content>A channel's removals are a second row in the partition of its manifest.</content>
 internal sealed partial class AzureWalStorage : IRemovalRows
 {
     private const string RemovalsRow = "removals";

@@ -16,21 +16,17 @@ internal sealed partial class AzureWalStorage : IWalStorage
     private const string TableName = "WalManifests";
     internal const string ManifestRow = "manifest";
 
-    // An earlier version would rewrite the manifest without the compacted segments. It finds an encoding that it does not know instead.
-    private const string CompactedPrefix = "Compacted";
-    private const string CompactedEncoding = "compacted log (upgrade this program)";
-
-    // The same for a log whose end may be in a journal: an earlier version would open it without its acknowledged records.
-    private const string JournalledPrefix = "Journalled";
-    private const string JournalledEncoding = "journalled log (upgrade this program)";
-
-    // The same for a manifest with pages: an earlier version would sweep the segments that they list.
+    // A row's properties have a prefix. Its plain encoding is a text that a program without that prefix rejects.
     private const string PagedPrefix = "Paged";
     private const string PagedEncoding = "paged log (upgrade this program)";
-
-    // The same for a directory with table segments: an earlier version would take them for lost blobs, and drop their list.
     private const string TablePrefix = "Table";
     private const string TableEncoding = "journals in a table (upgrade this program)";
+
+    // Only read, as are rows without a prefix.
+    private const string CompactedPrefix = "Compacted";
+    private const string CompactedEncoding = "compacted log (upgrade this program)";
+    private const string JournalledPrefix = "Journalled";
+    private const string JournalledEncoding = "journalled log (upgrade this program)";
 
     internal const string DirectoryPartition = "__journals";
     internal const string DirectoryRow = "directory";
@@ -126,16 +122,7 @@ internal sealed partial class AzureWalStorage : IWalStorage
     {
         // Term and owner also stand for themselves, for whoever looks at the table.
         var entity = new TableEntity(manifest.Channel, ManifestRow) { ["Term"] = manifest.Term, ["Owner"] = manifest.Owner };
-        var (prefix, encoding) = manifest.HasPages ? (PagedPrefix, PagedEncoding)
-            : manifest.IsJournalled ? (JournalledPrefix, JournalledEncoding)
-            : manifest.Compacted is not null ? (CompactedPrefix, CompactedEncoding)
-            : ("", null);
-        LargeValue.Write(entity, manifest, prefix);
-        if (encoding is not null)
-        {
-            (entity["Chunks"], entity["Encoding"]) = (0, encoding);
-        }
-
+        WriteValue(entity, manifest, PagedPrefix, PagedEncoding);
         return WriteAsync("write manifest", entity, expected, cancellationToken);
     }
 
@@ -161,12 +148,7 @@ internal sealed partial class AzureWalStorage : IWalStorage
     public Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken)
     {
         var entity = new TableEntity(DirectoryPartition, DirectoryRow);
-        LargeValue.Write(entity, directory, directory.UsesTable ? TablePrefix : "");
-        if (directory.UsesTable)
-        {
-            (entity["Chunks"], entity["Encoding"]) = (0, TableEncoding);
-        }
-
+        WriteValue(entity, directory, TablePrefix, TableEncoding);
         return WriteAsync("write journal directory", entity, expected, cancellationToken);
     }
 
@@ -253,10 +235,17 @@ internal sealed partial class AzureWalStorage : IWalStorage
         }
     }
 
+    private static void WriteValue<T>(TableEntity row, T value, string prefix, string encoding)
+    {
+        LargeValue.Write(row, value, prefix);
+        row["Chunks"] = 0;
+        row["Encoding"] = encoding;
+    }
+
     private static WalManifest Decode(TableEntity row) => Decode(
         row,
-        () => LargeValue.Read<WalManifest>(row, JournalledPrefix) ?? LargeValue.Read<WalManifest>(row, CompactedPrefix)
-            ?? LargeValue.Read<WalManifest>(row, PagedPrefix) ?? LargeValue.Read<WalManifest>(row));
+        () => LargeValue.Read<WalManifest>(row, PagedPrefix) ?? LargeValue.Read<WalManifest>(row, JournalledPrefix)
+            ?? LargeValue.Read<WalManifest>(row, CompactedPrefix) ?? LargeValue.Read<WalManifest>(row));
 
     private static JournalDirectory DecodeDirectory(TableEntity row) => Decode(
         row, () => LargeValue.Read<JournalDirectory>(row, TablePrefix) ?? LargeValue.Read<JournalDirectory>(row));

@@ -15,7 +15,7 @@ internal sealed record JournalDirectory(
 {
     public static JournalDirectory Empty { get; } = new(0, 1, [], new Dictionary<string, IReadOnlyList<Tenure>>(StringComparer.Ordinal));
 
-    /// <summary>A segment has been in the table. From then on sweeps look there, and versions before 0.4.0 reject the directory.</summary>
+    /// <summary>A segment has been in the table. From then on sweeps look there.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool UsesTable { get; init; }
 

@@ -28,7 +28,7 @@ internal enum JournalEntryKind : byte
 internal sealed record JournalEntry(
     JournalEntryKind Kind, string Channel, long Term, long FirstLsn, long LastLsn, ReadOnlyMemory<byte> Body)
 {
-    /// <summary>An incremental checkpoint passes for the state of a channel that cannot exist, which earlier versions skip.</summary>
+    /// <summary>An incremental checkpoint passes for the state of a channel that cannot exist.</summary>
     public const string CheckpointName = "/";
 
     public bool IsCheckpoint => Channel is CheckpointName;
@@ -120,7 +120,7 @@ internal static class JournalFormat
     /// <summary>Writes a block into <paramref name="block"/>, which has exactly its size.</summary>
     public static void Encode(Span<byte> block, long number, IReadOnlyList<JournalEntry> entries)
     {
-        // The summary passes for the state of a channel without a name, which earlier versions skip.
+        // The summary passes for the state of a channel without a name.
         var summary = block.Slice(SummaryOffset, EmptySummaryBytes + entries.Sum(HeaderSizeOf));
         WriteHeader(block[WalBatchCodec.HeaderSizeBytes..], new(JournalEntryKind.State, "", summary.Length, 0, 0, default), summary.Length);
         BinaryPrimitives.WriteInt64LittleEndian(summary, number);

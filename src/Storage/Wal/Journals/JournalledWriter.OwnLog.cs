@@ -26,7 +26,13 @@ public sealed partial class JournalledWriter
     /// <inheritdoc/>
     public WalManifest Manifest => _manifest;
 
-    /// <inheritdoc/>
+    /// <summary>The first LSN that is retained and was not given up: where the channel begins for its clients.</summary>
+    public long FirstWantedLsn => _manifest.FirstWantedLsn;
+
+    /// <summary>The first LSN that was not given up, retained or not.</summary>
+    public long WantedFromLsn => Math.Max(1, _manifest.WantedFromLsn);
+
+    /// <summary>What the channel holds now.</summary>
     public WalHistory History
     {
         get
@@ -46,13 +52,11 @@ public sealed partial class JournalledWriter
         }
     }
 
-    /// <inheritdoc/>
+    /// <summary>The bytes of all segments, compacted or not, and of unflushed batches.</summary>
     public long SizeBytes => (_own?.SizeBytes ?? _manifest.SealedBytes) + Unflushed.Bytes;
 
-    /// <inheritdoc/>
-    public bool IsListed => true;
-
-    SegmentLog? IWalWriter.Segments => _own;
+    /// <summary>The channel's own segments, once they are open at this term.</summary>
+    internal SegmentLog? Segments => _own;
 
     internal FlushProgress Progress
     {
@@ -71,10 +75,7 @@ public sealed partial class JournalledWriter
         }
     }
 
-    /// <summary>None: a successor begins with the state in the journal.</summary>
-    public int SegmentsBehind(long lsn) => 0;
-
-    /// <inheritdoc/>
+    /// <summary>What the channel's state must carry, so that the next leader finds any LSN with a short read.</summary>
     public WalSeekIndex? CaptureSeekIndex() => _shared.Logs.Index.Capture(
         _manifest, Unflushed.FlushedLsn is var flushedLsn && flushedLsn < LastDurableLsn ? _log.Windows.Encode(flushedLsn) : null);
 
@@ -82,24 +83,25 @@ public sealed partial class JournalledWriter
     public (long Lsn, long Offset) PlaceBefore(long lsn) =>
         lsn > Unflushed.FlushedLsn ? default : _shared.Logs.PlaceBefore(_manifest, lsn);
 
-    /// <inheritdoc/>
+    /// <summary>Lets reads start at what <see cref="PlaceBefore"/> gave an earlier leader.</summary>
     public void NotePlace(long lsn, long offset) => _shared.Logs.NotePlace(_manifest, lsn, offset);
 
-    /// <inheritdoc/>
+    /// <summary>The last LSN of the segments that an erasure deletes once a snapshot covers it; 0 where there are none.</summary>
     public long ObsoleteThroughLsn(long neededFromLsn, long heldFromLsn) =>
         WalRetention.ObsoleteThroughLsn(_manifest, neededFromLsn, heldFromLsn, Time.GetUtcNow());
 
-    /// <inheritdoc/>
+    /// <summary>Seals the open segment, unless it is empty, so that it can be compacted or deleted.</summary>
+    /// <exception cref="WalFencedException">Another opener has the channel.</exception>
+    /// <exception cref="WalFaultedException">Storage did not respond. The writer may have ended.</exception>
+    /// <exception cref="ObjectDisposedException">The writer was closed.</exception>
     public async Task RollAsync()
     {
         var own = await SegmentsAsync(isWhole: true, CancellationToken.None).ConfigureAwait(false);
         await WriteOrEndAsync(own.RollAsync).ConfigureAwait(false);
     }
 
-    Task<SegmentLog> IWalWriter.SegmentsAsync(bool isWhole, CancellationToken ct) => SegmentsAsync(isWhole, ct);
-
     // A successor reads the manifest after its hand-over, and claims it later. So a change counts if the channel is held after it.
-    async Task IWalWriter.ChangeAsync(Func<WalManifest, WalManifest> change, CancellationToken ct)
+    internal async Task ChangeAsync(Func<WalManifest, WalManifest> change, CancellationToken ct)
     {
         await (await SegmentsAsync(isWhole: false, ct).ConfigureAwait(false)).ChangeAsync(change, ct).ConfigureAwait(false);
         if (!(await _shared.Directory.ReadAsync(ct).ConfigureAwait(false)).Holds(_journal.Id, Channel, Term))
@@ -227,9 +229,8 @@ public sealed partial class JournalledWriter
 
     private async Task<SegmentLog> OpenOwnLogAsync()
     {
-        _fenced ??= await _shared.Segments.FenceForFlushesAsync(Channel, Term, _log.Owner, _log.OpenId, TermAt, _journal.Stop)
-            .ConfigureAwait(false);
-        var own = await _shared.Segments.ListAsync(_fenced with { Profile = Profile }, _journal.Stop).ConfigureAwait(false);
+        _fenced ??= await _shared.Segments.FenceAsync(Channel, Term, _log.Owner, _log.OpenId, TermAt, _journal.Stop).ConfigureAwait(false);
+        var own = await _shared.Segments.ListAsync(_fenced, Profile, _log.DamagedSnapshots, _journal.Stop).ConfigureAwait(false);
         _fenced = null;
         return own;
     }

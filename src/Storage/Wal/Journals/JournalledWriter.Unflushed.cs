@@ -24,7 +24,10 @@ public sealed partial class JournalledWriter : IJournalledReads, IUnflushedLog
 
     long IJournalledReads.FlushedLsn => Unflushed.FlushedLsn;
 
-    /// <inheritdoc/>
+    /// <summary>
+    /// Where a read from <paramref name="lsn"/> should pause. A journal's backlog lies between the batches of all other channels, so one
+    /// fetch could otherwise read a whole journal before it responds.
+    /// </summary>
     public long LastLsnNear(long lsn)
     {
         if (Unflushed.Backlog is not var (afterLsn, beforeLsn) || lsn >= beforeLsn)

@@ -1,6 +1,7 @@
 using Baton.Core.Journals;
 using Baton.Core.Metadata;
 using Baton.Core.Wal;
+using Baton.Storage.Wal.Cache;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.JournalWrites;
 using Baton.Storage.Wal.Unflushed;
@@ -9,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Baton.Storage.Wal.Journals;
 
-/// <summary>The one writer of a channel at its term, whose appends are durable when they are in the node's journal.</summary>
+/// <summary>The one writer of a channel at its term, whose appends are durable when they are in the node's journal. Thread-safe.</summary>
 /// <remarks>
 /// <code>
 /// from                      to          when
@@ -20,7 +21,7 @@ namespace Baton.Storage.Wal.Journals;
 /// any                       Ended       it is fenced otherwise, or a failure leaves the end of a blob unknown
 /// </code>
 /// </remarks>
-public sealed partial class JournalledWriter : IWalWriter, ICheckpointedLog
+public sealed partial class JournalledWriter : ILedLog, ICheckpointedLog, IAsyncDisposable
 {
     /// <summary>A larger state is left out of checkpoints. A successor then reads the channel's own snapshot.</summary>
     private const int MaxStateBytes = 8 * 1024 * 1024;
@@ -66,16 +67,19 @@ public sealed partial class JournalledWriter : IWalWriter, ICheckpointedLog
     /// <inheritdoc/>
     public long LastDurableLsn => Volatile.Read(ref _lastDurableLsn);
 
-    /// <inheritdoc/>
+    /// <summary>Bytes of records that wait for storage, including those in flight.</summary>
     public long QueuedBytes => _queue.WaitingBytes;
 
     /// <inheritdoc/>
     public Task<WalEnd> Ended => _ended.Task;
 
-    /// <inheritdoc/>
+    /// <summary>Storage has accepted an append of this node. An opening appends nothing, so it does not show that.</summary>
     public bool HasWritten => _journal.Appender.HasWritten;
 
-    /// <inheritdoc/>
+    /// <summary>
+    /// The blob that every successor so far had to seal before its first write; null while the writer changes segments, or has ended.
+    /// <c>WalStore.IsOpenAsync</c> therefore confirms the term without a table, as a successful append would.
+    /// </summary>
     public string? AppendBlob => _journal.Appender.BlobFor(Channel, Term);
 
     /// <summary>The <see cref="WalReplay.Target"/> that has the log's state: the opener's own, or that of the standby.</summary>
@@ -97,17 +101,18 @@ public sealed partial class JournalledWriter : IWalWriter, ICheckpointedLog
 
     private TimeProvider Time => _shared.Wal.Time;
 
-    /// <inheritdoc/>
+    /// <summary>Has <paramref name="observer"/> see every batch from the next one on; null ends it.</summary>
     public void Observe(IWalBatchObserver? observer) => _observer = observer;
 
-    /// <inheritdoc/>
+    /// <summary>Offers the channel's state to a journal, which writes it soon, and whenever a checkpoint needs it.</summary>
+    /// <param name="capture">The state as of a durable LSN that covers every append before the call; null if there is none.</param>
     public void OfferState(Func<CancellationToken, Task<WalSnapshot?>> capture)
     {
         _captureState = capture;
         _offersState = true;
     }
 
-    /// <inheritdoc/>
+    /// <summary>Has a journal write that state now. False where only a snapshot can hold it. Never fails.</summary>
     public async Task<bool> TrySaveStateAsync()
     {
         if (Profile.HasTail)
@@ -119,10 +124,16 @@ public sealed partial class JournalledWriter : IWalWriter, ICheckpointedLog
         return true;
     }
 
-    /// <inheritdoc/>
+    /// <summary>Halves the wait of a journal's next block, for a producer that can send no more until that is written.</summary>
     public void Hurry() => _journal.Hurry();
 
-    /// <inheritdoc/>
+    /// <summary>Gives records the next LSNs, in the order of the calls, and queues them. All become durable, or none.</summary>
+    /// <remarks>Encodes at once: the records and their payloads may be changed or reused when this returns. Allocates nothing.</remarks>
+    /// <exception cref="ArgumentException">No records, too many bytes for one batch, or a text that is no valid Unicode.</exception>
+    /// <exception cref="WalOverloadedException">Too much is waiting; nothing was queued. <see cref="WaitForRoomAsync"/> first.</exception>
+    /// <exception cref="WalFencedException">The writer has ended: another has the channel.</exception>
+    /// <exception cref="WalFaultedException">The writer has ended: the storage failed.</exception>
+    /// <exception cref="ObjectDisposedException">The writer was closed.</exception>
     public WalAppend Append(IReadOnlyList<WalRecord> records)
     {
         var append = _queue.Append(records, JournalFormat.MaxBodyBytes, out var sizeBytes, out var start);
@@ -130,7 +141,8 @@ public sealed partial class JournalledWriter : IWalWriter, ICheckpointedLog
         return append;
     }
 
-    /// <inheritdoc/>
+    /// <summary>Waits while too many bytes are queued. Of many that wait, the next <see cref="Append"/> may still come too late.</summary>
+    /// <exception cref="WalOverloadedException">There was no room within <see cref="WalOptions.QueueWaitMs"/>.</exception>
     public ValueTask WaitForRoomAsync(CancellationToken cancellationToken) => _queue.WaitForRoomAsync(cancellationToken);
 
     /// <summary>Takes no more appends, and writes what is queued. The journal holds the channel until it is flushed.</summary>

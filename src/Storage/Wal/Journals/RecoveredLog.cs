@@ -19,4 +19,8 @@ internal sealed record RecoveredLog(
     long FlushedLsn,
     long LastLsn,
     IReadOnlyList<Tenure> EarlierTenures,
-    JournalWindows Windows);
+    JournalWindows Windows)
+{
+    /// <summary>Snapshots that did not verify. They leave the manifest at the first flush, so that they push out no intact one.</summary>
+    public IReadOnlyList<WalSnapshotEntry> DamagedSnapshots { get; init; } = [];
+}

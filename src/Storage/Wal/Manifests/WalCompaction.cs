@@ -192,7 +192,7 @@ public sealed class WalCompaction
 
     private async Task BeginSegmentAsync(long firstLsn, CancellationToken cancellationToken)
     {
-        var segment = new WalSegment(From.Term, firstLsn) { Pass = _pass, FormatVersion = WalSegmentHeader.MirrorVersion };
+        var segment = new WalSegment(From.Term, firstLsn) { Pass = _pass, FormatVersion = WalSegmentHeader.CurrentVersion };
         var blob = segment.BlobName(From.Channel);
         _segments.Add(segment);
         _unlistedBlobs.Add(blob);
@@ -200,7 +200,7 @@ public sealed class WalCompaction
             .ConfigureAwait(false);
         (_blob, _batchLsn, _times) = (new WalBlobAppender(_storage.Segments, _retry, blob), firstLsn, null);
         _places = new SegmentPlaces(firstLsn);
-        var header = new WalSegmentHeader(From.Channel, From.Term, firstLsn, _time.GetUtcNow()) { Version = segment.FormatVersion };
+        var header = new WalSegmentHeader(From.Channel, From.Term, firstLsn, _time.GetUtcNow());
         _block.Write(header.Encode());
     }
 

@@ -8,7 +8,7 @@ namespace Baton.Storage.Wal.Manifests;
 /// <remarks>
 /// <para><b>Open</b> at term T: (1) read the manifest, refuse if its term is T or higher; (2) conditional update to T; (3) seal the tail
 /// segment, and meanwhile read the log; (4) read what has come into the tail since, to its final end; (5) create the new segment and
-/// write its header; (6) conditional update that adds it, beside the first appends. 5 begins beside 3, behind what was read by then:
+/// write its header; (6) conditional update that adds it. 5 begins beside 3, behind what was read by then:
 /// where 4 finds more, another segment is begun, and that one is litter.
 /// <b>Roll</b> is 3 to 6 under the writer's own term. <b>Snapshot</b> is: write and seal its blob, list it,
 /// delete those that it put out. <b>Trim</b> is: drop segments and raise the first LSN, delete them. <b>Pin</b> and <b>release</b>, by
@@ -28,7 +28,6 @@ namespace Baton.Storage.Wal.Manifests;
 /// after 3                  append sent before 3, answer lost         BlobIsSealed, its bytes are there: it counts, 4 reads it; the next one is fenced
 /// after 3                  append still on its way                   arrives at a sealed blob: refused; it never counted
 /// at 6                     —                                         another's OpenId means that an opener above T has passed its 2: this opener is fenced
-/// after 2                  its own step 6, response lost             6 may have come in before 2: an append beside it fails as unknown
 /// has trimmed since        roll: seal                               misses the blob, looks at the manifest, and is fenced: no damage
 /// has trimmed since        append, answer lost; read back            the blob is gone, what became of the append is not known: it faults, its owner opens again and looks
 ///
@@ -48,7 +47,7 @@ namespace Baton.Storage.Wal.Manifests;
 /// 1                        nothing has changed
 /// 2                        the manifest at a term that nobody writes under; the tail as it was
 /// 3, 4                     the tail sealed, not marked in the manifest: seals it again, reads it
-/// 5, or an append behind it  also a blob that is in no manifest: litter, its name holds a term that will never be used again
+/// 5                        also a blob that is in no manifest: litter, its name holds a term that will never be used again
 /// 6                        a tail without records
 /// a snapshot's blob        litter, for the same reason
 /// a snapshot's listing     a snapshot more; one that was put out and not deleted is litter
@@ -64,13 +63,12 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, DirectoryCli
     /// <param name="term">The term.</param>
     /// <param name="owner">Who opens.</param>
     /// <param name="openId">Which opening it is.</param>
-    /// <param name="isJournalled">The opener writes to a journal, and every later one must.</param>
+    /// <param name="entersJournal">Marks the log as journalled, for ever. A repair leaves the mark as it is.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <param name="isNew">Step 1 is left out. If there is a manifest after all, the insert conflicts, and the retry reads it.</param>
     /// <exception cref="WalTermRefusedException">The manifest's term is not below <paramref name="term"/>.</exception>
-    /// <exception cref="WalJournalledException">The log is journalled and the opener is not. Nothing was changed.</exception>
     public async Task<VersionedManifest> ClaimAsync(
-        string channel, long term, string owner, string openId, bool isJournalled, CancellationToken cancellationToken, bool isNew = false)
+        string channel, long term, string owner, string openId, bool entersJournal, CancellationToken cancellationToken, bool isNew = false)
     {
         return await RepeatableAsync(retry.RunAsync("claim the manifest", ReadAndClaimAsync, cancellationToken)).ConfigureAwait(false);
 
@@ -99,9 +97,9 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, DirectoryCli
             // A journalled log claims its manifest at its first flush, which may follow its topic's erasure.
             var mark = there.DeletedAt == WalDiscard.Condemned ? there.DeletedAt : null;
             var claimed = there with { Term = term, Owner = owner, OpenId = openId, Revision = there.Revision + 1, DeletedAt = mark };
-            if (there.IsJournalled != isJournalled)
+            if (entersJournal && !there.IsJournalled)
             {
-                claimed = isJournalled ? claimed with { JournalTerm = term } : throw new WalJournalledException(channel);
+                claimed = claimed with { JournalTerm = term };
             }
 
             if (there.Version < WalManifest.PresentVersion)
@@ -165,20 +163,14 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, DirectoryCli
     /// <summary>Step 5: an empty segment that begins at <paramref name="nextLsn"/>, in no manifest yet.</summary>
     /// <param name="held">The manifest.</param>
     /// <param name="nextLsn">Where it begins.</param>
-    /// <param name="formatVersion">
-    /// The version that it needs at least. A log keeps to the newest that it has: whoever cannot read all of it is told at once.
-    /// </param>
     /// <param name="recordTerm">The term of the records that it will hold.</param>
     /// <param name="cancellationToken">Gives up.</param>
     public async Task<WalSegmentAppender> CreateSegmentAsync(
-        WalManifest held, long nextLsn, ushort formatVersion, long recordTerm, CancellationToken cancellationToken)
+        WalManifest held, long nextLsn, long recordTerm, CancellationToken cancellationToken)
     {
-        // Flushed batches are not decoded, so they may be of any version. Programs that lack one refuse a journalled log anyway.
         var segment = new WalSegment(held.Term, nextLsn)
         {
-            FormatVersion = held.IsJournalled
-                ? WalSegmentHeader.MirrorVersion
-                : held.Segments.Select(s => s.FormatVersion).Append(formatVersion).Max(),
+            FormatVersion = WalSegmentHeader.CurrentVersion,
             InheritedTerm = recordTerm == held.Term ? 0 : recordTerm,
         };
         var blob = segment.BlobName(held.Channel);
@@ -189,11 +181,7 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, DirectoryCli
     /// <summary>The rest of step 5: its header, without which no manifest may have it.</summary>
     public Task WriteHeaderAsync(WalManifest held, WalSegmentAppender segment, CancellationToken cancellationToken) =>
         segment.AppendAsync(
-            new WalSegmentHeader(held.Channel, held.Term, segment.Segment.FirstLsn, time.GetUtcNow())
-            {
-                Version = Math.Max(WalSegmentHeader.FirstVersion, segment.Segment.FormatVersion),
-            }.Encode(),
-            cancellationToken);
+            new WalSegmentHeader(held.Channel, held.Term, segment.Segment.FirstLsn, time.GetUtcNow()).Encode(), cancellationToken);
 
     /// <summary>
     /// Step 6: the new segment comes into the manifest behind <paramref name="sealedTail"/>, which that then shows with its end.
@@ -258,7 +246,6 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, DirectoryCli
         CancellationToken cancellationToken,
         Func<WalManifest, Task<WalManifest>>? foldAsync = null)
     {
-        var isUncertain = false;
         return retry.RunAsync("write the manifest", _ => ChangeOnceAsync(), cancellationToken);
 
         async Task<WalChange> ChangeOnceAsync()
@@ -281,20 +268,10 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, DirectoryCli
             }
             catch (WalStorageUncertainException failure)
             {
-                (lost, isUncertain) = (failure, true);
+                lost = failure;
             }
 
-            VersionedManifest there;
-            try
-            {
-                there = check(await ReadAsync(next.Channel, cancellationToken).ConfigureAwait(false));
-            }
-            catch (WalFencedException fenced) when (isUncertain)
-            {
-                fenced.IsChangeUncertain = true;
-                throw;
-            }
-
+            var there = check(await ReadAsync(next.Channel, cancellationToken).ConfigureAwait(false));
             if (there.ETag != from.ETag)
             {
                 // Somebody's change is in. If it is this one, what it was worked out from still tells what it dropped; if not, no copy of it can come in any more.

@@ -21,7 +21,7 @@ internal sealed class WalRecovery(
     // Besides the one that is being read. A leadership of no long life leaves a short segment: an opening would wait for many of them, one after the other.
     private const int SegmentsAhead = 8;
 
-    /// <summary>In a log with <see cref="RecentPlaces"/>: enough for all blocks that a paced log has after its snapshot.</summary>
+    /// <summary>In a log with <see cref="WalManifest.RecentPlaces"/>: enough for all blocks after its snapshot.</summary>
     private const int RangesAhead = 64;
 
     /// <summary>The first read behind the last place, where the end is not known.</summary>
@@ -166,7 +166,7 @@ internal sealed class WalRecovery(
     private IEnumerable<WalSegmentReader> ReadersOf(WalManifest manifest, WalSegment segment, long fromLsn, LogProfile profile)
     {
         var (start, places) = (StartOf(manifest, segment, fromLsn), index.Of(manifest.Channel, segment));
-        foreach (var place in RecentPlaces.In(manifest, segment))
+        foreach (var place in RecentPlacesIn(manifest, segment))
         {
             places.Note(place, always: true);
             if (place.Lsn > fromLsn)
@@ -184,6 +184,13 @@ internal sealed class WalRecovery(
         WalSegmentReader ReaderOf(WalSegment part, int firstBytes) =>
             new(storage, retry, manifest.Channel, part, start, rangeBytes) { FirstRangeBytes = firstBytes };
     }
+
+    // A place names its segment's term, so a repair voids it.
+    private static IEnumerable<WalSegmentPlace> RecentPlacesIn(WalManifest manifest, WalSegment segment) =>
+        from row in WalSeekIndex.DecodeRows(manifest.RecentPlaces, width: 3)
+        let place = new WalSegmentPlace(row[1], row[2])
+        where row[0] == segment.Term && place.Lsn > segment.FirstLsn && !(place.Lsn > segment.LastLsn)
+        select place;
 
     /// <summary>Reads <paramref name="segment"/> to its end, and hands on what is not below <paramref name="fromLsn"/>.</summary>
     private async Task<WalSegment> ReadAsync(

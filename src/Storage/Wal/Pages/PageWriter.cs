@@ -27,7 +27,6 @@ namespace Baton.Storage.Wal.Pages;
 /// compaction, a repair       unfold the list, and fold the new one within their own conditional update
 /// a deleted topic            keeps its pages until its manifest is emptied, so an undelete finds them
 /// a lost or damaged page     its next reader rebuilds it: see PageRebuild
-/// an earlier version         cannot decode the row, and changes nothing
 /// </code>
 /// </remarks>
 internal sealed class PageWriter(WalDependencies wal, PageReader reader)

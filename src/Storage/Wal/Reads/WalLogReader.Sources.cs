@@ -39,7 +39,7 @@ internal sealed partial class WalLogReader
     public ILedLog? Led(string channel) => _held.GetValueOrDefault(channel)?.Writer;
 
     /// <summary>An empty cache of a led log, for <see cref="Hold"/>.</summary>
-    public CachedLog NewCachedLog(ILedLog writer, IJournalledReads? journalled) => new(writer, journalled, Cache, Ranges);
+    public CachedLog NewCachedLog(ILedLog writer, IJournalledReads journalled) => new(writer, journalled, Cache, Ranges);
 
     /// <summary>Reads of the channel use this log, until it is forgotten.</summary>
     public void Hold(CachedLog log)
@@ -135,7 +135,7 @@ internal sealed partial class WalLogReader
         WalReadKind kind, CachedLog log, long lsn, long throughLsn, long readBytes, CancellationToken ct)
     {
         var loading = kind != WalReadKind.Position ? log.LoadAsync(lsn, throughLsn, kind == WalReadKind.Compacted, readBytes, ct)
-            : lsn > log.StoredLsn ? log.Journalled!.ReadAsync(lsn, lsn, bytes: 0, isContinued: false).WaitAsync(ct)
+            : lsn > log.StoredLsn ? log.Journalled.ReadAsync(lsn, lsn, bytes: 0, isContinued: false).WaitAsync(ct)
             : null;
         if (loading is not null && await loading.ConfigureAwait(false) is var loaded && loaded.Any(b => b.Holds(lsn)))
         {
@@ -152,7 +152,7 @@ internal sealed partial class WalLogReader
             throw new JournalTail(log.Channel, []).Missing(lsn, log.StoredLsn);
         }
 
-        return await log.Journalled!.LoadAsync(lsn).WaitAsync(ct).ConfigureAwait(false);
+        return await log.Journalled.LoadAsync(lsn).WaitAsync(ct).ConfigureAwait(false);
     }
 
     private async IAsyncEnumerable<WalRawBatch> UnheldBatchesAsync(

@@ -36,7 +36,7 @@ internal sealed partial class WalLogReader(
         }
 
         var held = _held.GetValueOrDefault(manifest.Channel);
-        held?.Journalled?.Note(manifest);
+        held?.Journalled.Note(manifest);
         held?.FollowManifest();
     }
 

@@ -1,11 +1,11 @@
 using System.Runtime.CompilerServices;
 using Baton.Core.Topics;
 using Baton.Core.Wal;
+using Baton.Storage.Wal.Cache;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Manifests;
 using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Reads;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Wal.Removals;
 
@@ -24,7 +24,7 @@ public sealed class RemovedRecords
     private long NowMs => _wal.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Call it before the log's start moves forward to <paramref name="lsn"/>.</summary>
-    public async Task<WalRemovals> RecordStartAsync(IWalWriter log, long lsn, Removal removal, long windowMs, CancellationToken ct)
+    public async Task<WalRemovals> RecordStartAsync(ILedLog log, long lsn, Removal removal, long windowMs, CancellationToken ct)
     {
         var manifest = await UnfoldAsync(log.Manifest, ct).ConfigureAwait(false);
         return await ChangeAsync(log, manifest, Record, ct).ConfigureAwait(false);
@@ -39,7 +39,7 @@ public sealed class RemovedRecords
     }
 
     /// <summary>Call it before a pass of compaction through <paramref name="lsn"/> is listed.</summary>
-    public async Task<WalRemovals> RecordPassAsync(IWalWriter log, long lsn, Removal removal, long windowMs, CancellationToken ct)
+    public async Task<WalRemovals> RecordPassAsync(ILedLog log, long lsn, Removal removal, long windowMs, CancellationToken ct)
     {
         var manifest = await UnfoldAsync(log.Manifest, ct).ConfigureAwait(false);
         return await ChangeAsync(log, manifest, row => row.WithGeneration(manifest, CompactedOf(manifest), lsn, removal, windowMs), ct)
@@ -47,7 +47,7 @@ public sealed class RemovedRecords
     }
 
     /// <summary>Erases the records of the last removal that <paramref name="isOver"/> picks, and of all before it.</summary>
-    public Task<WalRemovals> EraseAsync(IWalWriter log, Func<Removal, bool> isOver, CancellationToken ct)
+    public Task<WalRemovals> EraseAsync(ILedLog log, Func<Removal, bool> isOver, CancellationToken ct)
     {
         var manifest = log.Manifest;
         return ChangeAsync(
@@ -55,7 +55,7 @@ public sealed class RemovedRecords
     }
 
     /// <summary>Makes now the earliest time that can be restored.</summary>
-    public Task<WalRemovals> RestartAsync(IWalWriter log, CancellationToken ct)
+    public Task<WalRemovals> RestartAsync(ILedLog log, CancellationToken ct)
     {
         var manifest = log.Manifest;
         return ChangeAsync(log, manifest, row => row.Restarted(manifest, NowMs), ct);
@@ -125,7 +125,7 @@ public sealed class RemovedRecords
 
     /// <summary>Changes the row, and then deletes the blobs that it has given up.</summary>
     private async Task<WalRemovals> ChangeAsync(
-        IWalWriter log, WalManifest manifest, Func<WalRemovals, WalRemovals> change, CancellationToken ct)
+        ILedLog log, WalManifest manifest, Func<WalRemovals, WalRemovals> change, CancellationToken ct)
     {
         var (before, now) = await _rows.ChangeAsync(log.Channel, Change, ct).ConfigureAwait(false);
         if (before.Blobs.Except(now.Blobs).ToArray() is { Length: > 0 } released

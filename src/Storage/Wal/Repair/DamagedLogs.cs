@@ -97,9 +97,8 @@ public sealed class DamagedLogs
     public async Task<LogRewrite> BeginRewriteAsync(string channel, long term, string owner, CancellationToken ct)
     {
         await _rows.ReplaceAsync(channel, ct).ConfigureAwait(false);
-        var isJournalled = await _wal.ReadManifestAsync(channel, ct).ConfigureAwait(false) is { IsJournalled: true };
         var openId = _ids.NewGuid().ToString("N");
-        var held = await _fence.ClaimAsync(channel, term, owner, openId, isJournalled, ct).ConfigureAwait(false);
+        var held = await _fence.ClaimAsync(channel, term, owner, openId, entersJournal: false, ct).ConfigureAwait(false);
         await _directory.ReadAsync(ct).ConfigureAwait(false);
         var directory = await _directory.ChangeAsync(
             d => LogRewrite.NotOvertaken(d, held.Manifest).TenuresOf(channel) is [.., var last]

@@ -159,7 +159,7 @@ public sealed class LogRewrite
             Ranges = null,
             Times = part.Segment.Times is { } times ? times with { RecordBytes = null } : null,
             Pass = part.IsCompacted ? 1 : 2,
-            FormatVersion = WalSegmentHeader.MirrorVersion,
+            FormatVersion = WalSegmentHeader.CurrentVersion,
             SealedAt = part.Segment.SealedAt ?? _wal.Time.GetUtcNow(),
         };
         var blob = segment.BlobName(Manifest.Channel);

@@ -229,7 +229,7 @@ internal sealed class ManifestRebuild(WalDependencies wal, string channel, Func<
             LastLsn = end.Lsn - 1,
             LengthBytes = end.Offset,
             SealedAt = wal.Time.GetUtcNow(),
-            FormatVersion = WalSegmentHeader.MirrorVersion,
+            FormatVersion = WalSegmentHeader.CurrentVersion,
             Places = places.Encode(end.Offset),
             Times = isIndexed && index.Ranges.Count > 0 ? SegmentTimes.Of(index.Ranges) : null,
         };

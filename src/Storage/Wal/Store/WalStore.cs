@@ -131,29 +131,6 @@ public sealed class WalStore
     }
 
     /// <summary>
-    /// Takes a channel over: whoever wrote to it before can append no more, and the newest usable snapshot and every record behind it are
-    /// handed on in order.
-    /// </summary>
-    /// <param name="channel">The channel.</param>
-    /// <param name="term">The term; must be above the channel's present one.</param>
-    /// <param name="owner">Who opens, for people to read.</param>
-    /// <param name="replay">Is given the log before this returns; null to take the channel over without looking at what it holds.</param>
-    /// <param name="cancellationToken">Gives up; the channel is then in need of another, higher, opening.</param>
-    /// <returns>
-    /// The writer. It may be fenced or faulted already, since the last step, by which the new segment comes into the manifest, goes on
-    /// beside the first appends: then none of them is acknowledged.
-    /// </returns>
-    /// <exception cref="WalTermRefusedException">The channel's term is not below <paramref name="term"/>.</exception>
-    /// <exception cref="WalFencedException">Another opener came in between.</exception>
-    /// <exception cref="WalDamagedException">
-    /// The log cannot be read to its end, or its beginning is deleted and no snapshot can be used.
-    /// </exception>
-    /// <exception cref="WalFaultedException">The storage did not answer.</exception>
-    /// <exception cref="WalJournalledException">Only a journal can open it. Nothing was changed or replayed.</exception>
-    public Task<WalWriter> OpenAsync(string channel, long term, string owner, WalReplay? replay, CancellationToken cancellationToken) =>
-        _segments.OpenAsync(channel, term, owner, Ids.NewGuid().ToString("N"), replay, cancellationToken);
-
-    /// <summary>
     /// Records in order, checked, from <paramref name="fromLsn"/> to <paramref name="throughLsn"/> or to the present end of the log.
     /// </summary>
     /// <exception cref="WalTrimmedException"><paramref name="fromLsn"/> is below the retained history.</exception>
@@ -259,7 +236,7 @@ public sealed class WalStore
         async Task<long> ListedTermAsync() => (await Directory.RefreshAsync(cancellationToken).ConfigureAwait(false)).TermOf(channel);
     }
 
-    /// <summary>Whether a writer's <see cref="IWalWriter.AppendBlob"/> still accepts appends. It makes one attempt.</summary>
+    /// <summary>Whether a writer's <see cref="JournalledWriter.AppendBlob"/> still accepts appends. It makes one attempt.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
     public Task<bool> IsOpenAsync(string blob, CancellationToken cancellationToken) =>
         new WalRetry(new WalOptions { MaxAttempts = 1 }, Wal.Time)

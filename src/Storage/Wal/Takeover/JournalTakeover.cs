@@ -252,6 +252,7 @@ internal sealed partial class JournalTakeover(
             try
             {
                 var read = await recovery.ReplayAsync(manifest, replay, progress, node.Stop).ConfigureAwait(false);
+                request.DamagedSnapshots = read.DamagedSnapshots;
                 return (manifest, read.NextLsn - 1);
             }
             catch (WalDamagedException damage)
@@ -332,7 +333,10 @@ internal sealed partial class JournalTakeover(
     {
         var (request, manifest, flushedLsn, lastLsn, windows) = replayed;
         Tenure[] earlier = [.. Earlier(request).Where(t => t.Term >= manifest.JournalTerm)];
-        var log = new RecoveredLog(manifest, request.Term, node.Owner, request.OpenId, flushedLsn, lastLsn, earlier, windows);
+        var log = new RecoveredLog(manifest, request.Term, node.Owner, request.OpenId, flushedLsn, lastLsn, earlier, windows)
+        {
+            DamagedSnapshots = request.DamagedSnapshots,
+        };
         var outline = request.Profile.HasTail ? UnflushedTail.OutlineOf : request.Replay.Outline;
         var writer = new JournalledWriter(shared, journal, log)
         {

@@ -11,8 +11,8 @@ namespace Baton.Storage.Wal.Takeover;
 /// <summary>
 /// Opens channels in a node's journal: the one place where it is decided which journal may write a channel.
 /// <para>
-/// A new channel gets no blob before its first flush. Its claim is one call, which inserts its manifest, and keeps other nodes from opening
-/// it outside the journal. Rows of different channels cannot share a table transaction, so claims are not batched.
+/// A new channel gets no blob before its first flush. Its claim is one call, which inserts its manifest. Rows of different channels
+/// cannot share a table transaction, so claims are not batched.
 /// </para>
 /// </summary>
 /// <remarks>
@@ -29,7 +29,7 @@ namespace Baton.Storage.Wal.Takeover;
 /// <code>
 /// stopped …                         the next successor finds                    and so
 /// with a block in flight            the block whole, torn or not at all         seals, and reads the whole ones
-/// in 1, after the claim             a marked manifest and no tenure             claims and seals again; older nodes refuse the log
+/// in 1, after the claim             a marked manifest and no tenure             claims and seals again
 /// after 2, 3 or 4                   a tenure without a state, or an empty one   seals the tenure before too, and takes its state
 /// in 5                              a state or none                             comes to the same records either way
 /// in a roll, or before the first    a segment that is not listed                nothing in it counts; it is swept with its journal
@@ -62,6 +62,7 @@ public sealed class NodeJournal : IAsyncDisposable
     private List<OpenRequest> _pending = [];
     private Task _handingOver = Task.CompletedTask;
     private int _openings;
+    private int _openingsWaiting;
     private bool _isHandingOver;
     private string _openId;
 
@@ -81,6 +82,9 @@ public sealed class NodeJournal : IAsyncDisposable
 
     /// <summary>Bytes that are in memory and in the journal, and not yet in their channels' own logs.</summary>
     public long UnflushedBytes => Current?.UnflushedBytes ?? 0;
+
+    /// <summary>Openings that need storage calls of their own, and wait behind others.</summary>
+    public int OpeningsWaiting => Volatile.Read(ref _openingsWaiting);
 
     /// <summary>Prepares takeovers, if somebody refreshes it.</summary>
     public JournalStandby Standby { get; }
@@ -171,14 +175,22 @@ public sealed class NodeJournal : IAsyncDisposable
     internal async Task EnterOpeningAsync(OpenRequest request)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(Stop, request.Withdrawn);
-        await Opening.WaitAsync(either.Token).ConfigureAwait(false);
+        Interlocked.Increment(ref _openingsWaiting);
+        try
+        {
+            await Opening.WaitAsync(either.Token).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _openingsWaiting);
+        }
     }
 
-    /// <summary>Fences a leader that writes to the channel's own log, and keeps all later ones from doing so.</summary>
+    /// <summary>Fences a leader of up to 0.10.0 that appends to the channel's own log, and keeps all later ones from doing so.</summary>
     internal async Task<WalManifest> ClaimAsync(OpenRequest request)
     {
         var (manifest, _) = await _fence
-            .ClaimAsync(request.Channel, request.Term, Owner, request.OpenId, isJournalled: true, Stop, isNew: request.Term == 1)
+            .ClaimAsync(request.Channel, request.Term, Owner, request.OpenId, entersJournal: true, Stop, isNew: request.Term == 1)
             .ConfigureAwait(false);
         try
         {

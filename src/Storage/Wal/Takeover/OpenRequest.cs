@@ -25,6 +25,9 @@ internal sealed class OpenRequest(string channel, long term, string openId, WalR
     /// <summary>The manifest is claimed and marked as journalled, and its tail is sealed.</summary>
     public bool IsClaimed { get; set; }
 
+    /// <inheritdoc cref="RecoveredLog.DamagedSnapshots"/>
+    public IReadOnlyList<WalSnapshotEntry> DamagedSnapshots { get; set; } = [];
+
     public TaskCompletionSource<JournalledWriter> Opened { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Ends a step in the trace of the failover, where there is one.</summary>

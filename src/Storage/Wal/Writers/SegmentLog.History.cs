@@ -3,7 +3,7 @@ using Baton.Storage.Wal.Manifests;
 
 namespace Baton.Storage.Wal.Writers;
 
-/// <content>Changes of the retained history, for <see cref="WalWriterHistory"/>. The first segment is listed by then.</content>
+/// <content>Changes of the retained history.</content>
 internal sealed partial class SegmentLog
 {
     // One change at a time: snapshots are then listed in the order of their LSNs, which the sweep relies on.

@@ -9,9 +9,9 @@ using Microsoft.Extensions.Logging;
 namespace Baton.Storage.Wal.Writers;
 
 /// <summary>
-/// A channel's own segments and manifest, held at one term. A <see cref="WalWriter"/> appends its batches here, and a journalled channel
-/// its flushes. After a failed append or roll the log's end is unknown, so it takes no other: only a new term may open it again. A roll
-/// that lacks only its listing is the exception: the next append or roll completes it first.
+/// A channel's own segments and manifest, held at one term, to which its leader flushes. After a failed append or roll the log's end is
+/// unknown, so it takes no other: only a new term may open it again. A roll that lacks only its listing is the exception: the next append
+/// or roll completes it first.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never asked for holds nothing to dispose.")]
 internal sealed partial class SegmentLog
@@ -27,7 +27,7 @@ internal sealed partial class SegmentLog
     private Exception? _failure;
     private long _lastLsn;
 
-    /// <summary>Begins the last step of an opening. <paramref name="stop"/> cancels that, and all appends and rolls.</summary>
+    /// <summary>A log whose new segment is listed. <paramref name="stop"/> cancels all appends and rolls.</summary>
     public SegmentLog(
         FencedLog fenced, WalDependencies wal, WalFence fence, WalLogReader reader, WalHistoryKeeper history, CancellationToken stop)
     {
@@ -37,20 +37,16 @@ internal sealed partial class SegmentLog
         _history = history;
         _stop = stop;
         _held = fenced.Held;
-        Profile = fenced.Profile;
         _appender = fenced.Appender;
         _lastLsn = fenced.Appender.Segment.FirstLsn - 1;
-        Listed = ListAsync(fenced);
+        _reader.Note(fenced.Held.Manifest);
     }
 
     public string Channel => Manifest.Channel;
 
     public long Term => Manifest.Term;
 
-    public LogProfile Profile { get; }
-
-    /// <summary>The first segment comes into the manifest beside its first append. Nothing in it counts before.</summary>
-    public Task Listed { get; }
+    public LogProfile Profile { get; init; } = LogProfile.Default;
 
     /// <summary>The last LSN that the segments have; 0 if the log is empty.</summary>
     public long LastLsn => Volatile.Read(ref _lastLsn);
@@ -65,26 +61,8 @@ internal sealed partial class SegmentLog
         }
     }
 
-    /// <inheritdoc cref="IWalWriter.AppendBlob"/>
-    public string? AppendBlob =>
-        Listed.IsCompletedSuccessfully && _failure is null && _unlistedRoll is null ? _appender.Segment.BlobName(Channel) : null;
-
     /// <summary>The bytes of all segments, compacted or not.</summary>
     public long SizeBytes => Manifest.SealedBytes + _appender.Length;
-
-    /// <inheritdoc cref="IWalWriter.SegmentsBehind"/>
-    public int SegmentsBehind(long lsn) => Manifest.Segments.Count(s => s != _appender.Segment && (!s.Sealed || s.LastLsn > lsn));
-
-    /// <summary>Appends the next batch of this term.</summary>
-    /// <returns>Whether nothing can still be reading from its bytes.</returns>
-    /// <exception cref="WalFencedException">Another opener has the channel.</exception>
-    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
-    public Task<bool> AppendAsync(WalRawBatch batch, ushort formatVersion, RecentPlaces? recentPlaces) => InOrderAsync(async () =>
-    {
-        var sentOnce = await WriteAsync([batch], batch.Bytes, formatVersion).ConfigureAwait(false);
-        recentPlaces?.Appended(_appender, new WalSegmentPlace(batch.FirstLsn, _appender.Length - batch.Bytes.Length));
-        return sentOnce;
-    });
 
     /// <summary>Appends the next batches, all of one term, as one block. Their bytes and their term stay as replicas know them.</summary>
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
@@ -99,27 +77,23 @@ internal sealed partial class SegmentLog
             filled += batch.Bytes.Length;
         }
 
-        if (await InOrderAsync(() => WriteAsync(batches, block.AsMemory(0, filled), formatVersion: 0)).ConfigureAwait(false))
+        if (await InOrderAsync(() => WriteAsync(batches, block.AsMemory(0, filled))).ConfigureAwait(false))
         {
             ArrayPool<byte>.Shared.Return(block);
         }
     }
 
-    /// <inheritdoc cref="IWalWriter.RollAsync"/>
+    /// <summary>Seals the open segment, unless it is empty.</summary>
     public Task RollAsync() => InOrderAsync(async () =>
     {
         var hasRecords = _appender.Blocks > 1;
         if (hasRecords)
         {
-            await RollAsync(LastLsn + 1, formatVersion: 0, Term).ConfigureAwait(false);
+            await RollAsync(LastLsn + 1, Term).ConfigureAwait(false);
         }
 
         return hasRecords;
     });
-
-    private async Task ListAsync(FencedLog fenced) => Hold(
-        await _fence.ListSegmentAsync(fenced.Held, fenced.SealedTail, fenced.Appender.Segment, fenced.DamagedSnapshots, _stop)
-            .ConfigureAwait(false));
 
     private async Task<bool> InOrderAsync(Func<Task<bool>> change)
     {
@@ -145,16 +119,15 @@ internal sealed partial class SegmentLog
         }
     }
 
-    private async Task<bool> WriteAsync(IReadOnlyList<WalRawBatch> batches, ReadOnlyMemory<byte> block, ushort formatVersion)
+    private async Task<bool> WriteAsync(IReadOnlyList<WalRawBatch> batches, ReadOnlyMemory<byte> block)
     {
         if (batches is not [var first, ..] || first.FirstLsn != LastLsn + 1)
         {
             throw new WalFaultedException($"The batches of channel '{Channel}' do not follow LSN {LastLsn}.");
         }
 
-        await RollIfDueAsync(first.FirstLsn, block.Length, formatVersion, first.Term).ConfigureAwait(false);
+        await RollIfDueAsync(first.FirstLsn, block.Length, first.Term).ConfigureAwait(false);
         var sentOnce = await AppendBlockAsync(first.FirstLsn, block).ConfigureAwait(false);
-        await Listed.ConfigureAwait(false);
         var offset = _appender.Length - block.Length;
         var places = _reader.Index.Of(Channel, _appender.Segment);
         foreach (var batch in batches)
@@ -176,8 +149,7 @@ internal sealed partial class SegmentLog
         }
         catch (WalFencedException refused) when (refused.IsBlobMissing)
         {
-            await Listed.ConfigureAwait(false);
-            await RollAsync(firstLsn, _appender.Segment.FormatVersion, _appender.Segment.RecordTerm).ConfigureAwait(false);
+            await RollAsync(firstLsn, _appender.Segment.RecordTerm).ConfigureAwait(false);
 
             // An empty segment comes back under its name, without the change of the manifest that would meet a successor.
             await _fence.ReadHeldAsync(_held.Manifest, _stop).ConfigureAwait(false);
@@ -185,16 +157,16 @@ internal sealed partial class SegmentLog
         }
     }
 
-    // A segment without records cannot be followed by another: the first batch of a Kafka client may so be in one of the first version.
-    private Task RollIfDueAsync(long nextLsn, long blockBytes, ushort formatVersion, long recordTerm) =>
+    // A segment without records cannot be followed by another.
+    private Task RollIfDueAsync(long nextLsn, long blockBytes, long recordTerm) =>
         _appender.Blocks > 1
-        && (formatVersion > _appender.Segment.FormatVersion || recordTerm != _appender.Segment.RecordTerm || _appender.IsFull
+        && (recordTerm != _appender.Segment.RecordTerm || _appender.IsFull
             || _appender.Blocks >= _wal.Options.MaxSegmentBlocks || _appender.Length + blockBytes > _wal.Options.MaxSegmentBytes)
-            ? RollAsync(nextLsn, formatVersion, recordTerm)
+            ? RollAsync(nextLsn, recordTerm)
             : Task.CompletedTask;
 
     // Nothing of the new segment is appended before the manifest has it.
-    private async Task RollAsync(long nextLsn, ushort formatVersion, long recordTerm)
+    private async Task RollAsync(long nextLsn, long recordTerm)
     {
         var ended = _reader.Index.WithPlaces(Channel, _appender.Segment with { LastLsn = nextLsn - 1, LengthBytes = _appender.Length });
         try
@@ -212,7 +184,7 @@ internal sealed partial class SegmentLog
             }
         }
 
-        var next = await _fence.CreateSegmentAsync(_held.Manifest, nextLsn, formatVersion, recordTerm, _stop).ConfigureAwait(false);
+        var next = await _fence.CreateSegmentAsync(_held.Manifest, nextLsn, recordTerm, _stop).ConfigureAwait(false);
         await _fence.WriteHeaderAsync(_held.Manifest, next, _stop).ConfigureAwait(false);
         _unlistedRoll = (ended, next);
         await ListRollAsync().ConfigureAwait(false);
@@ -234,13 +206,8 @@ internal sealed partial class SegmentLog
     }
 }
 
-/// <summary>A log after step 5 of <see cref="WalFence"/>.</summary>
-/// <param name="Held">Its claimed manifest.</param>
+/// <summary>A log after step 5 or 6 of <see cref="WalFence"/>.</summary>
+/// <param name="Held">Its manifest.</param>
 /// <param name="SealedTail">The previous holder's last segment with its end; null if there was none.</param>
-/// <param name="Appender">The new segment, which the manifest does not list yet.</param>
-/// <param name="DamagedSnapshots">Snapshots that did not verify.</param>
-internal sealed record FencedLog(
-    VersionedManifest Held, WalSegment? SealedTail, WalSegmentAppender Appender, IReadOnlyList<WalSnapshotEntry> DamagedSnapshots)
-{
-    public LogProfile Profile { get; init; } = LogProfile.Default;
-}
+/// <param name="Appender">The new segment.</param>
+internal sealed record FencedLog(VersionedManifest Held, WalSegment? SealedTail, WalSegmentAppender Appender);

@@ -9,25 +9,31 @@ namespace Baton.Storage.Wal.Writers;
 /// <summary>Opens the own segments of channels, by the steps of <see cref="WalFence"/>, or only finds their end.</summary>
 internal sealed class SegmentLogs(WalDependencies wal, WalFence fence, WalLogReader reader, WalRecovery recovery, WalHistoryKeeper history)
 {
-    /// <summary>Opens a log outside the journals.</summary>
-    public async Task<WalWriter> OpenAsync(string channel, long term, string owner, string openId, WalReplay? replay, CancellationToken ct)
+    /// <summary>Fences a channel's own log. <paramref name="termAt"/> gives the term of the record at an LSN.</summary>
+    public async Task<FencedLog> FenceAsync(
+        string channel, long term, string owner, string openId, Func<long, long> termAt, CancellationToken stop)
     {
-        var fenced = await FenceAsync(channel, term, owner, openId, replay, termAt: null, ct).ConfigureAwait(false);
-        fenced = fenced with { Profile = replay?.Profile ?? LogProfile.Default };
-        return new WalWriter(stop => new SegmentLog(fenced, wal, fence, reader, history, stop), wal, reader);
+        var held = await fence.ClaimAsync(channel, term, owner, openId, entersJournal: true, stop).ConfigureAwait(false);
+        reader.Note(held.Manifest);
+        var (recovered, segment) = await SettleAsync(held.Manifest, termAt, stop).ConfigureAwait(false);
+        wal.Logger.LogDebug(
+            "Opened channel {Channel} at term {Term} for {Owner}: next LSN {NextLsn}, {Segments} segments",
+            channel,
+            term,
+            owner,
+            recovered.NextLsn,
+            held.Manifest.Segments.Count + 1);
+        var tail = recovered.Tail is null ? null : reader.Index.WithPlaces(channel, recovered.Tail);
+        return new FencedLog(held, tail, segment);
     }
 
-    /// <summary>Fences the own log of a journalled channel. <paramref name="termAt"/> gives the term of the record at an LSN.</summary>
-    public Task<FencedLog> FenceForFlushesAsync(
-        string channel, long term, string owner, string openId, Func<long, long> termAt, CancellationToken stop) =>
-        FenceAsync(channel, term, owner, openId, replay: null, termAt, stop);
-
-    /// <summary>Lists the new segment of such a log, which completes its opening.</summary>
-    public async Task<SegmentLog> ListAsync(FencedLog fenced, CancellationToken stop)
+    /// <summary>Lists the new segment of such a log, which completes its opening, and drops the snapshots that did not verify.</summary>
+    public async Task<SegmentLog> ListAsync(
+        FencedLog fenced, LogProfile profile, IReadOnlyList<WalSnapshotEntry> damagedSnapshots, CancellationToken stop)
     {
-        var log = new SegmentLog(fenced, wal, fence, reader, history, stop);
-        await log.Listed.ConfigureAwait(false);
-        return log;
+        var listed = await fence.ListSegmentAsync(fenced.Held, fenced.SealedTail, fenced.Appender.Segment, damagedSnapshots, stop)
+            .ConfigureAwait(false);
+        return new SegmentLog(fenced with { Held = listed }, wal, fence, reader, history, stop) { Profile = profile };
     }
 
     /// <summary>The history as far as the channel's own segments go, and whether it may continue in a journal.</summary>
@@ -64,53 +70,14 @@ internal sealed class SegmentLogs(WalDependencies wal, WalFence fence, WalLogRea
         }
     }
 
-    private async Task<FencedLog> FenceAsync(
-        string channel,
-        long term,
-        string owner,
-        string openId,
-        WalReplay? replay,
-        Func<long, long>? termAt,
-        CancellationToken cancellationToken)
-    {
-        ChannelName.Check(channel);
-        ArgumentOutOfRangeException.ThrowIfLessThan(term, 1);
-        ArgumentException.ThrowIfNullOrWhiteSpace(owner);
-        VersionedManifest held;
-        using (WalTrace.Step("Fence"))
-        {
-            held = await fence.ClaimAsync(channel, term, owner, openId, termAt is not null, cancellationToken).ConfigureAwait(false);
-        }
-
-        reader.Note(held.Manifest);
-        WalRecovered recovered;
-        WalSegmentAppender segment;
-        using (WalTrace.Step("Replay"))
-        {
-            (recovered, segment) = await SettleAsync(held.Manifest, replay, termAt ?? (_ => term), cancellationToken).ConfigureAwait(false);
-        }
-
-        wal.Logger.Log(
-            termAt is null ? LogLevel.Information : LogLevel.Debug,
-            "Opened channel {Channel} at term {Term} for {Owner}: next LSN {NextLsn}, {Segments} segments",
-            channel,
-            term,
-            owner,
-            recovered.NextLsn,
-            held.Manifest.Segments.Count + 1);
-        reader.Index.Restore(channel, replay?.SeekIndex?.Invoke());
-        var tail = recovered.Tail is null ? null : reader.Index.WithPlaces(channel, recovered.Tail);
-        return new FencedLog(held, tail, segment, recovered.DamagedSnapshots);
-    }
-
     // Steps 3 to 5.
     private async Task<(WalRecovered Recovered, WalSegmentAppender Segment)> SettleAsync(
-        WalManifest held, WalReplay? replay, Func<long, long> termAt, CancellationToken cancellationToken)
+        WalManifest held, Func<long, long> termAt, CancellationToken cancellationToken)
     {
         var underWay = new List<Task>();
         try
         {
-            return await SettleAsync(held, replay, termAt, underWay, cancellationToken).ConfigureAwait(false);
+            return await SettleAsync(held, termAt, underWay, cancellationToken).ConfigureAwait(false);
         }
         catch (WalDamagedException)
         {
@@ -128,22 +95,22 @@ internal sealed class SegmentLogs(WalDependencies wal, WalFence fence, WalLogRea
     // Most of the time the old leader is dead, and nothing has come since its log was read. So the new segment is begun behind what was
     // read, while the old one is sealed and looked at once more. Did something come, the new one is begun anew, and the first is litter.
     private async Task<(WalRecovered Recovered, WalSegmentAppender Segment)> SettleAsync(
-        WalManifest held, WalReplay? replay, Func<long, long> termAt, List<Task> underWay, CancellationToken cancellationToken)
+        WalManifest held, Func<long, long> termAt, List<Task> underWay, CancellationToken cancellationToken)
     {
         var sealing = held.Tail is { } tail ? fence.SealAsync(held.Channel, tail, cancellationToken) : Task.CompletedTask;
         underWay.Add(sealing);
-        var read = await recovery.ReplayAsync(held, replay, before: null, cancellationToken).ConfigureAwait(false);
-        var creating = fence.CreateSegmentAsync(held, read.NextLsn, formatVersion: 0, termAt(read.NextLsn), cancellationToken);
+        var read = await recovery.ReplayAsync(held, null, before: null, cancellationToken).ConfigureAwait(false);
+        var creating = fence.CreateSegmentAsync(held, read.NextLsn, termAt(read.NextLsn), cancellationToken);
         underWay.Add(creating);
         await sealing.ConfigureAwait(false);
         var segment = await creating.ConfigureAwait(false);
         var heading = fence.WriteHeaderAsync(held, segment, cancellationToken);
         underWay.Add(heading);
-        var settled = held.Tail is null ? read : await recovery.ReplayAsync(held, replay, read, cancellationToken).ConfigureAwait(false);
+        var settled = held.Tail is null ? read : await recovery.ReplayAsync(held, null, read, cancellationToken).ConfigureAwait(false);
         await heading.ConfigureAwait(false);
         if (settled.NextLsn != read.NextLsn)
         {
-            segment = await fence.CreateSegmentAsync(held, settled.NextLsn, formatVersion: 0, termAt(settled.NextLsn), cancellationToken)
+            segment = await fence.CreateSegmentAsync(held, settled.NextLsn, termAt(settled.NextLsn), cancellationToken)
                 .ConfigureAwait(false);
             await fence.WriteHeaderAsync(held, segment, cancellationToken).ConfigureAwait(false);
         }

@@ -17,8 +17,6 @@ internal sealed class WalAppendQueue(string channel, WalOptions options, TimePro
     private readonly Lock _gate = new();
     private readonly Queue<WalBatchBuffer> _full = new();
     private WalBatchBuffer? _filling;
-    private long _fillingSince;
-    private TaskCompletionSource? _ripe;
     private TaskCompletionSource? _room;
     private long _nextLsn = nextLsn;
     private long _waitingBytes;
@@ -88,12 +86,6 @@ internal sealed class WalAppendQueue(string channel, WalOptions options, TimePro
             batch.Add(records, positions);
             Volatile.Write(ref _nextLsn, firstLsn + positions);
             _waitingBytes += sizeBytes;
-            if (_waitingBytes >= options.MaxQueuedBytes)
-            {
-                // No more company can come.
-                _ripe?.TrySetResult();
-            }
-
             start = !_taking;
             _taking = true;
             return new WalAppend(firstLsn, firstLsn + positions - 1, batch.Durable.Task) { Batch = batch };
@@ -135,26 +127,6 @@ internal sealed class WalAppendQueue(string channel, WalOptions options, TimePro
         {
             closed = _closed is not null;
             return _full.Count == 0 && _filling is not { Count: > 0 } && !TryTake(out _, out _);
-        }
-    }
-
-    /// <summary>How long the oldest batch may still fill before it must be taken, and what completes when it need not wait that long.</summary>
-    /// <param name="least">The wait of pacing. It also holds for an empty queue, or the next append would start a taker at once.</param>
-    public (TimeSpan Left, Task Ripe) Linger(TimeSpan least)
-    {
-        lock (_gate)
-        {
-            var left = _filling is null || options.LingerMs == 0
-                ? TimeSpan.Zero
-                : TimeSpan.FromMilliseconds(options.LingerMs) - time.GetElapsedTime(_fillingSince);
-            left = left > least ? left : least;
-            if (left <= TimeSpan.Zero || _closed is not null || _full.Count > 0 || _waitingBytes >= options.MaxQueuedBytes)
-            {
-                return (TimeSpan.Zero, Task.CompletedTask);
-            }
-
-            _ripe = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return (left, _ripe.Task);
         }
     }
 
@@ -209,7 +181,6 @@ internal sealed class WalAppendQueue(string channel, WalOptions options, TimePro
         lock (_gate)
         {
             _closed = refusal;
-            _ripe?.TrySetResult();
             _room?.TrySetResult();
             _room = null;
             start = !_taking;
@@ -269,15 +240,8 @@ internal sealed class WalAppendQueue(string channel, WalOptions options, TimePro
             filling.Complete();
             _full.Enqueue(filling);
             _filling = null;
-            _ripe?.TrySetResult();
         }
 
-        if (_filling is null)
-        {
-            _filling = new WalBatchBuffer(_nextLsn, _likelyBytes);
-            _fillingSince = options.LingerMs == 0 ? 0 : time.GetTimestamp();
-        }
-
-        return _filling;
+        return _filling ??= new WalBatchBuffer(_nextLsn, _likelyBytes);
     }
 }

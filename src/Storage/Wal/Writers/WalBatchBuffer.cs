@@ -24,9 +24,6 @@ internal sealed class WalBatchBuffer(long firstLsn, int likelyBytes) : IBufferWr
     /// <summary>LSNs that they take.</summary>
     public long Positions { get; private set; }
 
-    /// <summary>The oldest version of segments that may hold it.</summary>
-    public ushort FormatVersion { get; private set; }
-
     /// <summary>Bytes in it, the room for the header included.</summary>
     public int LengthBytes { get; private set; } = WalBatchCodec.HeaderSizeBytes;
 
@@ -48,7 +45,6 @@ internal sealed class WalBatchBuffer(long firstLsn, int likelyBytes) : IBufferWr
             for (var i = 0; i < records.Count; i++)
             {
                 WalBatchCodec.AppendRecord(this, records[i]);
-                FormatVersion = Math.Max(FormatVersion, VersionFor(records[i]));
             }
 
             whole = true;
@@ -128,15 +124,6 @@ internal sealed class WalBatchBuffer(long firstLsn, int likelyBytes) : IBufferWr
         Reserve(sizeHint);
         return _bytes.AsSpan(LengthBytes);
     }
-
-    // 0 stands for the first version, as in the manifest.
-    private static ushort VersionFor(WalRecord record) => record switch
-    {
-        { Type: WalRecordType.Gap or WalRecordType.Hole } or { IsInert: true } => WalSegmentHeader.MirrorVersion,
-        { Type: WalRecordType.KafkaBatch, TxnId: not 0 } => WalSegmentHeader.MirrorVersion,
-        { Type: WalRecordType.KafkaBatch } => WalSegmentHeader.KafkaVersion,
-        _ => 0,
-    };
 
     private void Reserve(int bytes)
     {

@@ -15,20 +15,19 @@ internal sealed class FaultyScenario(StorageFixture fixture, WalStore clean)
     private static WalOptions Options => new() { MaxSegmentBlocks = 3, MaxAttempts = 30, RetryDelayMs = 0, RetryMaxDelayMs = 0 };
 
     /// <summary>Lives it once.</summary>
-    /// <param name="isDirect">With the direct writer instead of the journal.</param>
     /// <param name="draw">The fate of each call from the first opening on.</param>
-    public async Task RunAsync(bool isDirect, Func<HttpRequestMessage, HttpFault?> draw)
+    public async Task RunAsync(Func<HttpRequestMessage, HttpFault?> draw)
     {
         using var network = new FaultyHandler(draw);
         using var http = new HttpClient(network) { Timeout = Timeout.InfiniteTimeSpan };
         var transport = new HttpClientTransport(http);
         var storage = fixture.Open(tables => tables.Transport = transport, blobs => blobs.Transport = transport);
         var channel = WalTestExtensions.NewChannel();
-        await (isDirect ? DirectAsync(storage, channel, network) : JournalledAsync(new AzureWalStorage(storage), channel, network));
+        await LiveAsync(new AzureWalStorage(storage), channel, network);
     }
 
     // The first node loses one of its two channels, which has records in its own log, before the checkpoint and after it.
-    private async Task JournalledAsync(IWalStorage storage, string channel, FaultyHandler network)
+    private async Task LiveAsync(IWalStorage storage, string channel, FaultyHandler network)
     {
         var neighbour = WalTestExtensions.NewChannel();
         await using var first = new JournalNode(storage, Options);
@@ -71,35 +70,4 @@ internal sealed class FaultyScenario(StorageFixture fixture, WalStore clean)
         Assert.Empty(await clean.Wal.Storage.Segments.ListAsync(JournalFormat.Folder, default));
         Assert.Equal("abcdef", string.Concat(await clean.ReadTextsAsync(channel)));
     }
-
-    private async Task DirectAsync(BatonStorage storage, string channel, FaultyHandler network)
-    {
-        await using var first = await NewStore(storage).OpenAsync(channel, 1);
-        await first.AppendAsync("a");
-        await first.AppendAsync("b", "c");
-        await Task.WhenAll(first.AppendAsync("d"), first.AppendAsync("e", "f"));
-        Assert.Equal("abcdef", string.Concat(await NewStore(storage).ReadTextsAsync(channel)));
-
-        var replayed = new List<(long Lsn, string Text)>();
-        await using var second = await NewStore(storage).OpenAsync(channel, 2, replayed);
-        Assert.Equal("abcdef", string.Concat(replayed.Select(r => r.Text)));
-        await Assert.ThrowsAsync<WalFencedException>(() => first.AppendAsync("late"));
-        await second.AppendAsync("g", "h");
-        await second.AppendAsync("i");
-        await network.ArriveAsync();
-        await VerifyAsync(channel, second.LastDurableLsn);
-    }
-
-    private async Task VerifyAsync(string channel, long lastDurable)
-    {
-        var read = await clean.ReadTextsAsync(channel);
-        Assert.Equal("abcdefghi", string.Concat(read));
-        Assert.Equal(read.Count, lastDurable);
-
-        var replayed = new List<(long Lsn, string Text)>();
-        await using var third = await clean.OpenAsync(channel, 3, replayed);
-        Assert.Equal(read.Select((text, i) => (i + 1L, text)), replayed);
-    }
-
-    private static WalStore NewStore(BatonStorage storage) => TestWalStore.On(storage, Options);
 }

@@ -14,17 +14,17 @@ public sealed class HttpFaultTests(ITestOutputHelper output)
 
     private readonly ConcurrentBag<FaultyScenario> _idle = [];
 
-    public static TheoryData<HttpFault, bool> QuickFaults => ForBothWriters(HttpFaultKinds.Quick);
+    public static TheoryData<HttpFault> QuickFaults => [.. HttpFaultKinds.Quick];
 
-    public static TheoryData<HttpFault, bool> Faults => ForBothWriters(Enum.GetValues<HttpFault>());
+    public static TheoryData<HttpFault> Faults => [.. Enum.GetValues<HttpFault>()];
 
     [Theory]
     [MemberData(nameof(QuickFaults))]
-    public Task When_the_first_attempts_of_every_call_fail_each_record_is_there_once(HttpFault fault, bool isDirect) =>
+    public Task When_the_first_attempts_of_every_call_fail_each_record_is_there_once(HttpFault fault) =>
         ManyAsync([1, 3], times => $"{fault}, {times} times", async (scenario, times) =>
         {
             var attempts = new Dictionary<string, int>(StringComparer.Ordinal);
-            await scenario.RunAsync(isDirect, request => fault.Concerns(request) && Fails(request) ? fault : null);
+            await scenario.RunAsync(request => fault.Concerns(request) && Fails(request) ? fault : null);
             Assert.InRange(attempts.Count, 3, 200);
 
             bool Fails(HttpRequestMessage request)
@@ -35,25 +35,21 @@ public sealed class HttpFaultTests(ITestOutputHelper output)
             }
         });
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task When_every_eighth_call_hangs_until_its_timeout_each_record_is_there_once(bool isDirect) =>
+    [Fact]
+    public Task When_every_eighth_call_hangs_until_its_timeout_each_record_is_there_once() =>
         ManyAsync(Sampled.Every(2, Enumerable.Range(0, 8)), first => $"from call {first}", (scenario, first) =>
         {
             var calls = 0;
-            return scenario.RunAsync(isDirect, _ => calls++ % 8 == first ? HttpFault.Hangs : null);
+            return scenario.RunAsync(_ => calls++ % 8 == first ? HttpFault.Hangs : null);
         });
 
     [Theory, Tier(Tier.Nightly)]
     [MemberData(nameof(Faults))]
-    public Task Whichever_single_call_fails_each_record_is_there_once(HttpFault fault, bool isDirect) =>
-        AtEveryCallAsync(fault, isDirect);
+    public Task Whichever_single_call_fails_each_record_is_there_once(HttpFault fault) =>
+        AtEveryCallAsync(fault);
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Whatever_fails_at_random_each_record_is_there_once(bool isDirect)
+    [Fact]
+    public async Task Whatever_fails_at_random_each_record_is_there_once()
     {
         var runs = Sampled.Count(8, all: 100);
         var seed = Seeds.First;
@@ -63,7 +59,6 @@ public sealed class HttpFaultTests(ITestOutputHelper output)
 #pragma warning disable CA5394 // The faults must be drawn again from their seed.
             var random = new Random(run);
             await scenario.RunAsync(
-                isDirect,
                 request =>
                 {
                     if (random.Next(5) != 0 || HttpFaultKinds.Quick[random.Next(HttpFaultKinds.Quick.Count)] is var fault && !fault.Concerns(request))
@@ -80,11 +75,10 @@ public sealed class HttpFaultTests(ITestOutputHelper output)
         Assert.True(faults > runs, $"Only {faults} faults.");
     }
 
-    private async Task AtEveryCallAsync(HttpFault fault, bool isDirect)
+    private async Task AtEveryCallAsync(HttpFault fault)
     {
         var calls = 0;
         await ManyAsync([0], _ => "without a fault", (scenario, _) => scenario.RunAsync(
-            isDirect,
             request =>
             {
                 if (fault.Concerns(request))
@@ -101,7 +95,6 @@ public sealed class HttpFaultTests(ITestOutputHelper output)
         {
             var seen = 0;
             return scenario.RunAsync(
-                isDirect,
                 request => fault.Concerns(request)
                     && Interlocked.Increment(ref seen) is var call && call >= place.Nth && call < place.Nth + place.Times ? fault : null);
         });
@@ -113,18 +106,6 @@ public sealed class HttpFaultTests(ITestOutputHelper output)
         var account = new StorageFixture();
         await account.InitializeAsync();
         return new FaultyScenario(account, await account.NewWalAsync());
-    }
-
-    private static TheoryData<HttpFault, bool> ForBothWriters(IEnumerable<HttpFault> faults)
-    {
-        var data = new TheoryData<HttpFault, bool>();
-        foreach (var fault in faults)
-        {
-            data.Add(fault, false);
-            data.Add(fault, true);
-        }
-
-        return data;
     }
 
     private async Task ManyAsync<T>(IEnumerable<T> cases, Func<T, string> name, Func<FaultyScenario, T, Task> run)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
+using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Store;
 using Baton.Storage.Wal.Writers;
 
@@ -20,6 +21,7 @@ internal sealed class LogActors(WalOptions options)
     public enum Step
     {
         Append,
+        Flush,
         Snapshot,
         Trim,
 
@@ -45,7 +47,8 @@ internal sealed class LogActors(WalOptions options)
         {
             var store = Store(storage);
             var state = new LogState();
-            var writer = await store.OpenAsync(Channel, term, name, state.Replay, CancellationToken.None);
+            await using var journal = store.NewJournal(name, opensAtOnce: 1);
+            var writer = await journal.OpenAsync(Channel, term, state.Replay);
             See(name, state);
             for (var n = 0; n < script.Count; n++)
             {
@@ -164,7 +167,7 @@ internal sealed class LogActors(WalOptions options)
         }
     }
 
-    private async Task DoAsync(Step step, WalStore store, WalWriter writer, LogState state, string text)
+    private async Task DoAsync(Step step, WalStore store, JournalledWriter writer, LogState state, string text)
     {
         switch (step)
         {
@@ -174,6 +177,9 @@ internal sealed class LogActors(WalOptions options)
                 break;
             case Step.Snapshot when writer.LastDurableLsn > 0:
                 await writer.WriteSnapshotAsync(writer.LastDurableLsn, state.Content, CancellationToken.None);
+                break;
+            case Step.Flush:
+                await writer.FlushAsync(CancellationToken.None);
                 break;
             case Step.Trim:
                 await writer.TrimAsync(long.MaxValue, CancellationToken.None);
@@ -190,7 +196,7 @@ internal sealed class LogActors(WalOptions options)
         }
     }
 
-    private async Task AppendAsync(WalWriter writer, LogState state, string[] texts)
+    private async Task AppendAsync(JournalledWriter writer, LogState state, string[] texts)
     {
         WalAppend append;
         lock (_appending)

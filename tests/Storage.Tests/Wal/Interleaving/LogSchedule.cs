@@ -36,8 +36,8 @@ internal sealed class LogSchedule
         if (_random.Next(3) > 0)
         {
             // Something to trim, so that it need not all come from writers that are being disturbed.
-            await _actors.WriteAsync(
-                _model.Direct(), "before", 1, [.. Enumerable.Repeat(LogActors.Step.Append, 5), LogActors.Step.Snapshot]);
+            var blocks = Enumerable.Repeat<LogActors.Step[]>([LogActors.Step.Append, LogActors.Step.Flush], 5).SelectMany(steps => steps);
+            await _actors.WriteAsync(_model.Direct(), "before", 1, [.. blocks, LogActors.Step.Snapshot]);
         }
 
         var writers = _random.Next(2, 5);
@@ -47,7 +47,7 @@ internal sealed class LogSchedule
             _model.Start(name, storage => _actors.WriteAsync(storage, name, term, script));
         }
 
-        var (readerRounds, pinnerRounds, sweeperRounds) = (_random.Next(0, 4), _random.Next(0, 3), _random.Next(0, 4));
+        var (readerRounds, pinnerRounds, sweeperRounds) = (_random.Next(0, 8), _random.Next(0, 6), _random.Next(0, 40));
         var offset = _random.Next(0, 3);
         _model.Start("reader", storage => _actors.ReadAsync(storage, readerRounds));
         _model.Start("pinner", storage => _actors.PinAsync(storage, pinnerRounds, offset));
@@ -61,11 +61,12 @@ internal sealed class LogSchedule
         var steps = new List<LogActors.Step>();
         for (var n = _random.Next(0, 10); n > 0; n--)
         {
-            steps.Add(_random.Next(10) switch
+            steps.Add(_random.Next(12) switch
             {
                 < 5 => LogActors.Step.Append,
                 < 7 => LogActors.Step.Snapshot,
                 < 8 => LogActors.Step.Read,
+                < 10 => LogActors.Step.Flush,
                 _ => LogActors.Step.Trim,
             });
         }
@@ -169,8 +170,8 @@ internal sealed class LogSchedule
     private async Task<IReadOnlyList<string>> OpenAsync(long term)
     {
         var state = new LogState();
-        var store = TestWalStore.On(_model.Direct(), _options);
-        await store.OpenAsync(Channel, term, "check", state.Replay, CancellationToken.None);
+        await using var journal = TestWalStore.On(_model.Direct(), _options).NewJournal("check", opensAtOnce: 1);
+        await (await journal.OpenAsync(Channel, term, state.Replay)).FlushAsync(default);
         _actors.See("check", state);
         Assert.Equal((await ManifestAsync())!.SnapshotLsn, state.RestoredLsn);
         return state.Texts;

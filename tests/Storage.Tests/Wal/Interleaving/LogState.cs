@@ -29,7 +29,7 @@ internal sealed class LogState
 
     /// <summary>With the profile that a node gives the channel.</summary>
     public WalReplay ReplayOf(string channel) => MetadataChannel.Is(channel)
-        ? Replay with { Profile = new() { HasTail = true, HasPriority = true, KeepsSnapshots = true, IsPaced = true } }
+        ? Replay with { Profile = new() { HasTail = true, HasPriority = true, KeepsSnapshots = true } }
         : Replay;
 
     public static IReadOnlyList<string> Decode(WalSnapshot snapshot) => snapshot.Content.IsEmpty ? [] : Encoding.UTF8.GetString(snapshot.Content.Span).Split('\n');

@@ -4,7 +4,6 @@ using Baton.DevHost.Chaos;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
@@ -41,13 +40,13 @@ public sealed class BlockLimitTests(StorageFixture fixture) : IClassFixture<Stor
             times: 1_000);
         var store = await fixture.NewWalAsync(new WalOptions(), limit);
         var (text, restored) = (new string('x', 9 * MiB), new LogState());
-        await using (var writer = await store.OpenAsync("ch", 1, "node", new LogState().Replay, default))
+        await using (var writer = await store.OpenAsync("ch", 1, new LogState().Replay))
         {
             await writer.Append([WalTestExtensions.Message("a")]).Durable;
             await writer.WriteSnapshotAsync(1, Encoding.UTF8.GetBytes(text), default);
         }
 
-        await using var next = await store.OpenAsync("ch", 2, "node", restored.Replay, default);
+        await using var next = await store.OpenAsync("ch", 2, restored.Replay);
 
         Assert.Equal([text], restored.Texts);
     }

@@ -63,16 +63,27 @@ internal sealed class JournalActors(Func<WalOptions> options, bool switchesKinds
         }
     }
 
-    /// <summary>A leader that writes to the channel's own log, as one does before all nodes know the journal.</summary>
+    /// <summary>A leader of 0.10.0 that appends to the own log of a new channel.</summary>
     public Task LeadDirectlyAsync(IWalStorage storage, string name, string channel) => MayEndAsync(async () =>
     {
-        await using var node = new JournalNode(storage, options());
-        var state = new LogState();
-        var writer = await node.Store.OpenAsync(channel, Interlocked.Increment(ref _term), name, state.ReplayOf(channel), default);
-        See(channel, state);
-        for (var n = 0; n < 6 && !writer.Ended.IsCompleted; n++)
+        var term = Interlocked.Increment(ref _term);
+        var log = new UnjournalledLog(storage, channel, term);
+        var isCreated = await log.TryCreateAsync();
+        for (var n = 0; n < 6 && isCreated; n++)
         {
-            await AppendAsync(channel, writer.Term, $"{name}.{n}", text => writer.Append([WalTestExtensions.Message(text)]));
+            var text = $"{name}.{n}";
+            await (n == 3 ? log.RollAsync() : Task.CompletedTask);
+            try
+            {
+                var lsn = await log.AppendAsync(WalTestExtensions.Message(text));
+                _seen.Enqueue((channel, lsn, text, term));
+                _acknowledged.Enqueue((channel, lsn, term));
+            }
+            catch (WalFencedException)
+            {
+                _refused.Enqueue(text);
+                return;
+            }
         }
     });
 
@@ -153,7 +164,7 @@ internal sealed class JournalActors(Func<WalOptions> options, bool switchesKinds
         {
             await action();
         }
-        catch (Exception e) when (e is WalTermRefusedException or WalFencedException or WalJournalledException or WalTrimmedException
+        catch (Exception e) when (e is WalTermRefusedException or WalFencedException or WalTrimmedException
             or OperationCanceledException or WalFaultedException { InnerException: not WalDamagedException })
         {
             // The ways in which work may end when it is deposed, or calls are lost.

@@ -31,26 +31,36 @@ public sealed class JournalOnAccountTests(StorageFixture fixture) : IClassFixtur
         Assert.Equal(["old", "new"], await (await fixture.NewWalAsync()).ReadTextsAsync(channels[42]));
     }
 
-    [Fact]
-    public async Task A_log_enters_the_journal_whole_and_neither_its_last_leader_nor_an_earlier_version_can_write_to_it()
+    [Theory]
+    [InlineData("")]
+    [InlineData("Compacted")]
+    [InlineData("Journalled")]
+    public async Task A_released_log_enters_the_journal_whole_and_its_live_leader_is_fenced(string rowPrefix)
     {
         var store = await fixture.NewWalAsync();
-        await using var direct = await store.OpenAsync(_channel, 1);
-        await direct.AppendAsync("direct");
+        var released = new UnjournalledLog(store.Wal.Storage, _channel, 1) { StoresPlaces = true };
+        List<string> texts = [.. Enumerable.Range(1, 70).Select(n => $"{n}")];
+        Assert.True(await released.TryCreateAsync());
+        foreach (var text in texts)
+        {
+            await (text == "45" ? released.RollAsync() : Task.CompletedTask);
+            await released.AppendAsync(WalTestExtensions.Message(text));
+        }
+
+        var row = new TableEntity(_channel, "manifest");
+        LargeValue.Write(row, (await store.ReadManifestAsync(_channel, default))!, rowPrefix);
+        await fixture.Open().Tables.GetTableClient("WalManifests").UpsertEntityAsync(row, TableUpdateMode.Replace);
         await using var node = await NodeAsync();
 
-        await (await node.OpenAsync(_channel, 2)).Append("journalled").Durable;
+        var log = await node.OpenAsync(_channel, 2);
 
-        await Assert.ThrowsAsync<WalFencedException>(() => direct.AppendAsync("late"));
-        await Assert.ThrowsAsync<WalJournalledException>(() => store.OpenAsync(_channel, 3));
-        Assert.Equal(["direct", "journalled"], await store.ReadTextsAsync(_channel));
-        Assert.Equal(2, (await store.ReadHistoryAsync(_channel, default))!.CommittedLsn);
-
-        // As both released versions read a manifest.
-        var row = (await fixture.Open().Tables.GetTableClient("WalManifests").GetEntityAsync<TableEntity>(_channel, "manifest")).Value;
-        var refusal = Assert.Throws<InvalidDataException>(
-            () => LargeValue.Read<WalManifest>(row, "Compacted") ?? LargeValue.Read<WalManifest>(row));
-        Assert.Contains("upgrade this program", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(texts, log.State.Texts);
+        await Assert.ThrowsAsync<WalFencedException>(() => released.AppendAsync(WalTestExtensions.Message("late")));
+        await log.Append("journalled").Durable;
+        Assert.Equal([.. texts, "journalled"], await store.ReadTextsAsync(_channel));
+        await log.Writer.FlushAsync(default);
+        Assert.Equal([0, 0, 3], log.Writer.Manifest.Segments.Select(segment => (int)segment.FormatVersion));
+        Assert.Equal(71, (await store.ReadHistoryAsync(_channel, default))!.CommittedLsn);
     }
 
     [Fact]

@@ -35,7 +35,7 @@ public sealed class JournalPaceTests
         store.Budget.Leaders = leaders;
 
         Assert.Equal(meanIntervalMs, MeanIntervalMs(store, blocks), tolerance: 0.1);
-        Assert.Equal(TimeSpan.FromMilliseconds(100), store.Budget.OwnLogPace);
+        Assert.Equal(TimeSpan.FromMilliseconds(100), store.Budget.SlowestPace);
     }
 
     [Theory]
@@ -61,7 +61,7 @@ public sealed class JournalPaceTests
         store.Budget.Leaders = 1;
 
         Assert.Equal(intervalMs, MeanIntervalMs(store, "-"));
-        Assert.Equal(TimeSpan.FromMilliseconds(intervalMs), store.Budget.OwnLogPace);
+        Assert.Equal(TimeSpan.FromMilliseconds(intervalMs), store.Budget.SlowestPace);
     }
 
     [Theory]

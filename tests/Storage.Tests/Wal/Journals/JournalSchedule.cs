@@ -26,7 +26,7 @@ internal sealed class JournalSchedule(int seed, JournalFault fault = JournalFaul
         for (var (n, nodes) = (0, _random.Next(3, 6)); n < nodes; n++)
         {
             var (name, script, channel) = ($"n{n}", _random.Next(), JournalActors.Channels[_random.Next(3)]);
-            var isDirect = _random.Next(n == 0 ? 2 : 8) == 0;
+            var isDirect = n == 0 && _random.Next(2) == 0;
             starts.Enqueue(() => Start(
                 name, s => isDirect ? Actors.LeadDirectlyAsync(s, name, channel) : Actors.LeadAsync(s, name, script)));
         }

@@ -3,7 +3,6 @@ using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.Repair;
 using Baton.Storage.Wal.Store;
 using Baton.Storage.Wal.Verification;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 

@@ -5,7 +5,6 @@ using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Verification;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
@@ -41,7 +40,7 @@ public sealed class JournalTests
 
         var hurried = log.Append("hurried").Durable;
         await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(50));
-        ((JournalledWriter)log.Writer).Hurry();
+        log.Writer.Hurry();
         await hurried.AtOnceAsync();
 
         var next = log.Append("next").Durable;

@@ -3,7 +3,6 @@ using Baton.Core.Journals;
 using Baton.Storage.Tests.Cache;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
-using Baton.Storage.Wal.Writers;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 

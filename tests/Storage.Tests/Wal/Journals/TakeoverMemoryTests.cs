@@ -1,5 +1,5 @@
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Writers;
+using Baton.Storage.Wal.Journals;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
@@ -100,7 +100,7 @@ public sealed class TakeoverMemoryTests
         return storage;
     }
 
-    private static async Task AssertWholeAsync(JournalNode node, IEnumerable<IWalWriter> logs)
+    private static async Task AssertWholeAsync(JournalNode node, IEnumerable<JournalledWriter> logs)
     {
         Assert.All(logs, log => Assert.Equal(LongJournal.Batches, log.LastDurableLsn));
         foreach (var channel in LongJournal.Channels)

@@ -2,7 +2,6 @@ using System.Globalization;
 using Azure.Storage.Blobs.Models;
 using Baton.Storage;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Store;
 using Baton.WalApp;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -13,8 +12,7 @@ namespace Baton.KilledWriters;
 /// <param name="connectionString">Where.</param>
 /// <param name="seed">Makes moments, counts and sizes.</param>
 /// <param name="tally">Counts.</param>
-/// <param name="isDirect">Kills direct writers instead of journals.</param>
-internal sealed class KilledWriterRun(string connectionString, int seed, KillTally tally, bool isDirect)
+internal sealed class KilledWriterRun(string connectionString, int seed, KillTally tally)
 {
     private const int WritersAtOnce = 6;
     private const int SegmentBlocks = 5;
@@ -43,10 +41,10 @@ internal sealed class KilledWriterRun(string connectionString, int seed, KillTal
 
     private async Task RunChannelAsync(int kills, Random random, CancellationToken cancellationToken)
     {
-        var channel = string.Create(CultureInfo.InvariantCulture, $"killed-{(isDirect ? "direct" : "journal")}-{seed}-{tally.Channels}");
+        var channel = string.Create(CultureInfo.InvariantCulture, $"killed-{seed}-{tally.Channels}");
         var ledger = new LogLedger();
         var verdict = new LogVerdict();
-        await using var row = new Succession(connectionString, channel, seed, isDirect, ledger);
+        await using var row = new Succession(connectionString, channel, seed, ledger);
         for (var kill = 1; kill <= kills && verdict.Problems.Count == 0; kill++)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -65,17 +63,15 @@ internal sealed class KilledWriterRun(string connectionString, int seed, KillTal
 
         // A last takeover settles what the last writer left, and then a reader of its own looks.
         await using var journal = NewStore().NewJournal("proof", opensAtOnce: 1);
-        var last = await (isDirect
-            ? CountedLog.OpenDirectAsync(NewStore(), channel, kills + 1)
-            : CountedLog.OpenAsync(journal, channel, kills + 1));
+        var last = await CountedLog.OpenAsync(journal, channel, kills + 1);
         await using var lastWriter = last.Writer;
         verdict = verdict.Problems.Count == 0 ? await ledger.CheckAsync(NewStore(), channel) : verdict;
-        if (lastWriter is JournalledWriter journalled && verdict.Problems.Count == 0)
+        if (verdict.Problems.Count == 0)
         {
             // The channel's own segments must have the same records when the journals are deleted. It is closed only after the flush,
             // because the journal releases a closed channel by itself.
-            await journalled.FlushAsync(cancellationToken);
-            await journalled.DisposeAsync();
+            await lastWriter.FlushAsync(cancellationToken);
+            await lastWriter.DisposeAsync();
             await journal.Current!.TrimAsync(checkpoint: null);
             verdict = await ledger.CheckAsync(NewStore(), channel);
         }
@@ -135,7 +131,7 @@ internal sealed class KilledWriterRun(string connectionString, int seed, KillTal
     private WalStore NewStore() => new(_storage, new WalOptions(), WriterConditions.Time, NullLoggerFactory.Instance);
 
     /// <summary>The writers of one channel. While one lives, the next is already started.</summary>
-    private sealed class Succession(string connectionString, string channel, int seed, bool isDirect, LogLedger ledger) : IAsyncDisposable
+    private sealed class Succession(string connectionString, string channel, int seed, LogLedger ledger) : IAsyncDisposable
     {
         private WriterProcess? _current;
         private WriterProcess? _next;
@@ -164,7 +160,7 @@ internal sealed class KilledWriterRun(string connectionString, int seed, KillTal
 
         private WriterProcess Start() =>
             WriterProcess.Start(
-                new WriterOptions(channel, ++_term, WritersAtOnce, Appends: 0, SegmentBlocks, seed, isDirect),
+                new WriterOptions(channel, ++_term, WritersAtOnce, Appends: 0, SegmentBlocks, seed),
                 connectionString,
                 ledger.Note);
     }

@@ -3,7 +3,7 @@ using Baton.Core.Wal;
 using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Reads;
 
-namespace Baton.Storage.Wal.Writers;
+namespace Baton.Storage.Wal.Journals;
 
 /// <summary>The pages of the logs that this process leads. They take the time index of their segments over from the leader.</summary>
 public sealed class LogPages
@@ -23,14 +23,14 @@ public sealed class LogPages
     public void IndexBy(Func<long, WalRecord, TimeRange> rangeOf) => _rebuild.RangeOf = rangeOf;
 
     /// <summary>Whether the row has enough sealed segments through an LSN. It costs no call.</summary>
-    public static bool IsDue(IWalWriter log, long throughLsn) =>
-        log.IsListed && PageWriter.IsDue(log.Manifest, Pageable(log, throughLsn));
+    public static bool IsDue(JournalledWriter log, long throughLsn) => PageWriter.IsDue(log.Manifest, throughLsn);
 
     /// <summary>Moves those segments to pages. If the manifest changes meanwhile, they stay due.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
-    public async Task PageAsync(IWalWriter log, long throughLsn, Func<WalSegment, IReadOnlyList<TimeRange>> rangesOf, CancellationToken ct)
+    public async Task PageAsync(
+        JournalledWriter log, long throughLsn, Func<WalSegment, IReadOnlyList<TimeRange>> rangesOf, CancellationToken ct)
     {
-        if (await _writer.PageAsync(log.Channel, log.Term, Pageable(log, throughLsn), rangesOf, ct).ConfigureAwait(false) is { } now)
+        if (await _writer.PageAsync(log.Channel, log.Term, throughLsn, rangesOf, ct).ConfigureAwait(false) is { } now)
         {
             log.Segments?.Follow(now);
             _reader.Note(now.Manifest);
@@ -62,8 +62,4 @@ public sealed class LogPages
 
         return [.. segments.Take(max)];
     }
-
-    // Outside a journal a takeover replays what follows the snapshot, and should need no page for that.
-    private static long Pageable(IWalWriter log, long throughLsn) =>
-        log.Manifest.IsJournalled ? throughLsn : Math.Min(throughLsn, log.Manifest.SnapshotLsn);
 }
