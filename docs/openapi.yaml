@@ -247,8 +247,8 @@ paths:
     post:
       tags:
         - nodes
-      summary: Makes the cluster refuse nodes of 0.9.0 or older for good. From 0.10.0 on.
-      description: The metadata leader calls it before it stores the first restore. 409 while such a node is a member.
+      summary: Makes the cluster refuse nodes of 0.9.0 or older for good.
+      description: A metadata leader of 0.10.0 calls it before it stores the first restore. 409 while such a node is a member.
       operationId: requireRelease
       responses:
         '204':
@@ -404,8 +404,8 @@ paths:
     post:
       tags:
         - nodes
-      summary: 'A heartbeat from a node of the first release, or a notice from any node that it is leaving.'
-      operationId: beat
+      summary: Moves the channels of a node that is stopping.
+      operationId: leave
       parameters:
         - name: nodeId
           in: path
@@ -421,7 +421,7 @@ paths:
         required: true
       responses:
         '200':
-          description: The node's assignments.
+          description: The channels that other nodes have taken over.
           content:
             application/json:
               schema:
@@ -879,7 +879,7 @@ paths:
     post:
       tags:
         - replication
-      summary: 'Chooses topics for RPO 0, or ends that. From 0.7.0 on.'
+      summary: 'Chooses topics for RPO 0, or ends that.'
       description: '`syncTopics` in `GET /api/mirror` tells when they are safe. Before the first attach, first store a configuration with only this cluster, and `"topics": "all"`.'
       operationId: changeSyncTopics
       requestBody:
@@ -903,7 +903,7 @@ paths:
     put:
       tags:
         - replication
-      summary: Restores or drops the RPO and the witness that a promotion has suspended. From 0.8.0 on.
+      summary: Restores or drops the RPO and the witness that a promotion has suspended.
       description: 'Send `suspended` of the configuration with `isRestoring`, or without the parts to drop. Send it to both clusters.'
       operationId: replaceSuspendedProtection
       requestBody:
@@ -927,7 +927,7 @@ paths:
     post:
       tags:
         - replication
-      summary: 'Tells a primary that was down that no secondary was promoted, so that it accepts writes. From 0.8.0 on.'
+      summary: 'Tells a primary that was down that no secondary was promoted, so that it accepts writes.'
       operationId: confirmPrimary
       responses:
         '200':
@@ -944,7 +944,7 @@ paths:
     post:
       tags:
         - replication
-      summary: 'Has every live node try what a promotion and the failback need, for the region drill. Changes nothing. From 0.5.0 on.'
+      summary: 'Has every live node try what a promotion and the failback need, for the region drill. Changes nothing.'
       operationId: probeMirror
       parameters:
         - name: peer
@@ -985,8 +985,8 @@ paths:
     post:
       tags:
         - clusters
-      summary: 'Restores a topic to a point in time, or reports what would return. From 0.8.0 on.'
-      description: The operation's id is also the restore's. The same request again joins the running operation. This route and those below `/api/restores` return 409 while a node is older than 0.10.0.
+      summary: 'Restores a topic to a point in time, or reports what would return.'
+      description: The operation's id is also the restore's. The same request again joins the running operation.
       operationId: restoreTopic
       parameters:
         - name: dryRun
@@ -1023,7 +1023,7 @@ paths:
     get:
       tags:
         - clusters
-      summary: Lists the running and the latest restores. A secondary lists those of its primary. From 0.10.0 on.
+      summary: Lists the running and the latest restores. A secondary lists those of its primary.
       operationId: listRestores
       responses:
         '200':
@@ -1040,7 +1040,7 @@ paths:
     get:
       tags:
         - clusters
-      summary: Returns one restore. From 0.10.0 on.
+      summary: Returns one restore.
       description: '503 while its operation has started, but has not stored the record yet.'
       operationId: readRestore
       parameters:
@@ -1064,7 +1064,7 @@ paths:
     post:
       tags:
         - clusters
-      summary: 'Ends a restore before its swap, or accepts the result of an incomplete one. From 0.10.0 on.'
+      summary: 'Ends a restore before its swap, or accepts the result of an incomplete one.'
       description: 409 for any other restore that has swapped its topics.
       operationId: cancelRestore
       parameters:
@@ -1088,7 +1088,7 @@ paths:
     post:
       tags:
         - clusters
-      summary: Returns all topics and groups of a restore to the moment before its swap. From 0.10.0 on.
+      summary: Returns all topics and groups of a restore to the moment before its swap.
       description: 'The undo is a restore with an id of its own. 409 if the restore is not done, another topic has taken the name of a result, or a replaced topic is no longer kept.'
       operationId: undoRestore
       parameters:
@@ -1124,7 +1124,7 @@ paths:
     get:
       tags:
         - clusters
-      summary: Returns the offsets that a partition had at a time. From 0.8.0 on.
+      summary: Returns the offsets that a partition had at a time.
       operationId: readPastPartition
       parameters:
         - name: name
@@ -2016,7 +2016,7 @@ paths:
             default: earliest
         - name: shift
           in: query
-          description: 'Starts this many messages after the offset, or before it if negative. The offset is first limited to the log. Messages of open transactions count. Nodes up to 0.7.0 ignore it.'
+          description: 'Starts this many messages after the offset, or before it if negative. The offset is first limited to the log. Messages of open transactions count.'
           schema:
             maximum: 1000000
             minimum: -1000000
@@ -2298,7 +2298,7 @@ paths:
             default: earliest
         - name: shift
           in: query
-          description: 'Starts this many messages after the offset, or before it if negative. The offset is first limited to the log. Messages of open transactions count. Nodes up to 0.7.0 ignore it.'
+          description: 'Starts this many messages after the offset, or before it if negative. The offset is first limited to the log. Messages of open transactions count.'
           schema:
             maximum: 1000000
             minimum: -1000000
@@ -2704,7 +2704,7 @@ paths:
             default: 0
         - name: end
           in: query
-          description: The source's end offset. Nodes up to 0.8.0 reject it.
+          description: The source's end offset.
           schema:
             type: integer
             format: int64
@@ -2726,32 +2726,6 @@ paths:
     servers:
       - url: http://127.0.0.1:7200
         description: gateway
-      - url: http://127.0.0.1:7301
-        description: node
-  /channels/fetch:
-    post:
-      tags:
-        - messages
-      summary: Fetches record batches from several channels.
-      operationId: fetch
-      requestBody:
-        description: 'Up to 1,000 channels.'
-        content:
-          application/json:
-            schema:
-              $ref: '#/components/schemas/FetchRequest'
-        required: true
-      responses:
-        '200':
-          description: 'A four-byte length, that many bytes of JSON, then the batches.'
-          content:
-            application/octet-stream: { }
-        default:
-          $ref: '#/components/responses/Problem'
-      security:
-        - clientSecret: [ ]
-        - user: [ ]
-    servers:
       - url: http://127.0.0.1:7301
         description: node
   /channels/offsets:
@@ -3080,7 +3054,7 @@ paths:
             default: 1000
         - name: names
           in: query
-          description: 'Only these topics, separated by commas. Ignored before 0.5.0.'
+          description: 'Only these topics, separated by commas.'
           schema:
             type: string
         - name: local
@@ -3808,7 +3782,7 @@ paths:
       tags:
         - status
       summary: 'Returns a page of the topics that the caller may describe, with sizes and write rates.'
-      description: 'For this route and the next three, the metadata leader asks the partitions'' leaders. Callers share the result for 2 s. Names and offsets are Kafka''s. An absent figure is unknown. A metadata leader before 0.5.0 responds 404.'
+      description: 'For this route and the next three, the metadata leader asks the partitions'' leaders. Callers share the result for 2 s. Names and offsets are Kafka''s. An absent figure is unknown.'
       operationId: readTopicsReport
       parameters:
         - name: search
@@ -5163,23 +5137,6 @@ paths:
     servers:
       - url: http://127.0.0.1:7301
         description: node
-  /produce:
-    get:
-      tags:
-        - between nodes
-      summary: 'Upgrades the connection to a stream of Kafka batches, for gateways before 0.4.0.'
-      description: Requires an HTTP/1.1 upgrade to `baton-produce/2`.
-      operationId: openProduceStream
-      responses:
-        '101':
-          description: The connection carries binary frames from here on.
-        default:
-          $ref: '#/components/responses/Problem'
-      security:
-        - clientSecret: [ ]
-    servers:
-      - url: http://127.0.0.1:7301
-        description: node
   /channels/open:
     post:
       tags:
@@ -5354,109 +5311,6 @@ paths:
       responses:
         '202':
           description: The outage is starting.
-        default:
-          $ref: '#/components/responses/Problem'
-      security:
-        - controlSecret: [ ]
-    servers:
-      - url: http://127.0.0.1:7301
-        description: node
-  /feeds:
-    get:
-      tags:
-        - between nodes
-      summary: Opens the WebSocket on which a node before 0.4.0 follows all of its channels that this node leads.
-      description: 400 without a WebSocket upgrade.
-      operationId: openFeeds
-      parameters:
-        - name: replica
-          in: query
-          description: The follower's node id.
-          required: true
-          schema:
-            $ref: '#/components/schemas/Id'
-      responses:
-        '101':
-          description: The link is open.
-        default:
-          $ref: '#/components/responses/Problem'
-      security:
-        - controlSecret: [ ]
-    servers:
-      - url: http://127.0.0.1:7301
-        description: node
-  '/channels/{channel}/feed':
-    get:
-      tags:
-        - between nodes
-      summary: Streams records from a leader to a replica. The stream does not end by itself.
-      description: 409 for another term. 429 if the leader already serves 16 replicas.
-      operationId: follow
-      parameters:
-        - name: channel
-          in: path
-          required: true
-          schema:
-            $ref: '#/components/schemas/Channel'
-        - name: term
-          in: query
-          required: true
-          schema:
-            minimum: 1
-            type: integer
-            format: int64
-        - name: replica
-          in: query
-          description: The replica's node id.
-          required: true
-          schema:
-            $ref: '#/components/schemas/Id'
-        - name: mode
-          in: query
-          required: true
-          schema:
-            enum:
-              - sync
-              - async
-            type: string
-      responses:
-        '200':
-          description: The stream.
-          content:
-            application/x-baton-feed: { }
-        default:
-          $ref: '#/components/responses/Problem'
-      security:
-        - controlSecret: [ ]
-    servers:
-      - url: http://127.0.0.1:7301
-        description: node
-  '/channels/{channel}/replicas/{nodeId}':
-    post:
-      tags:
-        - between nodes
-      summary: Reports a replica's progress to its leader.
-      operationId: reportProgress
-      parameters:
-        - name: channel
-          in: path
-          required: true
-          schema:
-            $ref: '#/components/schemas/Channel'
-        - name: nodeId
-          in: path
-          required: true
-          schema:
-            $ref: '#/components/schemas/Id'
-      requestBody:
-        content:
-          application/json:
-            schema:
-              $ref: '#/components/schemas/ReplicaProgressRequest'
-        required: true
-      responses:
-        '204':
-          description: The leader has recorded it.
         default:
           $ref: '#/components/responses/Problem'
       security:
@@ -6578,108 +6432,6 @@ paths:
     servers:
       - url: http://127.0.0.1:7301
         description: node
-  /restore/preview:
-    post:
-      tags:
-        - between nodes
-      summary: Always returns 409. Only a control plane of 0.9.0 or older sends it.
-      operationId: restorePreview
-      responses:
-        '409':
-          $ref: '#/components/responses/Problem'
-        default:
-          $ref: '#/components/responses/Problem'
-      deprecated: true
-      security:
-        - controlSecret: [ ]
-    servers:
-      - url: http://127.0.0.1:7301
-        description: node
-  /restore/create:
-    post:
-      tags:
-        - between nodes
-      summary: Always returns 409. Only a control plane of 0.9.0 or older sends it.
-      operationId: restoreCreate
-      responses:
-        '409':
-          $ref: '#/components/responses/Problem'
-        default:
-          $ref: '#/components/responses/Problem'
-      deprecated: true
-      security:
-        - controlSecret: [ ]
-    servers:
-      - url: http://127.0.0.1:7301
-        description: node
-  /restore/confirm:
-    post:
-      tags:
-        - between nodes
-      summary: Always returns 409. Only a control plane of 0.9.0 or older sends it.
-      operationId: restoreConfirm
-      responses:
-        '409':
-          $ref: '#/components/responses/Problem'
-        default:
-          $ref: '#/components/responses/Problem'
-      deprecated: true
-      security:
-        - controlSecret: [ ]
-    servers:
-      - url: http://127.0.0.1:7301
-        description: node
-  /restore/swap:
-    post:
-      tags:
-        - between nodes
-      summary: Always returns 409. Only a control plane of 0.9.0 or older sends it.
-      operationId: restoreSwap
-      responses:
-        '409':
-          $ref: '#/components/responses/Problem'
-        default:
-          $ref: '#/components/responses/Problem'
-      deprecated: true
-      security:
-        - controlSecret: [ ]
-    servers:
-      - url: http://127.0.0.1:7301
-        description: node
-  /restore/finish:
-    post:
-      tags:
-        - between nodes
-      summary: Always returns 409. Only a control plane of 0.9.0 or older sends it.
-      operationId: restoreFinish
-      responses:
-        '409':
-          $ref: '#/components/responses/Problem'
-        default:
-          $ref: '#/components/responses/Problem'
-      deprecated: true
-      security:
-        - controlSecret: [ ]
-    servers:
-      - url: http://127.0.0.1:7301
-        description: node
-  /restore/remove:
-    post:
-      tags:
-        - between nodes
-      summary: Always returns 409. Only a control plane of 0.9.0 or older sends it.
-      operationId: restoreRemove
-      responses:
-        '409':
-          $ref: '#/components/responses/Problem'
-        default:
-          $ref: '#/components/responses/Problem'
-      deprecated: true
-      security:
-        - controlSecret: [ ]
-    servers:
-      - url: http://127.0.0.1:7301
-        description: node
   /restore/plan:
     post:
       tags:
@@ -7431,7 +7183,7 @@ components:
           description: Ranges of the source's log that were deleted before they could be sent to the target; absent if there are none.
         broadcastId:
           type: integer
-          description: The task's broadcast id; absent from nodes of earlier versions.
+          description: The task's broadcast id.
           format: int64
       description: The progress of a CDC task.
     CdcReport:
@@ -7921,29 +7673,6 @@ components:
           format: int64
       additionalProperties: false
       description: A time in a channel.
-    ChannelToFetch:
-      required:
-        - channel
-        - fromLsn
-      type: object
-      properties:
-        channel:
-          type: string
-          description: The channel.
-        fromLsn:
-          type: integer
-          description: The first LSN wanted.
-          format: int64
-        term:
-          type: integer
-          description: Its term by the route; 0 where that is not known.
-          format: int64
-        maxBytes:
-          type: integer
-          description: Bytes of it.
-          format: int32
-      additionalProperties: false
-      description: One of them.
     ChannelView:
       required:
         - name
@@ -7979,7 +7708,7 @@ components:
           format: int64
         topic:
           type: string
-          description: 'The Kafka name of its topic; absent for a channel without a topic, and before 0.5.0.'
+          description: The Kafka name of its topic; absent for a channel without a topic.
         partition:
           type: integer
           description: Its partition of that topic.
@@ -8041,7 +7770,7 @@ components:
           type: integer
           description: How many partitions a leader has checked.
           format: int32
-      description: Which topics have records. Absent before 0.5.0.
+      description: Which topics have records.
     ClusterHistory:
       required:
         - clusterId
@@ -8076,7 +7805,7 @@ components:
           description: Why the state and the partitions could not be read; null if they were.
         isOutdated:
           type: boolean
-          description: The problem is that it has nodes of 0.9.0 or older.
+          description: 'The problem is that it names no version, or one below the previous release.'
       description: 'Where a cluster''s mirrored topics came from and where they end: the input of `AttachRules`.'
     ClusterHistoryRequest:
       required:
@@ -8673,11 +8402,11 @@ components:
           format: date-time
         deadlineMs:
           type: integer
-          description: 'Its `max.compaction.lag.ms`, if that applies. From 0.10.0 on.'
+          description: 'Its `max.compaction.lag.ms`, if that applies.'
           format: int64
         replacedBy:
           type: string
-          description: The restore that has replaced it together with other topics or groups. From 0.10.0 on.
+          description: The restore that has replaced it together with other topics or groups.
       description: A deleted or retired topic that `RestoreTopic` can bring back.
     DrillReport:
       required:
@@ -8922,7 +8651,7 @@ components:
           format: int64
         canUndo:
           type: boolean
-          description: A restore can still undo a removal. Absent before 0.9.0.
+          description: A restore can still undo a removal.
       description: What an erasure did to a partition's blobs.
     ErrorReason:
       required:
@@ -8953,34 +8682,6 @@ components:
           type: string
           description: 'Its span, as W3C writes it.'
       description: 'Which change of the state a failover made, and where its trace goes on: for those who follow the state.'
-    FetchRequest:
-      type: object
-      properties:
-        channels:
-          type: array
-          items:
-            $ref: '#/components/schemas/ChannelToFetch'
-          description: 'The channels, all led by the node that is asked: 1 to `MaxChannels`.'
-        waitMs:
-          type: integer
-          description: How long to wait for something to show.
-          format: int32
-        minBytes:
-          type: integer
-          description: 'The answer comes when there are so many, or a channel has more than fits.'
-          format: int32
-        maxBytes:
-          type: integer
-          description: 'Bytes of the answer, but for one batch that is larger.'
-          format: int32
-        isolation:
-          enum:
-            - committed
-            - all
-          type: string
-          description: What is visible.
-      additionalProperties: false
-      description: '`POST /channels/fetch`: record batches of several channels, for a gateway that passes them on to a Kafka client.'
     FetchStart:
       required:
         - topic
@@ -9139,9 +8840,9 @@ components:
           type: array
           items:
             $ref: '#/components/schemas/LsnRange'
-          description: 'With timestamp -2: the LSNs that promotions, restores and repairs have skipped, in order. Nodes up to 0.7.0 omit it.'
+          description: 'With timestamp -2: the LSNs that promotions, restores and repairs have skipped, in order.'
         position:
-          description: 'With timestamp −2: how far the log is, to compare it with another cluster''s. A leader up to 0.7.0 omits it.'
+          description: 'With timestamp −2: how far the log is, to compare it with another cluster''s.'
           $ref: '#/components/schemas/PartitionPosition'
         previousMessageLsn:
           type: integer
@@ -9183,7 +8884,7 @@ components:
           description: 'The advertised address of its Kafka listener, as host:port.'
         programVersion:
           type: string
-          description: Its version. Absent before 0.4.0.
+          description: Its version.
         oidc:
           description: Which access tokens it accepts.
           $ref: '#/components/schemas/OidcSummary'
@@ -9447,7 +9148,7 @@ components:
           description: The server-side assignor of such a group.
         isLive:
           type: boolean
-          description: 'With `live=true`: false if no coordinator served the read, so this is what was stored. 0.6.0 leaves it out.'
+          description: 'With `live=true`: false if no coordinator served the read, so this is what was stored.'
       description: A consumer group.
     GroupsReport:
       required:
@@ -9571,7 +9272,7 @@ components:
           description: 'On a leader: records deleted before they could be sent to or from this cluster.'
         awayMs:
           type: integer
-          description: 'On a replica that is not following: milliseconds since it last accepted data from its leader. Nodes of earlier versions omit it.'
+          description: 'On a replica that is not following: milliseconds since it last accepted data from its leader.'
           format: int64
       description: A channel as its node sees it.
     HeartbeatRequest:
@@ -9696,12 +9397,9 @@ components:
           type: boolean
           description: It can lead journalled channels.
           default: false
-        knowsConsumerProtocol:
-          type: boolean
-          description: It supports Kafka's consumer protocol (KIP-848).
         level:
           type: integer
-          description: 'Its feature level: 5 for 0.5.0, 6 for 0.6.0. Earlier versions omit it.'
+          description: 'The minor number of its release, such as 11. A node below the previous release is refused.'
           format: int32
       description: '`PUT /api/nodes/{nodeId}`.'
     JoinNodeResponse:
@@ -9726,7 +9424,7 @@ components:
           description: The metadata leader; absent while there is none.
           $ref: '#/components/schemas/LeaderHint'
         watch:
-          description: The settings with which the node monitors other nodes; the first release omits it.
+          description: The settings with which the node monitors other nodes.
           $ref: '#/components/schemas/WatchRules'
         retainDeletedMs:
           type: integer
@@ -9734,17 +9432,10 @@ components:
           format: int64
         waitsForPeer:
           type: boolean
-          description: The value of `Replication:RefuseWritesWhenSuperseded`. Versions before 0.8.0 cannot end a wait.
+          description: The value of `Replication:RefuseWritesWhenSuperseded`.
         usesJournal:
           type: boolean
-          description: Every node of the cluster knows the journal.
-        servesConsumerProtocol:
-          type: boolean
-          description: Every node of the cluster supports Kafka's consumer protocol. Only nodes of 0.4.0 read it.
-        level:
-          type: integer
-          description: The lowest feature level among the nodes of the cluster.
-          format: int32
+          description: No node of the cluster has declined the journal. Only nodes of 0.10.0 read it.
         topicNames:
           type: object
           additionalProperties:
@@ -10042,7 +9733,7 @@ components:
           type: object
           additionalProperties:
             $ref: '#/components/schemas/MeasuredLog'
-          description: The same channels as they were measured. Absent before 0.6.0.
+          description: The same channels as they were measured.
       description: The response to a `LagRequest`.
     LastCommit:
       required:
@@ -10363,10 +10054,10 @@ components:
           type: string
           description: The value of `after` for the next page; absent on the last page.
         defaults:
-          description: 'With topics: what they get where they have no value of their own. Earlier versions leave it out.'
+          description: 'With topics: what they get where they have no value of their own.'
           $ref: '#/components/schemas/TopicDefaults'
         broker:
-          description: 'With a page of topics or group configs: the responding node''s settings. Versions before 0.4.0 leave it out.'
+          description: 'With a page of topics or group configs: the responding node''s settings.'
           $ref: '#/components/schemas/BrokerSettings'
         mirroredLsn:
           type: integer
@@ -10557,7 +10248,7 @@ components:
           format: int64
         hash:
           type: string
-          description: 'Hash of the replica at exactly lsn, if requested.'
+          description: 'Hash of the replica at exactly lsn, if requested. Absent while the nodes run different releases.'
         leader:
           description: 'The leader, as far as the node knows.'
           $ref: '#/components/schemas/LeaderHint'
@@ -10619,7 +10310,7 @@ components:
           type: array
           items:
             type: boolean
-          description: 'For each transaction in order, whether it committed; null while it is open. Absent before version 0.4.0.'
+          description: 'For each transaction in order, whether it committed; null while it is open.'
       description: The response to it.
     MirrorCut:
       required:
@@ -10661,23 +10352,16 @@ components:
           items:
             $ref: '#/components/schemas/TopicPositions'
           description: The partitions.
-        waitMs:
-          type: integer
-          description: 'Accepted, and has no effect on a stream.'
-          format: int32
         programVersion:
           type: string
-          description: The version of the sending node. Absent up to 0.9.0.
+          description: The version of the sending node.
         hasCut:
           type: boolean
           description: 'The secondary has a cut, or waits for its first. No partition''s start may overtake either.'
-        wantsStream:
-          type: boolean
-          description: Must be true. The response goes on with further frames for up to a minute.
         ack:
           description: Set if the request only reports positions to an open stream. Its own response has no parts.
           $ref: '#/components/schemas/StreamAck'
-      description: '`POST /mirror/fetch`: one node of a secondary asks one node of the primary for all partitions between the two. The request says where each log ends, so neither side stores a position. The response is a stream of frames. A frame is the length of a JSON `MirrorFetchHead`, that JSON, and the batches of all its parts.'
+      description: '`POST /mirror/fetch`: one node of a secondary asks one node of the primary for all partitions between the two. The request says where each log ends, so neither side stores a position. The response is a stream of frames, for up to a minute. A frame is the length of a JSON `MirrorFetchHead`, that JSON, and the batches of all its parts.'
     MirrorHealth:
       required:
         - role
@@ -10782,23 +10466,14 @@ components:
           format: int32
         programVersion:
           type: string
-          description: The version of the sending node. Absent up to 0.9.0.
-        readsLargeGroups:
-          type: boolean
-          description: The secondary reads partial groups and compressed members.
-        readsConvertedGroups:
-          type: boolean
-          description: The secondary reads the fields of groups that change their protocol.
-        readsSyncTopics:
-          type: boolean
-          description: The secondary can store which topics have RPO 0.
+          description: The version of the sending node.
         cutLsn:
           type: integer
           description: 'As `SinceLsn`, for `Cut`.'
           format: int64
         hasNoGateway:
           type: boolean
-          description: No gateway with a Kafka listener has polled the secondary lately. Versions up to 0.9.0 send none.
+          description: No gateway with a Kafka listener has polled the secondary lately.
         witnessUri:
           type: string
           description: The witness in the secondary's configuration.
@@ -10817,10 +10492,6 @@ components:
         sinceTxnId:
           type: integer
           description: 'With incomplete topics, the first transaction that its cut may lack.'
-          format: int64
-        partialCutId:
-          type: integer
-          description: The partialId of its cut.
           format: int64
       description: '`POST /mirror/metadata`: the metadata leader of a secondary asks that of the primary for `PortableMetadata`.'
     MirrorPeer:
@@ -10846,6 +10517,19 @@ components:
           description: See `Since`.
           format: date-time
       description: Another cluster of the configuration.
+    MirrorProblem:
+      required:
+        - detail
+        - reason
+      type: object
+      properties:
+        detail:
+          type: string
+          description: 'The problem, as the status lists it.'
+        reason:
+          description: What programs decide by.
+          $ref: '#/components/schemas/ErrorReason'
+      description: 'A problem of a mirror status, with its reason.'
     MirrorRecordsRequest:
       required:
         - topic
@@ -10916,7 +10600,7 @@ components:
           description: The secondaries that serve no Kafka clients. Only the metadata leader knows.
         hasLeftPair:
           type: boolean
-          description: 'The cluster was replaced, or detached from its primary. Versions up to 0.9.0 send none.'
+          description: 'The cluster was replaced, or detached from its primary.'
         isAttaching:
           type: boolean
           description: 'The node cannot yet tell the broker ids or the primary. A new secondary has no metadata from its primary yet. A node that has started or resumed has not loaded the metadata, or cannot yet tell whether its cluster was replaced.'
@@ -10933,16 +10617,16 @@ components:
           format: int64
         knownEpoch:
           type: integer
-          description: The highest epoch of any cluster that it has recorded. Versions up to 0.5.0 send none.
+          description: The highest epoch of any cluster that it has recorded.
           format: int64
         secondaries:
           type: array
           items:
             type: string
-          description: The clusters that its configuration makes its secondaries. Versions up to 0.5.0 send none.
+          description: The clusters that its configuration makes its secondaries.
         lineage:
           type: string
-          description: See `Lineage`. Versions before 0.5.0 send none.
+          description: See `Lineage`.
           format: uuid
         servesConsumerProtocol:
           type: boolean
@@ -10954,7 +10638,7 @@ components:
           description: 'The topics that wait for the secondaries, while others do not.'
         hasLagLimit:
           type: boolean
-          description: The pair has a lag limit or RPO 0. Versions up to 0.9.0 send none.
+          description: The pair has a lag limit or RPO 0.
         isPaced:
           type: boolean
           description: The node paces its writes.
@@ -10990,7 +10674,7 @@ components:
           description: 'For each topic and partition the index of its leader, or −1.'
         programVersion:
           type: string
-          description: The version of the sending node. Absent up to 0.9.0.
+          description: The version of the sending node; null until it has joined its cluster.
       description: '`GET /mirror/route`: who leads what, by topic, since channel names may differ between clusters.'
     MirrorState:
       required:
@@ -11096,6 +10780,11 @@ components:
           items:
             type: string
           description: 'Everything that is not being mirrored, or that could not be checked. Empty where all is.'
+        reasons:
+          type: array
+          items:
+            $ref: '#/components/schemas/MirrorProblem'
+          description: The problems that have a reason for programs; null if none has. 0.10.0 sends none.
         maxLagMs:
           type: integer
           description: See `MaxLagMs`.
@@ -11429,7 +11118,7 @@ components:
           type: number
           description: 'Blocks written to its journal, averaged over a few seconds.'
           format: double
-      description: 'How much a node writes, by its last heartbeat. Absent before 0.5.0, and as it joins or leaves.'
+      description: 'How much a node writes, by its last heartbeat. Absent as it joins or leaves.'
     NodeMirrorStatus:
       required:
         - version
@@ -11584,7 +11273,7 @@ components:
           type: boolean
         programVersion:
           type: string
-          description: 'The version in its last heartbeat. Absent before 0.4.0, and as it joins or leaves.'
+          description: The version in its last heartbeat. Absent as it joins or leaves.
         load:
           $ref: '#/components/schemas/NodeLoad'
       description: A node of a topology.
@@ -11619,7 +11308,7 @@ components:
           description: The consumer's text to store with the offset.
         delete:
           type: boolean
-          description: 'Deletes this offset, given as -1. Nodes up to 0.7.0 reject it.'
+          description: 'Deletes this offset, given as -1.'
           default: false
       additionalProperties: false
       description: The new offset in one partition.
@@ -11700,7 +11389,7 @@ components:
         hasKeys:
           type: boolean
           description: It has fetched the signing keys of the issuer.
-      description: Which access tokens a program accepts. Absent before 0.5.0.
+      description: Which access tokens a program accepts.
     OpenChannelRequest:
       required:
         - term
@@ -12065,27 +11754,12 @@ components:
       description: 'A partition as Kafka describes it: the leader is one of its replicas. What its leader has not told is absent.'
     PartitionTransactions:
       required:
-        - lastLsn
-        - markerLsn
         - mirroredLsn
-        - ackedLsn
       type: object
       properties:
-        lastLsn:
-          type: integer
-          description: The last record of the transaction that was asked about; 0 for none.
-          format: int64
-        markerLsn:
-          type: integer
-          description: Its marker; 0 for none.
-          format: int64
         mirroredLsn:
           type: integer
           description: The last LSN before the cluster's epoch.
-          format: int64
-        ackedLsn:
-          type: integer
-          description: How far all secondaries have the partition.
           format: int64
         open:
           type: array
@@ -12107,7 +11781,7 @@ components:
           type: integer
           description: How many LSNs the promotion has voided.
           format: int64
-      description: 'What one partition has of Kafka transactions. Only coordinators before 0.4.0 read the last, marker and acked LSNs.'
+      description: What one partition has of Kafka transactions.
     PartitionView:
       required:
         - partition
@@ -12318,7 +11992,7 @@ components:
           type: array
           items:
             $ref: '#/components/schemas/LsnRange'
-          description: They stay gaps in the copy. Nodes up to 0.8.0 omit them.
+          description: They stay gaps in the copy.
         transactions:
           description: Only plans of releases before 0.11.0 can lack it.
           $ref: '#/components/schemas/PastTransactions'
@@ -12474,7 +12148,7 @@ components:
           description: Topics that a partial cut does not cover. These are Kafka names; null if there is none.
         partialId:
           type: integer
-          description: 'For a partial cut: 0, or a number of 0.9.0, which may leave commits out.'
+          description: 0 for a partial cut. A secondary of 0.10.0 recognises one by it.
           format: int64
       description: A state of the primary's metadata whose records the secondary has.
     PortableGroup:
@@ -12796,7 +12470,7 @@ components:
           type: string
           description: 'The name of the [limit](reference/limits.md) that the request exceeded.'
         reason:
-          description: 'Which of several errors with this code it is. Most have none, and 0.9.0 sends none.'
+          description: Which of several errors with this code it is. Most have none.
           $ref: '#/components/schemas/ErrorReason'
       description: 'The body of every error response (RFC 9457, application/problem+json).'
     ProduceMessagesRequest:
@@ -13731,22 +13405,6 @@ components:
           description: Its checksum.
           format: int64
       description: A record that a replica holds.
-    ReplicaProgressRequest:
-      required:
-        - term
-        - flushedLsn
-      type: object
-      properties:
-        term:
-          type: integer
-          description: The term at which it follows.
-          format: int64
-        flushedLsn:
-          type: integer
-          description: The last LSN on its disk.
-          format: int64
-      additionalProperties: false
-      description: '`POST /channels/{ch}/replicas/{nodeId}`: a follower tells its leader how far it is.'
     ReplicaRebuildRequest:
       required:
         - sessionId
@@ -13986,7 +13644,7 @@ components:
           type: array
           items:
             type: string
-          description: Its physical channels. Position i corresponds to position i of every other cluster.
+          description: Its channels without a topic. Position i corresponds to position i of every other cluster.
         token:
           type: string
           description: Opaque credential for its endpoint; may be empty.
@@ -14007,7 +13665,7 @@ components:
           description: The edges; none means no replication.
           $ref: '#/components/schemas/ReplicateTopology'
         topics:
-          description: 'The topics that are mirrored; null where none are. With it, `pchannels` list only channels without a topic.'
+          description: The topics that are mirrored; null where none are.
           $ref: '#/components/schemas/TopicFilter'
         maxLagMs:
           type: integer
@@ -14086,7 +13744,7 @@ components:
           type: string
         since:
           type: string
-          description: 'An empty partition of the target does without records that were appended earlier, unless it is compacted. It needs `topics`, and 0.7.0 on all clusters.'
+          description: 'An empty partition of the target does without records that were appended earlier, unless it is compacted. It needs `topics`.'
           format: date-time
       additionalProperties: false
       description: One direction of replication.
@@ -14131,7 +13789,7 @@ components:
           type: integer
           format: int64
         knowledge:
-          description: 'For a request without records: what the channel has. Older versions omit it.'
+          description: 'For a request without records: what the channel has.'
           $ref: '#/components/schemas/TargetKnowledge'
       description: The result of a replicate request. All records are durable or were duplicates.
     ReplicateStanding:
@@ -14434,13 +14092,13 @@ components:
           description: The topic that it describes.
         id:
           type: string
-          description: 'The id that the restore has, or would get. From 0.10.0 on.'
+          description: 'The id that the restore has, or would get.'
         isRunning:
           type: boolean
-          description: The same request is running. From 0.10.0 on.
+          description: The same request is running.
         moment:
           type: string
-          description: The time that it really returns to. From 0.10.0 on.
+          description: The time that it really returns to.
           format: date-time
         continuesSource:
           type: boolean
@@ -14459,9 +14117,6 @@ components:
         request:
           description: The request.
           $ref: '#/components/schemas/RestoreRequest'
-        ranBeforeRecords:
-          type: boolean
-          description: A version before 0.10.0 has completed exactly this request.
       description: Asks the metadata leader for a plan.
     RestoreRecord:
       required:
@@ -14849,7 +14504,7 @@ components:
           description: 'The channels without a leader, because no live node is available. A channel in neither list does not exist.'
         clusterId:
           type: string
-          description: The cluster of these nodes; the first release omits it.
+          description: The cluster of these nodes.
         others:
           type: array
           items:
@@ -15019,7 +14674,7 @@ components:
           description: Signs the server's last message.
         sessionIds:
           type: string
-          description: 'The sessions taken over from replaced passwords. Write it back unchanged to keep them. Its own logins get the first, so any number of replacements needs one id. Versions before 0.6.0 ignore it, and end those sessions.'
+          description: 'The sessions taken over from replaced passwords. Write it back unchanged to keep them. Its own logins get the first, so any number of replacements needs one id.'
       description: 'What a server stores of one password (RFC 5802), in base64. The password cannot be derived from it.'
     ScramVerifier:
       required:
@@ -15175,9 +14830,6 @@ components:
         isStorageDown:
           type: boolean
           description: The storage fails for the whole cluster.
-        notChecked:
-          type: string
-          description: What an earlier version kept from being checked. Nodes leave it out.
       description: '`GET /status/service`: what the cluster cannot serve now. Similar problems share an entry.'
     SetCut:
       required:
@@ -15429,7 +15081,7 @@ components:
           description: Its other copies.
         topic:
           type: string
-          description: 'The Kafka name of its topic; absent for a channel without a topic, and before 0.5.0.'
+          description: The Kafka name of its topic; absent for a channel without a topic.
         partition:
           type: integer
           description: Its partition of that topic.
@@ -15570,13 +15222,13 @@ components:
           description: See `Mode`.
         promotionWitnessed:
           type: boolean
-          description: The promotion has won the witness. Versions up to 0.7.0 ignore it.
+          description: The promotion has won the witness.
         detachedFrom:
           type: string
           description: See `From`.
         detachedWhenReplaced:
           type: boolean
-          description: See `WasReplaced`. Versions up to 0.9.0 ignore it.
+          description: See `WasReplaced`.
         readOnlyCopyOf:
           description: See `Of`.
           $ref: '#/components/schemas/MirrorPeer'
@@ -15598,13 +15250,13 @@ components:
           description: See `IsRedacted`.
         successorEpoch:
           type: integer
-          description: See `SuccessorEpoch`. Versions up to 0.5.0 ignore it.
+          description: See `SuccessorEpoch`.
           format: int64
         overriddenWitness:
-          description: See `OverriddenWitness`. Versions up to 0.5.0 ignore it.
+          description: See `OverriddenWitness`.
           $ref: '#/components/schemas/WitnessStanding'
         suspended:
-          description: 'See `Suspended`. Versions up to 0.7.0 do not read it, so they cannot show its token.'
+          description: See `Suspended`.
           $ref: '#/components/schemas/SuspendedProtection'
       description: 'A `PairRole` as the column `Mirror` and the HTTP bodies have it. Released versions read and write these fields, so they keep their names and meanings. Only this type reads them: see `ToRole` and `Of`.'
     StreamAck:
@@ -16488,20 +16140,20 @@ components:
           type: array
           items:
             type: string
-          description: They return to the same moment. From 0.9.0 on.
+          description: They return to the same moment.
         wholeTransactions:
           type: boolean
           description: 'Has no effect from 0.11.0 on: each transaction always returns whole or not at all.'
           default: false
         withoutGroups:
           type: boolean
-          description: The result gets no group offsets. From 0.9.0 on.
+          description: The result gets no group offsets.
           default: false
         groups:
           type: array
           items:
             type: string
-          description: They also return in the topics that are not restored. From 0.9.0 on.
+          description: They also return in the topics that are not restored.
       additionalProperties: false
       description: '`POST /api/topics/restore`.'
     TopicSummary:
@@ -16679,7 +16331,7 @@ components:
           $ref: '#/components/schemas/PauseView'
         programVersion:
           type: string
-          description: The version of the control plane. Absent before 0.4.0.
+          description: The version of the control plane.
       description: '`GET /api/topology`.'
     TornTransaction:
       required:
@@ -16746,7 +16398,7 @@ components:
           additionalProperties:
             type: integer
             format: int64
-          description: 'For a Produce, the id of each of its topics that exists, by Kafka''s name. Absent before 0.5.0.'
+          description: 'For a Produce, the id of each of its topics that exists, by Kafka''s name.'
       description: The response to a `TransactionLookup`.
     TransactionList:
       required:
@@ -16819,7 +16471,7 @@ components:
           description: As `Note`.
         previous:
           type: integer
-          description: 'From the decision on, the offset that it replaced. Only versions before 0.4.0 read it.'
+          description: 'From the decision on, the offset that it replaced. Nothing reads it, but stored commands have it.'
           format: int64
         version:
           type: integer
@@ -17419,7 +17071,7 @@ components:
           format: int32
         readyLag:
           type: integer
-          description: 'Records that a replica may be behind its leader and still count as in sync: Recovery:ReadyLag.'
+          description: Records that a replica may be behind its leader and still count as in sync.
           format: int64
         leaderPolicy:
           enum:
@@ -17429,7 +17081,7 @@ components:
           description: Placement:LeaderPolicy.
         pingTimeoutMs:
           type: integer
-          description: 'Failover:PingTimeoutMs; 0 for off. It is 0, for off, from a control plane that does not have the setting.'
+          description: Failover:PingTimeoutMs; 0 for off.
           format: int32
       description: The control plane's settings with which a node monitors other nodes.
     WitnessConfiguration:
@@ -17629,7 +17281,7 @@ components:
   securitySchemes:
     functionKey:
       type: apiKey
-      description: 'A key of the function app. With `Cluster:RequireNodeSecret`, joins, heartbeats, the channels of topics, CDC reports, broadcast acks and `/api/release/require` also need `controlSecret`.'
+      description: 'A key of the function app. Joins, heartbeats, the channels of topics, CDC reports, broadcast acks and `/api/release/require` also need `controlSecret`.'
       name: x-functions-key
       in: header
     adminKey:
