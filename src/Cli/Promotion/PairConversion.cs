@@ -1,5 +1,4 @@
 using Baton.Cli.Clusters;
-using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.HttpApi;
 using Baton.Core.Replication;
