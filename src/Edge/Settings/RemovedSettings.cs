@@ -37,6 +37,11 @@ public static class RemovedSettings
             "a gateway no longer takes the function key. Set Cluster:GatewaySecret on the control plane and then on the gateways, "
                 + "remove this setting from them, and rotate the key.",
             IsSecret: true),
+        new(
+            ServerKind.Node,
+            "Node:UseJournal",
+            Harmless: "true",
+            "every log now goes through the journal, which an older log enters when it opens. Remove it."),
     ];
 
     /// <summary>Call it after the values are trimmed. An empty value counts as none.</summary>

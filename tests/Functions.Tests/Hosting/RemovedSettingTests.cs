@@ -12,6 +12,7 @@ public sealed class RemovedSettingTests
     [Theory]
     [InlineData(ServerKind.ControlPlane, "Cluster__RequireNodeSecret", "false", "Cluster:RequireNodeSecret is \"false\": .*remove it")]
     [InlineData(ServerKind.Gateway, "ControlPlane__Key", "a-key", @"ControlPlane:Key is ""\(hidden\)"": .*Set Cluster:GatewaySecret")]
+    [InlineData(ServerKind.Node, "Node__UseJournal", "false", "Node:UseJournal is \"false\": .*Remove it")]
     [RealTime("A child process")]
     public async Task A_removed_setting_stops_the_program_that_read_it_with_the_step_to_take(
         ServerKind server, string variable, string value, string line)
@@ -37,6 +38,7 @@ public sealed class RemovedSettingTests
     [InlineData(ServerKind.ControlPlane, "Cluster:RequireNodeSecret", "True")]
     [InlineData(ServerKind.ControlPlane, "Cluster:RequireNodeSecret", "")]
     [InlineData(ServerKind.Node, "Cluster:RequireNodeSecret", "false")]
+    [InlineData(ServerKind.Node, "Node:UseJournal", "true")]
     [InlineData(ServerKind.Node, "ControlPlane:Key", "a-key")]
     [InlineData(ServerKind.Gateway, "ControlPlane:Key", "")]
     public void A_value_that_changes_nothing_and_a_setting_of_another_program_are_accepted(ServerKind server, string name, string value)
