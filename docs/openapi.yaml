@@ -10628,9 +10628,6 @@ components:
           type: string
           description: See `Lineage`.
           format: uuid
-        servesConsumerProtocol:
-          type: boolean
-          description: Every node supports Kafka's consumer protocol (KIP-848).
         syncPatterns:
           type: array
           items:

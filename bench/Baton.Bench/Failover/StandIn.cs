@@ -7,7 +7,6 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.DevHost.Clusters;
 using Baton.Storage.Cluster;
-using Baton.Storage.Tables;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

@@ -1,4 +1,3 @@
-using Baton.Core.Api;
 using Baton.Core.Restore;
 
 namespace Baton.Core.HttpApi;

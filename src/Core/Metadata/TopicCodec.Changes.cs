@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Baton.Core.Topics;
 
 namespace Baton.Core.Metadata;
 

@@ -273,9 +273,6 @@ public sealed record MirrorRoleView(
     /// <summary>See <see cref="MirrorState.Lineage"/>.</summary>
     public Guid? Lineage { get; init; }
 
-    /// <summary>Every node supports Kafka's consumer protocol (KIP-848).</summary>
-    public bool ServesConsumerProtocol { get; init; }
-
     /// <summary>The topics that wait for the secondaries, while others do not.</summary>
     public IReadOnlyList<string>? SyncPatterns { get; init; }
 

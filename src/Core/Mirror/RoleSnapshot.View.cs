@@ -7,15 +7,13 @@ public readonly partial record struct RoleSnapshot
 {
     /// <summary>Where Kafka clients belong.</summary>
     /// <param name="uptime">The node's uptime.</param>
-    /// <param name="servesConsumerProtocol">See <see cref="MirrorRoleView.ServesConsumerProtocol"/>.</param>
     /// <param name="isPaced">See <see cref="MirrorRoleView.IsPaced"/>.</param>
-    public MirrorRoleView View(TimeSpan uptime, bool servesConsumerProtocol, bool isPaced)
+    public MirrorRoleView View(TimeSpan uptime, bool isPaced)
     {
         if (Mirror is not { } mirror)
         {
             return new MirrorRoleView(ClusterId, ClusterId, 1, ClusterId, [])
             {
-                ServesConsumerProtocol = servesConsumerProtocol,
                 IsPaced = isPaced,
             };
         }
@@ -43,7 +41,6 @@ public readonly partial record struct RoleSnapshot
             Lineage = state?.Lineage,
             HasLagLimit = mirror.MaxLagMs is not null,
             SyncPatterns = mirror is PairRole.Primary { MaxLagMs: null } ? SyncPatterns : null,
-            ServesConsumerProtocol = servesConsumerProtocol,
             IsPaced = isPaced,
         };
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Channels;
+using Baton.Core.Metadata;
 
 namespace Baton.Core.Topics;
 

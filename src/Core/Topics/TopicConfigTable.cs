@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Baton.Core.Channels;
+using Baton.Core.Metadata;
 using static Baton.Core.Topics.TopicConfigType;
 
 namespace Baton.Core.Topics;

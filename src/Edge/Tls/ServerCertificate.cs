@@ -71,7 +71,7 @@ public sealed class ServerCertificate : IDisposable
                 : file.Invalid($"give a PEM file with a certificate, and its key in the same file or in {key.Name}. {e.Message}");
         }
 
-        // Released gateways start with a lone Kafka:KeyFile.
+        // Gateways of 0.10.0 start with a lone Kafka:KeyFile.
         return key.IsSet && section == TlsSetting.Section ? throw key.Invalid($"give {file.Name} too, or neither.") : null;
     }
 

@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.ForcedPromotion;
 using Baton.Core.HttpApi;
 using Baton.Core.Mirror;

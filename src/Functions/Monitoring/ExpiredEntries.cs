@@ -3,7 +3,6 @@ using System.Text.Json;
 using Azure;
 using Azure.Data.Tables;
 using Baton.Core.Api;
-using Baton.Core.Recovery;
 using Baton.Functions.Hosting;
 using Baton.Functions.Recovery;
 using Baton.Storage.Status;

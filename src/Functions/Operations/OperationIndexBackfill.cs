@@ -1,5 +1,4 @@
 using Azure.Data.Tables;
-using Baton.Core.Operations;
 using Baton.Functions.Hosting;
 using Baton.Storage.Status;
 

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Serialization;
 using Baton.Core.Cluster;
-using Baton.Core.Recovery;
 
 namespace Baton.Functions.Recovery;
 

@@ -1,10 +1,7 @@
 using Baton.Core.Ids;
-using Baton.Core.Recovery;
 using Baton.Core.Time;
-using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
 using Baton.Functions.Topology;
-using Baton.Storage.Status;
 
 namespace Baton.Functions.Recovery;
 

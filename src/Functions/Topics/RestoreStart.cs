@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.HttpApi;
 using Baton.Core.Metadata;
 using Baton.Core.Restore;

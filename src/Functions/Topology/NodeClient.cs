@@ -8,7 +8,6 @@ using Baton.Core.HttpApi;
 using Baton.Core.Mirror;
 using Baton.Core.Repair;
 using Baton.Core.Status;
-using Baton.Edge.Answers;
 using Baton.Edge.Connections;
 using Baton.Edge.Telemetry;
 using Baton.Functions.Hosting;

@@ -172,7 +172,7 @@ internal sealed class MirrorRole(
     public MirrorRoleView View()
     {
         var role = Snapshot();
-        return role.View(UptimeFor(role.Check), servesConsumerProtocol: true, isPaced: budget.SlowestPace > TimeSpan.Zero);
+        return role.View(UptimeFor(role.Check), isPaced: budget.SlowestPace > TimeSpan.Zero);
     }
 
     /// <summary>As <see cref="View"/>, but on a node that has just started only when its secondaries have been asked.</summary>

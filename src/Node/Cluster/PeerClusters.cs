@@ -7,7 +7,6 @@ using Baton.Core.HttpApi;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Time;
-using Baton.Edge.Answers;
 using Baton.Edge.Connections;
 using Baton.Edge.Peers;
 using Baton.Node.Runtime;

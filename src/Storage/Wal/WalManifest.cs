@@ -27,7 +27,7 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     /// <summary>When the log was first opened after such a version had written it. Null where none has.</summary>
     public DateTimeOffset? UpgradedAt { get; init; }
 
-    /// <summary>That upgrade began a <see cref="Core.Topics.CleanupHold"/>. Releases 0.3.0 to 0.10.0 applied the configs instead.</summary>
+    /// <summary>That upgrade began a <see cref="Core.Metadata.CleanupHold"/>. Releases 0.3.0 to 0.10.0 applied the configs instead.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HoldsCleanup { get; init; }
 

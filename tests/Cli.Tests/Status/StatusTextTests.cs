@@ -27,7 +27,7 @@ public sealed class StatusTextTests
             new("clicks", "n2", 3, [new("n1[red]", ReplicaMode.Sync, ReplicaProgress.Disconnected, 1)], ChannelAvailability.Online),
         ];
 
-        var rows = Print(Alone() with { Topology = new("a", 7, ClusterRole.Standalone, nodes, channels) });
+        var rows = Print(Alone() with { Topology = Alone().Topology with { Nodes = nodes, Channels = channels } });
 
         var text = string.Join('\n', rows);
         Assert.Matches(@"(?m)^! 1 channel .*without a leader.*: orders\..*Start", text);
@@ -42,7 +42,7 @@ public sealed class StatusTextTests
     {
         var rows = Print(Alone() with
         {
-            Topology = new("a", 1, ClusterRole.Standalone, [Node with { Failed = true }], []),
+            Topology = Alone().Topology with { Nodes = [Node with { Failed = true }] },
             Service = new([new(ServiceProblem.Storage, "Blob", "It throttles.", "Wait.")], IsStorageDown: true),
         });
 
@@ -58,12 +58,12 @@ public sealed class StatusTextTests
         var rows = Print(Alone() with
         {
             Topology = new("a", 1, ClusterRole.Standalone, nodes, []) { ProgramVersion = "7.2.0" },
-            Gateway = new(new Uri("http://gateway"), Responded: true, "[7.0.0]"),
+            Gateway = new(new Uri("http://gateway"), Responded: true, "7.0.0-[x]"),
         });
 
         Assert.Equal(
             [
-                "Versions: control plane 7.2.0; nodes 7.1.0 (1), unknown (2); gateway [7.0.0]",
+                "Versions: control plane 7.2.0; nodes 7.1.0 (1), unknown (2); gateway 7.0.0-[x]",
                 "Nodes on version unknown: n1, n3",
                 "Nodes on version 7.1.0: n2",
                 "All is well.",
@@ -161,7 +161,8 @@ public sealed class StatusTextTests
         var role = ReplicateRoles.RoleOf(configuration, id);
         var views = channels.Concat(partitions).Select(
             name => new ChannelView(name, "n1", 1, [], ChannelAvailability.Online, partitions.Contains(name) ? 7 : null));
-        return new(Now, new(id, role, configuration, 1, false, null), new(id, 1, role, [Node], [.. views]), [], null, [], [])
+        var topology = new TopologyView(id, 1, role, [Node], [.. views]) { ProgramVersion = ProgramVersion.Number };
+        return new(Now, new(id, role, configuration, 1, false, null), topology, [], null, [], [])
         {
             Service = new ServiceReport([]),
         };

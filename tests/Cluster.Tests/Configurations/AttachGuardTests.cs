@@ -1,12 +1,9 @@
 using Baton.Cluster.Tests.Broadcasts;
 using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
-using Baton.Functions.Topology;
 
 namespace Baton.Cluster.Tests.Configurations;
 

@@ -3,7 +3,6 @@ using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Gateways;
 using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Kafka;

@@ -177,11 +177,11 @@ public sealed class RoleSnapshotTests
     [InlineData("promoted one replaced in turn", "b", "b", true)]
     public void Clients_are_told_the_primary_and_the_other_brokers(string situation, string primary, string brokers, bool isSuperseded)
     {
-        var view = Named(situation).View(Uptime, servesConsumerProtocol: true, isPaced: false);
+        var view = Named(situation).View(Uptime, isPaced: false);
 
         Assert.Equal((primary, isSuperseded), (view.Primary, view.IsSuperseded));
         Assert.Equal(brokers, string.Join(',', view.Brokers.Select(b => b.ClusterId)));
-        Assert.Equal((false, true, false), (view.IsAttaching, view.ServesConsumerProtocol, view.IsPaced));
+        Assert.Equal((false, false), (view.IsAttaching, view.IsPaced));
     }
 
     [Theory]
@@ -193,7 +193,7 @@ public sealed class RoleSnapshotTests
     [InlineData("read-only", "", true)]
     public void Gateways_are_told_of_lost_brokers_and_of_a_read_only_copy(string situation, string lost, bool isReadOnly)
     {
-        var view = Named(situation).View(Uptime, servesConsumerProtocol: true, isPaced: false);
+        var view = Named(situation).View(Uptime, isPaced: false);
 
         Assert.Equal((lost, isReadOnly), (string.Join(',', view.LostBrokers!.Select(b => b.ClusterId)), view.IsReadOnlyCopy));
     }
@@ -205,7 +205,7 @@ public sealed class RoleSnapshotTests
     [InlineData("not checked")]
     [InlineData("check expired")]
     public void A_node_that_cannot_tell_the_primary_is_attaching(string situation) =>
-        Assert.True(Named(situation).View(Uptime, servesConsumerProtocol: true, isPaced: false).IsAttaching);
+        Assert.True(Named(situation).View(Uptime, isPaced: false).IsAttaching);
 
     private static WriteDecision Produce(RoleSnapshot role, string channel, long logEpoch = 0) =>
         role.CheckWrite(channel, role.PlaceOf(channel), logEpoch, Uptime);

@@ -23,7 +23,7 @@ internal sealed class Stored
         var known = Knowing(null);
         AcceptsWrites = known.CheckWrite(state, TimeSpan.Zero).Refusal is null;
         AcknowledgesAlone = AcceptsWrites && !known.IsSynchronous;
-        View = known.View(TimeSpan.Zero, servesConsumerProtocol: true, isPaced: false);
+        View = known.View(TimeSpan.Zero, isPaced: false);
     }
 
     public string Id { get; }

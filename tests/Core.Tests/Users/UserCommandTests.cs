@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Baton.Core.Api;
-using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Tests.Metadata;

@@ -37,11 +37,12 @@ public sealed class ReleasedRetentionTests(ReleasedKafkaPair pair) : IClassFixtu
         await UntilEmptyAsync(old);
     }
 
-    private static Task SetAsync(IAdminClient admin, string topic, string name, string value) => admin.IncrementalAlterConfigsAsync(new()
+    private static async Task SetAsync(IAdminClient admin, string topic, string name, string value)
     {
-        [new ConfigResource { Type = ResourceType.Topic, Name = topic }] =
-            [new ConfigEntry { Name = name, Value = value, IncrementalOperation = AlterConfigOpType.Set }],
-    });
+        var resource = new ConfigResource { Type = ResourceType.Topic, Name = topic };
+        var entry = new ConfigEntry { Name = name, Value = value, IncrementalOperation = AlterConfigOpType.Set };
+        await admin.IncrementalAlterConfigsAsync(new() { [resource] = [entry] });
+    }
 
     private Task UntilEmptyAsync(TopicPartition partition) => ClusterClient.UntilAsync(
         $"{partition} has expired",

@@ -2,7 +2,6 @@ using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Operations;
-using Baton.Core.Recovery;
 using Baton.Core.Replication;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.ForcedPromotion;

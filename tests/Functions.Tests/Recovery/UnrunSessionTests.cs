@@ -2,7 +2,6 @@ using Azure;
 using Baton.Core.Operations;
 using Baton.Core.Recovery;
 using Baton.Functions.Operations;
-using Baton.Functions.Recovery;
 using Baton.Storage.Wal.Store;
 
 namespace Baton.Functions.Tests.Recovery;

@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Transactions;
 using Baton.Core.Wal;

@@ -6,7 +6,6 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Wal;
 using Baton.Kafka.Records;
-using Baton.Node.Runtime;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 

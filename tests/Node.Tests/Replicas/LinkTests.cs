@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Node.Channels;
-using Baton.Node.Log.Feed;
 using Baton.Node.Replicas;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Transactions;

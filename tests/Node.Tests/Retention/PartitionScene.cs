@@ -1,7 +1,5 @@
-using System.Buffers.Binary;
 using System.Net.Http.Headers;
 using System.Text;
-using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Topics;

@@ -1,6 +1,4 @@
-using System.Buffers.Binary;
 using System.Text;
-using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Transactions;
 using Baton.Edge.Links;

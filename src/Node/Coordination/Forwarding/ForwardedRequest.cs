@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.HttpApi;
-using Baton.Edge.Answers;
 using Baton.Edge.Audit;
 using Baton.Edge.Peers;
 

@@ -1,5 +1,4 @@
 using Baton.Core.Metadata;
-using Baton.Core.Topics;
 using Baton.Node.Coordination.Store;
 using Baton.Node.Metadata;
 

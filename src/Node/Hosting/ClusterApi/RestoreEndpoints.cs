@@ -3,7 +3,6 @@ using Baton.Core.HttpApi;
 using Baton.Core.Restore;
 using Baton.Edge.Hosting;
 using Baton.Node.Channels;
-using Baton.Node.Cluster;
 using Baton.Node.Coordination;
 using Baton.Node.Coordination.Restore;
 using Baton.Node.Hosting.Requests;

@@ -79,7 +79,7 @@ public sealed partial class JournalledWriter
     public WalSeekIndex? CaptureSeekIndex() => _shared.Logs.Index.Capture(
         _manifest, Unflushed.FlushedLsn is var flushedLsn && flushedLsn < LastDurableLsn ? _log.Windows.Encode(flushedLsn) : null);
 
-    /// <inheritdoc/>
+    /// <summary>Where in its own log a read of <paramref name="lsn"/> can start; default if that is not known.</summary>
     public (long Lsn, long Offset) PlaceBefore(long lsn) =>
         lsn > Unflushed.FlushedLsn ? default : _shared.Logs.PlaceBefore(_manifest, lsn);
 

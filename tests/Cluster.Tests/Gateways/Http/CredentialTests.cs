@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Json;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Users;

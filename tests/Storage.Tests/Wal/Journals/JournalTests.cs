@@ -3,7 +3,6 @@ using Baton.Core.Wal;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
-using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Verification;
 
 namespace Baton.Storage.Tests.Wal.Journals;

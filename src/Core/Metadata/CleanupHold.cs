@@ -1,6 +1,4 @@
-using Baton.Core.Metadata;
-
-namespace Baton.Core.Topics;
+namespace Baton.Core.Metadata;
 
 /// <summary>
 /// Releases up to 0.2.0 stored topic configs without applying them, and kept the records of quiet partitions. So their topics get no
