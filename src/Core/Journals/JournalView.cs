@@ -65,7 +65,7 @@ public readonly record struct WriterView
     /// <summary>The earlier terms whose journals it still needs.</summary>
     public int EarlierTerms { get; init; }
 
-    /// <summary>The terms that the directory lists for it. A trim drops those that it no longer needs.</summary>
+    /// <summary>The terms that the directory lists for it, which a trim can drop. 0 once another journal holds the channel.</summary>
     public int ListedTerms { get; init; }
 
     /// <summary>Its own log is open at this term, so a flush is only an append.</summary>

@@ -45,6 +45,7 @@ public sealed partial class JournalledWriter : IJournalledReads, IUnflushedLog
         var oldest = Unflushed.Oldest;
         var flushedLsn = Unflushed.FlushedLsn;
         var backlog = _journal.Backlog.StateOf(this);
+        var directory = _shared.Directory.Known;
         return new WriterView
         {
             State = _state,
@@ -57,7 +58,7 @@ public sealed partial class JournalledWriter : IJournalledReads, IUnflushedLog
             Age = oldest is null ? TimeSpan.Zero : Time.GetElapsedTime(oldest.Timestamp, now),
             SpanBytes = _journal.Growth.Position - oldest?.Position ?? 0,
             EarlierTerms = flushedLsn < _log.LastLsn ? Math.Max(1, _log.EarlierTenures.Count) : 0,
-            ListedTerms = _shared.Directory.Known.Channels.GetValueOrDefault(Channel)?.Count ?? 0,
+            ListedTerms = directory.Holds(_journal.Id, Channel, Term) ? directory.Channels[Channel].Count : 0,
             IsFenced = _own is not null,
             OffersState = _offersState && (!Profile.HasTail || backlog == BacklogState.None),
             HasTail = Profile.HasTail,
