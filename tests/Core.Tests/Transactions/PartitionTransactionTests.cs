@@ -45,6 +45,16 @@ public sealed class PartitionTransactionTests
     }
 
     [Fact]
+    public void A_snapshot_keeps_an_open_transaction()
+    {
+        Produce(7, 1);
+
+        _log.Reopen();
+
+        Assert.Single(_log.Machine.OpenKafkaTransactions);
+    }
+
+    [Fact]
     public void An_idle_producer_expires_unless_its_transaction_is_open_and_may_return_at_any_sequence()
     {
         Produce(7, 1);
