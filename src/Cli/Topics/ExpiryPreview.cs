@@ -31,7 +31,7 @@ internal sealed record ExpiryPreview(
         var limits = new List<string>();
         limits.AddRange(maxMs is { } ms ? [Lines.Span(ms)] : []);
         limits.AddRange(maxBytes is { } bytes ? [$"{Lines.Bytes(bytes)} per partition"] : []);
-        var preview = new ExpiryPreview(KafkaNames.Of(topic), limits, 0, 0, 0, after.Compacts && !before.Compacts);
+        var preview = new ExpiryPreview(KafkaNames.Of(topic), limits, 0, 0, 0, after.RunsCompaction && !before.RunsCompaction);
         if (limits.Count == 0 && !preview.StartsCompaction)
         {
             return null;

@@ -118,7 +118,7 @@ internal static class TopicUndo
     private static bool RemovesMore(TopicPolicy old, TopicPolicy now) =>
         now.RetentionMs < (old.RetentionMs ?? long.MaxValue)
         || now.RetentionBytes < (old.RetentionBytes ?? long.MaxValue)
-        || (now.Compacts && (!old.Compacts
+        || (now.RunsCompaction && (!old.RunsCompaction
             || now.MinCompactionLagMs < old.MinCompactionLagMs
             || now.MaxCompactionLagMs < old.MaxCompactionLagMs
             || now.DeleteRetentionMs < old.DeleteRetentionMs));

@@ -46,7 +46,7 @@ public static class RestoreErasure
                 $"Topic {name} returns with a lower retention.bytes, which deletes a partition's oldest messages beyond {bytes} bytes.");
         }
 
-        if (returning.Compacts && !today.Compacts)
+        if (returning.RunsCompaction && !today.RunsCompaction)
         {
             yield return $"Topic {name} returns compacted, which removes all but the last message of each key.";
         }

@@ -60,7 +60,7 @@ public sealed record CompactionPlan(bool Rolls, long ThroughLsn)
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(policy);
-        if (!policy.Compacts || state.NeededFromLsn <= state.CompactedLsn)
+        if (!policy.RunsCompaction || state.NeededFromLsn <= state.CompactedLsn)
         {
             return None;
         }

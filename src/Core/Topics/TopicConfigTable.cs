@@ -194,6 +194,12 @@ public sealed record TopicPolicy
     /// <summary><c>cleanup.policy</c> has <c>compact</c>.</summary>
     public bool Compacts { get; init; }
 
+    /// <summary>See <see cref="CleanupHold"/>. Clients and secondaries still treat a held topic by its <c>cleanup.policy</c>.</summary>
+    public bool IsHeld { get; init; }
+
+    /// <summary>Replaced values are removed.</summary>
+    public bool RunsCompaction => Compacts && !IsHeld;
+
     /// <summary><c>cleanup.policy</c> has <c>delete</c>.</summary>
     public bool Deletes { get; init; }
 
@@ -213,7 +219,7 @@ public sealed record TopicPolicy
     public long MaxCompactionLagMs { get; init; }
 
     /// <summary>It is compacted, and sets <c>max.compaction.lag.ms</c>.</summary>
-    public bool HasCompactionDeadline => Compacts && MaxCompactionLagMs < long.MaxValue;
+    public bool HasCompactionDeadline => RunsCompaction && MaxCompactionLagMs < long.MaxValue;
 
     /// <summary><c>file.delete.delay.ms</c>: how long removed records stay restorable.</summary>
     public long RestoreWindowMs { get; init; }
@@ -252,7 +258,7 @@ public sealed record TopicPolicy
         }
 
         return CleanupHold.IsHeld(config)
-            ? policy with { Compacts = false, Deletes = true, RetentionMs = null, RetentionBytes = null }
+            ? policy with { IsHeld = true, RetentionMs = null, RetentionBytes = null }
             : policy;
     }
 }

@@ -263,9 +263,9 @@ internal sealed partial class PartitionCleanup(
 
         var firstLsn = Math.Max(manifest.CompactedLsn + 1, log.StartLsn);
         var readyMs = shared.Time.GetUtcNow().ToUnixTimeMilliseconds() - policy.MinCompactionLagMs;
-        await (policy.Compacts ? Compaction.PrepareAsync(ct) : Task.CompletedTask);
+        await (policy.RunsCompaction ? Compaction.PrepareAsync(ct) : Task.CompletedTask);
         await log.Index.RefinePagedAsync(
-            r => r.LastLsn >= firstLsn && (IsPartlyNeeded(r) || HasEstimatedSize(r) || (policy.Compacts && BoundsPass(r))), ct);
+            r => r.LastLsn >= firstLsn && (IsPartlyNeeded(r) || HasEstimatedSize(r) || (policy.RunsCompaction && BoundsPass(r))), ct);
 
         bool IsPartlyNeeded(TimeRange range) => range.FirstLsn < neededLsn && neededLsn <= range.LastLsn;
 

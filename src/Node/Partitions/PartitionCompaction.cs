@@ -46,7 +46,7 @@ internal sealed class PartitionCompaction(
     /// <summary>What is due now. It costs no call.</summary>
     public CompactionPlan Plan(TopicPolicy policy, long neededFromLsn)
     {
-        if (!policy.Compacts || neededFromLsn - 1 <= _stalledAtLsn)
+        if (!policy.RunsCompaction || neededFromLsn - 1 <= _stalledAtLsn)
         {
             return CompactionPlan.None;
         }

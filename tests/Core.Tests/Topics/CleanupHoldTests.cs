@@ -19,9 +19,13 @@ public sealed class CleanupHoldTests
         var held = TopicPolicy.Of(Held, TopicDefaults.Standard);
         var enabled = TopicPolicy.Of(TopicConfigRules.After(Held, Change("enabled")), TopicDefaults.Standard);
 
-        Assert.True(held is { RetentionMs: null, RetentionBytes: null, Compacts: false, HasCompactionDeadline: false });
-        Assert.True(enabled is { RetentionMs: > 0, RetentionBytes: 1, Compacts: true, HasCompactionDeadline: true });
+        Assert.True(held is { RetentionMs: null, RetentionBytes: null, RunsCompaction: false, HasCompactionDeadline: false });
+        Assert.True(enabled is { RetentionMs: > 0, RetentionBytes: 1, RunsCompaction: true, HasCompactionDeadline: true });
     }
+
+    // Otherwise `attach --since` would leave out its older keys.
+    [Fact]
+    public void A_held_topic_still_counts_as_compacted() => Assert.True(TopicPolicy.Of(Held, TopicDefaults.Standard).Compacts);
 
     [Theory]
     [InlineData("enabled", true)]
