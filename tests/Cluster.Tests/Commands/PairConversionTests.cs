@@ -61,15 +61,13 @@ public sealed class PairConversionTests
     });
 
     [Fact]
-    public Task Attach_brings_back_a_topic_that_was_deleted_on_the_secondary() => RunAsync(async (cluster, a, b) =>
+    public Task Until_then_a_topic_cannot_be_deleted_on_the_secondary() => RunAsync(async (cluster, a, b) =>
     {
-        await b.RunAsync(new DeleteTopic("orders"));
+        var deletion = await b.TryAsync(new DeleteTopic("orders"));
         await a.AppendAsync(Partition, "two");
-        await cluster.ExpectAsync("status -c b", 1, "`baton attach b --cluster a`");
 
-        await cluster.ExpectAsync("attach b --yes -c a");
-
-        await AssertMirroredAsync(cluster, a, b, "one two");
+        Assert.Equal("ReplicateViolation", deletion.Problem?.Code);
+        await cluster.EventuallyAsync("b has it", async () => await b.TextsAsync(Partition) == "one two");
     });
 
     [Fact]

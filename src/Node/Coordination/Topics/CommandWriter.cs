@@ -3,6 +3,7 @@ using Baton.Core.Audit;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
+using Baton.Core.Replication;
 using Baton.Core.Topics;
 using Baton.Core.Users;
 using Baton.Node.Cluster;
@@ -28,6 +29,8 @@ internal sealed class CommandWriter(
     TopicRestorer restorer,
     AuditTrail audit,
     TopicPolicies policies,
+    MirrorRole role,
+    ICluster cluster,
     IOptions<MetadataSettings> settings,
     IOptions<NodeSettings> node)
 {
@@ -147,6 +150,8 @@ internal sealed class CommandWriter(
             await restorer.PrepareAsync(store.Cached, commands, ct);
         }
 
+        await CheckDeletionsAsync(commands, ct);
+
         // Before the write, because a client takes "already exists" for the success of an attempt that timed out.
         await deletedChannels.RemovePredecessorsAsync(store.Term, commands.SelectMany(NamesTakenBy), ct);
         if (commands.Select(store.Cached.FindFinishedBy).FirstOrDefault(t => t?.Lifecycle.LastRun is not null) is { } restoring)
@@ -163,6 +168,31 @@ internal sealed class CommandWriter(
         }
 
         await cutover.PrepareAsync(commands, skipped: [], ct);
+    }
+
+    // A stored pair may list partitions in pchannels. Its secondary has no role that guards the metadata.
+    private async Task CheckDeletionsAsync(IReadOnlyList<MetadataCommand> commands, CancellationToken ct)
+    {
+        if (role is not { Standing.Replicates: true, Mirror: null } || !commands.Any(command => command is DeleteTopic))
+        {
+            return;
+        }
+
+        ReplicateConfiguration? configuration;
+        try
+        {
+            configuration = await cluster.ReplicateConfigurationAsync(ct);
+        }
+        catch (ControlPlaneException e)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, $"nothing was deleted: cannot read the replicate configuration: {e.Message}");
+        }
+
+        if (ReplicateRoles.SourceOf(configuration, role.ClusterId) is { } source)
+        {
+            var attach = $"baton attach {role.ClusterId} --cluster {source}";
+            throw ApiError.ReplicateViolation($"a secondary's topics cannot be deleted: run `{attach}`, and use the primary").ToException();
+        }
     }
 
     private void CheckGroupConfigs(List<UpdateGroupConfig> commands)
