@@ -1,4 +1,5 @@
 using Baton.DevHost.Commands;
+using Baton.DevHost.FunctionsHost;
 using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
 
@@ -6,7 +7,15 @@ LoopbackBypass.Install();
 using var console = new Utf8Console();
 if (args is [HostCommand.Name])
 {
-    return await HostCommand.RunAsync();
+    try
+    {
+        return await HostCommand.RunAsync();
+    }
+    catch (InvalidFunctionAppException e)
+    {
+        await Console.Error.WriteLineAsync(e.Message);
+        return 1;
+    }
 }
 
 var (parsed, errors) = TypedLine.Parse(DevHostCommand.Create(), args);

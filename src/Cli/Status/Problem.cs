@@ -172,7 +172,10 @@ internal sealed record Problem(string What, string Fix)
     private static IEnumerable<Problem> OfMirroring(ClusterSight sight)
     {
         var channels = sight.Topology.PChannels.Select(c => (c.Name, c.TopicId is not null));
-        var unreplicated = Unreplicated.In(sight.Configuration.Configuration, sight.Configuration.ClusterId, channels);
+
+        // A replaced primary must be attached to its successor, and not the other way round.
+        var inForce = sight.Configuration.Superseded is null ? sight.Configuration.Configuration : null;
+        var unreplicated = Unreplicated.In(inForce, sight.Configuration.ClusterId, channels);
         return (sight.Mirror?.Problems ?? []).Select(p => new Problem(p, "")).Concat(unreplicated.Select(u => new Problem(u.What, u.Fix)));
     }
 

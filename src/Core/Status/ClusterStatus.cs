@@ -65,7 +65,7 @@ public static class ClusterStatus
         {
             Source = ReplicateRoles.SourceOf(read.Configuration, state.ClusterId),
             Superseded = read.Superseded,
-            Unreplicated = Unreplicated.In(read.Configuration, state) is { Count: > 0 } found ? found : null,
+            Unreplicated = read.Superseded is null && Unreplicated.In(read.Configuration, state) is { Count: > 0 } found ? found : null,
             Pause = PauseView.Of(state, read.At),
         };
     }
