@@ -29,6 +29,9 @@ public sealed partial class InfraTests
             .. app.Read.Where(name => name.StartsWith("Cluster:", StringComparison.Ordinal)),
             "Storage:BlobServiceUri", "Storage:TableServiceUri", "Storage:ClientId",
 
+            // A rollback runs 0.10.0 under these settings.
+            "Cluster:RequireNodeSecret",
+
             // The host's.
             "APPLICATIONINSIGHTS_CONNECTION_STRING",
             "AzureWebJobsStorage:accountName", "AzureWebJobsStorage:credential", "AzureWebJobsStorage:clientId",
