@@ -31,6 +31,9 @@ internal sealed class RemnantEraser(
     AuditTrail audit,
     IOptions<ClusterSettings> settings)
 {
+    /// <summary>The last flush of a partition that has just closed can win the manifest's conditional write.</summary>
+    private const int DiscardAttempts = 3;
+
     /// <summary>Serves <c>baton topics erase</c>.</summary>
     /// <exception cref="ApiException">NotLeader; Unavailable: retry.</exception>
     public async Task<RemnantReport> ServeAsync(EraseRemnantsRequest request, Author author, CancellationToken ct)
@@ -111,7 +114,13 @@ internal sealed class RemnantEraser(
             }
         }
 
-        return await logs.DiscardCondemnedAsync([.. TopicRemnants.Orphans(store.Cached, await logs.ListAsync(ct))], WantedAsync, ct);
+        IReadOnlyList<string> left = [.. TopicRemnants.Orphans(store.Cached, await logs.ListAsync(ct))];
+        for (var attempt = 0; attempt < DiscardAttempts && left.Count > 0; attempt++)
+        {
+            left = await logs.DiscardCondemnedAsync(left, WantedAsync, ct);
+        }
+
+        return left;
     }
 
     private static bool IsMeant(MetadataState state, EraseRemnantsRequest request) =>
