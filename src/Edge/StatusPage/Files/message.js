@@ -50,7 +50,7 @@ export function messageTable(topic, messages, caption) {
   ];
 }
 
-function summary({ partition, offset, timestamp, text = {} }) {
+function summary({ partition, offset, timestamp, text }) {
   const cell = (kind, shown) => element('span', { class: kind }, element('span', { class: 'label' }, `${kind} `), shown);
   const { match } = text;
   const part = (name, shown) => cell(name, [schemaTag(shown), match?.part === name ? excerpt(match) : preview(shown)]);
@@ -63,7 +63,7 @@ function summary({ partition, offset, timestamp, text = {} }) {
       : part('value', text.value));
 }
 
-function content({ timestamp, key, value, headers = [], text = { headers: [] } }) {
+function content({ timestamp, key, value, headers = [], text }) {
   const match = text.match?.text;
   const part = (title, base64, shown) => [
     element('h3', {}, title, base64 && ` (${bytes(sizeOf(base64))})`),

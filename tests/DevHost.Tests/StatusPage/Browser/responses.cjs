@@ -146,7 +146,7 @@ function acrossGap(offset, shift) {
   const index = offset < 0 ? all.length + offset : all.filter(o => o < offset).length + shift;
   const shown = all.slice(Math.max(0, index)).slice(0, 10);
   return {
-    messages: shown.map(o => ({ offset: o, headers: [] })),
+    messages: shown.map(o => ({ offset: o, headers: [], text: { key: {}, value: {}, headers: [] } })),
     nextOffset: shown.at(-1) + 1,
     startOffset: 0,
     endOffset: all.at(-1) + 1,

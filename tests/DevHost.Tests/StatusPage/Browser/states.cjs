@@ -409,10 +409,10 @@ async function theControlPlaneHasNoMessages(page, { url, secret }) {
   await enter(page, secret);
   await shows(page, '#messages', 'Open this page on a gateway');
 
-  // Without a metadata leader, or with one of an earlier version, it still shows the cluster.
-  await page.route(/status\/(topics|groups)\?/, route => route.fulfill({ status: 404, json: {} }));
+  // Without a metadata leader, it still shows the cluster.
+  await page.route(/status\/(topics|groups)\?/, route => route.fulfill({ status: 503, json: { detail: 'no metadata leader' } }));
   await page.getByRole('link', { name: 'Overview' }).click();
-  await shows(page, '#topics', 'earlier version');
+  await shows(page, '#topics', 'no metadata leader');
   await shows(page, '#verdict', 'Some partitions have no leader');
   await shows(page, '#nodes', 'a-node3');
 }
