@@ -82,10 +82,7 @@ public sealed partial class KafkaVocabularyTests
         await AssertRefusedAsync("Topic 'Orders' has 1 partitions", new GrowTopic(KafkaNames.TopicOf("Orders"), 1));
         await AssertRefusedAsync("There is no topic 'Missing'.", new DeleteTopic("Missing"));
         await AssertRefusedAsync("Consumer group 'Billing' exists.", new CreateConsumerGroup(group));
-
-        // Gateways, also released ones, compare this one.
-        await AssertRefusedAsync(
-            MetadataRules.TopicExists(KafkaNames.TopicOf("Orders")).Detail, new CreateTopic(KafkaNames.TopicOf("Orders")));
+        await AssertRefusedAsync("Topic 'Orders' exists.", new CreateTopic(KafkaNames.TopicOf("Orders")));
 
         var failure = new ApiError(ApiErrorCode.InvalidArgument, $"channel {ChannelOf("Orders")} failed at LSN 5");
         LinkTap.Batches(s.Node, (_, _) => Task.FromResult(new BatchResponse(null, Problem.From(failure))));
