@@ -118,7 +118,7 @@ public sealed record ReplicateConfigurationView(
 /// <param name="LastReplicated">Per channel: the last record replicated from the old primary.</param>
 /// <param name="EstimatedLossWindowMs">
 /// Time from the oldest of those records to the promotion's start. Writes that the old primary acknowledged in this window may be lost.
-/// Null if any channel has no such record.
+/// Unused channels do not count. Null if any channel has no such record.
 /// </param>
 /// <param name="ElapsedMs">Time from the request to the end of the promotion.</param>
 /// <param name="Steps">The steps with their times.</param>
@@ -147,6 +147,9 @@ public sealed record LastReplicated(string Channel, long TimeTick, DateTimeOffse
 {
     /// <summary>Why no last record is known; absent where one is.</summary>
     public string? Problem { get; init; }
+
+    /// <summary>True if topics are mirrored, and only configurations have arrived here. The loss window leaves the channel out.</summary>
+    public bool? IsUnused { get; init; }
 }
 
 /// <summary><c>GET /api/topology</c>.</summary>
@@ -192,6 +195,9 @@ public sealed record ChannelView(
 
     /// <summary>Its partition of that topic.</summary>
     public int? Partition { get; init; }
+
+    /// <summary>True for a channel without a topic to which no client has written, as of its leader's heartbeat; else absent.</summary>
+    public bool? IsUnused { get; init; }
 
     /// <summary>Records permanently missing from this cluster or from its targets; absent if there are none.</summary>
     public IReadOnlyList<MissingRecords>? Missing { get; init; }
@@ -335,6 +341,9 @@ public sealed record HeartbeatChannel(
 {
     /// <summary>On a leader: records deleted before they could be sent to or from this cluster.</summary>
     public IReadOnlyList<MissingRecords>? Missing { get; init; }
+
+    /// <summary>On a leader: true if the log has records, but none of a client; absent otherwise.</summary>
+    public bool? IsUnused { get; init; }
 
     /// <summary>On a replica that is not following: milliseconds since it last accepted data from its leader.</summary>
     public long? AwayMs { get; init; }

@@ -184,7 +184,11 @@ public sealed record ChannelStatus(
     IReadOnlyList<long> OpenTransactions,
     long LastConfirmedLsn,
     IReadOnlyList<ReplicaStatus>? Replicas = null,
-    FollowState? Following = null);
+    FollowState? Following = null)
+{
+    /// <summary>True if no client has written to the channel; absent otherwise.</summary>
+    public bool? IsUnused { get; init; }
+}
 
 /// <summary>A replica as its leader sees it.</summary>
 /// <param name="NodeId">The node.</param>
@@ -216,6 +220,9 @@ public sealed record ControlResponse(
 {
     /// <summary>With lastReplicated: records that the source deleted before they could be sent; absent if there are none.</summary>
     public IReadOnlyList<LsnRange>? Missing { get; init; }
+
+    /// <summary>True if no client has written to the channel; absent otherwise.</summary>
+    public bool? IsUnused { get; init; }
 }
 
 /// <summary><c>POST /channels/{ch}/replicate</c>: records of the source channel, in its order.</summary>

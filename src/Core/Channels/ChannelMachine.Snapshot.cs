@@ -73,6 +73,7 @@ public sealed partial class ChannelMachine
     /// <param name="forgotten">Its <see cref="Forgotten"/>, which a partition's leader needs.</param>
     /// <param name="digests">Its <see cref="EncodeDigests"/>.</param>
     /// <param name="skipped">Its <see cref="Skipped"/>.</param>
+    /// <param name="isUnused">Its <see cref="IsUnused"/>.</param>
     /// <returns>Null where the content is damaged, of an unknown version, or another channel's: the log itself is then to be read.</returns>
     public static ChannelMachine? TryRestore(
         string clusterId,
@@ -82,13 +83,15 @@ public sealed partial class ChannelMachine
         ChannelLimits? limits = null,
         ForgottenProducers? forgotten = null,
         byte[]? digests = null,
-        IReadOnlyList<LsnRange>? skipped = null)
+        IReadOnlyList<LsnRange>? skipped = null,
+        bool isUnused = false)
     {
         try
         {
             var machine = Read(clusterId, channel, content.Span, limits ?? ChannelLimits.Of(channel), out var version);
             machine._producers.Forgotten = forgotten ?? ForgottenProducers.None;
             machine.Skipped = skipped ?? [];
+            machine._hasClientRecords = !isUnused && machine.LastLsn > 0;
             if (digests is not null)
             {
                 machine._producers.RestoreDigests(digests);

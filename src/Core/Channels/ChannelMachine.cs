@@ -40,6 +40,7 @@ public sealed partial class ChannelMachine
     private readonly BroadcastLog _broadcasts;
     private readonly TickClock _clock = new();
     private ReplicateGate _gate;
+    private bool _hasClientRecords;
 
     /// <summary>The machine of an empty log.</summary>
     /// <param name="clusterId">The cluster that the channel is of.</param>
@@ -92,6 +93,12 @@ public sealed partial class ChannelMachine
     /// <summary>Nothing is left out in <see cref="Taken"/>; it may be behind a snapshot of a version that kept less.</summary>
     public bool RemembersAll => _gate.RemembersAll;
 
+    /// <summary>
+    /// No client is known to have written to the channel, here or at its source: the log has only configurations and time ticks.
+    /// It is stored beside <see cref="EncodeSnapshot"/>, and is false behind a snapshot that lacks it.
+    /// </summary>
+    public bool IsUnused => !_hasClientRecords && _gate.Missing.Count == 0;
+
     /// <summary>The replicated transaction that has not come whole yet, by its id in the source.</summary>
     public long? ReplicatedTxnId => _gate.Transaction?.TxnId;
 
@@ -139,6 +146,7 @@ public sealed partial class ChannelMachine
     {
         ArgumentNullException.ThrowIfNull(record);
         CheckFollows(lsn, record, LastLsn, LastTimeTick);
+        _hasClientRecords |= record.Type is not (WalRecordType.AlterReplicateConfig or WalRecordType.TimeTick);
         if (record.Type == WalRecordType.Gap)
         {
             return ApplyGap(lsn, record);

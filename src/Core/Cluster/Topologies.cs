@@ -38,6 +38,8 @@ public static class Topologies
     {
         ArgumentNullException.ThrowIfNull(state);
         var (channel, partition) = (state.Channels[name], state.FindPartition(name));
+        var heartbeat = beats is null ? null : NodeBeat.OfLeader(beats, name, channel);
+        var isUnused = channel.TopicId is null && !MetadataChannel.Is(name) && heartbeat is { IsUnused: true } or { FlushedLsn: 0 };
         return new ChannelView(
             name,
             channel.Leader,
@@ -48,7 +50,8 @@ public static class Topologies
         {
             Topic = partition?.Topic,
             Partition = partition?.Partition,
-            Missing = beats is null ? null : NodeBeat.OfLeader(beats, name, channel)?.Missing,
+            IsUnused = isUnused ? true : null,
+            Missing = heartbeat?.Missing,
         };
     }
 

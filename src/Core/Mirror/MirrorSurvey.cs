@@ -75,6 +75,7 @@ public sealed class MirrorSurvey(
             problems)
         {
             Reasons = refusal is { Code: ApiErrorCode.Unavailable, Reason: { } reason } ? [new(refusal.Detail, reason)] : null,
+            Excluded = HasSecondaries && topics.Count < metadata.Topics.Count ? NamesOutside(topics) : null,
             AwaitsPeer = AwaitsPeer,
             MaxLagMs = mirror.MaxLagMs,
             Sync = metadata.Mirror?.Sync?.Phase,
@@ -90,6 +91,9 @@ public sealed class MirrorSurvey(
             Partitions = withPartitions ? [.. partitions.Select(p => Of(p.Topic, p.Partition))] : null,
         };
     }
+
+    private List<string> NamesOutside(List<TopicState> mirrored) =>
+        [.. metadata.Topics.Values.Select(t => t.KafkaName).Except(mirrored.Select(t => t.KafkaName), StringComparer.Ordinal)];
 
     private SyncTopicsStatus? SyncTopicsOf(PairRole role)
     {

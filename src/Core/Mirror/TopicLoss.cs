@@ -13,6 +13,9 @@ namespace Baton.Core.Mirror;
 /// <param name="Problem">Why the partitions are not known, where they are not.</param>
 public sealed record TopicLoss(IReadOnlyList<PartitionMirror> Partitions, long? MaxLagMs, string? Problem = null)
 {
+    /// <summary>The mirrored topics. The old primary's other topics are lost with it, and nothing else here covers them.</summary>
+    public TopicFilter? Patterns { get; init; }
+
     /// <summary>The epoch that the promotion has begun.</summary>
     public long? Epoch { get; init; }
 

@@ -51,15 +51,14 @@ public static class PlannedSwitchover
         ArgumentNullException.ThrowIfNull(status);
         var link = status.Links.FirstOrDefault(l => l.ClusterId == to);
         var isClose = link is { IsConnected: true, LagMs: < MostLagMs, AddedTopics: null };
-        var excluded = status.ExcludedCount > 0
-            ? string.Create(CultureInfo.InvariantCulture, $"; topics that the pair's patterns exclude: {status.ExcludedCount}")
-            : "";
+        var unmirrored = UnmirroredTopics.Describe(status.Topics, status.Excluded);
+        var detail = isClose
+            ? string.Create(CultureInfo.InvariantCulture, $"{status.PartitionCount} partitions, {link!.LagMs} ms behind")
+            : status.Problems.ElementAtOrDefault(0) ?? "it has not reported its lag yet";
         return new Precondition(
-            $"{to} mirrors every topic, and is less than {MostLagMs / 1_000} s behind",
+            $"{to} mirrors {(unmirrored is null ? "every topic" : "the chosen topics")}, and is less than {MostLagMs / 1_000} s behind",
             isClose,
-            isClose
-                ? string.Create(CultureInfo.InvariantCulture, $"{status.PartitionCount} partitions, {link!.LagMs} ms behind{excluded}")
-                : status.Problems.ElementAtOrDefault(0) ?? "it has not reported its lag yet");
+            unmirrored is null ? detail : $"{detail.TrimEnd('.')}. {unmirrored}");
     }
 
     /// <summary>Everything that must hold; where the clusters are not primary and secondary, only that.</summary>

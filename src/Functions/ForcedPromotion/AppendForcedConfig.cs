@@ -17,7 +17,11 @@ namespace Baton.Functions.ForcedPromotion;
 /// <param name="LastReplicated">The last record from the old primary.</param>
 /// <param name="Missing">Records that the old primary deleted before it could send them.</param>
 internal sealed record AppendedChannel(
-    string VChannel, BroadcastAck Ack, int RolledBack, ReplicateCheckpoint? LastReplicated, IReadOnlyList<LsnRange>? Missing = null);
+    string VChannel, BroadcastAck Ack, int RolledBack, ReplicateCheckpoint? LastReplicated, IReadOnlyList<LsnRange>? Missing = null)
+{
+    /// <summary>See <see cref="ControlResponse.IsUnused"/>.</summary>
+    public bool? IsUnused { get; init; }
+}
 
 /// <summary>The channels that are done: the note "appended".</summary>
 internal sealed record AppendedChannels(IReadOnlyList<AppendedChannel> Channels);
@@ -112,7 +116,10 @@ internal sealed class AppendForcedConfig(
                 operationId, vchannel, response.Ack.Lsn, string.Join(", ", response.RolledBackTxnIds));
         }
 
-        return new AppendedChannel(vchannel, response.Ack, response.RolledBackTxnIds.Count, response.LastReplicated, response.Missing);
+        return new AppendedChannel(vchannel, response.Ack, response.RolledBackTxnIds.Count, response.LastReplicated, response.Missing)
+        {
+            IsUnused = response.IsUnused,
+        };
     }
 
     private Task RecordAsync(

@@ -28,7 +28,7 @@ internal sealed class ExpectedPromotion(
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = MaxParallelCalls, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(channels.Index(), parallel, async (channel, _) =>
-            found[channel.Index] = await PreviewAsync(state, channel.Item.Key, channel.Item.Value, limit.Token));
+            found[channel.Index] = await PreviewAsync(state, channel.Item.Key, channel.Item.Value, topics is not null, limit.Token));
         cancellationToken.ThrowIfCancellationRequested();
         List<LastReplicated> last = [.. found.Select(f => f.Last)];
         var plan = await broadcasts;
@@ -45,7 +45,7 @@ internal sealed class ExpectedPromotion(
     }
 
     private async Task<(LastReplicated Last, int OpenTransactions)> PreviewAsync(
-        ClusterState state, string name, ChannelState channel, CancellationToken limit)
+        ClusterState state, string name, ChannelState channel, bool mirrorsTopics, CancellationToken limit)
     {
         if (channel.Leader is not { } leader)
         {
@@ -55,7 +55,7 @@ internal sealed class ExpectedPromotion(
         try
         {
             var status = await nodes.StatusAsync(state.Nodes[leader].Endpoint, name, limit);
-            return (TakenOver.Of(name, status.Checkpoint), status.OpenTransactions.Count);
+            return (TakenOver.Of(name, status.Checkpoint, isUnused: mirrorsTopics && status.IsUnused == true), status.OpenTransactions.Count);
         }
         catch (Exception e) when (e is NodeCallException or OperationCanceledException)
         {

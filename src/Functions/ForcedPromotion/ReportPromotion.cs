@@ -36,9 +36,10 @@ internal sealed class ReportPromotion(
         var id = promotion.OperationId;
         var report = stored ?? await StoreAsync(promotion, decision, cancellationToken);
         var end = promotion.RequestedAt.AddMilliseconds(report.ElapsedMs);
+        var summary = Summary(report, decision);
         await Task.WhenAll(
             timeline.AddAsync(
-                new TimelineEntry($"{id}-finished", TimelineKinds.PromotionFinished, end, Summary(report), id, Timings(report.Steps, end))
+                new TimelineEntry($"{id}-finished", TimelineKinds.PromotionFinished, end, summary, id, Timings(report.Steps, end))
                     .RequestedBy(promotion.Order),
                 cancellationToken),
             EndBroadcastAsync(decision.BroadcastId, cancellationToken));
@@ -55,7 +56,12 @@ internal sealed class ReportPromotion(
         await Task.WhenAll(planned, appended, steps);
         var plan = await planned ?? throw new InvalidOperationException($"Promotion {id} has no plan to report.");
         var topics = decision.MirrorsTopics ? await mirror.LossAsync(decision.MaxLagMs, TopicsWithin, cancellationToken) : null;
-        var report = Report(promotion, await appended, plan, await steps, time.GetUtcNow());
+        if (UnmirroredTopics.Describe(topics?.Patterns) is { } unmirrored)
+        {
+            await operations.RecordAsync(id, PromotionStep.Report, unmirrored, cancellationToken);
+        }
+
+        var report = Report(promotion, decision, await appended, plan, await steps, time.GetUtcNow());
         report = topics?.PromotedAs(promotion.PromoteAs).AddTo(report, promotion.RequestedAt) ?? report;
         if (!await operations.KeepResultAsync(id, new UpdateResult(UpdateOutcome.Applied, report), cancellationToken))
         {
@@ -63,7 +69,7 @@ internal sealed class ReportPromotion(
         }
 
         PromotionMetrics.Finished(report, plan);
-        logger.LogInformation("Promotion {OperationId}: {Summary} (forceUpdate=true)", id, Summary(report));
+        logger.LogInformation("Promotion {OperationId}: {Summary} (forceUpdate=true)", id, Summary(report, decision));
         return report;
     }
 
@@ -79,12 +85,16 @@ internal sealed class ReportPromotion(
 
     private static PromotionReport Report(
         PromotionInput promotion,
+        PromotionDecision decision,
         IReadOnlyList<AppendedChannel> appended,
         SupplementPlan plan,
         IReadOnlyList<OperationStep> steps,
         DateTimeOffset now)
     {
-        var last = appended.Select(a => TakenOver.Of(VChannels.ChannelOf(a.VChannel), a.LastReplicated, a.Missing)).ToList();
+        var last = appended
+            .Select(a => TakenOver.Of(
+                VChannels.ChannelOf(a.VChannel), a.LastReplicated, a.Missing, isUnused: decision.MirrorsTopics && a.IsUnused == true))
+            .ToList();
         return new PromotionReport(
             Channels: appended.Count,
             TransactionsRolledBack: appended.Sum(a => a.RolledBack),
@@ -96,12 +106,13 @@ internal sealed class ReportPromotion(
             Steps: steps);
     }
 
-    private static string Summary(PromotionReport report) =>
+    private static string Summary(PromotionReport report, PromotionDecision decision) =>
         $"Forced promotion done in {report.ElapsedMs} ms: {report.Channels} channels, "
         + (report.Topics is { } topics ? $"{topics.Partitions.Count} mirrored partitions, " : "")
         + $"{report.TransactionsRolledBack} transactions rolled back, "
         + $"{report.BroadcastsSupplemented} broadcasts supplemented, {report.BroadcastsIncomplete.Count} left incomplete."
-        + ModeOf(report.Topics)
+        + ModeOf(report.Topics, decision.HasWitness)
+        + (UnmirroredTopics.Describe(report.Topics?.Patterns) is { } unmirrored ? $" {unmirrored}" : "")
         + (report.Topics?.Cut?.IncompleteTopics is { } incomplete ? $" Incomplete topics: {InWords.Few(incomplete)}." : "")
         + (TakenOver.UnknownLoss(report.LastReplicated) is { Count: > 0 } unknown
             ? $" The data loss is unknown: nothing had been replicated to {InWords.Few(unknown)}."
@@ -110,9 +121,10 @@ internal sealed class ReportPromotion(
             ? $" {lacking} channels lack records that the old primary had deleted before it could send them."
             : "");
 
-    private static string ModeOf(TopicLoss? topics) => topics?.Cut?.Mode switch
+    private static string ModeOf(TopicLoss? topics, bool hasWitness) => topics?.Cut?.Mode switch
     {
-        PromotionMode.Lossless => " Topics were promoted as lossless, under RPO 0.",
+        PromotionMode.Lossless => " Mirrored topics were promoted as lossless, under RPO 0"
+            + (hasWitness ? "." : ", unless `baton rpo` had ended that on the primary after the last contact."),
         PromotionMode.Cut => $" Topics returned to their consistent cut, which set {topics.Partitions.Sum(p => p.SetAside)} offsets aside.",
         PromotionMode.KeepAll => " Topics kept all that had arrived, without a consistent cut.",
         _ => "",

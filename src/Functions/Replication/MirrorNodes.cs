@@ -76,6 +76,7 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
         var isUnknown = status is { Partitions: null } or { Links: [], TakesWrites: false, Cut: null };
         return new TopicLoss(status.Partitions ?? [], maxLagMs, isUnknown ? status.Problems.ElementAtOrDefault(0) : null)
         {
+            Patterns = status.Topics,
             Transactions = status.Transactions,
             Cut = status.Cut,
             Epoch = status.TakesWrites ? status.Epoch : null,

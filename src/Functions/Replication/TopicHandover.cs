@@ -52,8 +52,9 @@ internal sealed class TopicHandover(
                 return ApiError.Conflict($"The switchover to {successor} did not start, and nothing was changed. {far.Detail}");
             }
 
-            await operations.RecordStepAsync(
-                operationId, 1, "Begin", $"writes are paused until {successor} has all topics", cancellationToken);
+            var step = $"writes are paused until {successor} has all mirrored topics"
+                + (UnmirroredTopics.Describe(status.Topics, status.Excluded) is { } unmirrored ? $". {unmirrored}" : "");
+            await operations.RecordStepAsync(operationId, 1, "Begin", step, cancellationToken);
             await SetAsync(operationId, successor, cancellationToken);
         }
 

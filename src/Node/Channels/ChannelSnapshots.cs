@@ -144,6 +144,7 @@ internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependenci
             Forgotten = machine.Forgotten,
             Digests = machine.EncodeDigests(),
             Skipped = machine.Skipped.Count > 0 ? machine.Skipped : null,
+            IsUnused = machine.IsUnused ? true : null,
         };
         if (led is not { Partition: { } partition, PChannel: { } pchannel })
         {

@@ -138,7 +138,10 @@ internal sealed class LedChannel : IAsyncDisposable
         var confirmedLsn = durableLsn == machine.LastLsn ? machine.LastConfirmedLsn : Log.ConfirmedLsn;
         return new ChannelStatus(
             Name, Assignments.Leader, Term, durableLsn, machine.LastTimeTick, machine.Role, machine.Checkpoint,
-            [.. machine.OpenTransactions.Select(t => t.TxnId)], confirmedLsn, Replicas.Status());
+            [.. machine.OpenTransactions.Select(t => t.TxnId)], confirmedLsn, Replicas.Status())
+        {
+            IsUnused = machine.IsUnused ? true : null,
+        };
     }
 
     private async Task WriteSnapshotAsync(CancellationToken ct)

@@ -130,6 +130,7 @@ internal sealed class PChannel : IChannelObserver
             Missing = result.LastReplicated is { } last
                 ? _log.Machine.Taken.FirstOrDefault(t => t.IsOf(last.ClusterId, last.Channel))?.Missing
                 : null,
+            IsUnused = _log.Machine.IsUnused ? true : null,
         };
     }
 
@@ -185,6 +186,9 @@ internal sealed class PChannel : IChannelObserver
         {
             Cdc = progress.Count > 0 ? progress : null,
             Missing = missing.Length > 0 ? missing : null,
+
+            // An empty log needs no flag, which keeps the heartbeat of many new partitions small.
+            IsUnused = heartbeat.FlushedLsn > 0 && _log.Machine.IsUnused ? true : null,
         };
     }
 

@@ -85,7 +85,8 @@ internal sealed partial class ChannelRecovery(string clusterId, string channel, 
         var machine = content is null
             ? null
             : ChannelMachine.TryRestore(
-                clusterId, channel, content.Machine, out problem, forgotten: forgotten, digests: content.Digests, skipped: content.Skipped);
+                clusterId, channel, content.Machine, out problem, limits: null, forgotten, content.Digests, content.Skipped,
+                isUnused: content.IsUnused == true);
         if (machine is not null && machine.LastLsn != snapshot.Lsn)
         {
             (problem, machine) = ($"its state is at LSN {machine.LastLsn}", null);

@@ -45,6 +45,9 @@ internal sealed record ChannelSnapshot(
     /// <summary>The gaps that no epoch lists. Older snapshots lack them.</summary>
     public IReadOnlyList<Core.Replication.LsnRange>? Skipped { get; init; }
 
+    /// <summary>See <see cref="Core.Channels.ChannelMachine.IsUnused"/>; null unless it is true.</summary>
+    public bool? IsUnused { get; init; }
+
     /// <summary>In a journal only: the last LSN that Kafka consumers pass, if no transaction is open and all have the same.</summary>
     public long? EndLsn { get; init; }
 

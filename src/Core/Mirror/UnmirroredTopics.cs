@@ -1,0 +1,21 @@
+using Baton.Core.Api;
+
+namespace Baton.Core.Mirror;
+
+/// <summary>What every report on a pair's protection says of the topics that its patterns leave out.</summary>
+public static class UnmirroredTopics
+{
+    /// <summary>The warning; null if the patterns match every name, or there are none.</summary>
+    /// <param name="patterns">The mirrored topics.</param>
+    /// <param name="names">The primary's topics outside them. Only the primary knows those, so they may be missing.</param>
+    public static string? Describe(TopicFilter? patterns, IReadOnlyCollection<string>? names = null)
+    {
+        if (patterns is null || (patterns.Exclude.Count == 0 && patterns.Include.Contains("*", StringComparer.Ordinal)))
+        {
+            return null;
+        }
+
+        var topics = names is { Count: > 0 } ? $"{InWords.Few(names)}, and any new topic" : "any topic";
+        return $"Not mirrored: {topics} outside the patterns ({patterns}). Such a topic is lost with its cluster.";
+    }
+}
