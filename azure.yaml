@@ -39,7 +39,7 @@ hooks:
     - { shell: sh, run: bash deploy/hooks/kube-config.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/settings.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/existing.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/pair-name.sh, interactive: true }
+    - { shell: sh, run: bash deploy/hooks/pair.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/secrets.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/certificates.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/text.sh infra/*.parameters.json deploy/aks/*.tmpl.yaml, interactive: true }
@@ -61,7 +61,7 @@ hooks:
     - { shell: sh, run: bash deploy/hooks/kafka-port.sh, interactive: true }
   predown:
     - { shell: sh, run: bash deploy/hooks/unpack.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/pair-name.sh, interactive: true }
+    - { shell: sh, run: bash deploy/hooks/pair.sh, interactive: true }
     - { shell: sh, run: bash deploy/hooks/down.sh, interactive: true }
   postdown: { shell: sh, run: bash deploy/hooks/down.sh --restore, interactive: true }
 infra:

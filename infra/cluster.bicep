@@ -12,6 +12,7 @@ param deployerId string
 param zoneRedundant bool
 param lockStorage bool
 param leaderPolicy string
+param paired bool
 param promotionReady bool
 param trust { ca: string, serverName: string }
 
@@ -475,6 +476,7 @@ resource controlPlane 'Microsoft.Web/sites@2024-04-01' = {
       Tls__Ca: trust.ca
       Tls__ServerName: trust.serverName
       Cluster__Id: clusterId
+      Cluster__Paired: paired ? 'true' : 'false'
       Cluster__Secret: clusterSecretValue.outputs.reference
       Cluster__AlternateSecret: clusterSecretValue.outputs.alternateReference
       Cluster__ReplicationSecret: replicationSecretValue.outputs.reference

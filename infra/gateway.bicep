@@ -27,8 +27,8 @@ param kafkaHost string = ''
 @description('The name that follows the primary of a pair. Its clients get a port of their own. It needs kafkaHost.')
 param kafkaPairHost string = ''
 
-@description('Whether another cluster has that name too: true, false or empty. If true, a new cluster has it only after an attach.')
-param kafkaPairShared string = ''
+@description('Whether the cluster is one of a pair: true, false or empty. Only with false does a detached cluster serve that name.')
+param paired string = ''
 
 @description('Brokers that all Kafka clients see, 1 to 64. Empty shows several only to the producers that need them.')
 param kafkaBrokerIds string = ''
@@ -147,7 +147,7 @@ resource gateway 'Microsoft.App/containerApps@2025-01-01' = {
             ...(hasPairName
               ? [{ name: 'Kafka__PairPort', value: string(kafkaPairPort) }, { name: 'Kafka__PairAdvertisedHost', value: kafkaPairHost }]
               : [])
-            ...(hasPairName && !empty(kafkaPairShared) ? [{ name: 'Kafka__PairNameShared', value: kafkaPairShared }] : [])
+            ...(empty(paired) ? [] : [{ name: 'Cluster__Paired', value: paired }])
           ]
           probes: [
             // It answers 200 once it has a route. One that loses the control plane later keeps its route, and serves on.

@@ -160,8 +160,8 @@ param kafkaHost string = ''
 @description('The name that follows the primary of a pair: pair-name/main.bicep. Only gateway.bicep applies it.')
 param kafkaPairHost string = ''
 
-@description('Whether another cluster has that name too: true, false or empty. Only gateway.bicep applies it.')
-param kafkaPairShared string = ''
+@description('Whether the cluster is one of a pair: true, false or empty. If true, a new cluster takes no writes before an attach.')
+param paired string = ''
 
 @secure()
 @description('Certificate of both names with its key: a PEM or PFX file in base64. Kept in Key Vault, and left there where none is given.')
@@ -326,6 +326,7 @@ module cluster 'cluster.bicep' = {
     softDeleteDays: int(softDeleteDays)
     lockStorage: bool(lockStorage)
     leaderPolicy: leaderPolicy
+    paired: paired == 'true'
     promotionReady: promotionReady == 'true' || (promotionReady == 'auto' && !empty(peerNetworkId))
     clusterSecret: clusterSecret
     replicationSecret: replicationSecret
@@ -485,9 +486,9 @@ var packedSettings = {
   BATON_GATEWAY_SUBNET_ID: gatewaySubnetId
   BATON_HELD_NODES: heldNodes
   BATON_KAFKA_PAIR_HOST: kafkaPairHost
-  BATON_KAFKA_PAIR_SHARED: kafkaPairShared
   BATON_NODE_SUBNET_ID: nodeSubnetId
   BATON_OUTBOUND_TYPE: outboundType
+  BATON_PAIRED: paired
   BATON_PURGE_PROTECTION: purgeProtection
   BATON_SCHEMA_REGISTRY_URL: schemaRegistryUrl
   BATON_SCHEMA_REGISTRY_USER: schemaRegistryUser

@@ -24,7 +24,7 @@ expect BATON_KAFKA_HOST "$host" "Give a DNS name without scheme or port, such as
 expect BATON_KAFKA_PAIR_HOST "$host" "Give a DNS name without scheme or port, such as kafka.example.com."
 expect BATON_ALLOW_RELEASED_PROGRAMS false \
   "That setting was removed: programs no longer log in with the function key alone. Run: azd env set BATON_ALLOW_RELEASED_PROGRAMS false"
-expect BATON_KAFKA_PAIR_SHARED 'true|false' "Give true if another cluster has BATON_KAFKA_PAIR_HOST too, or false."
+expect BATON_PAIRED 'true|false' "Give true if this cluster is one of a pair, or false."
 
 # Git Bash takes an argument that begins with a slash for a file, so azd stores C:/Program Files/Git/subscriptions/...
 for name in BATON_{PEER_NETWORK,WITNESS,ALERT_ACTION_GROUP}_ID BATON_{NODE,GATEWAY,CONTROL_PLANE,ENDPOINT}_SUBNET_ID BATON_DNS_ZONES; do

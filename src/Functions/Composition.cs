@@ -43,7 +43,6 @@ internal static class Composition
         services.AddSingleton(ReconcileOptions.From(configuration));
         services.AddSingleton(PlacementOptions.From(configuration));
         services.AddSingleton(RecoveryOptions.From(configuration));
-        services.AddSingleton(ReplicationOptions.From(configuration));
         services.AddSingleton(LongPollOptions.From(configuration));
         services.AddSingleton(TombstoneOptions.From(configuration));
         services.AddSingleton(DeletedLogOptions.From(configuration));

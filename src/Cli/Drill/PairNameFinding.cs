@@ -4,7 +4,7 @@ using Baton.Core.Api;
 
 namespace Baton.Cli.Drill;
 
-/// <summary>Whether the gateways of both clusters listen for the same pair name, and know that. It does not check DNS.</summary>
+/// <summary>Whether the gateways of both clusters listen for the same pair name. It does not check DNS.</summary>
 internal static class PairNameFinding
 {
     private const string What = "pair name";
@@ -27,20 +27,6 @@ internal static class PairNameFinding
             yield return gateways.Count(cluster => cluster.Value.Count > 0) > 1
                 ? new(What, Verdict.Ok, $"both clusters listen for {name}. Where that name leads was not checked")
                 : new(What, Verdict.Note, $"not checked: only one cluster's gateways have responded, with {name}.");
-
-            // A note, since the promotion works without it.
-            var unshared = gateways.Keys.Where(id => gateways[id].Exists(g => g.IsPairNameShared != true))
-                .Order(StringComparer.Ordinal)
-                .ToList();
-            if (unshared.Count > 0)
-            {
-                yield return new(
-                    What,
-                    Verdict.Note,
-                    $"gateways of {InWords.Few(unshared)} lack Kafka:PairNameShared=true. If such a cluster is rebuilt, it can take the "
-                        + "name from the primary, and acknowledge writes that the next attach removes.",
-                    "Set it on all gateways of both clusters. In Azure, set BATON_KAFKA_PAIR_SHARED to true, and run `azd up`.");
-            }
         }
     }
 }

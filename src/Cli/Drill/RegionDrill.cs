@@ -109,6 +109,7 @@ internal static class RegionDrill
             .. witnessed.Select(c => FailbackFindings.OfUpdate(pair, c)),
             OidcFindings.Of(pair, clusters, gateways),
             .. PairNameFinding.Of(gateways),
+            .. RebuildFinding.Of([.. clusters.Select(c => c.Cluster.View)]),
         ];
     }
 

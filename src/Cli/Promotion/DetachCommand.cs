@@ -25,14 +25,13 @@ internal static class DetachCommand
 
     private static readonly Option<bool> ReadOnly = new("--read-only")
     {
-        Description = "The secondary keeps rejecting writes and sending Kafka producers here, until you run `baton detach` on it. "
-            + $"Consumers read its frozen records with client.id={CopyReaders.ClientId}.",
+        Description = "Fail unless the command only detaches secondaries. They are read-only with or without this option.",
     };
 
     public static Command Create() => ClusterCommand.Create(
         "detach",
-        "Stop replication to one secondary, or to all. "
-        + "On a former primary or a read-only cluster: keep it as a standalone cluster that accepts writes again.",
+        "Stop replication to one secondary, or to all. A detached secondary is read-only. On such a cluster, on a former primary, "
+        + "or on one that is not attached yet: make it a standalone cluster that accepts writes.",
         RunAsync,
         Left,
         Gone,
@@ -54,11 +53,11 @@ internal static class DetachCommand
         await OverrideRisk.WarnAsync(asked);
         var view = await asked.Cluster.CallAsync(PairRoutes.ReadReplicateConfiguration, cancellationToken);
         var (id, left) = (view.ClusterId, asked.Parsed.GetValue(Left));
-        if (view.ReadOnlyCopyOf is { } former && left is null)
+        if (view is { ReadOnlyCopyOf: not null } or { AwaitsAttach: true } && left is null)
         {
             return asked.Parsed.GetValue(ReadOnly)
                 ? throw new RefusedException($"{id} is read-only already.")
-                : await AllowWritesAsync(asked, former, cancellationToken);
+                : await AllowWritesAsync(asked, view.ReadOnlyCopyOf, cancellationToken);
         }
 
         if (left is not null && asked.Parsed.GetValue(Gone) && view.Configuration?.Find(left) is null
@@ -79,25 +78,22 @@ internal static class DetachCommand
                 $"{id} is a secondary. Run this on its primary, with --cluster. If the primary is gone, use `baton promote`.");
         }
 
-        var (kept, readOnly) = (Without(view.Configuration, id, left), asked.Parsed.GetValue(ReadOnly));
+        var kept = Without(view.Configuration, id, left);
         List<string> detached = [.. view.Configuration.Clusters!.Except(kept.Clusters!).Select(c => c!.ClusterId!)];
-        var warning = view.Configuration.Topics is null || detached.Count == 0 || readOnly ? null : Warning(id, InWords.Few(detached));
+        var successor = view.ReplacedBy?.ClusterId ?? view.Superseded?.By;
+        var note = successor is not null ? Warning(successor, id) : asked.Parsed.GetValue(Gone) ? null : ReadOnlyNote(detached);
         var what = (left is null ? $"{id} will become a standalone cluster." : $"{left} will no longer replicate from {id}.")
             + (view.Configuration.Witness is null ? "" : " The witness is removed.")
-            + (warning is null ? "" : $" {warning}{(view.Superseded is null ? " Or detach with --read-only." : "")}");
+            + (note is null ? "" : $" {note}");
         if (asked.Parsed.GetValue(Gone) && view.ReplacedBy is null && CommandRules.ClusterToReplace(view) is { } lost && detached.Count > 0)
         {
             what += $" If {lost.ClusterId} may have been promoted, run `baton promote --take-back` instead: it then stops when it returns.";
         }
 
         // A former primary leaves the name to its successor. With a witness, its detach takes the primary's place back.
-        if (view is { ReplacedBy.ClusterId: { } successor, Configuration.Witness: null })
+        if (view is { ReplacedBy.ClusterId: { } keeper, Configuration.Witness: null })
         {
-            await PairNameAdvice.SayBeforeDetachAsync(asked, successor, id, acceptsWrites: true, cancellationToken);
-        }
-        else if (detached.Count > 0)
-        {
-            await PairNameAdvice.SayBeforeDetachAsync(asked, id, InWords.Few(detached), acceptsWrites: !readOnly, cancellationToken);
+            await PairNameAdvice.SayBeforeDetachAsync(asked, keeper, cancellationToken);
         }
 
         if (!await Confirmation.AskAsync(asked, id, what, cancellationToken))
@@ -105,6 +101,9 @@ internal static class DetachCommand
             return ExitCode.Wrong;
         }
 
+        // A primary of 0.10.0 leaves its secondaries read-only on request only.
+        var readOnly = asked.Parsed.GetValue(ReadOnly)
+            || (successor is null && view.Configuration.Topics is not null && detached.Count > 0);
         var answer = await ConfigurationChange.ApplyAsync(
             asked, new(kept) { ReadOnly = readOnly, IgnoreWitness = asked.Parsed.GetValue(WitnessCommand.Ignore) }, cancellationToken);
         foreach (var gone in asked.Parsed.GetValue(Gone) ? detached : [])
@@ -121,7 +120,7 @@ internal static class DetachCommand
             }
         }
 
-        return Report(asked, answer, readOnly ? $"Read-only: {InWords.Few(detached)}. `baton detach` there allows writes." : warning);
+        return Report(asked, answer, note);
     }
 
     private static async Task<bool> RetainsLogAsync(Asked asked, string secondary, CancellationToken cancellationToken)
@@ -146,24 +145,36 @@ internal static class DetachCommand
     private static Task<CdcTasksGivenUp> EndTasksAsync(Asked asked, string secondary, CancellationToken cancellationToken) =>
         asked.Cluster.CallAsync(PairRoutes.GiveUpTarget.At(secondary), cancellationToken);
 
-    // The configuration that detached it does not name it. Any configuration of its own ends the read-only state.
-    private static async Task<int> AllowWritesAsync(Asked asked, string former, CancellationToken cancellationToken)
+    // No configuration names the cluster. Any configuration of its own lets it take writes.
+    private static async Task<int> AllowWritesAsync(Asked asked, string? formerPrimary, CancellationToken cancellationToken)
     {
         var cluster = await AttachedCluster.ReadAsync(asked.Cluster, cancellationToken);
-        var warning = Warning(former, cluster.Id);
-        await PairNameAdvice.SayBeforeDetachAsync(asked, former, cluster.Id, acceptsWrites: true, cancellationToken);
+        var warning = Warning(formerPrimary ?? "the pair's other cluster", cluster.Id);
+        if (formerPrimary is not null)
+        {
+            await PairNameAdvice.SayBeforeDetachAsync(asked, formerPrimary, cancellationToken);
+        }
+
         if (!await Confirmation.AskAsync(asked, cluster.Id, $"{cluster.Id} will no longer be read-only. {warning}", cancellationToken))
         {
             return ExitCode.Wrong;
         }
 
+        // The configuration travels on a channel.
+        cluster = await cluster.WithPlainChannelsAsync(1, cancellationToken);
         var alone = new ReplicateConfiguration([cluster.Entry([.. cluster.Plain.Select(c => c.Name)], withKafka: false)]);
         return Report(asked, await ConfigurationChange.ApplyAsync(asked, new(alone), cancellationToken), warning);
     }
 
+    private static string? ReadOnlyNote(List<string> detached) => detached.Count == 0
+        ? null
+        : $"Read-only once detached: {InWords.Few(detached)}. "
+            + $"`baton detach --cluster {(detached is [var only] ? only : "ID")}` then allows writes there.";
+
     private static string Warning(string primary, string detached) =>
-        $"Warning: {primary} and {detached} each accept writes once detached. A Kafka client with both addresses in bootstrap.servers "
-        + "may write to either: remove one address from every client.";
+        $"Warning: {primary} and {detached} each accept writes from then on, and a Kafka client that knows both may write to either. "
+        + "Remove one address from bootstrap.servers, and restart the clients that have run since the two were a pair: "
+        + "they have learnt both addresses.";
 
     private static int Report(Asked asked, UpdateReplicateConfigurationResponse response, string? note)
     {

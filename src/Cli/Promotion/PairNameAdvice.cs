@@ -27,26 +27,13 @@ internal static class PairNameAdvice
         asked.Say("  3. After the failback, enable the endpoint again with --endpoint-status Enabled.");
     }
 
-    /// <summary>Prints which cluster keeps the name, if the pair is known to have one.</summary>
-    /// <param name="asked">The command.</param>
-    /// <param name="keeper">The cluster that is the pair's primary.</param>
-    /// <param name="detached">The clusters that leave the pair, in words.</param>
-    /// <param name="acceptsWrites">Whether they accept writes afterwards. A read-only copy sends its clients to the primary.</param>
-    /// <param name="cancellationToken">Ends the wait for the gateway.</param>
-    public static async Task SayBeforeDetachAsync(
-        Asked asked, string keeper, string detached, bool acceptsWrites, CancellationToken cancellationToken)
+    /// <summary>Prints that <paramref name="keeper"/> keeps the pair's name, if the pair is known to have one.</summary>
+    public static async Task SayBeforeDetachAsync(Asked asked, string keeper, CancellationToken cancellationToken)
     {
-        if (await ReadGatewayAsync(asked, cancellationToken) is not { PairName: { } name })
+        if (await ReadGatewayAsync(asked, cancellationToken) is { PairName: { } name })
         {
-            return;
-        }
-
-        asked.Say($"{keeper} keeps the pair's name, {name}. A detached cluster refuses the clients of that name, "
-            + "unless its gateways have Kafka:PairNameShared=false.");
-        if (acceptsWrites)
-        {
-            asked.Say($"Before the detach, restart the clients that have learnt the address of {detached}, from bootstrap.servers or in "
-                + "a switchover. Otherwise they may write there.");
+            asked.Say($"{keeper} keeps the pair's name, {name}. A detached cluster refuses the clients of that name, "
+                + "unless its gateways have Cluster:Paired=false.");
         }
     }
 

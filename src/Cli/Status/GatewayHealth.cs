@@ -20,9 +20,6 @@ internal sealed record GatewayHealth(
     /// <summary>The address that follows the pair's primary; null if it has no listener for one.</summary>
     public string? PairName { get; init; }
 
-    /// <summary>Its <c>Kafka:PairNameShared</c>; null if that is not set.</summary>
-    public bool? IsPairNameShared { get; init; }
-
     /// <summary>Null if no gateway responds at <paramref name="endpoint"/>.</summary>
     public static async Task<GatewayHealth?> ReadAsync(ClusterApi cluster, Uri endpoint, CancellationToken cancellationToken)
     {

@@ -97,7 +97,7 @@ internal sealed record Problem(string What, string Fix)
         if (sight.Configuration.Superseded is { } by)
         {
             yield return new(
-                $"Cluster {by.By} was promoted in place of this one{(by.RefusesWrites ? ", which now rejects writes" : "")}.",
+                $"Cluster {by.By} was promoted in place of this one, which now rejects writes.",
                 sight.Mirror?.Witness is { IsFailbackStuck: false, Record: { } record }
                     && record.IsClaimedBy(by.By, sight.Configuration.ClusterId)
                     ? $"It becomes the secondary of {by.By} automatically."
@@ -108,9 +108,18 @@ internal sealed record Problem(string What, string Fix)
         if (sight.Configuration.ReadOnlyCopyOf is { } former)
         {
             yield return new(
-                $"Cluster {former} detached this one as read-only: it rejects writes, and gets no new records.",
-                $"`baton attach` it to {former} again, or run `baton detach` on it to accept writes. "
+                $"Cluster {former} detached this one, so it is read-only: it rejects writes, and gets no new records.",
+                $"`baton attach` it to {former} again, or run `baton detach --cluster {sight.Configuration.ClusterId}` to accept writes. "
                 + $"Kafka clients read it with client.id={CopyReaders.ClientId}.");
+        }
+
+        if (sight.Configuration.AwaitsAttach)
+        {
+            var id = sight.Configuration.ClusterId;
+            yield return new(
+                "This cluster belongs to a pair and is not attached, so it rejects writes and serves no Kafka clients.",
+                $"If the other cluster is the primary, run `baton attach {id} --cluster OTHER`. If this one is to be the primary, "
+                + $"run `baton attach OTHER --cluster {id}`. To use it alone, run `baton detach --cluster {id}`.");
         }
 
         if (sight.Source is { Role: null } source)

@@ -53,7 +53,7 @@ public sealed record UpdateReplicateConfigurationRequest(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Discard { get; init; }
 
-    /// <summary>The secondaries that the configuration detaches keep rejecting writes.</summary>
+    /// <summary>Rejects the update unless it detaches a secondary. With or without this, a detached secondary rejects writes.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ReadOnly { get; init; }
 }
@@ -95,8 +95,16 @@ public sealed record ReplicateConfigurationView(
     DateTimeOffset? ForceUpdateTimestamp,
     Supersession? Superseded = null)
 {
-    /// <summary>The primary that detached this cluster as read-only.</summary>
+    /// <summary>The primary that detached this cluster. It rejects writes until it gets a configuration.</summary>
     public string? ReadOnlyCopyOf { get; init; }
+
+    /// <summary>It belongs to a pair and is not attached. It rejects writes until it gets a configuration.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AwaitsAttach { get; init; }
+
+    /// <summary>The control plane has <c>Cluster:Paired=true</c>. Only <c>GET /api/replicate-configuration</c> says so.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsDeployedForPair { get; init; }
 
     /// <summary>The id and the address of the cluster that was promoted in this one's place, also if only the witness says so.</summary>
     public ReplicateCluster? ReplacedBy { get; init; }
@@ -287,8 +295,8 @@ public sealed record JoinNodeResponse(string NodeId, long Incarnation, IReadOnly
     /// <summary>How long the logs of deleted topics are retained.</summary>
     public long? RetainDeletedMs { get; init; }
 
-    /// <summary>The value of <c>Replication:RefuseWritesWhenSuperseded</c>.</summary>
-    public bool WaitsForPeer { get; init; }
+    /// <summary>Always true: a primary that was down waits for its secondaries. Only nodes of 0.10.0 read it.</summary>
+    public bool WaitsForPeer { get; } = true;
 
     /// <summary>No node of the cluster has declined the journal. Only nodes of 0.10.0 read it.</summary>
     public bool UsesJournal { get; init; }

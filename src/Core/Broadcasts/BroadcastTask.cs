@@ -61,7 +61,7 @@ public sealed record BroadcastMessage(
 /// <param name="Ignored">Superseded before it reached every channel. It is appended for the record and changes nothing.</param>
 public sealed record AlterReplicateConfig(Replication.ReplicateConfiguration Configuration, bool Forced = false, bool Ignored = false)
 {
-    /// <summary>The secondaries that it detaches keep rejecting writes.</summary>
+    /// <summary>The secondaries that it detaches keep rejecting writes. Only those of 0.10.0 need to be told.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ReadOnly { get; init; }
 

@@ -84,7 +84,7 @@ public sealed partial record ReplicateGate(string ClusterId, string Channel)
             return null;
         }
 
-        if (standing?.Superseded is { RefusesWrites: true } superseded)
+        if (standing?.Superseded is { } superseded)
         {
             return ApiError.ReplicateViolation(
                 $"cluster {superseded.By} was promoted in place of cluster {ClusterId} by broadcast {superseded.BroadcastId}: "
@@ -96,7 +96,7 @@ public sealed partial record ReplicateGate(string ClusterId, string Channel)
             ? ApiError.ReplicateViolation(
                 $"channel {Channel} is not in the replicate configuration yet, so its records would not be replicated: "
                 + "run `baton attach`, or add a channel without a topic on every cluster, then to the configuration on the primary")
-            : Mirror.MirrorAccess.CheckReadOnly(standing?.Role);
+            : Mirror.MirrorAccess.CheckMembership(standing);
     }
 
     /// <summary>Null where records of this source may be appended.</summary>

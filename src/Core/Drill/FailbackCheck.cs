@@ -18,7 +18,7 @@ public static class FailbackCheck
         var (id, pair) = (state.ClusterId, meta.Configuration!);
         if (ReplicateRoles.SourceOf(pair, id) is null)
         {
-            var superseded = new Supersession(peer, BroadcastId: 0, At: default, RefusesWrites: true);
+            var superseded = new Supersession(peer, BroadcastId: 0, At: default);
             return ReplicateConfigurationValidator.ValidateUpdate(PlannedSwitchover.Turned(pair, peer), meta, superseded, id, state);
         }
 

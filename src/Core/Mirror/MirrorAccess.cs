@@ -24,13 +24,12 @@ public static class MirrorAccess
     public static ApiError? CheckWrite(PairRole? role, MirrorState? state) => role switch
     {
         Replaced { Notice: null } replaced => ToPrimary(replaced.Successor.ClusterId, "was promoted in place of this one"),
-        Replaced { Notice: { RefusesWrites: true } notice } => ReplicateAdmission.Refusal(notice) with { Primary = notice.By },
-        Replaced replaced => CheckWrite(replaced.Was, state),
+        Replaced { Notice: { } notice } => ReplicateAdmission.Refusal(notice) with { Primary = notice.By },
 
         // After a switchover, clients are held until the successor has served this cluster. Before that, it would send them back.
         Secondary { Basis.Origin: RoleOrigin.Switchover } when state is { IsCopy: false } => Changing,
         Secondary secondary => ToPrimary(secondary.Source.ClusterId, "is the primary"),
-        ReadOnlyCopy => CheckReadOnly(role),
+        ReadOnlyCopy copy => ToFormerPrimary(copy),
         HandingOver paused => Paused(paused.Successor),
         { Basis: { IsRedacted: false } basis } when state?.IsCopy != true && (state?.Version ?? 0) == basis.PrimarySince => null,
         _ => Changing,
@@ -53,10 +52,18 @@ public static class MirrorAccess
         && state is { IsCopy: false } && (state.Version, state.Topics) == (role.Basis.PrimarySince, role.Topics)
         && state.BrokerIdOf(secondary) is not null;
 
-    /// <summary>Null unless the cluster was detached as read-only.</summary>
-    public static ApiError? CheckReadOnly(PairRole? role) => role is ReadOnlyCopy { Of: var former }
-        ? ToPrimary(former.ClusterId, "has detached this one as read-only")
-        : null;
+    /// <summary>Null unless the cluster has left its pair or has not joined it yet. It then takes no client's write at all.</summary>
+    public static ApiError? CheckMembership(ReplicateStanding? standing) => standing switch
+    {
+        { Role: ReadOnlyCopy copy } => ToFormerPrimary(copy),
+        { AwaitsAttach: true } => NotAttached,
+        _ => null,
+    };
+
+    /// <summary>The error of a cluster that <see cref="ReplicateStanding.AwaitsAttach"/>.</summary>
+    public static ApiError NotAttached { get; } = ApiError.ReplicateViolation(
+        "This cluster belongs to a pair and is not attached, so it takes no writes. "
+        + "Run `baton attach`, or `baton detach` to use it alone.");
 
     /// <summary>
     /// Whether a cluster serves OffsetFetch although it rejects commits. A copy's offsets may be older than those that a consumer has seen.
@@ -134,6 +141,8 @@ public static class MirrorAccess
         ArgumentNullException.ThrowIfNull(topic);
         return (state?.Epoch ?? 0) - topic.BaseEpoch;
     }
+
+    private static ApiError ToFormerPrimary(ReadOnlyCopy copy) => ToPrimary(copy.Of.ClusterId, "has detached this one as read-only");
 
     // A topic that is not here may be on its way from the primary.
     internal static string KafkaNameOf(string name, MetadataState state) =>

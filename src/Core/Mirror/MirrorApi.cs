@@ -245,6 +245,10 @@ public sealed record MirrorRoleView(
     /// <summary>The secondaries that serve no Kafka clients. Only the metadata leader knows.</summary>
     public IReadOnlyList<string>? UnreachableSecondaries { get; init; }
 
+    /// <summary>The cluster belongs to a pair and is not attached, which is why it is attaching.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AwaitsAttach { get; init; }
+
     /// <summary>The cluster was replaced, or detached from its primary.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasLeftPair { get; init; }

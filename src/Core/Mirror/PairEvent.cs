@@ -14,15 +14,13 @@ public abstract record PairEvent
     /// <param name="configuration">The configuration.</param>
     /// <param name="clusterId">The cluster.</param>
     /// <param name="broadcastId">Its broadcast.</param>
-    /// <param name="readOnly">The secondaries that it leaves out keep rejecting writes.</param>
     /// <param name="isFailback">See <see cref="MadeSource.IsFailback"/>.</param>
-    public static Configured Of(
-        ReplicateConfiguration configuration, string clusterId, long broadcastId = 0, bool readOnly = false, bool isFailback = false)
+    public static Configured Of(ReplicateConfiguration configuration, string clusterId, long broadcastId = 0, bool isFailback = false)
     {
         ArgumentNullException.ThrowIfNull(configuration);
         if (!ReplicateAdmission.Replicates(configuration, clusterId))
         {
-            return new Detached(configuration.Topics, broadcastId, readOnly);
+            return new Detached(configuration.Topics, broadcastId, IsDropped: configuration.Find(clusterId) is null);
         }
 
         var source = ReplicateRoles.SourceOf(configuration, clusterId);
@@ -60,8 +58,8 @@ public abstract record PairEvent
     /// <summary>The configuration has no other cluster, or not this one.</summary>
     /// <param name="Topics">Its topics, if it names any.</param>
     /// <param name="BroadcastId">Its broadcast.</param>
-    /// <param name="ReadOnly">A secondary keeps rejecting writes.</param>
-    public sealed record Detached(TopicFilter? Topics, long BroadcastId, bool ReadOnly) : Configured;
+    /// <param name="IsDropped">The configuration is that of its primary, which goes on without it.</param>
+    public sealed record Detached(TopicFilter? Topics, long BroadcastId, bool IsDropped) : Configured;
 
     /// <summary>The configuration replicates only its <c>pchannels</c>, and mirrors no topics.</summary>
     /// <param name="Source">The cluster that this one replicates from, if any.</param>

@@ -122,7 +122,7 @@ public abstract partial record PairRole
         RoleBasis Basis, MirrorPeer Source, IReadOnlyList<MirrorPeer> Others, long? LagLimitMs, WitnessStanding? PairWitness)
         : PairRole(Basis);
 
-    /// <summary>A secondary that was detached as read-only. Its topics stay copies, in the primary's epoch.</summary>
+    /// <summary>A secondary that was detached. It takes no writes, and its topics stay copies, in the primary's epoch.</summary>
     /// <param name="Basis">What every role has.</param>
     /// <param name="Of">The primary that detached it. Versions before 0.8.0 have dropped its token.</param>
     public sealed record ReadOnlyCopy(RoleBasis Basis, MirrorPeer Of) : PairRole(Basis);

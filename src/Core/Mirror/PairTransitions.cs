@@ -120,7 +120,7 @@ public static class PairTransitions
         };
         return role switch
         {
-            Secondary secondary when detached.ReadOnly => new ReadOnlyCopy(basis, secondary.Source),
+            Secondary secondary => new ReadOnlyCopy(basis, secondary.Source),
             Replaced { Witness: { } witness } replaced => new Promoted(basis, replaced.Successor, WonWitness: null, witness),
             _ => new Standalone(basis),
         };

@@ -9,7 +9,6 @@ public readonly partial record struct RoleSnapshot
     public string? SupersededBy => Standing?.Role switch
     {
         null => null,
-        PairRole.Replaced { Notice.RefusesWrites: false } => null,
         PairRole.Replaced replaced => replaced.Successor.ClusterId,
         PairRole.Secondary secondary => MirrorAccess.AwaitedSuccessor(secondary, Metadata.Mirror),
         _ => PromotedUnder(Standing),

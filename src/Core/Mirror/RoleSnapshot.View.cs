@@ -10,10 +10,13 @@ public readonly partial record struct RoleSnapshot
     /// <param name="isPaced">See <see cref="MirrorRoleView.IsPaced"/>.</param>
     public MirrorRoleView View(TimeSpan uptime, bool isPaced)
     {
-        if (Mirror is not { } mirror)
+        var awaitsAttach = Standing is { AwaitsAttach: true };
+        if (Mirror is not { } mirror || awaitsAttach)
         {
             return new MirrorRoleView(ClusterId, ClusterId, 1, ClusterId, [])
             {
+                IsAttaching = awaitsAttach,
+                AwaitsAttach = awaitsAttach,
                 IsPaced = isPaced,
             };
         }

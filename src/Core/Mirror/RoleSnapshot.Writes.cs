@@ -15,7 +15,7 @@ public readonly partial record struct RoleSnapshot
         }
 
         var wantsHeartbeat = standing.Role is not PairRole.Replaced { Notice: not null };
-        if (MirrorAccess.CheckWrite(standing.Role, state) is { } refusal)
+        if ((MirrorAccess.CheckMembership(standing) ?? MirrorAccess.CheckWrite(standing.Role, state)) is { } refusal)
         {
             return new WriteDecision(refusal, wantsHeartbeat);
         }
@@ -38,6 +38,7 @@ public readonly partial record struct RoleSnapshot
         ChannelKind.Mirrored => CheckMirroredWrite(place, logEpoch, uptime),
         ChannelKind.Retired => new WriteDecision(PartitionRefusals.Retired(channel)),
         ChannelKind.Unknown => new WriteDecision(MirrorAccess.Changing),
+        ChannelKind.Excluded when MirrorAccess.CheckMembership(Standing) is { } refusal => new WriteDecision(refusal),
         _ => WriteDecision.Allowed,
     };
 
@@ -45,6 +46,12 @@ public readonly partial record struct RoleSnapshot
     public WriteDecision CheckCommands(IReadOnlyList<MetadataCommand> commands, MetadataState head, TimeSpan uptime)
     {
         ArgumentNullException.ThrowIfNull(head);
+        if (MirrorAccess.CheckMembership(Standing) is { } refusal
+            && commands.Any(c => MirrorAccess.IsClientChange(c, head, TopicFilter.All)))
+        {
+            return new WriteDecision(refusal, WantsHeartbeat: true);
+        }
+
         if (Mirror is { Topics: { } topics } && ChangesMirrored(commands, head, topics))
         {
             // A detach ends the wait, and must first end RPO 0 with the fence of SyncState.Commands.
@@ -68,7 +75,7 @@ public readonly partial record struct RoleSnapshot
     /// <summary>Whether consumer groups are coordinated here.</summary>
     public WriteDecision CheckGroups(TimeSpan uptime)
     {
-        if (Mirror is null && !IsAhead(Metadata))
+        if (Mirror is null && !IsAhead(Metadata) && Standing is not { AwaitsAttach: true })
         {
             return WriteDecision.Allowed;
         }

@@ -12,6 +12,7 @@ namespace Baton.Core.Mirror;
 /// situation                     recognised by                                 writes to mirrored topics   clients belong
 /// not joined                    no HasJoined, no Standing                     wait                        (not told)
 /// metadata ahead                Metadata.Mirror, but no role                  wait                        here
+/// not attached                  the Standing's AwaitsAttach                   are rejected, like all      (not told)
 /// never mirrored                no Mirror                                     (none is mirrored)          here
 /// replaced, secondary,          the role                                      go to the primary (1)       there
 /// read-only copy

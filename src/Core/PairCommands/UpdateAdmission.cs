@@ -30,6 +30,7 @@ public sealed record UpdateAdmission(string ClusterId, ReplicateConfigurationMet
         Row.Superseded)
     {
         ReadOnlyCopyOf = (Row.Role as ReadOnlyCopy)?.Of.ClusterId,
+        AwaitsAttach = Row.AwaitsAttach,
         ReplacedBy = AddressOf((Row.Role as Replaced)?.Successor),
         FormerPrimary = AddressOf((Row.Role as Promoted)?.FormerPrimary),
         Suspended = Row.Role?.Basis.Suspended?.Redacted(),

@@ -19,7 +19,7 @@ public static class ReplicateAdmission
             return ApiError.ReplicateViolation("This cluster is a secondary: send broadcasts to its primary.");
         }
 
-        if (superseded is { RefusesWrites: true })
+        if (superseded is not null)
         {
             return Refusal(superseded);
         }

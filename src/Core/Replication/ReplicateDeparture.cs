@@ -15,5 +15,8 @@ public sealed record ReplicateDeparture(string By, long BroadcastId, ReplicateCh
 /// <param name="By">The cluster that was promoted.</param>
 /// <param name="BroadcastId">The broadcast that forced the promotion.</param>
 /// <param name="At">When this cluster learnt of it (UTC).</param>
-/// <param name="RefusesWrites">Whether client writes are rejected until an operator reattaches this cluster or keeps it.</param>
-public sealed record Supersession(string By, long BroadcastId, DateTimeOffset At, bool RefusesWrites);
+public sealed record Supersession(string By, long BroadcastId, DateTimeOffset At)
+{
+    /// <summary>Always true: client writes are rejected until an operator attaches or detaches this cluster.</summary>
+    public bool RefusesWrites { get; } = true;
+}

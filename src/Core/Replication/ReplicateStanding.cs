@@ -19,6 +19,13 @@ public sealed record ReplicateStanding(long Version, bool Replicates, Supersessi
     [JsonIgnore]
     public PairRole? Role { get; private init; }
 
+    /// <summary>
+    /// The cluster belongs to a pair, is not attached, and has no copy of mirrored topics: it is new or rebuilt, or was the secondary of
+    /// channels only. It takes no writes and serves no Kafka clients until its next configuration.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AwaitsAttach { get; init; }
+
     /// <summary>The row after <paramref name="happened"/>.</summary>
     /// <exception cref="Api.ApiException">See <see cref="PairTransitions.Apply"/>.</exception>
     public ReplicateStanding After(PairEvent happened)
@@ -34,15 +41,25 @@ public sealed record ReplicateStanding(long Version, bool Replicates, Supersessi
             _ => Superseded,
         };
         var replicates = happened is PairEvent.Configured ? happened is not (PairEvent.Detached or PairEvent.Forced) : Replicates;
-        return new ReplicateStanding(version, replicates, superseded) { Mirror = role is null ? null : StoredRole.Of(role) };
+        return new ReplicateStanding(version, replicates, superseded)
+        {
+            Mirror = role is null ? null : StoredRole.Of(role),
+            AwaitsAttach = happened switch
+            {
+                PairEvent.Detached { IsDropped: true } => role is not PairRole.ReadOnlyCopy,
+                PairEvent.Configured => false,
+                _ => AwaitsAttach,
+            },
+        };
     }
 
     /// <summary>See <see cref="StoredRole.Redacted"/>.</summary>
     public ReplicateStanding Redacted() => this with { Mirror = Mirror?.Redacted() };
 
     /// <summary>Whether both say the same.</summary>
-    public bool Equals(ReplicateStanding? other) =>
-        other is not null && (Version, Replicates, Superseded, Mirror) == (other.Version, other.Replicates, other.Superseded, other.Mirror);
+    public bool Equals(ReplicateStanding? other) => other is not null
+        && (Version, Replicates, Superseded, Mirror) == (other.Version, other.Replicates, other.Superseded, other.Mirror)
+        && AwaitsAttach == other.AwaitsAttach;
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Version, Superseded, Mirror);

@@ -160,6 +160,7 @@ public sealed class LocalCluster : IAsyncDisposable
             ["ServiceBusConnection"] = ServiceBus.ConnectionString,
         };
         SetUnlessInherited(settings, "Placement__LeaderPolicy", _options.LeaderPolicy.ToString());
+        SetUnlessInherited(settings, "Cluster__Paired", _options.IsPaired ? "true" : null);
         _options.Tls?.ConfigureServer(settings);
         foreach (var (key, value) in _options.AppSettings)
         {
@@ -433,9 +434,9 @@ public sealed class LocalCluster : IAsyncDisposable
             environment["Kafka__PairPort"] = "0";
             environment["Kafka__PairAdvertisedHost"] = name.Address.ToString();
             environment["Kafka__PairAdvertisedPort"] = name.Port.ToString(CultureInfo.InvariantCulture);
-            SetUnlessInherited(environment, "Kafka__PairNameShared", _options.IsPairNameShared ? "true" : null);
         }
 
+        SetUnlessInherited(environment, "Cluster__Paired", _options.IsPaired ? "true" : null);
         _options.Tls?.ConfigureGateway(environment);
         foreach (var (key, value) in _options.GatewaySettings)
         {

@@ -44,8 +44,8 @@ public sealed record LocalClusterOptions
     /// <summary>The address that follows the pair's primary. With one, the gateway has a listener for its clients.</summary>
     public IPEndPoint? PairName { get; init; }
 
-    /// <summary>Another cluster is known to have <see cref="PairName"/> too, so this one has it only after an attach.</summary>
-    public bool IsPairNameShared { get; init; }
+    /// <summary>It is one of a pair, so while it is empty it takes no writes before an attach.</summary>
+    public bool IsPaired { get; init; }
 
     /// <summary>With certificates, the control plane, the nodes and both listeners of the gateway speak only TLS.</summary>
     public LocalCertificates? Tls { get; init; }

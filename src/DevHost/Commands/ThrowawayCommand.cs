@@ -104,7 +104,6 @@ internal static class ThrowawayCommand
                 IsThrowaway = true,
                 StartTimeout = ReadyTimeout,
                 PairName = pairName?.Address,
-                IsPairNameShared = options.IsPair,
             };
             if (cluster.ClusterId == secondaryId)
             {

@@ -49,6 +49,11 @@ internal static class UpCommand
         1,
         MostPorts);
 
+    private static readonly Option<bool> ForPair = new("--for-pair")
+    {
+        Description = "The cluster is one of a pair. While it is new, it takes no writes until `baton attach` has joined the two.",
+    };
+
     private static readonly Option<int?> PairPort = WholeNumber.Optional(
         "--pair-port", "A Kafka port that follows the primary. Give both clusters of a pair the same one.", 1, MostPorts);
 
@@ -82,7 +87,7 @@ internal static class UpCommand
     {
         Option[] all =
         [
-            Throwaway, Data, ClusterId, Port, NodePort, GatewayPort, KafkaPort, PairPort, Nodes, Channels, Copies, Tls, Profile,
+            Throwaway, Data, ClusterId, Port, NodePort, GatewayPort, KafkaPort, ForPair, PairPort, Nodes, Channels, Copies, Tls, Profile,
             ConditionsOption.AsDeployed, .. ThrowawayOptions.All,
         ];
         foreach (var option in all)
@@ -137,6 +142,7 @@ internal static class UpCommand
             Nodes = parsed.GetValue(Nodes),
             Channels = ValueOf(Channels),
             ReplicationFactor = parsed.GetValue(Copies),
+            IsPaired = parsed.GetValue(ForPair) || throwaway.IsPair,
             FileSettings = fromFile,
         };
     }

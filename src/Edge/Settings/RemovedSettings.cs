@@ -38,6 +38,17 @@ public static class RemovedSettings
                 + "remove this setting from them, and rotate the key.",
             IsSecret: true),
         new(
+            ServerKind.ControlPlane,
+            "Replication:RefuseWritesWhenSuperseded",
+            Harmless: "true",
+            "a primary that was replaced, or may have been, always rejects writes. Remove it. After an outage of both clusters, "
+                + "`baton confirm-primary` lets the primary go on without its secondary."),
+        new(
+            ServerKind.Gateway,
+            "Kafka:PairNameShared",
+            Harmless: null,
+            "Cluster:Paired replaces it. Remove it, and give Cluster:Paired the same value on the control plane and the gateways."),
+        new(
             ServerKind.Node,
             "Node:UseJournal",
             Harmless: "true",

@@ -102,7 +102,7 @@ internal sealed class BroadcastCreate(
 
         var stored = await configurations.ReadAsync(cancellationToken);
         var refused = ReplicateAdmission.CheckBroadcast(stored.Meta, cluster.Id, stored.Superseded, message.VChannels)
-            ?? Core.Mirror.MirrorAccess.CheckReadOnly(stored.Role);
+            ?? Core.Mirror.MirrorAccess.CheckMembership(stored.Standing);
         if (refused is not null)
         {
             throw refused.ToException();

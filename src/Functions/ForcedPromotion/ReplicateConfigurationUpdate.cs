@@ -166,11 +166,11 @@ internal sealed class ReplicateConfigurationUpdate(
 
         var id = AlterOperationId.For(configuration, meta) + (update.IgnoreWitness ? "-override" : "");
         var ofSecondary = ReplicateRoles.RoleOf(meta.Configuration, cluster.Id) == ClusterRole.Secondary;
-        var input = new AlterInput(id, ofSecondary, update.RotateTokens, update.ReadOnly) { IgnoreWitness = update.IgnoreWitness };
+        var input = new AlterInput(id, ofSecondary, update.RotateTokens) { IgnoreWitness = update.IgnoreWitness };
         var head = await RequestAsync(id, AlterReplicateConfigurationOrchestration.Name, input);
         if (head.Requests == 1)
         {
-            var option = update.Discard ? ", with discard" : update.ReadOnly ? ", with readOnly" : "";
+            var option = update.Discard ? ", with discard" : "";
             option += update.IgnoreWitness ? ", ignoring the witness" : "";
             await commands.NoteAsync($"A new replicate configuration was requested{option}.", id);
         }

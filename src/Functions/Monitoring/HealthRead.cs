@@ -35,8 +35,9 @@ internal sealed class HealthRead(
         var refusal = stored switch
         {
             _ when RoleOf(stored) == ClusterRole.Secondary => "This cluster is a secondary.",
-            { Superseded.RefusesWrites: true } or { Role.Witness.HasLost: true } => "Another cluster was promoted in place of this one.",
+            { Superseded: not null } or { Role.Witness.HasLost: true } => "Another cluster was promoted in place of this one.",
             { Role: PairRole.ReadOnlyCopy } => "This cluster is read-only.",
+            { Standing.AwaitsAttach: true } => "This cluster belongs to a pair and is not attached.",
             { Role: PairRole.Primary } when await IsInDoubtAsync(cancellationToken) => "This cluster may have been replaced.",
             _ => null,
         };

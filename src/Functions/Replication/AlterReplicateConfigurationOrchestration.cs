@@ -9,12 +9,10 @@ namespace Baton.Functions.Replication;
 /// <param name="OperationId">Its operation.</param>
 /// <param name="OfSecondary">A secondary got it, and only waits for it. If promoted meanwhile, the cluster must not apply it.</param>
 /// <param name="RotateTokens">Tokens may change. Without it, an update that waited behind a rotation cannot restore the old ones.</param>
-/// <param name="ReadOnly">The secondaries that it detaches keep rejecting writes.</param>
 internal sealed record AlterInput(
     string OperationId,
     bool OfSecondary = false,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool RotateTokens = false,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool ReadOnly = false)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool RotateTokens = false)
 {
     /// <summary>See <see cref="UpdateReplicateConfigurationRequest.IgnoreWitness"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

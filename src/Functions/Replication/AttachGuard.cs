@@ -79,16 +79,16 @@ internal sealed class AttachGuard(
     private static ApiError? CheckReleases(params ClusterHistory[] histories) =>
         Array.Find(histories, h => h.IsOutdated) is { Problem: { } refusal } ? ApiError.Conflict(refusal) : null;
 
-    private static ApiError? CheckReadOnly(UpdateReplicateConfigurationRequest update, StoredConfiguration stored)
+    private ApiError? CheckReadOnly(UpdateReplicateConfigurationRequest update, StoredConfiguration stored)
     {
         if (stored.Superseded is { By: var successor })
         {
             return ApiError.Conflict($"Cluster {successor} was promoted in place of this one, which cannot make it read-only.");
         }
 
-        return (stored.Role?.Secondaries ?? []).Any(p => update.Configuration!.Find(p.ClusterId) is null)
+        return ReplicateRoles.TargetsOf(stored.Meta.Configuration, cluster.Id).Any(id => update.Configuration!.Find(id) is null)
             ? null
-            : ApiError.InvalidArgument("'readOnly' applies to secondaries that mirror topics, and this update detaches none.");
+            : ApiError.InvalidArgument("'readOnly' applies to secondaries, and this update detaches none.");
     }
 
     private async Task<ClusterHistory> ReadAsync(MirrorPeer? peer, bool findsMessages, CancellationToken ct)

@@ -101,7 +101,7 @@ internal sealed class ConfigurationCallback(
             time.GetUtcNow());
         await tasks.WriteAsync(rows, CdcTaskRules.Apply([.. rows.Select(r => r.Task)], cdc), cancellationToken);
         next = next with { ChangeId = ChangeId(broadcast.Task.BroadcastId), Meta = next.Meta with { Left = CdcTaskRules.LeftAfter(cdc) } };
-        var happened = PairEvent.Of(change.Configuration, cluster.Id, broadcast.Task.BroadcastId, change.ReadOnly, change.IsFailback);
+        var happened = PairEvent.Of(change.Configuration, cluster.Id, broadcast.Task.BroadcastId, change.IsFailback);
         await configurations.PutInForceAsync(stored, next, happened, cancellationToken);
         return (null, true);
     }

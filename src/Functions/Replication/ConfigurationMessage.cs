@@ -12,11 +12,10 @@ namespace Baton.Functions.Replication;
 internal static class ConfigurationMessage
 {
     /// <summary>Goes to the channels that it names. One created after the validation has no counterpart in the other cluster.</summary>
-    public static BroadcastMessage Normal(
-        ClusterState state, Configuration configuration, string clusterId, bool readOnly = false, bool isFailback = false)
+    public static BroadcastMessage Normal(ClusterState state, Configuration configuration, string clusterId, bool isFailback = false)
     {
         var named = configuration.Find(clusterId)?.PChannels;
-        var change = new AlterReplicateConfig(configuration) { ReadOnly = readOnly, IsFailback = isFailback };
+        var change = new AlterReplicateConfig(configuration) { ReadOnly = true, IsFailback = isFailback };
         return Of(state, c => named is null || named.Contains(c, StringComparer.Ordinal), change);
     }
 

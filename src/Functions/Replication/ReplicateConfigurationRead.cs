@@ -11,6 +11,9 @@ internal sealed class ReplicateConfigurationRead(ReplicateConfigurationStore con
     [Function("ReplicateConfigurationRead")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = PairRoutes.ReadReplicateConfigurationPath)] HttpRequest request,
-        CancellationToken cancellationToken) =>
-        Results.Json((await configurations.ReadAsync(cancellationToken)).ToView(cluster.Id), BatonJson.Options);
+        CancellationToken cancellationToken)
+    {
+        var stored = await configurations.ReadAsync(cancellationToken);
+        return Results.Json(stored.ToView(cluster.Id) with { IsDeployedForPair = cluster.IsPaired }, BatonJson.Options);
+    }
 }

@@ -12,7 +12,6 @@ namespace Baton.Functions.Replication;
 internal sealed class Supersessions(
     ReplicateConfigurationStore configurations,
     TimelineStore timeline,
-    ReplicationOptions replication,
     TimeProvider time,
     ILogger<Supersessions> logger)
 {
@@ -29,12 +28,12 @@ internal sealed class Supersessions(
     {
         if (stored.Superseded is not { } superseded)
         {
-            superseded = new Supersession(by, broadcastId, time.GetUtcNow(), replication.RefuseWritesWhenSuperseded);
+            superseded = new Supersession(by, broadcastId, time.GetUtcNow());
             await configurations.ApplyAsync(stored, new PairEvent.Superseded(superseded, epoch), ct);
             Count.Add(1);
             logger.LogWarning(
-                "Cluster {By} was promoted in place of this one (broadcast {BroadcastId}); rejecting client writes: {RefusesWrites}",
-                superseded.By, superseded.BroadcastId, superseded.RefusesWrites);
+                "Cluster {By} was promoted in place of this one (broadcast {BroadcastId}); client writes are rejected",
+                superseded.By, superseded.BroadcastId);
         }
         else if (epoch > stored.Role?.Basis.SuccessorEpoch)
         {
@@ -46,9 +45,8 @@ internal sealed class Supersessions(
                 $"{TimelineKinds.Superseded}-{superseded.By}-{superseded.BroadcastId}",
                 TimelineKinds.Superseded,
                 superseded.At,
-                $"Cluster {superseded.By} was promoted in place of this one. Replication to it has stopped"
-                + $"{(superseded.RefusesWrites ? ", and client writes are rejected," : ", and client writes continue,")} "
-                + "until an operator attaches or detaches this cluster. GET /api/salvage lists the unreplicated records."),
+                $"Cluster {superseded.By} was promoted in place of this one. Replication to it has stopped, and client writes are "
+                + "rejected until an operator attaches or detaches this cluster. GET /api/salvage lists the unreplicated records."),
             ct);
     }
 }

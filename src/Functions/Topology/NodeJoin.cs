@@ -2,6 +2,7 @@ using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.HttpApi;
+using Baton.Core.Replication;
 using Baton.Edge.Connections;
 using Baton.Edge.Queues;
 using Baton.Functions.Hosting;
@@ -24,7 +25,8 @@ internal sealed class NodeJoin(
     FailoverOptions failover,
     WatchRules watch,
     DeletedLogOptions deletedLogs,
-    ReplicationOptions replication,
+    ClusterOptions cluster,
+    ConditionalWrite conditional,
     IMessageQueues queues,
     TimeProvider time,
     ILogger<NodeJoin> logger)
@@ -43,9 +45,8 @@ internal sealed class NodeJoin(
         Check(join);
 
         // Read before any write, so that a failing join does not use up an incarnation and its channels' terms on each retry.
-        var replicationStatus = await configurations.ReadStandingAsync(cancellationToken);
-
         var known = (await states.ReadAsync(cancellationToken)).State;
+        var replicationStatus = await ReadStandingAsync(known, cancellationToken);
         if (ClusterMembership.RefusalOfRemoved(known, nodeId, join.Instance) is { } removed)
         {
             throw removed.ToException();
@@ -71,11 +72,24 @@ internal sealed class NodeJoin(
             Metadata = MetadataChannel.LeaderIn(state),
             UsesJournal = state.UsesJournal,
             TopicNames = state.TopicNames,
-            WaitsForPeer = replication.RefuseWritesWhenSuperseded,
             RetainDeletedMs = (long)deletedLogs.Retention.TotalMilliseconds,
             Watch = watch,
         };
         return Results.Json(response, BatonJson.Options);
+    }
+
+    // A new or rebuilt cluster of a pair cannot know whether the other one is the primary. It is marked before any node of it serves.
+    // One that has topics is a single cluster that is about to get a secondary, and goes on serving.
+    private async Task<ReplicateStanding> ReadStandingAsync(ClusterState state, CancellationToken cancellationToken)
+    {
+        var standing = await configurations.ReadStandingAsync(cancellationToken);
+        var isEmpty = state.Channels.Values.All(channel => channel.TopicId is null);
+        if (!cluster.IsPaired || !isEmpty || standing is not { Version: 0, AwaitsAttach: false })
+        {
+            return standing;
+        }
+
+        return await conditional.RunAsync("the replicate configuration", configurations.AwaitAttachAsync, cancellationToken);
     }
 
     // The calls of the admission hold only for the incarnations in the state that was known then.

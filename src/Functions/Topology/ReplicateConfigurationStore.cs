@@ -64,6 +64,20 @@ internal sealed class ReplicateConfigurationStore(ControlPlaneTables tables, Hoo
         StoredConfiguration read, StoredConfiguration next, PairEvent.Configured happened, CancellationToken ct) =>
         WriteAsync(read, next with { Standing = read.Standing.After(happened) }, ct);
 
+    /// <summary>Sets <see cref="ReplicateStanding.AwaitsAttach"/>, unless the cluster has ever had a configuration.</summary>
+    /// <returns>As <see cref="ReadStandingAsync"/>.</returns>
+    /// <exception cref="RequestFailedException">As <see cref="ApplyAsync"/>.</exception>
+    public async Task<ReplicateStanding> AwaitAttachAsync(CancellationToken ct)
+    {
+        var stored = await ReadAsync(ct);
+        if (stored.Standing is { Version: 0, AwaitsAttach: false })
+        {
+            stored = await WriteAsync(stored, stored with { Standing = stored.Standing with { AwaitsAttach = true } }, ct);
+        }
+
+        return stored.Standing.Redacted();
+    }
+
     /// <summary>Raises only the version, under the same condition, so that nodes read their CDC tasks again.</summary>
     public Task RaiseVersionAsync(StoredConfiguration read, CancellationToken ct) =>
         WriteAsync(read, read with { Standing = read.Standing with { Version = read.Standing.Version + 1 } }, ct);

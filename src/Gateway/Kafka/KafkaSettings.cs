@@ -37,12 +37,6 @@ internal sealed class KafkaSettings
     public int? PairAdvertisedPort { get; set; }
 
     /// <summary>
-    /// Whether another cluster has the pair's name too. If so, a cluster that was never attached does not serve it. If not, a detached
-    /// one does. Without the setting only the former serves it.
-    /// </summary>
-    public bool? PairNameShared { get; set; }
-
-    /// <summary>
     /// Brokers that all clients see for each cluster. Without it they see one, except for the producers that need more: see
     /// <see cref="Produce.ProducerSpread"/>.
     /// </summary>

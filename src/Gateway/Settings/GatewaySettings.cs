@@ -93,6 +93,9 @@ internal sealed class ClusterSettings
     /// <summary>Opens the route and failure reports at the control plane, and the nodes' client routes where they are given it.</summary>
     public string GatewaySecret { get; set; } = "";
 
+    /// <summary>Whether the cluster is deployed for a pair. Only with false does a detached cluster serve the pair's name.</summary>
+    public bool? Paired { get; set; }
+
     /// <summary>What this gateway sends to nodes.</summary>
     public string SecretForNodes => AcceptClientSecret ? ClientSecret : GatewaySecret;
 

@@ -41,7 +41,7 @@ internal sealed record GatewayHealth(
     /// <summary>The advertised address of its listener for the name of the pair, as host:port.</summary>
     public string? PairName { get; init; }
 
-    /// <summary>The setting Kafka:PairNameShared, if it is set.</summary>
+    /// <summary>The setting Cluster:Paired, if it is set.</summary>
     public bool? IsPairNameShared { get; init; }
 
     /// <summary>Limits, jobs and outages, if any. They do not change the status.</summary>
@@ -96,7 +96,7 @@ internal static class StatusEndpoints
 
     private static IResult Health(
         IOptions<GatewaySettings> settings,
-        IOptions<KafkaSettings> kafkaSettings,
+        IOptions<ClusterSettings> cluster,
         RouteTable routes,
         HeldRequests held,
         AdvertisedBroker broker,
@@ -117,7 +117,7 @@ internal static class StatusEndpoints
                 Oidc = tokens.Summary,
                 MaxBrokerIds = broker.MaxAutomaticIds,
                 PairName = broker.PairName is { } name ? $"{name.Host}:{name.Port}" : null,
-                IsPairNameShared = kafkaSettings.Value.PairNameShared,
+                IsPairNameShared = cluster.Value.Paired,
                 Problems = problems.Count > 0 ? problems : null,
             },
             BatonJson.Options,

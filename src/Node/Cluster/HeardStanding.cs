@@ -14,9 +14,6 @@ internal sealed class HeardStanding
     /// <summary>Whether the control plane has responded to this node at all.</summary>
     public bool HasJoined { get; private set; }
 
-    /// <summary>See <see cref="Core.Api.JoinNodeResponse.WaitsForPeer"/>.</summary>
-    public bool WaitsForPeer { get; set; }
-
     /// <summary>Completes when something else is heard than at the call. Take it before reading <see cref="Now"/>.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
 

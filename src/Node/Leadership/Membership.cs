@@ -248,7 +248,6 @@ internal sealed partial class Membership(
                 LogJoined(log, settings.Value.Id, joined.Incarnation, joined.Assignments.Count);
                 cannotLead.Heard(Incarnation);
                 names.Learn(joined);
-                heard.WaitsForPeer = joined.WaitsForPeer;
                 heard.Hear(joined.Replication);
                 metadata.Hear(joined.Metadata);
                 channels.Follow(joined.Assignments);

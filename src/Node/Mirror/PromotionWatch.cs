@@ -28,7 +28,6 @@ internal sealed class PromotionWatch(
     MirrorRole role,
     PeerClusters peers,
     RunningNodes others,
-    HeardStanding heard,
     MirrorFetchHandler fetches,
     ChannelTable channels,
     CdcSurroundings cdc,
@@ -150,7 +149,7 @@ internal sealed class PromotionWatch(
         }
 
         var views = await asking;
-        if (!heard.WaitsForPeer || !ReturningPrimary.Waits(standing.Role) || standing.Role!.Candidates.All(Follows)
+        if (!ReturningPrimary.Waits(standing.Role) || standing.Role!.Candidates.All(Follows)
             || ReturningPrimary.IsWitnessed(id, standing, record))
         {
             return check;

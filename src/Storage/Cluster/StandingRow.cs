@@ -19,8 +19,9 @@ public static class StandingRow
     public const string MirrorColumn = "Mirror";
 
     private const string SupersededColumn = "Superseded";
+    private const string AwaitsAttachColumn = "AwaitsAttach";
 
-    private static readonly string[] Columns = ["Version", "Replicates", SupersededColumn, MirrorColumn];
+    private static readonly string[] Columns = ["Version", "Replicates", SupersededColumn, MirrorColumn, AwaitsAttachColumn];
 
     /// <summary>How the cluster replicates.</summary>
     public static async Task<ReplicateStanding> ReadAsync(TableClient table, string clusterId, CancellationToken cancellationToken)
@@ -47,6 +48,7 @@ public static class StandingRow
         return new ReplicateStanding(row.GetInt64("Version")!.Value, row.GetBoolean("Replicates") ?? false, superseded)
         {
             Mirror = Parse<StoredRole>(row, MirrorColumn),
+            AwaitsAttach = row.GetBoolean(AwaitsAttachColumn) ?? false,
         };
     }
 
@@ -63,6 +65,11 @@ public static class StandingRow
         if (standing.Mirror is { } role)
         {
             row[MirrorColumn] = JsonSerializer.Serialize(role, BatonJson.Options);
+        }
+
+        if (standing.AwaitsAttach)
+        {
+            row[AwaitsAttachColumn] = true;
         }
 
         return row;

@@ -57,22 +57,14 @@ public sealed class PairNameAdviceTests
     });
 
     [Fact]
-    public Task Detach_says_that_the_primary_keeps_the_name_and_which_clients_to_restart() => Pair.RunAsync(Named, async pair =>
-    {
-        var output = await pair.Cluster.ExpectAsync("detach b --yes -c a");
-
-        Assert.Matches($@"(?s)a keeps the pair's name, {Name}\..*restart the clients .* address of b,.*a is standalone\.\s*$", output);
-    });
-
-    [Fact]
     public Task Clients_of_a_read_only_copy_need_a_restart_only_when_it_becomes_writable() => Pair.RunAsync(Named, async pair =>
     {
-        var frozen = await pair.Cluster.ExpectAsync("detach b --read-only --yes -c a", 0, "a keeps the pair's name");
-        await pair.Cluster.ExpectEventuallyAsync("status -c b", 1, "detached this one as read-only");
-        var writable = await pair.Cluster.ExpectAsync("detach --yes -c b", 0, "a keeps the pair's name");
+        var frozen = await pair.Cluster.ExpectAsync("detach b --yes -c a", 0, "`baton detach --cluster b` then allows writes");
+        await pair.Cluster.ExpectEventuallyAsync("status -c b", 1, "is read-only");
+        var writable = await pair.Cluster.ExpectAsync("detach --yes -c b", 0, $"a keeps the pair's name, {Name}");
 
-        Assert.DoesNotContain("Restart", frozen, StringComparison.Ordinal);
-        Assert.Contains("restart the clients that have learnt the address of b,", writable, StringComparison.Ordinal);
+        Assert.DoesNotContain("restart", frozen, StringComparison.Ordinal);
+        Assert.Contains("restart the clients", writable, StringComparison.Ordinal);
     });
 
     [Fact]
@@ -83,7 +75,7 @@ public sealed class PairNameAdviceTests
 
         var output = await pair.Cluster.ExpectAsync("detach --yes -c a");
 
-        Assert.Matches("(?s)b keeps the pair's name.* address of a,", output);
+        Assert.Matches("(?s)b keeps the pair's name.*restart the clients", output);
     });
 
     private static async Task<int> ProbeAsync(Region region) => (await region.Gateways[0].GetAsync<object>("health/primary")).Status;

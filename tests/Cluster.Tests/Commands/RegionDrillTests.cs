@@ -205,18 +205,13 @@ public sealed class RegionDrillTests
     });
 
     [Fact]
-    public Task A_pair_name_that_gateways_do_not_know_as_shared_is_a_note() => RunAsync(async () =>
+    public Task A_cluster_that_would_take_writes_after_a_rebuild_is_a_note() => RunAsync(async () =>
     {
-        string[] named = ["Kafka:PairPort=0", "Kafka:PairAdvertisedHost=pair.test"];
-        await RestartAsync(A.Gateways[0], named);
-        await RestartAsync(B.Gateways[0], [.. named, "Kafka:PairNameShared=false"]);
-        Assert.Contains("BATON_KAFKA_PAIR_SHARED", (await AssertPassesAsync()).Row("note pair name"), StringComparison.Ordinal);
+        await RestartAsync(A.ControlPlane, ["Cluster:Paired=true"]);
+        (await AssertPassesAsync()).Row("note rebuild: Cluster:Paired=true is missing on b.");
 
-        await RestartAsync(A.Gateways[0], [.. named, "Kafka:PairNameShared=true"]);
-        (await AssertPassesAsync()).Row("note pair name: gateways of b lack Kafka:PairNameShared=true.");
-
-        await RestartAsync(B.Gateways[0], [.. named, "Kafka:PairNameShared=true"]);
-        Assert.DoesNotContain("PairNameShared", (await AssertPassesAsync()).Output, StringComparison.Ordinal);
+        await RestartAsync(B.ControlPlane, ["Cluster:Paired=true"]);
+        Assert.DoesNotContain("Cluster:Paired", (await AssertPassesAsync()).Output, StringComparison.Ordinal);
     });
 
     [Fact]

@@ -101,16 +101,13 @@ public sealed class PairNameTests
 
     [Fact]
     public Task A_cluster_that_is_deployed_for_a_pair_has_the_name_only_once_it_is_attached() =>
-        TestCluster.RunAsync(Plan with { Settings = ["Kafka:PairNameShared=true"] }, async cluster =>
+        TestCluster.RunAsync(Plan with { Settings = ["Cluster:Paired=true"] }, async cluster =>
         {
-            await cluster.Operator.InsistAsync($"topics create {Topic} -c a");
-            using var regional = await cluster.ConnectAsync(cluster.A);
-            Assert.Equal(KafkaError.None, await regional.ProduceAsync(Topic));
-
             await UntilProbesAsync(cluster, 503, 503);
             await Assert.ThrowsAsync<IOException>(() => cluster.ConnectByPairNameAsync());
 
             await cluster.Pair.AttachAndVerifyAsync();
+            await cluster.Operator.InsistAsync($"topics create {Topic} -c a");
             await UntilProbesAsync(cluster, 200, 503);
             using var named = await cluster.ConnectByPairNameAsync();
             Assert.Equal(KafkaError.None, await named.ProduceAsync(Topic));
@@ -134,6 +131,8 @@ public sealed class PairNameTests
         await cluster.Pair.SwitchOverAsync();
 
         await cluster.Operator.InsistAsync("detach a -c b --yes");
+        await cluster.ExpectEventuallyAsync("status -c a", 1, "is read-only");
+        await cluster.Operator.InsistAsync("detach -c a --yes");
 
         await cluster.UntilAsync("its clients are disconnected", () => idle.IsClosed, TimeSpan.FromSeconds(5));
         await AssertNameIsAtBAsync(cluster);
@@ -153,9 +152,11 @@ public sealed class PairNameTests
     public Task A_detached_cluster_has_a_name_that_is_not_shared() => RunAsync(async cluster =>
     {
         await cluster.Operator.InsistAsync("detach b -c a --yes");
+        await cluster.ExpectEventuallyAsync("status -c b", 1, "is read-only");
+        await cluster.Operator.InsistAsync("detach -c b --yes");
         await UntilProbesAsync(cluster, 200, 503);
 
-        cluster.B.Gateways[0].Settings.Add("Kafka:PairNameShared=false");
+        cluster.B.Gateways[0].Settings.Add("Cluster:Paired=false");
         await cluster.B.Gateways[0].RestartAsync();
 
         await UntilProbesAsync(cluster, 200, 200);

@@ -10,6 +10,7 @@ internal sealed partial class LifeRun
 {
     private async Task SetUpAsync()
     {
+        await (_pair?.AllowWritesAsync() ?? Task.CompletedTask);
         await _history.SetUpAsync();
         await (_archive?.SetUpAsync() ?? Task.CompletedTask);
         await (_pair?.SetUpAsync() ?? Task.CompletedTask);

@@ -96,13 +96,13 @@ internal sealed partial class LifeRun
     {
         LifeSummary? summary = null;
         var paging = plan.SetUp.HasFlag(Features.Pages) ? LifePlan.PagedLogs : [];
-        string[] sharing = plan.Shape == Shape.OneRegion ? [] : ["Kafka:PairNameShared=true"];
+        string[] paired = plan.Shape == Shape.OneRegion ? [] : ["Cluster:Paired=true"];
         var cluster = new ClusterPlan
         {
             Seed = plan.Seed,
             Regions = plan.Shape == Shape.OneRegion ? 1 : 2,
             HasPairName = plan.Shape != Shape.OneRegion,
-            Settings = ["Metadata:ConsumerSessionTimeoutMs=15000", .. plan.Settings, .. paging, .. sharing],
+            Settings = ["Metadata:ConsumerSessionTimeoutMs=15000", .. plan.Settings, .. paging, .. paired],
             Timeout = RecoveryTimeout * (plan.Events.Count + 2),
             OnLog = log,
             LogLevel = level,

@@ -32,6 +32,9 @@ internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Fea
 
     private int? MaxLagMs => shape != Shape.Asynchronous ? 0 : setUp.HasFlag(Features.LagLimit) ? LagLimitMs : null;
 
+    /// <summary>Both clusters are new, and the first is to have a history before the attach.</summary>
+    public Task AllowWritesAsync() => Baton.InsistAsync($"detach -c {cluster.A} --yes");
+
     /// <summary>Attaches the secondary for the first time, and leaves the RPO and the witness to <see cref="RepairAsync"/>.</summary>
     public async Task SetUpAsync()
     {
@@ -103,7 +106,7 @@ internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Fea
 
         (_isManual, _hasSetRpo) = (true, false);
         ledger.SafeTopics.OnDetach(cluster.Now);
-        return (await Baton.RunAsync($"detach {cluster.PeerOf(primary)} --read-only -c {primary} --yes")).Succeeded;
+        return (await Baton.RunAsync($"detach {cluster.PeerOf(primary)} -c {primary} --yes")).Succeeded;
     }
 
     /// <summary>Takes one step of <see cref="RepairAsync"/>. Returns whether one was needed, and the pair is attached after it.</summary>

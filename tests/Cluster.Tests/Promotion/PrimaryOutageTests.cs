@@ -172,15 +172,6 @@ public sealed class PrimaryOutageTests
         }
     });
 
-    [Fact]
-    public Task A_cluster_that_allows_a_split_brain_does_not_wait() =>
-        RunAsync(Pair.Plan with { Settings = ["Replication:RefuseWritesWhenSuperseded=false"] }, async pair =>
-        {
-            await RestartAloneAsync(pair.Cluster);
-
-            await UntilWritesAsync(pair.Cluster);
-        });
-
     private static Task RunAsync(ClusterPlan plan, Func<Pair, Task> test) => Pair.RunAsync(plan, async pair =>
     {
         await pair.Primary.RunAsync(new CreateTopic("orders", 1, 1));

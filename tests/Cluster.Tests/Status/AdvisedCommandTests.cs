@@ -124,7 +124,7 @@ public sealed class AdvisedCommandTests
         await cluster.ExpectEventuallyAsync("status -c b", 1, "read-only");
         cluster.A.Lose(ForGood, isSilent: true);
 
-        await FollowAsync(cluster.B, "run `baton detach` on it", "detach --yes");
+        await FollowAsync(cluster.B, "run `baton detach --cluster b`", "detach --yes");
     });
 
     [Fact]

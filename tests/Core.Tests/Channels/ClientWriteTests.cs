@@ -7,7 +7,7 @@ namespace Baton.Core.Tests.Channels;
 /// <summary>When clients' writes would be on no other cluster, although the channel itself could take them.</summary>
 public sealed class ClientWriteTests
 {
-    private static readonly ReplicateStanding Superseded = new(3, Replicates: true, new Supersession("b", 100, DateTimeOffset.UnixEpoch, RefusesWrites: true));
+    private static readonly ReplicateStanding Superseded = new(3, Replicates: true, new Supersession("b", 100, DateTimeOffset.UnixEpoch));
 
     [Fact]
     public void A_superseded_cluster_refuses_them_and_says_by_whom_and_what_to_do()
@@ -39,7 +39,7 @@ public sealed class ClientWriteTests
     public void Otherwise_they_may_come()
     {
         var channel = new LiveChannel("a", "a-0");
-        ReplicateStanding?[] standings = [null, new(0, Replicates: false), new(3, Replicates: false, Superseded.Superseded! with { RefusesWrites = false })];
+        ReplicateStanding?[] standings = [null, new(0, Replicates: false), new(3, Replicates: false)];
 
         Assert.All(standings, s => Assert.Null(channel.Machine.CheckClient(s)));
     }

@@ -11,7 +11,7 @@ public sealed class RoleChangeTests
     private static readonly ReplicateConfiguration LeadsTwo = Of([C1("ch1"), C2("ch1"), Named("c3", "ch1")], ("c1", "c2"), ("c1", "c3"));
     private static readonly ReplicateConfiguration Follows = Of([C1("ch1"), C2("ch1")], ("c2", "c1"));
     private static readonly ReplicateConfiguration FollowsAnother = Of([C1("ch1"), Named("c3", "ch1")], ("c3", "c1"));
-    private static readonly Supersession ByC2 = new("c2", 7, DateTimeOffset.UnixEpoch, RefusesWrites: true);
+    private static readonly Supersession ByC2 = new("c2", 7, DateTimeOffset.UnixEpoch);
 
     public static TheoryData<ReplicateConfiguration?, ReplicateConfiguration, string?> Changes => new()
     {

@@ -34,7 +34,7 @@ public sealed class AwaitedSuccessorTests
     [InlineData(true, "c2")]
     public void A_switchover_leaves_nothing_to_await_unless_a_promotion_overtook_it(bool wasSuperseded, string? awaited)
     {
-        var paused = new ReplicateStanding(Now, true, wasSuperseded ? new("c2", 1, default, RefusesWrites: true) : null)
+        var paused = new ReplicateStanding(Now, true, wasSuperseded ? new("c2", 1, default) : null)
         {
             Mirror = Leading with { HandingOverTo = "c2" },
         };

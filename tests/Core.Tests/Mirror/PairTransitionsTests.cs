@@ -16,10 +16,10 @@ public sealed class PairTransitionsTests
     {
         ["attached"] = Of(Turned, "c1"),
         ["made source"] = Of(Witnessed, "c1"),
-        ["detached"] = new Detached(null, BroadcastId: 1, ReadOnly: false),
-        ["detached read-only"] = new Detached(null, BroadcastId: 1, ReadOnly: true),
+        ["detached"] = new Detached(null, BroadcastId: 1, IsDropped: false),
+        ["dropped"] = new Detached(null, BroadcastId: 1, IsDropped: true),
         ["forced"] = new Forced(null, BroadcastId: 1, Mode: null, WonBy: null, SkippedWitness: true),
-        ["superseded"] = new Superseded(new Supersession("c2", 1, default, RefusesWrites: true), Epoch: 9),
+        ["superseded"] = new Superseded(new Supersession("c2", 1, default), Epoch: 9),
         ["paused"] = new WritesPaused("c2", "switchover"),
         ["resumed"] = new WritesResumed("switchover"),
         ["joining"] = new PhaseEntered(WitnessPhase.Joining),
@@ -34,7 +34,8 @@ public sealed class PairTransitionsTests
     [InlineData("made source", "Primary", "superseded, paused, joining, diverged, released, withdrawn")]
     [InlineData("made source, paused", "HandingOver", "superseded, paused, resumed, diverged, released, withdrawn")]
     [InlineData("made source, detached", "Standalone", "")]
-    [InlineData("attached, detached read-only", "ReadOnlyCopy", "")]
+    [InlineData("attached, dropped", "ReadOnlyCopy", "")]
+    [InlineData("attached, dropped, detached", "Standalone", "")]
     [InlineData("attached, forced", "Promoted", "superseded, taken")]
     [InlineData("made source, diverged", "Replaced", "superseded, paused")]
     public void Besides_configurations_a_role_accepts_only_its_own_events(string history, string role, string legal)
@@ -51,7 +52,7 @@ public sealed class PairTransitionsTests
     [InlineData("made source, paused, attached", "Secondary Switchover", false)]
     [InlineData("made source, paused, superseded, attached", "Secondary Attach", false)]
     [InlineData("attached, made source", "Primary Switchover", true)]
-    [InlineData("attached, detached, attached", "Secondary Detach", false)]
+    [InlineData("attached, dropped, detached, attached", "Secondary Detach", false)]
     [InlineData("attached, forced, made source", "Primary Promotion", false)]
     [InlineData("made source, superseded, forced", "Promoted Promotion", true)]
     [InlineData("made source, superseded, detached", "Promoted Promotion", true)]

@@ -50,7 +50,7 @@ internal static class RoleSituations
         "handed over" => Of(Following with { HandedOver = true }, Own),
         "metadata behind" => Of(Leading with { PrimarySince = Version }, Copied with { Version = Version - 1 }),
         "cutting" => Of(Leading, Own with { Epoch = 8, Promotion = new EpochPromotion(PromotionMode.Cut) }),
-        "superseded" => Primary with { Standing = Primary.Standing! with { Superseded = new("b", 1, default, RefusesWrites: true) } },
+        "superseded" => Primary with { Standing = Primary.Standing! with { Superseded = new("b", 1, default) } },
         "awaiting its successor" => Of(Following, Own),
         "promoted but not yet recorded" => Primary with { Check = new PromotionCheck(Version, [Claim]) },
         "witness lost" => Of(Witnessed(WitnessPhase.Replaced), Own),

@@ -53,7 +53,7 @@ public sealed class StoredRoleTests
     [InlineData($"""{Alone},"primarySince":4,"promotedFrom":"b","formerPrimary":{B}""", "Promoted")]
     public void With_the_column_Superseded_it_is_a_replaced_one(string fields, string was)
     {
-        var notice = new Supersession("b", 1, default, RefusesWrites: true);
+        var notice = new Supersession("b", 1, default);
         var row = new ReplicateStanding(5, Replicates: true, notice) { Mirror = Parse(fields) };
 
         var replaced = Assert.IsType<PairRole.Replaced>(row.Role);

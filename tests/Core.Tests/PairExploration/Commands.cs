@@ -106,7 +106,6 @@ internal sealed class Commands(Rules rules)
             {
                 var turned = setup with { Owner = other, HasWitness = setup.HasWitness && !ignores };
                 yield return ($"switchover {other}{flag}", Send(world, new(id, turned, ignores)));
-                yield return ($"detach --read-only{flag}", Send(world, new(id, Alone(side) with { ReadOnly = true }, ignores)));
             }
 
             var (rpo, witness) = (setup with { HasRpoZero = !setup.HasRpoZero }, setup with { HasWitness = !setup.HasWitness });
@@ -175,7 +174,7 @@ internal sealed class Commands(Rules rules)
         return starts || request.Next is not null ? next : null;
     }
 
-    private static bool IsInForce(Side side, Setup wanted) => wanted with { ReadOnly = false } == side.Setup with { ReadOnly = false };
+    private static bool IsInForce(Side side, Setup wanted) => wanted == side.Setup;
 
     private static bool Admits(World world, Request request)
     {

@@ -115,7 +115,7 @@ internal sealed class Links(Rules rules)
         var outcome = ConfigArrival.Decide(receiver.Admission.Meta, receiver.Id, change, new ConfigOrigin(sender.Id, 1)).Outcome;
         if (outcome == ConfigArrivalOutcome.Accept)
         {
-            var happened = PairEvent.Of(setup.Configuration, receiver.Id, broadcastId: 1, setup.ReadOnly, shipment.IsFailback);
+            var happened = PairEvent.Of(setup.Configuration, receiver.Id, broadcastId: 1, shipment.IsFailback);
             world = Checks.Noting(world, receiver, rules.Apply(receiver with { Setup = setup, IsForced = false }, happened));
         }
 
@@ -129,7 +129,7 @@ internal sealed class Links(Rules rules)
         var known = side.Stored.Knowing(view);
         if (side.Role.Candidate(other.Id) is not null && known.UnrecordedPromotion() is { } report)
         {
-            var notice = new Supersession(report.By, report.BroadcastId, default, RefusesWrites: true);
+            var notice = new Supersession(report.By, report.BroadcastId, default);
             side = rules.Apply(side with { Unsent = null }, new PairEvent.Superseded(notice, withEpoch ? report.Epoch : 0));
         }
 

@@ -169,7 +169,7 @@ internal sealed class Operations(Rules rules)
     private World Store(World world, Side side)
     {
         var wanted = side.Running!.Wanted;
-        var happened = PairEvent.Of(wanted.Configuration, side.Id, broadcastId: 1, wanted.ReadOnly);
+        var happened = PairEvent.Of(wanted.Configuration, side.Id, broadcastId: 1);
         var next = rules.Apply(side with { Setup = wanted, IsForced = false, Running = null, PairNote = null }, happened);
         return Checks.Noting(world, side, next) with { Violation = Checks.OfHandover(side, next) };
     }

@@ -20,9 +20,6 @@ internal sealed record Setup(string Owner, bool IsPair)
 
     public int TokenB { get; init; }
 
-    /// <summary>The secondary that it leaves out stays read-only.</summary>
-    public bool ReadOnly { get; init; }
-
     public ReplicateConfiguration Configuration => Built.GetOrAdd(this, setup => setup.Build());
 
     public static string Token(int secret) => secret == 0 ? "first" : $"rotated-{secret}";

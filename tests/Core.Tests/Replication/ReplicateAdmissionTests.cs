@@ -7,7 +7,7 @@ namespace Baton.Core.Tests.Replication;
 public sealed class ReplicateAdmissionTests
 {
     private static readonly ReplicateConfigurationMeta Pair = new(Base, 3, ForceUpdated: false, null);
-    private static readonly Supersession ByTwo = new("c2", 900, DateTimeOffset.UnixEpoch, RefusesWrites: true);
+    private static readonly Supersession ByTwo = new("c2", 900, DateTimeOffset.UnixEpoch);
 
     private static ApiErrorCode? Check(ReplicateConfigurationMeta meta, string cluster = "c1", Supersession? superseded = null, string vchannel = "ch1_v1") =>
         ReplicateAdmission.CheckBroadcast(meta, cluster, superseded, [vchannel])?.Code;
@@ -42,6 +42,5 @@ public sealed class ReplicateAdmissionTests
 
         Assert.Equal(ApiErrorCode.ReplicateViolation, refused.Code);
         Assert.Matches("c2 was promoted.*write there", refused.Detail);
-        Assert.Null(Check(Pair, superseded: ByTwo with { RefusesWrites = false }));
     }
 }

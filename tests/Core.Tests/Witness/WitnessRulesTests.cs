@@ -13,7 +13,7 @@ public sealed class WitnessRulesTests
     private static readonly WitnessEvidence Lost = Nothing with { Peer = new(Now, "silent", IsLossless: true) };
     private static readonly WitnessEvidence Close = Nothing with { Proof = new(Now, IsClose: true, IsInSync: false) };
     private static readonly WitnessEvidence InSync = Nothing with { Proof = new(Now, IsClose: true, IsInSync: true) };
-    private static readonly Supersession ByC2 = new("c2", 1, Noon, RefusesWrites: true);
+    private static readonly Supersession ByC2 = new("c2", 1, Noon);
 
     [Theory]
     [InlineData(Unlisted, false)]

@@ -117,7 +117,7 @@ public sealed class StatusPageTests
                 MaxLagMs = 0,
             },
             Unreplicated = [new("Not replicated: extra.", "Run `baton attach b --cluster a`.")],
-            Superseded = new Supersession("b", 1, now, RefusesWrites: true),
+            Superseded = new Supersession("b", 1, now),
             Pause = new PauseView(
                 now.AddHours(-1),
                 now.AddHours(1),

@@ -492,25 +492,25 @@ public sealed partial class InfraTests
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
-    public async Task The_gateways_of_a_second_cluster_know_that_its_pair_name_is_shared()
+    public async Task A_second_cluster_knows_that_it_is_one_of_a_pair()
     {
-        var settings = (await DeployedProgram.GatewayAsync(await AzdEnvironment.Changed.Value)).Environment;
+        var azd = await AzdEnvironment.Changed.Value;
 
-        Assert.Equal("true", settings["Kafka__PairNameShared"]);
+        Assert.Equal("true", AppSettings(azd)["Cluster:Paired"]);
+        Assert.Equal("true", (await DeployedProgram.GatewayAsync(azd)).Environment["Cluster__Paired"]);
     }
 
-    [Theory, Tier(Tier.Gate), Needs(Tool.Bicep)]
-    [InlineData("BATON_KAFKA_PAIR_SHARED")]
-    [InlineData("BATON_KAFKA_PAIR_HOST")]
-    public async Task Gateways_hear_whether_the_name_is_shared_only_if_there_is_one_and_that_is_known(string cleared)
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
+    public async Task Gateways_hear_whether_the_cluster_is_paired_only_if_that_is_known()
     {
-        var values = new Dictionary<string, string>((await AzdEnvironment.Changed.Value).Values, StringComparer.Ordinal) { [cleared] = "" };
+        var values = new Dictionary<string, string>((await AzdEnvironment.Changed.Value).Values, StringComparer.Ordinal);
+        values["BATON_PAIRED"] = "";
 
         var gateway = Gateway(await AzdEnvironment.DeployAsync("gateway", ["--resource-group", "any"], values));
 
         var names = gateway["properties"]!["template"]!["containers"]![0]!["env"]!.AsArray().Select(setting => (string?)setting!["name"]);
         Assert.Contains("Kafka__Port", names, StringComparer.Ordinal);
-        Assert.DoesNotContain("Kafka__PairNameShared", names, StringComparer.Ordinal);
+        Assert.DoesNotContain("Cluster__Paired", names, StringComparer.Ordinal);
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]

@@ -63,7 +63,7 @@ public sealed class SettingsHookTests
     [InlineData("BATON_KAFKA_HOST", "", "BATON_KAFKA_PAIR_HOST is pair.example.com, but")]
     [InlineData("BATON_KAFKA_PAIR_HOST", "https://pair.example.com", "without scheme or port")]
     [InlineData("BATON_KAFKA_PAIR_HOST", "A.example.com", "Give the pair another name")]
-    [InlineData("BATON_KAFKA_PAIR_SHARED", "yes", "Give true if another cluster")]
+    [InlineData("BATON_PAIRED", "yes", "Give true if this cluster")]
     [InlineData("BATON_NETWORK", "256", "0 to 255")]
     [InlineData("BATON_OUTBOUND_TYPE", "userAssignedNATGateway", "NAT gateway")]
     [InlineData("AZURE_LOCATION", "westus2", "eastus")]

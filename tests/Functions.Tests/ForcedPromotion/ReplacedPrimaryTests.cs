@@ -56,7 +56,7 @@ public sealed class ReplacedPrimaryTests(ModelAccounts storage) : IClassFixture<
     public async Task Without_a_witness_a_superseded_primary_that_is_detached_begins_an_epoch()
     {
         await using var scene = await WitnessScene.PairAsync(storage.NewAccount());
-        var superseded = new Supersession("a", 1, TestMachine.Time.GetUtcNow(), RefusesWrites: true);
+        var superseded = new Supersession("a", 1, TestMachine.Time.GetUtcNow());
         await scene.Plane.ApplyAsync(new PairEvent.Superseded(superseded));
 
         Assert.Equal(200, (await scene.Plane.UpdateAckedAsync(Detach)).Status);
@@ -74,7 +74,7 @@ public sealed class ReplacedPrimaryTests(ModelAccounts storage) : IClassFixture<
         await scene.Plane.UpdateAckedAsync(Override);
         Assert.Equal(200, await ProbeAsync());
 
-        var superseded = new Supersession("a", 1, TestMachine.Time.GetUtcNow(), RefusesWrites: true);
+        var superseded = new Supersession("a", 1, TestMachine.Time.GetUtcNow());
         await scene.Plane.ApplyAsync(new PairEvent.Superseded(superseded));
         Assert.Equal(503, await ProbeAsync());
 
@@ -89,7 +89,7 @@ public sealed class ReplacedPrimaryTests(ModelAccounts storage) : IClassFixture<
         await scene.Plane.AddChannelAsync("unlisted");
         Assert.False((await scene.StatusAsync()).IsFailbackStuck);
 
-        var superseded = new Supersession("a", 1, TestMachine.Time.GetUtcNow(), RefusesWrites: true);
+        var superseded = new Supersession("a", 1, TestMachine.Time.GetUtcNow());
         await scene.Plane.ApplyAsync(new PairEvent.Superseded(superseded));
 
         var status = await scene.StatusAsync();

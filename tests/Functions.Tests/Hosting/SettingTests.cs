@@ -13,7 +13,7 @@ public sealed class SettingTests
     [InlineData("Cluster:Id", "No Id")]
     [InlineData("Cluster:Id", null)]
     [InlineData("ForceUpdate:Enabled", "yes")]
-    [InlineData("Replication:RefuseWritesWhenSuperseded", "no")]
+    [InlineData("Cluster:Paired", "no")]
     [InlineData("Failover:HeartbeatTimeoutMs", "3s")]
     [InlineData("Placement:LeaderPolicy", "Any")]
     [InlineData("Placement:LeaderPolicy", "1")]
@@ -63,7 +63,6 @@ public sealed class SettingTests
     {
         Assert.Equal(FailoverOptions.Default, FailoverOptions.From(Settings()));
         Assert.Equal(new ForceUpdateOptions(true, true), ForceUpdateOptions.From(Settings()));
-        Assert.Equal(new ReplicationOptions(true), ReplicationOptions.From(Settings()));
         Assert.Equal(LongPollOptions.Default, LongPollOptions.From(Settings()));
         Assert.Equal(new PlacementOptions(LeaderPolicy.PreferCoordinator, true, TimeSpan.FromMinutes(1)), PlacementOptions.From(Settings()));
     }
@@ -87,7 +86,8 @@ public sealed class SettingTests
         var settings = Settings();
         settings[name] = value;
         _ = new ClusterAccess(settings);
-        _ = (ClusterOptions.From(settings), ForceUpdateOptions.From(settings), FailoverOptions.From(settings), ReplicationOptions.From(settings), LongPollOptions.From(settings), PlacementOptions.From(settings));
+        _ = (ClusterOptions.From(settings), ForceUpdateOptions.From(settings), FailoverOptions.From(settings), LongPollOptions.From(settings),
+            PlacementOptions.From(settings));
     }
 
     private static IConfiguration Settings() => new ConfigurationBuilder()

@@ -18,7 +18,7 @@ public sealed class AttachGuardTests(ModelAccounts storage) : IClassFixture<Mode
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoChannelsAsync();
         await plane.PutInForceAsync(FromB);
-        var superseded = new Supersession("a", 1, DateTimeOffset.UnixEpoch, RefusesWrites: true);
+        var superseded = new Supersession("a", 1, DateTimeOffset.UnixEpoch);
         await plane.ApplyAsync(new PairEvent.Superseded(superseded));
         var detach = new UpdateReplicateConfigurationRequest(Clusters.BAlone) { ReadOnly = true };
 

@@ -57,21 +57,15 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
     }
 
     [Fact]
-    public async Task Broadcasts_are_refused_by_whoever_refuses_writes_and_go_on_where_the_setting_says_so()
+    public async Task A_superseded_cluster_refuses_broadcasts()
     {
         var body = new CreateBroadcastRequest("drop", ["ch1_v1"]);
         await using var refusing = await SourceAsync();
         await refusing.ReportAsync("ch1", "a", await DepartedAsync(refusing, "ch1"));
         var refused = await refusing.CallAsync<BroadcastCreate>((f, r) => f.RunAsync(r, refusing.Engine, default), body);
 
-        await using var writing = await SourceAsync(("Replication:RefuseWritesWhenSuperseded", "false"));
-        await writing.ReportAsync("ch1", "a", await DepartedAsync(writing, "ch1"));
-        var taken = await writing.CallAsync<BroadcastCreate>((f, r) => f.RunAsync(r, writing.Engine, default), body);
-
         Assert.Equal(409, refused.Status);
         Assert.Contains("Cluster a was promoted", refused.Body, StringComparison.Ordinal);
-        Assert.Equal(202, taken.Status);
-        Assert.False((await writing.Configurations.ReadAsync(default)).Superseded!.RefusesWrites);
     }
 
     [Fact]

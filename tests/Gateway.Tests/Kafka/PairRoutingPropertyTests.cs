@@ -32,10 +32,9 @@ public sealed class PairRoutingPropertyTests
     private static readonly Situation[] AtName =
     [
         .. from s in Situations.DistinctBy(s => (s.Role, s.Primary, s.Choice))
-           from membership in Enum.GetValues<Membership>()
-           from sharing in Enum.GetValues<NameSharing>()
+           from hasLeft in (bool[])[false, true]
            from service in Enum.GetValues<ServiceState>()
-           select s with { IsAtName = true, Membership = membership, Sharing = sharing, Service = service },
+           select s with { IsAtName = true, HasLeftPair = hasLeft, Service = service },
     ];
 
     [Fact]
@@ -45,10 +44,10 @@ public sealed class PairRoutingPropertyTests
         (s, verdict) => verdict is Serve == PairRouting.Decide(Ask.Name, s) is Serve);
 
     [Fact]
-    public void A_shared_name_admits_a_writer_only_at_the_primary_of_the_pair() => Holds(
-        AtName.Where(s => s is { Sharing: NameSharing.Shared, Role: Primary }),
+    public void The_name_admits_a_writer_only_at_the_primary_of_the_pair() => Holds(
+        AtName.Where(s => s is { Role: Primary }),
         [Ask.Name, Ask.Brokers],
-        (s, verdict) => verdict is Refuse || s.Membership is Membership.Member);
+        (s, verdict) => verdict is Refuse || !s.HasLeftPair);
 
     [Fact]
     public void No_client_of_the_name_gets_an_empty_list() =>

@@ -106,14 +106,11 @@ public sealed class PairRoutingTests
         at name, primary                              serve     serve   at-name  keep            serve
         at name, primary, failing                     serve     refuse  at-name  keep            serve
         at name, primary, unknown                     nodes     refuse  refuse   keep            nodes
-        at name, primary, never attached              serve     serve   at-name  keep            serve
-        at name, primary, never attached, shared      refuse    refuse  refuse   refuse          serve
         at name, primary, left                        refuse    refuse  refuse   refuse          serve
-        at name, primary, left, exclusive             serve     serve   at-name  keep            serve
         at name, secondary                            redirect  refuse  copy     keep            redirect
         at name, secondary, redirected                redirect  refuse  copy     refuse          redirect
         at name, secondary, unlisted                  refuse    refuse  refuse   refuse          copy
-        at name, superseded, left, exclusive          redirect  refuse  copy     keep            redirect
+        at name, superseded, left                     redirect  refuse  copy     keep            redirect
         """);
 
     [Fact]
@@ -121,7 +118,6 @@ public sealed class PairRoutingTests
                                                 Brokers  UnreachableSecondary  Listener  OpenConnection  Writer    TopicLookup
         primary                                 serve    omit                  keep      keep            serve     serve
         primary, needs addresses                serve    keep                  keep      keep            serve     serve
-        primary, left, shared                   serve    omit                  keep      keep            serve     serve
         primary, isolated                       serve    omit                  keep      keep            serve     serve
         primary, isolated, peer down            serve    omit                  refuse    keep            serve     serve
         primary, misses peer, peer down         serve    omit                  keep      keep            serve     serve
@@ -169,10 +165,7 @@ public sealed class PairRoutingTests
         "refused an end" => s with { WasRefusedEnd = true },
         "trial" => s with { IsDueForTrial = true },
         "at name" => s with { IsAtName = true },
-        "never attached" => s with { Membership = Membership.NeverAttached },
-        "left" => s with { Membership = Membership.Left },
-        "shared" => s with { Sharing = NameSharing.Shared },
-        "exclusive" => s with { Sharing = NameSharing.Exclusive },
+        "left" => s with { HasLeftPair = true },
         "failing" => s with { Service = ServiceState.Failing },
         "isolated" => s with { Service = ServiceState.Isolated },
         "peer down" => s with { Peers = PeerState.Down },

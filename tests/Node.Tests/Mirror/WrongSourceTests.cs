@@ -111,7 +111,7 @@ public sealed class WrongSourceTests(NodeFixture fixture) : IClassFixture<NodeFi
     [Fact]
     public async Task A_superseded_primary_serves_no_offsets_and_no_named_user_and_a_secondary_no_offsets()
     {
-        await TellAsync(_a, 2, _a.Plane.Replication!.Mirror!, new Supersession("b", 1, DateTimeOffset.UnixEpoch, RefusesWrites: true));
+        await TellAsync(_a, 2, _a.Plane.Replication!.Mirror!, new Supersession("b", 1, DateTimeOffset.UnixEpoch));
 
         await RedirectsAsync(_a.Leader.Anonymous.SendAsAsync(TestUsers.Basic("ann"), "GET", "channels/t-0/messages", null), "b");
         await RedirectsAsync(FetchOffsetsAsync(_a, requireStable: false), "b");

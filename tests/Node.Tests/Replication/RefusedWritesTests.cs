@@ -11,7 +11,7 @@ namespace Baton.Node.Tests.Replication;
 /// <summary>What a node refuses by its cluster's standing, and what it goes on doing.</summary>
 public sealed class RefusedWritesTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    private static readonly ReplicateStanding Superseded = new(3, Replicates: true, new Supersession("c", 100, DateTimeOffset.UnixEpoch, RefusesWrites: true));
+    private static readonly ReplicateStanding Superseded = new(3, Replicates: true, new Supersession("c", 100, DateTimeOffset.UnixEpoch));
 
     [Fact]
     public async Task A_superseded_cluster_refuses_every_change_of_clients_until_the_control_plane_says_otherwise()
@@ -37,7 +37,7 @@ public sealed class RefusedWritesTests(NodeFixture fixture) : IClassFixture<Node
         Assert.Contains("before", await node.TextsAsync(channel));
         await TestNode.OkAsync<ControlResponse>(pair.ChangeAsync(node, 2, pair.Replicated));
 
-        await HearsAsync(plane, node, Superseded with { Superseded = Superseded.Superseded! with { RefusesWrites = false } });
+        await HearsAsync(plane, node, Superseded with { Version = 4, Superseded = null });
         await node.AppendAsync(channel, "after");
         await TestNode.OkAsync<AppendResponse>(node.PostRawAsync($"channels/{channel}/transactions/{txnId}/commit", ""));
     }

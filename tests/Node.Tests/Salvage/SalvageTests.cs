@@ -218,7 +218,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
             "b has ended every transaction");
     }
 
-    private Task SupersedeAsync() => TellAsync(_a, 3, AsPrimary, new Supersession("b", 1, _time.GetUtcNow(), RefusesWrites: true));
+    private Task SupersedeAsync() => TellAsync(_a, 3, AsPrimary, new Supersession("b", 1, _time.GetUtcNow()));
 
     private async Task FailBackAsync()
     {

@@ -45,7 +45,7 @@ internal sealed class KafkaSettingsCheck : IValidateOptions<KafkaSettings>
         wrong.CheckRange("Kafka:PairAdvertisedPort", options.PairAdvertisedPort ?? 1, 1, 65_535);
         if (options.PairPort is not { } port)
         {
-            if (host.Length > 0 || options.PairAdvertisedPort is not null || options.PairNameShared is not null)
+            if (host.Length > 0 || options.PairAdvertisedPort is not null)
             {
                 wrong.Add("Kafka:PairPort", "", "give the port on which to listen for the clients of Kafka:PairAdvertisedHost.");
             }

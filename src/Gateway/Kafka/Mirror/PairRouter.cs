@@ -4,6 +4,7 @@ using Baton.Core.Mirror;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Metadata;
 using Baton.Gateway.Routing;
+using Baton.Gateway.Settings;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka.Mirror;
@@ -16,6 +17,7 @@ internal sealed class PairRouter(
     RouteTable routes,
     TopicDirectory topics,
     IOptions<KafkaSettings> settings,
+    IOptions<ClusterSettings> cluster,
     TimeProvider time)
 {
     /// <summary>For how long a client tries a primary that this secondary cannot reach. Longer than the fetch wait of kafkajs.</summary>
@@ -26,13 +28,6 @@ internal sealed class PairRouter(
 
     /// <summary>For a misdirected client to ask where the primary is. librdkafka reports an error if it is disconnected before.</summary>
     private static readonly TimeSpan RedirectTime = TimeSpan.FromSeconds(3);
-
-    private NameSharing Sharing => settings.Value switch
-    {
-        { PairPort: null } or { PairNameShared: false } => NameSharing.Exclusive,
-        { PairNameShared: true } => NameSharing.Shared,
-        _ => NameSharing.Unstated,
-    };
 
     /// <summary>The verdict by <paramref name="view"/>. At a primary it takes no lock, and allocates nothing.</summary>
     /// <param name="ask">What is to be decided.</param>
@@ -47,8 +42,7 @@ internal sealed class PairRouter(
         {
             Choice = view.ServesCopyTo(client) ? ReaderChoice.FrozenCopy : choice,
             IsAtName = client is { UsesPairName: true },
-            Membership = MembershipOf(view.Role),
-            Sharing = Sharing,
+            HasLeftPair = HasLeftPair(view.Role),
         });
 
     /// <summary>The verdict on the probe, the listener or a whole connection, by the cached role.</summary>
@@ -56,12 +50,11 @@ internal sealed class PairRouter(
     {
         // A gateway that has just started does not know that its cluster stands alone.
         var situation = brokers.Known is { } view
-            ? SituationOf(view, client, null, -1) with { Membership = MembershipOf(view.Role), Peers = PeersOf(view) }
-            : new(ClusterRole.Primary, PrimaryState.Unknown) { Membership = Membership.Untold, Peers = PeerState.Up };
+            ? SituationOf(view, client, null, -1) with { HasLeftPair = HasLeftPair(view.Role), Peers = PeersOf(view) }
+            : new(ClusterRole.Primary, PrimaryState.Unknown) { HasLeftPair = true, Peers = PeerState.Up };
         return PairRouting.Decide(ask, situation with
         {
             IsAtName = client is { UsesPairName: true },
-            Sharing = Sharing,
             Service = history.Service,
             WasRedirected = client?.MisdirectedAt is { } at && time.GetElapsedTime(at) >= RedirectTime,
             MissesPeer = client is { KnowsOneBroker: true, ProducesWithoutIdempotence: false }
@@ -103,11 +96,10 @@ internal sealed class PairRouter(
     /// <summary>The reason for a verdict other than <see cref="Verdict.Serve"/> on <see cref="Ask.Name"/>, for an operator.</summary>
     public string WhyNotAtName() => brokers.Known?.Role switch
     {
+        { AwaitsAttach: true } => MirrorAccess.NotAttached.Detail,
         null or { IsAttaching: true } => "This cluster does not know its role yet.",
         var role when role.Primary != role.ClusterId => "This cluster is not the primary.",
-        { HasLeftPair: true } =>
-            "This cluster was replaced or detached. Attach it, or set Kafka:PairNameShared=false if the name is its own.",
-        _ => "This cluster is deployed for a pair (Kafka:PairNameShared is true), and is not attached yet.",
+        _ => "This cluster was replaced or detached. Attach it, or set Cluster:Paired=false if the name is its own.",
     };
 
     /// <summary>The view for the verdict on <see cref="Ask.Brokers"/>; unchanged if no response may name brokers.</summary>
@@ -179,12 +171,9 @@ internal sealed class PairRouter(
 
     private static ApiException ToPrimary(BrokerView view) => MirrorAccess.ToPrimary(view.Role.Primary, "is the primary").ToException();
 
-    private static Membership MembershipOf(MirrorRoleView role) => role switch
-    {
-        { HasLeftPair: true } => Membership.Left,
-        { Topics: null } => Membership.NeverAttached,
-        _ => Membership.Member,
-    };
+    // A load balancer also probes gateways that have no pair's name.
+    private bool HasLeftPair(MirrorRoleView role) =>
+        role.HasLeftPair && settings.Value.PairPort is not null && cluster.Value.Paired != false;
 
     private static PeerState PeersOf(BrokerView view) => view switch
     {

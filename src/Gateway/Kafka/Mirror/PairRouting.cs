@@ -42,19 +42,11 @@ internal static class PairRouting
 
     private static Verdict AtName(in Situation s) => s switch
     {
-        _ when OwnsName(s) => s.Primary is Unknown ? LeaveToNodes : Serve,
+        { Role: Primary, HasLeftPair: false } => s.Primary is Unknown ? LeaveToNodes : Serve,
 
         // It gives the clusters' own addresses, so that a switchover does not wait for DNS.
         _ when ListsPrimary(s) => Redirect,
         _ => Refuse,
-    };
-
-    private static bool OwnsName(in Situation s) => s.Role is Primary && s.Membership switch
-    {
-        Membership.Member => true,
-        Membership.NeverAttached => s.Sharing is not NameSharing.Shared,
-        Membership.Left => s.Sharing is NameSharing.Exclusive,
-        _ => false,
     };
 
     private static bool MustReconnect(in Situation s) => s switch

@@ -64,32 +64,6 @@ internal enum ReaderChoice
     FrozenCopy,
 }
 
-/// <summary>Whether this cluster belongs to the pair.</summary>
-internal enum Membership
-{
-    /// <summary>It was attached, and may since have lost or detached its secondary.</summary>
-    Member,
-
-    /// <summary>It is a single cluster, or a new or rebuilt one that is yet to be attached.</summary>
-    NeverAttached,
-
-    /// <summary>It was replaced, or detached from its primary.</summary>
-    Left,
-
-    /// <summary>No node has responded to this gateway yet.</summary>
-    Untold,
-}
-
-/// <summary>What the deployment says of the pair's name: <c>Kafka:PairNameShared</c>.</summary>
-internal enum NameSharing
-{
-    Unstated,
-    Shared,
-
-    /// <summary>No other cluster has the name, or this one has none.</summary>
-    Exclusive,
-}
-
 /// <summary>The other clusters that have a Kafka address.</summary>
 internal enum PeerState
 {
@@ -133,9 +107,8 @@ internal readonly record struct Situation(ClusterRole Role, PrimaryState Primary
     /// <summary>The connection came by the pair's name.</summary>
     public bool IsAtName { get; init; }
 
-    public Membership Membership { get; init; }
-
-    public NameSharing Sharing { get; init; }
+    /// <summary>The pair and its name go on without this cluster, or the gateway cannot tell yet that they do not.</summary>
+    public bool HasLeftPair { get; init; }
 
     public PeerState Peers { get; init; }
 

@@ -4,11 +4,11 @@ using Baton.Core.Replication;
 
 namespace Baton.Functions.Tests.Deployment;
 
-/// <summary><c>deploy/hooks/pair-name.sh</c>, against the role that a running cluster reports.</summary>
+/// <summary><c>deploy/hooks/pair.sh</c>, against the role that a running cluster reports.</summary>
 [RealTime("child processes")]
-public sealed class PairNameHookTests : IAsyncLifetime
+public sealed class PairHookTests : IAsyncLifetime
 {
-    private const string Shared = "BATON_KAFKA_PAIR_SHARED";
+    private const string Paired = "BATON_PAIRED";
     private const string Configuration = "GET /api/replicate-configuration";
 
     private HookHost _host = null!;
@@ -16,9 +16,8 @@ public sealed class PairNameHookTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _host = await HookHost.StartAsync();
-        _host.Only = "pair-name.sh";
+        _host.Only = "pair.sh";
         _host.Vault["function-key"] = "key";
-        _host.Variables["BATON_KAFKA_PAIR_HOST"] = AzdEnvironment.PairHost;
     }
 
     public async Task DisposeAsync() => await _host.DisposeAsync();
@@ -28,44 +27,55 @@ public sealed class PairNameHookTests : IAsyncLifetime
     [InlineData("preprovision", ClusterRole.Secondary, false)]
     [InlineData("preprovision", ClusterRole.Standalone, true)]
     [InlineData("predown", ClusterRole.Primary, false)]
-    public async Task A_running_cluster_of_a_pair_is_recorded_as_sharing_the_name(string hook, ClusterRole role, bool wasPromoted)
+    public async Task A_running_cluster_of_a_pair_is_recorded_as_paired(string hook, ClusterRole role, bool wasPromoted)
     {
         Runs(role, wasPromoted);
 
-        Assert.Contains($"Set {Shared} to true", await _host.PassesAsync(service: null, hook), StringComparison.Ordinal);
-        Assert.Equal("true", _host.Variables[Shared]);
+        Assert.Contains($"Set {Paired} to true", await _host.PassesAsync(service: null, hook), StringComparison.Ordinal);
+        Assert.Equal("true", _host.Variables[Paired]);
     }
 
     [Fact, Needs(Tool.Shell)]
-    public async Task A_second_cluster_shares_the_name_before_it_exists()
+    public async Task A_second_cluster_is_paired_before_it_exists()
     {
         _host.Variables.Remove("BATON_CONTROL_PLANE_URL");
         _host.Variables["BATON_PEER_NETWORK_ID"] = AzdEnvironment.PeerNetwork;
 
         await _host.PassesAsync(service: null, "preprovision");
 
-        Assert.Equal("true", _host.Variables[Shared]);
+        Assert.Equal("true", _host.Variables[Paired]);
     }
 
     [Fact, Needs(Tool.Shell)]
-    public async Task A_single_cluster_keeps_its_second_name_while_it_runs_and_when_it_is_rebuilt()
+    public async Task A_single_cluster_stays_single_while_it_runs_and_when_it_is_rebuilt()
     {
         Runs(ClusterRole.Standalone);
         Assert.Equal("", await _host.PassesAsync(service: null, "preprovision"));
 
         _host.Variables.Remove("BATON_CONTROL_PLANE_URL");
         Assert.Equal("", await _host.PassesAsync(service: null, "preprovision"));
-        Assert.DoesNotContain(Shared, _host.Variables.Keys);
+        Assert.DoesNotContain(Paired, _host.Variables.Keys);
     }
 
     [Theory, Needs(Tool.Shell)]
-    [InlineData(Shared, "false")]
-    [InlineData("BATON_KAFKA_PAIR_HOST", "")]
-    public async Task The_operators_choice_and_a_pair_without_a_name_are_left_alone(string name, string value)
+    [InlineData("true")]
+    [InlineData("false")]
+    public async Task The_setting_of_the_previous_release_is_kept_although_its_cluster_is_lost(string value)
+    {
+        _host.Variables.Remove("BATON_CONTROL_PLANE_URL");
+        _host.Variables["BATON_KAFKA_PAIR_SHARED"] = value;
+
+        await _host.PassesAsync(service: null, "preprovision");
+
+        Assert.Equal(value, _host.Variables[Paired]);
+    }
+
+    [Fact, Needs(Tool.Shell)]
+    public async Task The_operators_choice_is_left_alone()
     {
         Runs(ClusterRole.Secondary);
         _host.Variables["BATON_PEER_NETWORK_ID"] = AzdEnvironment.PeerNetwork;
-        _host.Variables[name] = value;
+        _host.Variables[Paired] = "false";
         var before = _host.Variables.ToList();
 
         Assert.Equal("", await _host.PassesAsync(service: null, "preprovision"));
@@ -77,8 +87,8 @@ public sealed class PairNameHookTests : IAsyncLifetime
     {
         _host.Script(Configuration, (503, ""));
 
-        Assert.Contains($"set {Shared} to true", await _host.PassesAsync(service: null, "preprovision"), StringComparison.Ordinal);
-        Assert.DoesNotContain(Shared, _host.Variables.Keys);
+        Assert.Contains($"set {Paired} to true", await _host.PassesAsync(service: null, "preprovision"), StringComparison.Ordinal);
+        Assert.DoesNotContain(Paired, _host.Variables.Keys);
     }
 
     private void Runs(ClusterRole role, bool wasPromoted = false)
