@@ -206,7 +206,8 @@ internal sealed class TestCluster
         await Task.WhenAll(_regions.Select(region => region.StartAsync()));
         foreach (var region in _regions)
         {
-            await Operator.ConnectAsync(region, mustBeHealthy: Plan.Image is null);
+            // Status reports a cluster of a pair that is not attached yet.
+            await Operator.ConnectAsync(region, mustBeHealthy: Plan.Image is null && !Plan.Settings.Contains("Cluster:Paired=true"));
         }
 
         if (Plan.HasPairName)

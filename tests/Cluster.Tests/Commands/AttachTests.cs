@@ -70,9 +70,9 @@ public sealed class AttachTests
     });
 
     [Theory, Tier(Tier.Gate)]
-    [InlineData("detach b", false)]
-    [InlineData("detach b --read-only", true)]
-    public Task Detach_warns_of_clients_with_both_addresses_unless_the_secondary_stays_read_only(string command, bool isReadOnly) =>
+    [InlineData("detach b")]
+    [InlineData("detach b --read-only")]
+    public Task A_detached_secondary_is_read_only_and_making_it_writable_warns_of_clients(string command) =>
         RunAsync(async () =>
         {
             await SucceedAsync("attach b");
@@ -80,8 +80,10 @@ public sealed class AttachTests
             var output = await SucceedAsync(command);
 
             Assert.Equal("a-ch0", Listed(await ConfigurationAsync(_cluster.A)));
-            Assert.Equal(isReadOnly, (await ViewAsync(_cluster.B)).ReadOnlyCopyOf is not null);
-            Assert.Equal(!isReadOnly, output.Contains("bootstrap.servers", StringComparison.Ordinal));
+            Assert.Equal("a", (await ViewAsync(_cluster.B)).ReadOnlyCopyOf);
+            Assert.DoesNotContain("bootstrap.servers", output, StringComparison.Ordinal);
+            await _cluster.ExpectAsync("detach --yes -c b", 0, "bootstrap.servers");
+            Assert.Null((await ViewAsync(_cluster.B)).ReadOnlyCopyOf);
         });
 
     [Fact]

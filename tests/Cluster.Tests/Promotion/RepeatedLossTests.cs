@@ -137,6 +137,7 @@ public sealed partial class RepeatedLossTests
     {
         var (cluster, a, b) = (pair.Cluster, pair.Primary, pair.Secondary);
         await cluster.ExpectAsync("detach b --yes -c a");
+        await cluster.ExpectAsync("detach --yes -c b");
         await cluster.UntilAsync("b has begun an epoch", () => b.Region.Role.Epoch > 0);
         await pair.AttachAsync();
         await pair.SetWitnessAsync(Delay);
