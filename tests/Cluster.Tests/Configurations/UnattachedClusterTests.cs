@@ -21,7 +21,7 @@ public sealed class UnattachedClusterTests
         await cluster.ExpectAsync("status -c a", 1, "`baton attach OTHER --cluster a`");
         await AssertRejectsAsync(cluster, "a", NotAttached);
         using var client = await cluster.ConnectAsync(cluster.A);
-        await Assert.ThrowsAsync<IOException>(() => client.MetadataAsync(Topic));
+        Assert.Empty((await client.MetadataAsync(Topic)).Brokers);
         Assert.Equal(503, (await cluster.A.Gateways[0].GetAsync<object>("health/primary")).Status);
     });
 

@@ -104,7 +104,8 @@ public sealed class PairNameTests
         TestCluster.RunAsync(Plan with { Settings = ["Cluster:Paired=true"] }, async cluster =>
         {
             await UntilProbesAsync(cluster, 503, 503);
-            await Assert.ThrowsAsync<IOException>(() => cluster.ConnectByPairNameAsync());
+            using var early = await cluster.ConnectByPairNameAsync();
+            Assert.Empty((await early.MetadataAsync(Topic)).Brokers);
 
             await cluster.Pair.AttachAndVerifyAsync();
             await cluster.Operator.InsistAsync($"topics create {Topic} -c a");
