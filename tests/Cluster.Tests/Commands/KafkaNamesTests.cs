@@ -204,6 +204,7 @@ public sealed partial class KafkaNamesTests
         await RunAsync("verify a b", 1, Orders);
         await RunAsync("attach b --yes");
         await RunAsync("detach --yes");
+        await RunAsync("detach --yes -c b");
     }
 
     private async Task ImportAsync()

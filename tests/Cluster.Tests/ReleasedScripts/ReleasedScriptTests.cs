@@ -17,6 +17,13 @@ public sealed class ReleasedScriptTests
         ("topics", "WithGroups 2 - 0 0 - -", "WithGroups 2 start 0 0 - TIME", "The same."),
     ];
 
+    /// <summary>The changelog's upgrade steps: the command before which a script needs one, and its lines.</summary>
+    private static readonly (string Script, string Before, string[] Lines)[] UpgradeSteps =
+    [
+        ("pair", "$ baton topics produce Orders five -c b",
+            ["$ baton detach --yes -c b | grep ^b is .*", "  b is standalone.", "  [exit 0]"]),
+    ];
+
     /// <summary>The commands that no script can run here, with their subcommands.</summary>
     private static readonly (string Command, string Reason)[] Exceptions =
     [
@@ -35,6 +42,11 @@ public sealed class ReleasedScriptTests
     {
         var file = Path.Combine(Folder, $"{script}.txt");
         var expected = File.ReadAllLines(file);
+        foreach (var step in UpgradeSteps.Where(s => s.Script == script))
+        {
+            var index = Array.IndexOf(expected, step.Before);
+            expected = [.. expected[..index], .. step.Lines, .. expected[index..]];
+        }
 
         var actual = await ScriptRun.RunAsync(new ClusterPlan { Regions = regions, Nodes = nodes, Gateways = 1 }, expected);
 

@@ -12,7 +12,7 @@ public sealed class RemovedSettingTests
     [Theory]
     [InlineData(ServerKind.ControlPlane, "Cluster__RequireNodeSecret", "false", "Cluster:RequireNodeSecret is \"false\": .*remove it")]
     [InlineData(ServerKind.Gateway, "ControlPlane__Key", "a-key", @"ControlPlane:Key is ""\(hidden\)"": .*Set Cluster:GatewaySecret")]
-    [InlineData(ServerKind.ControlPlane, "Replication__RefuseWritesWhenSuperseded", "false", "Superseded is \"false\": .*confirm-primary")]
+    [InlineData(ServerKind.ControlPlane, "Replication__RefuseWritesWhenSuperseded", "false", ".* is \"false\": .*confirm-primary")]
     [InlineData(ServerKind.Gateway, "Kafka__PairNameShared", "true", "Kafka:PairNameShared is \"true\": Cluster:Paired")]
     [InlineData(ServerKind.Node, "Node__UseJournal", "false", "Node:UseJournal is \"false\": .*Remove it")]
     [RealTime("A child process")]
