@@ -8,6 +8,7 @@ using Baton.Cli.Text;
 using Baton.Cli.Witness;
 using Baton.Core.Api;
 using Baton.Core.HttpApi;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Status;
 using Spectre.Console;
@@ -17,6 +18,8 @@ namespace Baton.Cli.Doctor;
 /// <summary><c>doctor</c>: looks at everything that an operator would look at, and says what to do.</summary>
 internal static class DoctorCommand
 {
+    private const string Protection = "protection";
+
     /// <summary>Dates in answers have whole seconds, and an answer takes time.</summary>
     private static readonly TimeSpan MostClockError = TimeSpan.FromSeconds(3);
 
@@ -42,7 +45,8 @@ internal static class DoctorCommand
         }
 
         var wrong = findings.Count(f => f.Verdict == Verdict.Wrong);
-        asked.Print(findings, () => asked.Output.Line(wrong == 0 ? "Nothing is wrong." : $"{Lines.Count(wrong, "problem")} to fix."));
+        var clean = findings.Exists(f => f.What == Protection) ? "No problem found, but the cluster is unprotected." : "Nothing is wrong.";
+        asked.Print(findings, () => asked.Output.Line(wrong == 0 ? clean : $"{Lines.Count(wrong, "problem")} to fix."));
         return wrong == 0 ? ExitCode.Clean : ExitCode.Wrong;
     }
 
@@ -121,7 +125,7 @@ internal static class DoctorCommand
             yield return connect;
         }
 
-        foreach (var finding in OfStatus(sight))
+        foreach (var finding in OfStatus(sight).Concat(await OfProtectionAsync(sight, cancellationToken)))
         {
             yield return finding;
         }
@@ -175,6 +179,24 @@ internal static class DoctorCommand
         {
             yield return new("cluster", Verdict.Wrong, problem.What, problem.Fix.Length > 0 ? problem.Fix : null);
         }
+    }
+
+    private static async Task<IEnumerable<Finding>> OfProtectionAsync(ClusterSight sight, CancellationToken ct)
+    {
+        var view = sight.Configuration;
+        if (UnprotectedWarning.Of(view) is { } unprotected)
+        {
+            return [new(Protection, Verdict.Note, $"{unprotected}.", UnprotectedWarning.Fix(view))];
+        }
+
+        var patterns = view.Configuration?.Topics;
+        var primary = sight.Source is { Role: not null } source ? view.Configuration!.Find(source.ClusterId) : null;
+        return Finding.OfUnmirrored(view.Role switch
+        {
+            ClusterRole.Primary => UnmirroredTopics.Describe(patterns, sight.Mirror?.Excluded),
+            ClusterRole.Secondary => await UnmirroredTopicsReader.DescribeAsync(patterns, primary, ct),
+            _ => null,
+        });
     }
 
     private static Finding OfSettings(NamedCluster cluster)

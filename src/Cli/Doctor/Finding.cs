@@ -26,4 +26,7 @@ internal sealed record Finding(string What, Verdict Verdict, string Detail, stri
     public string Line =>
         $"{(Verdict == Verdict.Wrong ? "[red]WRONG[/]" : Verdict == Verdict.Note ? "[yellow]note[/] " : "[green]ok[/]   ")}  "
         + $"{Printable.Cell(What)}: {Printable.Cell(Detail)}{(Fix is null ? "" : $" {Printable.Cell(Fix)}")}";
+
+    /// <summary>The note for the warning of <see cref="Core.Mirror.UnmirroredTopics"/>, if there is one.</summary>
+    public static IEnumerable<Finding> OfUnmirrored(string? warning) => warning is null ? [] : [new("patterns", Verdict.Note, warning)];
 }

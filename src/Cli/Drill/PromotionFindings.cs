@@ -36,7 +36,7 @@ internal static class PromotionFindings
             expected?.Topics switch
             {
                 { Problem: { } problem } => new(Mode, Verdict.Wrong, problem, secondary.SeeStatus),
-                { Cut.Mode: PromotionMode.Lossless } => new(Mode, Verdict.Ok, "lossless"),
+                { Cut.Mode: PromotionMode.Lossless } => new(Mode, Verdict.Ok, Lossless(pair)),
                 { Cut.Mode: PromotionMode.KeepAll } => new(
                     Mode, Verdict.Wrong, "there is no consistent cut, so a promotion may tear transactions.", secondary.SeeStatus),
                 { Cut: { IncompleteTopics: { } topics } cut } => new(
@@ -69,7 +69,8 @@ internal static class PromotionFindings
             _ when isTokenRejected => new(Lag, Verdict.Note, "not checked while a token is rejected."),
             _ => new(Lag, Verdict.Wrong, problem ?? "unknown.", pair.Secondary.SeeStatus),
         };
-        Finding[] found = [lag, .. SyncTopicsText.Findings(mirror, pair.Secondary.Id)];
+        var unmirrored = UnmirroredTopics.Describe(pair.Secondary.View.Configuration.Topics, ofPrimary?.Excluded);
+        Finding[] found = [lag, .. Finding.OfUnmirrored(unmirrored), .. SyncTopicsText.Findings(mirror, pair.Secondary.Id)];
         if (mirror.Witness is not { } witness)
         {
             return found;
@@ -83,6 +84,10 @@ internal static class PromotionFindings
 
         return [.. found, WitnessText.Finding(witness), OfPrimarysWitness(pair, ofPrimary, isPrimaryServing: lag.Verdict == Verdict.Ok)];
     }
+
+    private static string Lossless(DrilledPair pair) => "lossless"
+        + (UnmirroredTopics.Describe(pair.Secondary.View.Configuration!.Topics) is null ? "" : " for the mirrored topics")
+        + (pair.HasWitness || pair.Primary is not null ? "" : $", unless {pair.Secondary.Id} has missed a `baton rpo off`");
 
     private static Finding OfPrimarysWitness(DrilledPair pair, MirrorStatus? ofPrimary, bool isPrimaryServing)
     {

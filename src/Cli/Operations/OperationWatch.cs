@@ -11,10 +11,15 @@ namespace Baton.Cli.Operations;
 internal static class OperationWatch
 {
     private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan SlowStep = TimeSpan.FromSeconds(3);
 
     /// <summary>Prints each step as it begins, and returns the operation as it ended.</summary>
     /// <exception cref="CannotLookException">Ctrl-C: the message says how to follow it again.</exception>
-    public static async Task<Operation> FollowAsync(Asked asked, string id, CancellationToken cancellationToken)
+    public static Task<Operation> FollowAsync(Asked asked, string id, CancellationToken cancellationToken) =>
+        FollowAsync(asked, id, showsOnlySlowSteps: false, cancellationToken);
+
+    /// <summary>The same, for a command that may have no room for steps that pass quickly.</summary>
+    public static async Task<Operation> FollowAsync(Asked asked, string id, bool showsOnlySlowSteps, CancellationToken cancellationToken)
     {
         var shown = new HashSet<string>(StringComparer.Ordinal);
         var names = PartitionNames.None;
@@ -25,7 +30,8 @@ internal static class OperationWatch
             {
                 var operation = await asked.Cluster.CallAsync(MonitoringRoutes.ReadOperation.At(id), cancellationToken);
                 silent = false;
-                foreach (var step in operation.Steps.Where(s => shown.Add($"{s.Name} {s.Detail}")))
+                var steps = showsOnlySlowSteps ? SlowStepOf(operation, asked.Cluster.Now) : operation.Steps;
+                foreach (var step in steps.Where(s => shown.Add($"{s.Name} {s.Detail}")))
                 {
                     var line = $"{Lines.Span((step.At - operation.StartedAt).TotalMilliseconds),8}  {step.Name,-12}  {step.Detail}";
                     if (names == PartitionNames.None && !asked.Json)
@@ -80,6 +86,9 @@ internal static class OperationWatch
     /// <summary>What to type to follow an operation.</summary>
     public static string Following(Asked asked, string id) =>
         Printable.Plain($"baton operation {id} --wait{asked.Cluster.Cluster.Argument}");
+
+    private static IReadOnlyList<OperationStep> SlowStepOf(Operation operation, DateTimeOffset now) =>
+        operation is { Status: OperationStatus.Running, Steps: [.., var step] } && now - step.At >= SlowStep ? [step] : [];
 
     private static async Task DelayAsync(Asked asked, string id, CancellationToken cancellationToken)
     {

@@ -165,6 +165,10 @@ internal static class AttachCommand
         catch (Exception e) when (e is CannotLookException or RefusedException or OperationCanceledException && !ct.IsCancellationRequested)
         {
             asked.Say($"To copy: unknown. {(e is OperationCanceledException ? "The nodes did not respond in time." : e.Message)}");
+            if (UnmirroredTopics.Describe(topics) is { } notMirrored)
+            {
+                asked.Say(notMirrored);
+            }
         }
     }
 

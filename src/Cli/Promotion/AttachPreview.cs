@@ -38,6 +38,9 @@ internal sealed record AttachPreview(int Leaders, DateTimeOffset? Since)
     /// <summary>The topics that are mirrored now, and that the new patterns leave out.</summary>
     public IReadOnlyList<string> DroppedTopics { get; private init; } = [];
 
+    /// <summary>See <see cref="UnmirroredTopics"/>.</summary>
+    public string? NotMirrored { get; private init; }
+
     /// <summary>The secondary's own topics that the new patterns match.</summary>
     public IReadOnlyList<string> RetiredTopics { get; private init; } = [];
 
@@ -61,6 +64,7 @@ internal sealed record AttachPreview(int Leaders, DateTimeOffset? Since)
         diverged.ForEach(t => copied.Remove(OriginOf(t, mine)));
         var preview = new AttachPreview(Math.Max(1, leaders), since)
         {
+            NotMirrored = UnmirroredTopics.Describe(filter, [.. ofPrimary.Except(topics).Select(KafkaNames.Of)]),
             DivergedTopics = [.. diverged.Select(KafkaNames.Of)],
             DroppedTopics = [.. ofPrimary.Select(KafkaNames.Of).Where(name => current.Matches(name) && !filter.Matches(name))],
             RetiredTopics = [.. ofSecondary.Where(t => t.Origin is null).Select(KafkaNames.Of)
@@ -97,6 +101,11 @@ internal sealed record AttachPreview(int Leaders, DateTimeOffset? Since)
             + $"with {Lines.Count(Leaders, "leader")} on {secondary} at {LeaderBytesPerSecond / 1_000_000} MB/s each."
             + (UnknownPartitions > 0 ? $" The size of {Lines.Count(UnknownPartitions, "partition")} is unknown." : "")
             + (Since is null && DurationMs > LongCopyMs ? " New writes add to that. --since leaves out older records." : "");
+        if (NotMirrored is not null)
+        {
+            yield return NotMirrored;
+        }
+
         if (DivergedTopics.Count > 0)
         {
             yield return $"These topics have diverged on {secondary}, and are copied again: {InWords.Few(DivergedTopics)}.";

@@ -20,7 +20,8 @@ internal static class ConfigurationChange
             return done;
         }
 
-        var operation = await OperationWatch.FollowAsync(asked, id!, cancellationToken);
+        // A promotion's report needs the screen.
+        var operation = await OperationWatch.FollowAsync(asked, id!, showsOnlySlowSteps: order.ForceUpdate, cancellationToken);
         return operation.Status == OperationStatus.Succeeded
             ? operation.Result!
             : throw new RefusedException(Printable.Plain(operation.Error?.Detail ?? $"operation {id} was terminated by an operator."));

@@ -19,12 +19,11 @@ internal static class PairNameAdvice
         }
 
         var name = gateway is null ? "the pair's name, if there is one" : $"the pair's name, {gateway.PairName}";
-        asked.Say($"If {former} is running but cut off, it may keep {name}. Take the name from it:");
-        asked.Say($"  1. Disable the endpoint of {former}, `first` or `second`, in Traffic Manager. Elsewhere, change your DNS record.");
-        asked.Say("     az network traffic-manager endpoint update --resource-group GROUP --profile-name PROFILE "
+        asked.Say($"If {former} is running but cut off, it may keep {name}. Until the failback, change your DNS record, "
+            + "or disable its endpoint, `first` or `second`:");
+        asked.Say("  az network traffic-manager endpoint update --resource-group GROUP --profile-name PROFILE "
             + "--type externalEndpoints --name ENDPOINT --endpoint-status Disabled");
-        asked.Say($"  2. Restart the applications that are connected to {former}. DNS moves no open connection.");
-        asked.Say("  3. After the failback, enable the endpoint again with --endpoint-status Enabled.");
+        asked.Say($"Restart the applications that are connected to {former}, since DNS moves no open connection.");
     }
 
     /// <summary>Prints that <paramref name="keeper"/> keeps the pair's name, if the pair is known to have one.</summary>

@@ -1,93 +1,51 @@
-using Baton.Cli.Mirror;
 using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.ForcedPromotion;
+using Baton.Core.Mirror;
 using Spectre.Console;
 
 namespace Baton.Cli.Promotion;
 
-/// <summary>Prints what a promotion may cost, as the dry run of its order says it.</summary>
+/// <summary>Sums up what a promotion may cost, over topics and channels.</summary>
 internal static class PossibleLoss
 {
-    private const int MostRows = 12;
+    /// <summary>What the topics may lose, as the end of a sentence.</summary>
+    public static string Expected(TopicLoss topics, string source, DateTimeOffset now, bool mirrorsAll) =>
+        PartitionLoss.Bound(topics, source, mirrorsAll) ?? (topics.CompleteAt() is { } since
+            ? $"writes to topics that {source} acknowledged after {InWords.Time(since)}, {Lines.Ago(since, now)}."
+            : $"an unknown amount of what {source} acknowledged.");
 
-    /// <summary>Prints it.</summary>
-    /// <param name="output">Where to.</param>
-    /// <param name="expected">The report that the promotion would have now.</param>
-    /// <param name="source">The cluster that is left.</param>
-    /// <param name="now">The control plane's time.</param>
-    /// <param name="keepsAll">The operator chose to keep all that arrived.</param>
-    public static void Print(Output output, PromotionReport expected, string source, DateTimeOffset now, bool keepsAll)
+    /// <summary>What the channels beside mirrored topics may lose; null if that is nothing more.</summary>
+    public static string? OfUsedChannels(PromotionReport expected, string source, DateTimeOffset now)
     {
-        output.Console.MarkupLine("[bold]What may be lost[/]");
-        if (expected.Topics is { } topics)
-        {
-            if (PartitionLoss.Bound(topics, source) is { } bound)
-            {
-                output.Line(Printable.Plain($"The promotion loses {bound}"));
-            }
-            else if (topics.CompleteAt() is { } since)
-            {
-                output.Line(Printable.Plain(
-                    $"Writes to topics that {source} acknowledged after {InWords.Time(since)}, {Lines.Ago(since, now)}."));
-            }
-
-            foreach (var line in SyncTopicsText.Lines(topics.SyncTopics))
-            {
-                output.Line(Printable.Plain(line));
-            }
-
-            if (topics.SyncTopics is not null)
-            {
-                output.Line(Printable.Plain($"That is as of the last contact with {source}, which may have ended their RPO 0 since."));
-            }
-
-            PartitionLoss.Print(output, topics, source, now);
-            foreach (var line in PromotionModeText.Before(topics, source, keepsAll))
-            {
-                output.Line(Printable.Plain(line));
-            }
-
-            output.Line(PartitionLoss.Exact(source));
-            output.Console.MarkupLine("[bold]Channels without a topic[/]");
-        }
-
-        PrintChannels(output, expected, source, now);
-        if (expected.TransactionsRolledBack > 0)
-        {
-            output.Line($"{Lines.Count(expected.TransactionsRolledBack, "open transaction")} will be rolled back.");
-        }
-
-        if (expected.BroadcastsSupplemented > 0)
-        {
-            output.Line($"{Lines.Count(expected.BroadcastsSupplemented, "half-delivered broadcast")} will be completed.");
-        }
+        // Under a bound on lag an old last record means an idle channel, not a loss.
+        var isBounded = PartitionLoss.Bound(expected.Topics, source, mirrorsAll: true) is not null;
+        var used = expected.LastReplicated.Where(c => c.IsUnused != true).ToList();
+        return Unknown(expected, source) ?? (isBounded || used.Count == 0
+            ? null
+            : $"Channels without a topic, {InWords.Few([.. used.Select(c => c.Channel)])}, may lose {Window(used, source, now)}");
     }
 
     /// <summary>The warning for channels whose loss has no bound; null where there are none.</summary>
     public static string? Unknown(PromotionReport report, string source) =>
         TakenOver.UnknownLoss(report.LastReplicated) is { Count: > 0 } channels
-            ? Printable.Plain($"The loss is unknown: no record is known to have arrived on {InWords.Few(channels)}. "
-                + $"Everything that {source} wrote there may be missing.")
+            ? $"The loss is unknown: no record is known to have arrived on {InWords.Few(channels)}. "
+                + $"Everything that {source} wrote there may be missing."
             : null;
 
-    /// <summary>The loss of a finished promotion in one line, over topics and channels.</summary>
-    public static string Summary(PromotionReport report, string source) => Printable.Plain(
-        PartitionLoss.Bound(report.Topics, source) is { } bound ? $"Data loss: {bound}"
+    /// <summary>The loss of a finished promotion in one line.</summary>
+    public static string Summary(PromotionReport report, string source, bool mirrorsAll) =>
+        PartitionLoss.Bound(report.Topics, source, mirrorsAll) is { } bound ? $"Data loss: {bound}"
         : report.EstimatedLossWindowMs is { } window && Unknown(report, source) is null
             ? $"Data loss: possibly what {source} acknowledged in the last {Lines.Span(window)} before the promotion request."
-            : $"Data loss: an unknown amount of what {source} acknowledged.");
+            : $"Data loss: an unknown amount of what {source} acknowledged.";
 
-    private static void PrintChannels(Output output, PromotionReport expected, string source, DateTimeOffset now)
+    /// <summary>Prints what a pair that mirrors no topics may lose, with the channels that are furthest behind.</summary>
+    public static void PrintChannels(Output output, PromotionReport expected, string source, DateTimeOffset now, int mostRows)
     {
-        // Under a bound on lag an old last record means an idle channel, not a loss.
-        if ((Unknown(expected, source) ?? (expected.Topics?.MaxLagMs is null ? Window(expected, source, now) : null)) is { } headline)
-        {
-            output.Line(headline);
-        }
-
+        output.Line(Printable.Plain(Unknown(expected, source) ?? $"What may be lost: {Window(expected.LastReplicated, source, now)}"));
         var table = Lines.Columns("CHANNEL", "LAST REPLICATED RECORD");
-        var furthest = expected.LastReplicated.OrderBy(l => l.At ?? DateTimeOffset.MinValue).Take(MostRows);
+        var furthest = expected.LastReplicated.OrderBy(l => l.At ?? DateTimeOffset.MinValue).Take(mostRows);
         foreach (var channel in furthest.OrderBy(l => l.Channel, StringComparer.Ordinal))
         {
             table.AddRow(
@@ -101,15 +59,15 @@ internal static class PossibleLoss
         }
 
         output.Console.Write(table);
-        if (expected.LastReplicated.Count > MostRows)
+        if (expected.LastReplicated.Count > mostRows)
         {
-            output.Line($"and {expected.LastReplicated.Count - MostRows} more channels, none of them further behind; --json lists all");
+            output.Line($"and {expected.LastReplicated.Count - mostRows} more channels, none of them further behind; --json lists all");
         }
     }
 
-    private static string Window(PromotionReport expected, string source, DateTimeOffset now) => Printable.Plain(
-        expected.LastReplicated.Min(l => l.At) is { } since
-            ? $"Writes that {source} acknowledged after {InWords.Time(since)}, {Lines.Ago(since, now)}. "
-                + "For idle channels this overstates the loss:"
-            : $"Unknown: no record from {source} is known to have been replicated.");
+    private static string Window(IEnumerable<LastReplicated> channels, string source, DateTimeOffset now) =>
+        channels.Min(l => l.At) is { } since
+            ? $"what {source} acknowledged after {InWords.Time(since)}, {Lines.Ago(since, now)}. "
+                + "For idle channels that overstates the loss."
+            : $"an unknown amount. No record from {source} is known to have been replicated.";
 }

@@ -17,21 +17,20 @@ internal static class PrimaryProbe
     /// <summary>Above the longest cold start.</summary>
     public const int DefaultTimeoutSeconds = 40;
 
-    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan NoticeAfter = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Backoff = TimeSpan.FromSeconds(1);
 
-    /// <summary>Probes until the result is definite or <paramref name="timeout"/> has passed, and prints progress meanwhile.</summary>
+    /// <summary>Probes until the result is definite or <paramref name="timeout"/> has passed, and says so if that takes long.</summary>
     /// <returns>Whether the primary is gone, and the finding in words.</returns>
     public static async Task<(bool IsGone, string Detail)> RunAsync(
         Asked asked, ReplicateCluster primary, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var limit = new Deadline(timeout, Machine.Time, cancellationToken);
-        var (name, started) = ($"{primary.ClusterId} at {primary.Uri}", Machine.Time.GetTimestamp());
+        var name = $"{primary.ClusterId} at {primary.Uri}";
         var probe = RespondsAsync(asked.Cluster, primary, limit.Token);
-        while (await Task.WhenAny(probe, Task.Delay(ProgressInterval, Machine.Time, CancellationToken.None)) != probe)
+        if (await Task.WhenAny(probe, Task.Delay(NoticeAfter, Machine.Time, CancellationToken.None)) != probe)
         {
-            var waited = Machine.Time.GetElapsedTime(started);
-            asked.Say($"Waiting for {name}, which may be starting: {waited.TotalSeconds:0} of {timeout.TotalSeconds:0} s");
+            asked.Say($"Waiting for {name}, which may be starting, for up to {timeout.TotalSeconds:0} s.");
         }
 
         try

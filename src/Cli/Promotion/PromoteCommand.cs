@@ -17,7 +17,11 @@ namespace Baton.Cli.Promotion;
 
 /// <summary>What a promotion would meet: <c>promote --dry-run --json</c>.</summary>
 internal sealed record PromotionPlan(
-    string ClusterId, string? Source, IReadOnlyList<Precondition> Preconditions, PromotionReport? Expected);
+    string ClusterId, string? Source, IReadOnlyList<Precondition> Preconditions, PromotionReport? Expected)
+{
+    /// <summary>See <see cref="UnmirroredTopics"/>.</summary>
+    public string? NotMirrored { get; init; }
+}
 
 /// <summary><c>promote</c>: the primary is gone, and this secondary takes over, or this former primary takes its place back.</summary>
 internal static class PromoteCommand
@@ -57,7 +61,7 @@ internal static class PromoteCommand
     public static Command Create() => ClusterCommand.Create(
         "promote",
         "Promote this secondary because its primary is down, or this former primary because its successor is. "
-        + "Writes that were not replicated are lost. "
+        + "Writes that were not replicated are lost, as are topics that are not mirrored. "
         + "If both clusters are up, use `baton switchover`, which loses nothing.",
         RunAsync,
         Force,
@@ -74,121 +78,49 @@ internal static class PromoteCommand
     private static async Task<int> RunAsync(Asked asked, CancellationToken cancellationToken)
     {
         var configuration = await ReadAsync(asked, cancellationToken);
-        var id = configuration.ClusterId;
-        var isFormerPrimary = configuration.Role != ClusterRole.Secondary;
-        var aboveEpoch = asked.Parsed.GetValue(AboveEpoch);
-        var takesBack = aboveEpoch is not null || (isFormerPrimary && asked.Parsed.GetValue(TakeBack));
-        if (!takesBack && await ReportEarlierPromotionAsync(asked, configuration, cancellationToken))
+        var order = Request(asked, configuration);
+        if (!order.TakeBack && await ReportEarlierPromotionAsync(asked, configuration, cancellationToken))
         {
             return ExitCode.Clean;
         }
 
-        var order = PromotionChecks.Request(configuration) with
-        {
-            PromoteAs = asked.Parsed.GetValue(KeepAll) ? PromotionMode.KeepAll
-                : asked.Parsed.GetValue(RpoWasOff) ? PromotionMode.Cut
-                : null,
-            IgnoreWitness = asked.Parsed.GetValue(WitnessCommand.Ignore),
-            TakeBack = takesBack,
-            AboveEpoch = aboveEpoch,
-        };
         var plan = await PlanAsync(asked, configuration, order, cancellationToken);
 
         // With a witness, the cluster may promote itself at any moment.
         var hasWitness = configuration.Configuration?.Witness is not null;
-        var mayBeDone = hasWitness && !takesBack;
+        var mayBeDone = hasWitness && !order.TakeBack;
         if (mayBeDone && await ReportEarlierPromotionAsync(asked, await ReadAsync(asked, cancellationToken), cancellationToken))
         {
             return ExitCode.Clean;
         }
 
-        var witness = plan.Preconditions.FirstOrDefault(p => p.What == PromotionChecks.WitnessAllows);
-        var source = plan.Source ?? "its primary";
         var failed = plan.Preconditions.Where(p => !p.Passed && !(p.Forcible && asked.Parsed.GetValue(Force))).ToList();
+        var stops = failed.Count > 0 || asked.Parsed.GetValue(DryRun);
+        var text = new PromotionText(asked.Output, configuration.ClusterId, SourceOf(plan))
+        {
+            KeepsAll = asked.Parsed.GetValue(KeepAll),
+            IsWitnessed = WitnessOf(plan) is { Passed: true },
+            NotMirrored = plan.NotMirrored,
+        };
         if (!asked.Json)
         {
-            asked.Output.Console.MarkupLine($"[bold]Promoting {Printable.Cell(id)} in place of {Printable.Cell(source)}[/]");
-            await Preconditions.PrintAsync(asked, plan.Preconditions, cancellationToken);
-            if (isFormerPrimary && plan.Source is not null)
-            {
-                asked.Output.Line(SuccessorLoss(source));
-            }
-            else if (witness is { Passed: true } && LosesNothing(plan.Expected))
-            {
-                asked.Output.Line(NoLoss(source));
-            }
-            else if (plan.Expected is { } expected)
-            {
-                PossibleLoss.Print(asked.Output, expected, source, asked.Cluster.Now, asked.Parsed.GetValue(KeepAll));
-            }
-
-            if (plan.Expected?.Topics is { PartialPartitions: > 0 and var partitions })
-            {
-                asked.Say(PartialHistoryWarning.Of(id, partitions));
-            }
-
-            InterruptedImports.Print(asked.Output, plan.Expected);
-            var ignoresWitness = order.IgnoreWitness && configuration.Configuration?.Witness is not null;
-            var hasEpochs = plan.Source is not null && (isFormerPrimary || configuration.Configuration?.Topics is not null);
-            foreach (var risk in hasEpochs ? OverrideRisk.OfPromotion(id, source, ignoresWitness) : [])
-            {
-                asked.Output.Line(Printable.Plain(risk));
-            }
+            await PrintPlanAsync(asked, configuration, plan, text, stops, cancellationToken);
         }
 
-        if (failed.Count > 0 || asked.Parsed.GetValue(DryRun))
+        if (stops)
         {
-            asked.Print(plan, () => asked.Output.Line(failed switch
-            {
-                [] => "Dry run: nothing was changed.",
-                _ when failed.All(p => p.Forcible) => "Nothing was changed. Use --force to promote anyway.",
-                _ when witness is { Passed: false } => Printable.Plain("Nothing was changed. --force does not override the witness. "
-                    + $"--ignore-witness does, and may lose acknowledged writes: first make sure that {source} is down."),
-                _ when plan.Source is null && TakeBackAdvice(configuration) is { } advice => $"Nothing was changed. {advice}",
-                _ => "Nothing was changed.",
-            }));
+            asked.Print(plan, () => asked.Output.Line(Printable.Plain(NothingChanged(configuration, plan, failed))));
             return failed.Count > 0 ? ExitCode.Wrong : ExitCode.Clean;
         }
 
-        var what = witness is not null ? $"{id} will accept writes, and {source} will become its secondary automatically."
-            : $"{id} will accept writes, and will not follow {source} again unless you attach it."
-                + (hasWitness ? $" The witness is suspended until then. If {source} is running, it may accept writes too." : "");
-        if (!await Confirmation.AskAsync(asked, id, what + InterruptedImports.Confirmation(plan.Expected), cancellationToken))
+        if (!await Confirmation.AskAsync(asked, configuration.ClusterId, Question(plan, hasWitness), cancellationToken))
         {
             return ExitCode.Wrong;
         }
 
         try
         {
-            var answer = await ConfigurationChange.ApplyAsync(asked, order, cancellationToken);
-            answer = answer with { Meta = await DropIfRpoWasOffAsync(asked, answer.Meta, cancellationToken) };
-            if (witness is null && Suspension.Describe(answer.Meta) is { } suspension)
-            {
-                asked.Say(suspension);
-            }
-
-            await PairNameAdvice.SayAfterPromotionAsync(asked, source, cancellationToken);
-            asked.Print(answer, () =>
-            {
-                if (isFormerPrimary)
-                {
-                    PrintTakenBack(asked, id, source);
-                }
-                else
-                {
-                    PrintResult(asked.Output, answer, source, asked.Cluster.Now, asked.Parsed.GetValue(KeepAll), witness is not null);
-                }
-
-                if ((isFormerPrimary || takesBack) && answer.Promotion?.Topics?.Epoch is { } epoch)
-                {
-                    asked.Output.Line(Printable.Plain(
-                        $"{id} is in epoch {epoch}. Should you promote {source} before it has reached {id}, add `--above-epoch {epoch}`."));
-                }
-            });
-            if (plan.Expected?.Topics?.Cut?.IncompleteTopics is not null)
-            {
-                await IncompleteRestores.SayAfterPromotionAsync(asked, cancellationToken);
-            }
+            await PromoteAsync(asked, configuration, order, plan, text, cancellationToken);
         }
         catch (RefusedException) when (mayBeDone)
         {
@@ -199,6 +131,116 @@ internal static class PromoteCommand
         }
 
         return ExitCode.Clean;
+    }
+
+    private static UpdateReplicateConfigurationRequest Request(Asked asked, ReplicateConfigurationView configuration)
+    {
+        var aboveEpoch = asked.Parsed.GetValue(AboveEpoch);
+        return PromotionChecks.Request(configuration) with
+        {
+            PromoteAs = asked.Parsed.GetValue(KeepAll) ? PromotionMode.KeepAll
+                : asked.Parsed.GetValue(RpoWasOff) ? PromotionMode.Cut
+                : null,
+            IgnoreWitness = asked.Parsed.GetValue(WitnessCommand.Ignore),
+            TakeBack = aboveEpoch is not null || (configuration.Role != ClusterRole.Secondary && asked.Parsed.GetValue(TakeBack)),
+            AboveEpoch = aboveEpoch,
+        };
+    }
+
+    private static string SourceOf(PromotionPlan plan) => plan.Source ?? "its primary";
+
+    private static Precondition? WitnessOf(PromotionPlan plan) =>
+        plan.Preconditions.FirstOrDefault(p => p.What == PromotionChecks.WitnessAllows);
+
+    private static async Task PrintPlanAsync(
+        Asked asked, ReplicateConfigurationView view, PromotionPlan plan, PromotionText text, bool stops, CancellationToken ct)
+    {
+        var id = view.ClusterId;
+        var source = SourceOf(plan);
+        asked.Output.Console.MarkupLine($"[bold]Promoting {Printable.Cell(id)} in place of {Printable.Cell(source)}[/]");
+        await Preconditions.PrintAsync(asked, plan.Preconditions, ct);
+        var isTakeBack = view.Role != ClusterRole.Secondary && plan.Source is not null;
+        if (isTakeBack)
+        {
+            text.PrintExpectedTakeBack();
+        }
+        else if (plan.Expected is { } expected)
+        {
+            // Where nobody decides by the table, the result has it, with the final offsets.
+            var rows = stops ? PromotionText.PreviewRows : asked.Parsed.GetValue(Confirmation.Yes) ? 0 : PromotionText.ResultRows;
+            text.PrintExpected(expected, asked.Cluster.Now, rows);
+        }
+        else if (plan.NotMirrored is { } notMirrored)
+        {
+            asked.Say(notMirrored);
+        }
+
+        if (plan.Expected?.Topics is { PartialPartitions: > 0 and var partitions })
+        {
+            asked.Say(PartialHistoryWarning.Of(id, partitions));
+        }
+
+        InterruptedImports.Print(asked.Output, plan.Expected);
+        if (plan.Source is not null && asked.Parsed.GetValue(WitnessCommand.Ignore) && view.Configuration?.Witness is not null)
+        {
+            asked.Say(OverrideRisk.OfIgnoredWitness(id, source));
+        }
+
+        if (isTakeBack && asked.Parsed.GetValue(AboveEpoch) is null)
+        {
+            asked.Say(OverrideRisk.OfTakeBack(id, source));
+        }
+    }
+
+    private static string NothingChanged(ReplicateConfigurationView view, PromotionPlan plan, List<Precondition> failed) => failed switch
+    {
+        [] => "Dry run: nothing was changed.",
+        _ when failed.TrueForAll(p => p.Forcible) => "Nothing was changed. Use --force to promote anyway.",
+        _ when WitnessOf(plan) is { Passed: false } => "Nothing was changed. --force does not override the witness. "
+            + $"--ignore-witness does, and may lose acknowledged writes: first make sure that {SourceOf(plan)} is down.",
+        _ when plan.Source is null && TakeBackAdvice(view) is { } advice => $"Nothing was changed. {advice}",
+        _ => "Nothing was changed.",
+    };
+
+    private static string Question(PromotionPlan plan, bool hasWitness)
+    {
+        var source = SourceOf(plan);
+        var what = WitnessOf(plan) is not null
+            ? $"{plan.ClusterId} will accept writes, and {source} will become its secondary automatically."
+            : $"{plan.ClusterId} will accept writes, and will not follow {source} again unless you attach it."
+                + (hasWitness ? $" The witness is suspended until then. If {source} is running, it may accept writes too." : "");
+        return what + InterruptedImports.Confirmation(plan.Expected);
+    }
+
+    private static async Task PromoteAsync(
+        Asked asked,
+        ReplicateConfigurationView view,
+        UpdateReplicateConfigurationRequest request,
+        PromotionPlan plan,
+        PromotionText text,
+        CancellationToken ct)
+    {
+        var id = view.ClusterId;
+        var source = SourceOf(plan);
+        var response = await ConfigurationChange.ApplyAsync(asked, request, ct);
+        response = response with { Meta = await DropIfRpoWasOffAsync(asked, response.Meta, ct) };
+        if (WitnessOf(plan) is null && Suspension.Describe(response.Meta) is { } suspension)
+        {
+            asked.Say(suspension);
+        }
+
+        await PairNameAdvice.SayAfterPromotionAsync(asked, source, ct);
+        var isFormerPrimary = view.Role != ClusterRole.Secondary;
+        asked.Print(response, isFormerPrimary ? text.PrintTakenBack : () => text.PrintResult(response, asked.Cluster.Now));
+        if ((isFormerPrimary || request.TakeBack) && response.Promotion?.Topics?.Epoch is { } epoch)
+        {
+            asked.Say($"{id} is in epoch {epoch}. Should you promote {source} before it has reached {id}, add `--above-epoch {epoch}`.");
+        }
+
+        if (plan.Expected?.Topics?.Cut?.IncompleteTopics is not null)
+        {
+            await IncompleteRestores.SayAfterPromotionAsync(asked, ct);
+        }
     }
 
     private static Task<ReplicateConfigurationView> ReadAsync(Asked asked, CancellationToken cancellationToken) =>
@@ -246,17 +288,6 @@ internal static class PromoteCommand
             ? Printable.Plain(CommandRules.TakeBackAdvice(other, view.Configuration?.Witness is not null))
             : null;
 
-    private static bool LosesNothing(PromotionReport? report) =>
-        report?.Topics?.Cut is { Mode: PromotionMode.Lossless, IncompleteTopics: null };
-
-    // The witness rules out the one doubt about a lossless promotion: that RPO 0 had ended unnoticed.
-    private static string NoLoss(string source) =>
-        Printable.Plain($"Mode: lossless. No write that {source} acknowledged is lost. Kafka transactions and consumer groups continue.");
-
-    private static string SuccessorLoss(string successor) => Printable.Plain(
-        $"Data loss: all that {successor} has acknowledged since its promotion. If it comes back, `baton salvage` lists that there. "
-        + "Open Kafka transactions are aborted, and groups rewind.");
-
     private static async Task<PromotionPlan> PlanAsync(
         Asked asked,
         ReplicateConfigurationView configuration,
@@ -287,6 +318,8 @@ internal static class PromoteCommand
         var timeout = asked.Parsed.GetValue(PrimaryTimeout)
             ?? TimeSpan.FromSeconds(asked.Parsed.GetValue(Force) ? ForcedTimeoutSeconds : PrimaryProbe.DefaultTimeoutSeconds);
         var (isGone, finding) = await PrimaryProbe.RunAsync(asked, source, timeout, cancellationToken);
+        var notMirrored =
+            await UnmirroredTopicsReader.DescribeAsync(configuration.Configuration?.Topics, isGone ? null : source, cancellationToken);
         var dryRun = PromotionChecks.DryRunAsync(asked.Cluster, configuration, order, cancellationToken);
         var topology = await asked.Cluster.CallAsync(TopologyRoutes.ReadTopology, cancellationToken);
         var (taken, witness, expected) = await dryRun;
@@ -300,63 +333,9 @@ internal static class PromoteCommand
                 new Precondition("the primary is gone", isGone, finding, Forcible: true),
                 await PromotionChecks.LeadersAsync(asked.Cluster, topology, cancellationToken),
             ],
-            expected);
-    }
-
-    private static void PrintTakenBack(Asked asked, string id, string successor)
-    {
-        asked.Output.Console.MarkupLine($"[green]{Printable.Cell(id)} accepts writes.[/]");
-        asked.Output.Line(SuccessorLoss(successor));
-        asked.Output.Line(Printable.Plain($"{successor} rejects writes once it is back. Then `baton attach` it to {id}."));
-        asked.Output.Line(Printable.Plain(ClientsSwitch(id)));
-    }
-
-    private static string ClientsSwitch(string id) =>
-        $"Kafka clients that have {id} in bootstrap.servers switch automatically. Point other writers at {id}.";
-
-    /// <summary>Prints the report of a secondary's promotion.</summary>
-    public static void PrintResult(
-        Output output, UpdateReplicateConfigurationResponse answer, string source, DateTimeOffset now, bool keepsAll, bool hasWonWitness)
-    {
-        var losesNothing = hasWonWitness && LosesNothing(answer.Promotion);
-        output.Console.MarkupLine($"[green]{Printable.Cell(answer.Meta.ClusterId)} accepts writes.[/]");
-        if (answer.Promotion is { } report)
+            expected)
         {
-            var partitions = report.Topics is { Problem: null } known ? $"{Lines.Count(known.Partitions.Count, "partition")} and " : "";
-            output.Line($"{partitions}{Lines.Count(report.Channels, "channel")} in {Lines.Span(report.ElapsedMs)}; "
-                + $"{Lines.Count(report.TransactionsRolledBack, "transaction")} rolled back; "
-                + $"{Lines.Count(report.BroadcastsSupplemented, "broadcast")} completed.");
-            output.Line(losesNothing ? NoLoss(source) : PossibleLoss.Summary(report, source));
-            if (!losesNothing && report.Topics is { } topics)
-            {
-                PartitionLoss.Print(output, topics, source, now);
-                foreach (var line in PromotionModeText.After(topics, source, keepsAll))
-                {
-                    output.Line(Printable.Plain(line));
-                }
-            }
-
-            if (!losesNothing && PossibleLoss.Unknown(report, source) is { } unknown)
-            {
-                output.Line(unknown);
-            }
-
-            if (report.BroadcastsIncomplete.Count > 0)
-            {
-                var left = InWords.Few([.. report.BroadcastsIncomplete.Select(b => $"{b}")]);
-                output.Line($"Left incomplete: broadcasts {left}. `baton broadcasts <id>` shows one.");
-            }
-
-            foreach (var channel in report.LastReplicated.Where(l => l.Missing is { Count: > 0 }))
-            {
-                var ranges = InWords.Few([.. channel.Missing!.Select(r => $"{r.FirstLsn}-{r.LastLsn}")]);
-                output.Line(Printable.Plain($"{channel.Channel} lacks LSNs {ranges} of {source}, which had deleted them."));
-            }
-        }
-
-        var id = answer.Meta.ClusterId;
-        var failsBack = hasWonWitness && answer.Promotion?.Topics?.Cut?.Mode == PromotionMode.Lossless;
-        output.Line(failsBack ? Printable.Plain($"{source} becomes the secondary when it is back.") : PartitionLoss.Exact(source));
-        output.Line(Printable.Plain(answer.Promotion?.Topics is null ? $"Point writers at {id}." : ClientsSwitch(id)));
+            NotMirrored = notMirrored,
+        };
     }
 }

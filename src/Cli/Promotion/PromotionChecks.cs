@@ -50,7 +50,8 @@ internal static class PromotionChecks
         var offline = topology.Channels.Where(c => c.Status == ChannelAvailability.Offline).Select(c => c.Name).ToList();
         if (offline.Count == 0)
         {
-            var count = new PartitionNames(topology.Channels, [], []).Count(topology.Channels.Select(c => c.Name));
+            var used = topology.Channels.Where(c => c.IsUnused != true).Select(c => c.Name);
+            var count = new PartitionNames(topology.Channels, [], []).Count(used);
             return new(what, true, count, Forcible: true);
         }
 

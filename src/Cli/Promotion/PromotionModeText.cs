@@ -12,9 +12,9 @@ internal static class PromotionModeText
         + "RocksDB in state.dir), and start them again. It may include lost records.";
 
     /// <summary>The lines before the promotion.</summary>
-    public static IEnumerable<string> Before(TopicLoss loss, string source, bool keepsAll)
+    public static IEnumerable<string> Before(TopicLoss loss, string source, bool keepsAll, bool mirrorsAll)
     {
-        if (Mode(loss, keepsAll) is { } mode)
+        if (Mode(loss, keepsAll, mirrorsAll) is { } mode)
         {
             yield return mode;
         }
@@ -39,13 +39,8 @@ internal static class PromotionModeText
     }
 
     /// <summary>The lines after it.</summary>
-    public static IEnumerable<string> After(TopicLoss loss, string source, bool keepsAll)
+    public static IEnumerable<string> After(TopicLoss loss, string source)
     {
-        if (Mode(loss, keepsAll) is { } mode)
-        {
-            yield return mode;
-        }
-
         if (loss.Cut?.IncompleteTopics is { } incomplete)
         {
             yield return $"Incomplete topics: {InWords.Few(incomplete)}. They were still being copied, and the rest is only on {source}. "
@@ -67,10 +62,12 @@ internal static class PromotionModeText
             : $"Now {WipeState}";
     }
 
-    private static string? Mode(TopicLoss loss, bool keepsAll) => loss.Cut switch
+    /// <summary>The mode; null if the cluster did not report it.</summary>
+    public static string? Mode(TopicLoss loss, bool keepsAll, bool mirrorsAll) => loss.Cut switch
     {
         null => null,
-        { Mode: PromotionMode.Lossless } => "Mode: lossless. Kafka transactions and consumer groups continue.",
+        { Mode: PromotionMode.Lossless } =>
+            $"Mode: lossless{(mirrorsAll ? "" : " for the mirrored topics")}. Kafka transactions and consumer groups continue.",
         { Mode: PromotionMode.Cut, At: var at } => $"Mode: consistent cut{(at is { } time ? $" of {InWords.Time(time)}" : "")}. "
             + "Open Kafka transactions are aborted, and groups rewind.",
         _ => $"Mode: keep all that arrived{(keepsAll ? "" : ", because there is no consistent cut")}. "

@@ -46,7 +46,7 @@ internal static class SwitchoverCommand
     public static Command Create() => ClusterCommand.Create(
         "switchover",
         "Make a secondary the primary while both clusters are up. Run it on the current primary. "
-        + "No acknowledged write is lost, and open transactions on mirrored topics continue.",
+        + "Mirrored topics lose no acknowledged write, and their open transactions continue. Other topics do not move.",
         RunAsync,
         To,
         At,

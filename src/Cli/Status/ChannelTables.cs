@@ -21,17 +21,26 @@ internal sealed class ChannelTables(ClusterSight sight)
 
     private bool ShowsLag => sight.Replication.Count > 0 || _mirror is not null;
 
-    /// <summary>The tables that have a row, with the worst <paramref name="most"/> rows in all.</summary>
-    public static IReadOnlyList<Table> Of(ClusterSight sight, int most, bool showsInternals)
+    /// <summary>The channels that get a row. Beside topics, a healthy one that no client has used is only clutter.</summary>
+    public static IReadOnlyList<ChannelView> Listed(TopologyView topology, bool showsAll) =>
+        showsAll || topology.Channels.All(c => c.TopicId is null)
+            ? topology.Channels
+            : [.. topology.Channels.Where(c => c.IsUnused != true || !IsHealthy(c))];
+
+    /// <summary>The tables that have a row, with the worst <paramref name="most"/> of <paramref name="channels"/> in all.</summary>
+    public static IReadOnlyList<Table> Of(ClusterSight sight, IReadOnlyList<ChannelView> channels, int most, bool showsInternals)
     {
         var tables = new ChannelTables(sight);
-        var shown = tables.WorstFirst().Take(most).ToLookup(c => c.TopicId is not null);
+        var shown = tables.WorstFirst(channels).Take(most).ToLookup(c => c.TopicId is not null);
         Table[] both = [tables.TableOf("PARTITION", shown[true], showsInternals), tables.TableOf("CHANNEL", shown[false], false)];
         return [.. both.Where(table => table.Rows.Count > 0)];
     }
 
-    private IEnumerable<ChannelView> WorstFirst() => sight.Topology.Channels
-        .OrderBy(c => c.Status == ChannelAvailability.Online && ClusterSight.Ready(c) == c.Replicas.Count)
+    private static bool IsHealthy(ChannelView channel) =>
+        channel.Status == ChannelAvailability.Online && ClusterSight.Ready(channel) == channel.Replicas.Count;
+
+    private IEnumerable<ChannelView> WorstFirst(IEnumerable<ChannelView> channels) => channels
+        .OrderBy(IsHealthy)
         .ThenBy(c => !_mirrored[c.Name].Any(p => p.Secondaries?.All(s => s.Problem is null) != true))
         .ThenBy(c => MetadataChannel.Is(c.Name))
         .ThenBy(c => sight.Names.Find(c.Name)?.Topic ?? c.Name, StringComparer.Ordinal)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Baton.Cli.Clusters;
+using Baton.Cli.Mirror;
 using Baton.Cli.Operations;
 using Baton.Cli.Partitions;
 using Baton.Cli.Text;
@@ -19,10 +20,10 @@ internal static class StatusCommand
         secondary lacks. The exit code is 1 on both clusters while something is not being mirrored, is 10 s
         behind or cannot be checked, and while a pair with a witness is unprotected. RPO is "0 (suspended)"
         while the primary goes on alone, and "0 (may be suspended)" on a secondary that the witness does not
-        list.
+        list. A promoted cluster without a secondary says that it is unprotected, with exit code 0.
 
         A CHANNEL is a log without a topic, such as the metadata. TERM grows with each change of leader.
-        Replica counts include the leader.
+        Replica counts include the leader. Beside topics, only --all shows channels that no client has used.
 
         Mixed versions do not change the exit code. A version is "unknown" for an old release, and for a
         node that is joining or has left. The gateway is any that responds at the saved address within 3 s.
@@ -103,13 +104,14 @@ internal static class StatusCommand
             + $"  [grey]{InWords.Time(sight.At)}[/]");
         console.WriteLine();
         Print(console, Nodes(sight, most), sight.Topology.Nodes.Count - most);
-        var tables = ChannelTables.Of(sight, most, showsInternals);
+        var channels = ChannelTables.Listed(sight.Topology, showsAll: most == int.MaxValue);
+        var tables = ChannelTables.Of(sight, channels, most, showsInternals);
         foreach (var table in tables)
         {
-            Print(console, table, table == tables[^1] ? sight.Topology.Channels.Count - most : 0);
+            Print(console, table, table == tables[^1] ? channels.Count - most : 0);
         }
 
-        if (sight.Topology.PChannels.Any(c => c.TopicId is null))
+        if (sight.Topology.PChannels.Intersect(channels).Any(c => c.TopicId is null))
         {
             console.MarkupLine("[grey]Channels without a topic serve the HTTP /channels routes. Kafka clients do not see them.[/]");
         }
@@ -162,6 +164,13 @@ internal static class StatusCommand
 
     private static void PrintVerdict(IAnsiConsole console, ClusterSight sight)
     {
+        // A witness's own problem says the same, and its failback needs no command.
+        var unprotected = sight.Mirror?.Witness is null ? UnprotectedWarning.Of(sight.Configuration) : null;
+        if (unprotected is not null)
+        {
+            console.MarkupLine($"[yellow]{Printable.Cell($"{unprotected}. {UnprotectedWarning.Fix(sight.Configuration)}")}[/]");
+        }
+
         foreach (var problem in sight.Problems)
         {
             console.MarkupLine($"[red]![/] {Printable.Cell($"{problem.What} {problem.Fix}".TrimEnd())}");
@@ -177,6 +186,7 @@ internal static class StatusCommand
         {
             console.MarkupLine(sight.Mirror?.SyncTopics?.Topics.Any(t => t.Protection == TopicProtection.NoSecondary) == true
                 ? "[yellow]No problem found, but RPO 0 needs a secondary.[/]"
+                : unprotected is not null ? "[yellow]No problem found, but the cluster is unprotected.[/]"
                 : "[green]All is well.[/]");
         }
     }

@@ -31,9 +31,10 @@ internal sealed class VerifiedCluster(ClusterApi api, ReplicateConfigurationView
     public static async Task<VerifiedCluster> ReadAsync(ClusterApi api, CancellationToken ct) =>
         new(api, await api.CallAsync(PairRoutes.ReadReplicateConfiguration, ct));
 
-    /// <summary>Its channels without a topic.</summary>
+    /// <summary>Its channels without a topic that clients have used.</summary>
     public async Task<IEnumerable<string>> PlainChannelsAsync(CancellationToken ct) =>
-        (await api.CallAsync(TopologyRoutes.ReadTopology, ct)).PChannels.Where(c => c.TopicId is null).Select(c => c.Name);
+        (await api.CallAsync(TopologyRoutes.ReadTopology, ct)).PChannels
+            .Where(c => c.TopicId is null && c.IsUnused != true).Select(c => c.Name);
 
     /// <summary>Its topics by name.</summary>
     public async Task<Dictionary<string, TopicView>> TopicsAsync(CancellationToken ct)

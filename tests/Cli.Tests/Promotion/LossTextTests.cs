@@ -14,6 +14,7 @@ public sealed class LossTextTests
     private static readonly DateTimeOffset Now = new(2030, 1, 2, 3, 4, 5, TimeSpan.Zero);
     private static readonly DateTimeOffset Then = Now.AddMinutes(-1);
     private static readonly PartitionMirror Orders = new("orders", 0, 42, Then, 0, 0);
+    private static readonly ReplicateConfigurationView Promoted = new("b", ClusterRole.Standalone, null, 2, ForceUpdated: true, Now);
 
     [Fact]
     public void The_worst_of_many_partitions_come_first()
@@ -30,9 +31,9 @@ public sealed class LossTextTests
         var rows = printed.SkipWhile(r => !r.StartsWith("TOPIC", StringComparison.Ordinal)).Skip(1).ToList();
         Assert.Equal("orders 2 unknown unknown -", rows[0]);
         Assert.Matches("^orders 1 42 .* at least 3$", rows[1]);
-        Assert.StartsWith("and 990 more partitions", rows[12], StringComparison.Ordinal);
-        Assert.StartsWith("The loss is unknown for orders-2", rows[13], StringComparison.Ordinal);
-        Assert.False(Says(printed, "Writes to topics"));
+        Assert.StartsWith("and 992 more partitions", rows[10], StringComparison.Ordinal);
+        Assert.StartsWith("The loss is unknown for orders-2", rows[11], StringComparison.Ordinal);
+        Assert.False(Says(printed, "writes to topics"));
     }
 
     [Theory]
@@ -47,7 +48,7 @@ public sealed class LossTextTests
         var line = Assert.Single(rows, r => r.StartsWith("Data loss", StringComparison.Ordinal));
         Assert.StartsWith(summary, line, StringComparison.Ordinal);
         Assert.True(Says(rows, problem ?? "orders 0 42"));
-        Assert.Matches("exact loss.* a is back.*`baton salvage`", string.Join('\n', rows));
+        Assert.Matches("b is unprotected.* a is back.*`baton salvage`.*exact loss", string.Join('\n', rows));
     }
 
     [Theory]
@@ -77,11 +78,11 @@ public sealed class LossTextTests
 
         var rows = After(ReportOf(new TopicLoss([Orders], null) { Transactions = report }));
 
-        Assert.True(Says(rows, "; 2 transactions rolled back;"));
+        Assert.True(Says(rows, "; 2 transactions rolled back."));
         rows = [.. rows.SkipWhile(r => r != "Kafka transactions: 2 aborted, 3 completed, 200 possibly torn.")];
         Assert.Matches(@"^Possibly torn: transaction 0 .*producer 7\b.*a part is missing", rows[1]);
         Assert.StartsWith("Possibly torn: transaction 1 of [pay], begun at ", rows[2], StringComparison.Ordinal);
-        Assert.Matches(@" 188 more.*--json lists 120\b.* log\b", rows[13]);
+        Assert.Matches(@" 197 more.*--json lists 120\b.* log\b", rows[4]);
     }
 
     [Theory]
@@ -110,6 +111,34 @@ public sealed class LossTextTests
         });
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Every_claim_to_lose_nothing_is_limited_to_the_mirrored_topics(bool isWitnessed)
+    {
+        var report = ReportOf(new TopicLoss([Orders], MaxLagMs: 0) { Cut = new(PromotionMode.Lossless, Then) });
+
+        var rows = Both(report, report, isWitnessed, UnmirroredTopics.Describe(new TopicFilter(["orders*"], [])));
+
+        var claims = Array.FindAll(rows, r => Says([r], "lossless") || r.Contains("no write", StringComparison.OrdinalIgnoreCase));
+        Assert.All(claims, claim => Assert.Contains("mirrored topics", claim, StringComparison.Ordinal));
+        Assert.Contains("(orders*)", claims[^1], StringComparison.Ordinal);
+        Assert.Equal(!isWitnessed, claims[^1].Contains("unless `baton rpo off`", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(42, false)]
+    [InlineData(50, true)]
+    public void The_table_is_printed_once_and_the_result_says_if_it_is_outdated(long finalOffset, bool isOutdated)
+    {
+        var result = ReportOf(new TopicLoss([Orders with { NextOffset = finalOffset }], null));
+
+        var rows = Both(ReportOf(new TopicLoss([Orders], null)), result);
+
+        Assert.Single(rows, r => r.StartsWith("TOPIC", StringComparison.Ordinal));
+        Assert.Equal(isOutdated, Says(rows, "`baton operation promote-1 --json`"));
+    }
+
     private static bool Says(string[] rows, string text) => Array.Exists(rows, row => row.Contains(text, StringComparison.Ordinal));
 
     private static PromotionReport ReportOf(TopicLoss loss) =>
@@ -118,15 +147,23 @@ public sealed class LossTextTests
     private static string[] Before(PromotionReport report, bool keepsAll = false)
     {
         using var terminal = new Terminal();
-        PossibleLoss.Print(terminal.Output, report, "a", Now, keepsAll);
+        new PromotionText(terminal.Output, "b", "a") { KeepsAll = keepsAll }.PrintExpected(report, Now, PromotionText.PreviewRows);
         return terminal.Rows;
     }
 
     private static string[] After(PromotionReport report, bool keepsAll = false)
     {
         using var terminal = new Terminal();
-        var promoted = new ReplicateConfigurationView("b", ClusterRole.Standalone, null, 2, ForceUpdated: true, Now);
-        PromoteCommand.PrintResult(terminal.Output, new(UpdateOutcome.Applied, promoted, report), "a", Now, keepsAll, hasWonWitness: false);
+        new PromotionText(terminal.Output, "b", "a") { KeepsAll = keepsAll }.PrintResult(new(UpdateOutcome.Applied, Promoted, report), Now);
+        return terminal.Rows;
+    }
+
+    private static string[] Both(PromotionReport expected, PromotionReport result, bool isWitnessed = false, string? notMirrored = null)
+    {
+        using var terminal = new Terminal();
+        var text = new PromotionText(terminal.Output, "b", "a") { IsWitnessed = isWitnessed, NotMirrored = notMirrored };
+        text.PrintExpected(expected, Now, PromotionText.ResultRows);
+        text.PrintResult(new(UpdateOutcome.Applied, Promoted, result, "promote-1"), Now);
         return terminal.Rows;
     }
 }

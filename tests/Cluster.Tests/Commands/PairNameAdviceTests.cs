@@ -22,7 +22,7 @@ public sealed class PairNameAdviceTests
         var output = await pair.Cluster.ExpectAsync(Promote);
 
         Assert.Matches($@"(?s)If a is running but cut off, it may keep the pair's name, {Name}\..*{Disable}.*Restart the applications"
-            + @".*--endpoint-status Enabled\.\s+b accepts writes\..*Point other writers at b\.\s*$", output);
+            + @"[^\n]*\s+b accepts writes\..*Point other writers at b\.\s*$", output);
     });
 
     [Fact]

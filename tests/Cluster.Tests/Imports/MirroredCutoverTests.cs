@@ -195,7 +195,7 @@ public sealed class MirroredCutoverTests
         Assert.Equal((await move.ReadAsync(move.Source, Topic))[0].Messages, messages);
         Assert.Equal(4, (await move.CommittedAsync(Group, Topic, promoted)).Offset);
         await move.WriteAsync(Topic, 0, 1, promoted);
-        await move.Cluster.ExpectEventuallyAsync("status -c b", 0, "All is well");
+        await move.Cluster.ExpectEventuallyAsync("status -c b", 0, "No problem found");
     }
 
     private static Task RunAsync(Func<Move, Task> test, string attachOptions = "") => Move.RunAsync(

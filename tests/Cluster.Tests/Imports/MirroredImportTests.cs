@@ -76,7 +76,7 @@ public sealed class MirroredImportTests
 
         // What is kept continues behind the promotion's gap.
         await cluster.ExpectAsync("import abort --include t --keep --yes -c b");
-        await cluster.ExpectEventuallyAsync("status -c b", 0, "All is well");
+        await cluster.ExpectEventuallyAsync("status -c b", 0, "No problem found");
         Assert.True((await cluster.B.Client.AppendAsync("t-0", "mine")).LastLsn > LogGap.LsnsPerEpoch);
     });
 }

@@ -7,14 +7,19 @@ namespace Baton.Cluster.Tests.ReleasedScripts;
 /// <summary>A script that was written for the previous release gets the same exit codes, result lines and effects today.</summary>
 public sealed class ReleasedScriptTests
 {
+    private const string UnusedChannels = "Not compared. Channels without a topic, whose LSNs differ by design: a-ch0, b-ch0.";
+    private const string NeverCompared = "Not compared. Group members, transactional ids and producer sequences.";
+
     private static readonly string Folder = Path.Combine(DocsPage.Root, "tests/Cluster.Tests/ReleasedScripts");
     private static readonly bool IsRecording = Environment.GetEnvironmentVariable("BATON_SCRIPTS") == "record";
 
-    /// <summary>Where the release was wrong: its line, today's line, and why. A new meaning is no correction: it gets a new flag.</summary>
+    /// <summary>Where the release was wrong: its lines, today's, and why. A new meaning is no correction: it gets a new flag.</summary>
     private static readonly (string Script, string Recorded, string Today, string Reason)[] Corrections =
     [
         ("topics", "WithGroups 1 - 1 1 DURATION -", "WithGroups 1 start 1 1 DURATION TIME", "Without an offset, the group skipped."),
         ("topics", "WithGroups 2 - 0 0 - -", "WithGroups 2 start 0 0 - TIME", "The same."),
+        ("pair", "Orders 0 3\na accepts writes.", "a accepts writes.", "The table is printed once."),
+        ("pair", $"{UnusedChannels}\n{NeverCompared}", NeverCompared, "Channels that no client has used are not mentioned."),
     ];
 
     /// <summary>The changelog's upgrade steps: the command before which a script needs one, and its lines.</summary>
@@ -58,8 +63,9 @@ public sealed class ReleasedScriptTests
 
         foreach (var correction in Corrections.Where(c => c.Script == script))
         {
-            Assert.Contains($"  {correction.Recorded}", expected, StringComparer.Ordinal);
-            expected = Array.ConvertAll(expected, line => line == $"  {correction.Recorded}" ? $"  {correction.Today}" : line);
+            var transcript = string.Join('\n', expected);
+            Assert.Contains(Indented(correction.Recorded), transcript, StringComparison.Ordinal);
+            expected = transcript.Replace(Indented(correction.Recorded), Indented(correction.Today), StringComparison.Ordinal).Split('\n');
         }
 
         var same = expected.Zip(actual).TakeWhile(pair => pair.First == pair.Second).Count();
@@ -87,6 +93,8 @@ public sealed class ReleasedScriptTests
         Assert.NotEmpty(commands);
         Assert.Empty(unused);
     }
+
+    private static string Indented(string lines) => $"\n  {lines.Replace("\n", "\n  ", StringComparison.Ordinal)}\n";
 
     private static bool BeginsWith(string line, string command) => $"{line} ".StartsWith($"{command} ", StringComparison.Ordinal);
 

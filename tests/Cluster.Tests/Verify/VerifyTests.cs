@@ -52,7 +52,6 @@ public sealed class VerifyTests
             Assert.Equal((0, ""), (run.ExitCode, run.Error));
             Assert.Collection(
                 run.Printed.Split('\n'),
-                line => Assert.Matches(@"^Not compared\..*without a topic.*: a-ch0, b-ch0\.", line),
                 line => Assert.Matches(@"^Not compared\..*members.*transactional ids.*sequences", line),
                 line => Assert.Equal("a and b are equal: 1 topic, 1 partition, 1 group, 21 records.", line));
         }

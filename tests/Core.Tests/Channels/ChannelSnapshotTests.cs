@@ -15,6 +15,20 @@ namespace Baton.Core.Tests.Channels;
 /// <summary>What a snapshot keeps, one thing at a time; any history is in <see cref="SnapshotProperties"/>.</summary>
 public sealed class ChannelSnapshotTests
 {
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_restored_channel_is_unused_only_if_its_snapshot_says_so(bool isUnused)
+    {
+        var channel = new LiveChannel();
+        channel.Configure(1, new([new("c1", "http://c1", ["ch1"])]));
+        Assert.True(channel.Machine.IsUnused);
+
+        var restored = ChannelMachine.TryRestore("c1", "ch1", channel.Machine.EncodeSnapshot(), out _, isUnused: isUnused);
+
+        Assert.Equal(isUnused, restored!.IsUnused);
+    }
+
     [Fact]
     public void A_repeated_write_is_answered_and_an_open_transaction_committed()
     {

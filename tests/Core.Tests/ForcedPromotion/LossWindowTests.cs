@@ -27,6 +27,19 @@ public sealed class LossWindowTests
         Assert.NotNull(empty.Problem);
     }
 
-    private static LastReplicated Arrived(string channel, int secondsAgo) =>
-        TakenOver.Of(channel, new ReplicateCheckpoint("a", channel, 7, TimeTicks.FromInstant(Now.AddSeconds(-secondsAgo))));
+    [Fact]
+    public void An_unused_channel_does_not_widen_the_window()
+    {
+        var unused = Arrived("ch1", 1_740, isUnused: true);
+
+        Assert.Equal(0, TakenOver.LossWindowMs([unused], Now));
+        Assert.Equal(56_000, TakenOver.LossWindowMs([unused, Arrived("ch2", 56)], Now));
+    }
+
+    [Fact]
+    public void A_channel_that_is_empty_because_nothing_has_arrived_is_not_unused() =>
+        Assert.Null(TakenOver.Of("ch1", new ReplicateCheckpoint("a", "ch1", 0, 0), isUnused: true).IsUnused);
+
+    private static LastReplicated Arrived(string channel, int secondsAgo, bool isUnused = false) => TakenOver.Of(
+        channel, new ReplicateCheckpoint("a", channel, 7, TimeTicks.FromInstant(Now.AddSeconds(-secondsAgo))), isUnused: isUnused);
 }

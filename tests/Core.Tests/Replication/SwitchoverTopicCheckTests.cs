@@ -5,17 +5,24 @@ namespace Baton.Core.Tests.Replication;
 
 public sealed class SwitchoverTopicCheckTests
 {
+    private static readonly MirrorLink Link = new("b", IsConnected: true, IsEqual: false, LagMs: 20, PartitionsBehind: 1);
+    private static readonly MirrorStatus Status = new(TopicFilter.All, 0, TakesWrites: true, 1, PartitionCount: 3, 0, [Link], []);
+
+    [Fact]
+    public void A_pair_that_mirrors_every_topic_has_no_warning() =>
+        Assert.Equal("3 partitions, 20 ms behind", PlannedSwitchover.CheckTopics(Status, "b").Detail);
+
     [Theory]
-    [InlineData(0, "3 partitions, 20 ms behind")]
-    [InlineData(2, "3 partitions, 20 ms behind; topics that the pair's patterns exclude: 2")]
-    public void A_passed_check_says_how_many_topics_are_excluded(int excluded, string detail)
+    [InlineData("orders*", null, "Not mirrored: payments, and any new topic outside the patterns (orders*).")]
+    [InlineData("*", "pay*", "Not mirrored: payments, and any new topic outside the patterns (all except pay*).")]
+    public void A_passed_check_names_what_is_not_mirrored(string include, string? exclude, string warning)
     {
-        var link = new MirrorLink("b", IsConnected: true, IsEqual: false, LagMs: 20, PartitionsBehind: 1);
-        var status = new MirrorStatus(TopicFilter.All, Epoch: 0, TakesWrites: true, TopicCount: 1, PartitionCount: 3, excluded, [link], []);
+        var status = Status with { Topics = new([include], exclude is null ? [] : [exclude]), Excluded = ["payments"] };
 
         var check = PlannedSwitchover.CheckTopics(status, "b");
 
         Assert.True(check.Passed);
-        Assert.Equal(detail, check.Detail);
+        Assert.Contains(warning, check.Detail, StringComparison.Ordinal);
+        Assert.DoesNotContain("every topic", check.What, StringComparison.Ordinal);
     }
 }
