@@ -1,5 +1,4 @@
 using Baton.Cli.Clusters;
-using Baton.Core.Api;
 using Baton.Core.HttpApi;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Baton.Cli.Clusters;
 using Baton.Cli.Mirror;
 using Baton.Cli.Operations;
+using Baton.Cli.Status;
 using Baton.Cli.Text;
 using Baton.Cli.Witness;
 using Baton.Core.Api;
@@ -288,6 +289,10 @@ internal static class PromoteCommand
             ? Printable.Plain(CommandRules.TakeBackAdvice(other, view.Configuration?.Witness is not null))
             : null;
 
+    // A promoted cluster's configuration has no patterns, but its role keeps them.
+    private static async Task<TopicFilter?> ReadPatternsAsync(Asked asked, ReplicateConfigurationView view, CancellationToken ct) =>
+        view.ForceUpdated ? (await ClusterSight.MirrorAsync(asked.Cluster, view, ct))?.Topics : view.Configuration?.Topics;
+
     private static async Task<PromotionPlan> PlanAsync(
         Asked asked,
         ReplicateConfigurationView configuration,
@@ -318,8 +323,8 @@ internal static class PromoteCommand
         var timeout = asked.Parsed.GetValue(PrimaryTimeout)
             ?? TimeSpan.FromSeconds(asked.Parsed.GetValue(Force) ? ForcedTimeoutSeconds : PrimaryProbe.DefaultTimeoutSeconds);
         var (isGone, finding) = await PrimaryProbe.RunAsync(asked, source, timeout, cancellationToken);
-        var notMirrored =
-            await UnmirroredTopicsReader.DescribeAsync(configuration.Configuration?.Topics, isGone ? null : source, cancellationToken);
+        var patterns = await ReadPatternsAsync(asked, configuration, cancellationToken);
+        var notMirrored = await UnmirroredTopicsReader.DescribeAsync(patterns, isGone ? null : source, cancellationToken);
         var dryRun = PromotionChecks.DryRunAsync(asked.Cluster, configuration, order, cancellationToken);
         var topology = await asked.Cluster.CallAsync(TopologyRoutes.ReadTopology, cancellationToken);
         var (taken, witness, expected) = await dryRun;

@@ -28,6 +28,7 @@ public sealed class UnmirroredWarningTests
         await AssertSaysAsync(cluster, ByPattern, "doctor -c b", $"{Drill} -c b", "promote --dry-run -c b", "promote --yes -c b");
 
         await cluster.B.Client.UntilTimelineSaysAsync("unless `baton rpo` had ended that");
+        await AssertSaysAsync(cluster, ByPattern, "promote --take-back --dry-run -c b");
     });
 
     [Fact]

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Metadata;
 
