@@ -20,11 +20,16 @@ internal static class RepairCommand
 
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only show the damage, and what a repair would do." };
 
+    private static readonly Option<bool> WithoutSecondary = new("--without-secondary")
+    {
+        Description = "Repair channels without a topic even if a secondary cannot be asked for its copy. For one that is lost for good.",
+    };
+
     public static Command Create() => ClusterCommand.Create(
         "repair",
         "Find damaged or missing blobs, and restore their records from a replica or the other cluster. "
         + "Asks before it goes on without records of which there is no copy.",
-        RunAsync, Channel, DryRun, Confirmation.Yes, ClusterCommand.Reason);
+        RunAsync, Channel, DryRun, WithoutSecondary, Confirmation.Yes, ClusterCommand.Reason);
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken ct)
     {
@@ -35,7 +40,8 @@ internal static class RepairCommand
         var report = new RepairReport(asked, names);
 
         asked.Say($"Scanning {names.Count(channel is null ? topology.Channels.Select(c => c.Name) : [channel])}.");
-        var scanning = await asked.Cluster.CallAsync(RecoveryRoutes.ScanLogs.Sending(new ScanLogsRequest(channel)), ct);
+        var request = new ScanLogsRequest(channel, asked.Parsed.GetValue(WithoutSecondary));
+        var scanning = await asked.Cluster.CallAsync(RecoveryRoutes.ScanLogs.Sending(request), ct);
         var scan = await FollowAsync(asked, scanning, ct);
         report.ShowDamage(scan);
 

@@ -8,13 +8,16 @@ namespace Baton.Core.Repair;
 
 /// <summary><c>POST /api/repairs/scan</c>.</summary>
 /// <param name="Channel">The stored name of the only channel to scan. Without it, all are scanned.</param>
-public sealed record ScanLogsRequest(string? Channel = null) : IRequestBody;
+/// <param name="WithoutSecondary">Repair channels without a topic even if a secondary cannot be asked for its copy.</param>
+public sealed record ScanLogsRequest(string? Channel = null, bool WithoutSecondary = false) : IRequestBody;
 
 /// <summary><c>POST /api/nodes/{nodeId}/repair</c>. With an id alone it asks how far the job is. Every request may be repeated.</summary>
 /// <param name="Id">The job, as the caller names it.</param>
 /// <param name="Scan">Starts the job: the channels to scan, which the node leads.</param>
 /// <param name="Apply">After the scan: the channels to repair. This accepts the losses that the scan has reported, and no others.</param>
-public sealed record RepairRequest(string Id, IReadOnlyList<string>? Scan = null, IReadOnlyList<string>? Apply = null) : IRequestBody;
+/// <param name="WithoutSecondary">With a scan: repair channels without a topic even if a secondary cannot be asked for its copy.</param>
+public sealed record RepairRequest(
+    string Id, IReadOnlyList<string>? Scan = null, IReadOnlyList<string>? Apply = null, bool WithoutSecondary = false) : IRequestBody;
 
 /// <summary>What a scan has found or a repair has done, in an operation or in one node's job.</summary>
 /// <param name="Running">It scans or repairs.</param>

@@ -25,6 +25,9 @@ public sealed record RepairProgress(IReadOnlyList<string> Pending)
     /// <summary>The damage that the operator has seen and confirmed; null in a scan.</summary>
     public IReadOnlyList<ChannelRepair>? Confirmed { get; init; }
 
+    /// <inheritdoc cref="ScanLogsRequest.WithoutSecondary"/>
+    public bool WithoutSecondary { get; init; }
+
     /// <summary>How many rounds have begun. A repair continues the last jobs of its scan as round 0.</summary>
     public int Round { get; init; }
 
@@ -53,6 +56,7 @@ public sealed record RepairProgress(IReadOnlyList<string> Pending)
         var repair = new RepairProgress([.. chosen.Select(r => r.Channel)])
         {
             Confirmed = damaged,
+            WithoutSecondary = WithoutSecondary,
             ConfigurationVersion = ConfigurationVersion,
             View = View,
         };

@@ -83,7 +83,8 @@ internal sealed class AdvanceRepair(
         if (RepairIds.IsScan(input.OperationId))
         {
             var state = (await states.ReadAsync(ct)).State;
-            return new RepairProgress(input.Channel is { } channel ? [channel] : [.. state.Channels.Keys.Order(StringComparer.Ordinal)]);
+            string[] channels = input.Channel is { } channel ? [channel] : [.. state.Channels.Keys.Order(StringComparer.Ordinal)];
+            return new RepairProgress(channels) { WithoutSecondary = input.WithoutSecondary };
         }
 
         var scanId = RepairIds.ScanOf(input.OperationId);

@@ -77,7 +77,7 @@ internal sealed class LeaderJobs(
             return Wait(progress, [new JobResult(new NodeJob(jobId, "", progress.Pending), Failure: reason)], LongTimeout);
         }
 
-        var results = await Task.WhenAll(jobs.Select(job => StartAsync(head, job, state, ct)));
+        var results = await Task.WhenAll(jobs.Select(job => StartAsync(head, progress, job, state, ct)));
         var started = results.Where(result => result.View is not null).Select(result => result.Job).ToList();
         return started.Count > 0 ? new(progress.Begin(started, version)) : Wait(progress, results, LeaderTimeoutOf(progress));
     }
@@ -89,7 +89,8 @@ internal sealed class LeaderJobs(
         .ThenBy(head => head.Id, StringComparer.Ordinal)
         .FirstOrDefault()?.Id;
 
-    private async Task<JobResult> StartAsync(OperationHead head, NodeJob job, ClusterState state, CancellationToken ct)
+    private async Task<JobResult> StartAsync(
+        OperationHead head, RepairProgress progress, NodeJob job, ClusterState state, CancellationToken ct)
     {
         if (!state.Nodes.ContainsKey(job.NodeId))
         {
@@ -98,7 +99,8 @@ internal sealed class LeaderJobs(
 
         try
         {
-            return new(job, await SendAsync(head, job, state, new RepairRequest(job.Id, Scan: job.Channels), ct));
+            var request = new RepairRequest(job.Id, Scan: job.Channels, WithoutSecondary: progress.WithoutSecondary);
+            return new(job, await SendAsync(head, job, state, request, ct));
         }
         catch (NodeCallException e)
         {

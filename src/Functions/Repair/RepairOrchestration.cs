@@ -5,7 +5,8 @@ namespace Baton.Functions.Repair;
 /// <summary>The operation of a scan or a repair.</summary>
 /// <param name="OperationId">It tells which of the two: <see cref="Core.Repair.RepairIds"/>.</param>
 /// <param name="Channel">The only channel to scan; null for all.</param>
-internal sealed record RepairInput(string OperationId, string? Channel = null)
+/// <param name="WithoutSecondary">Of a scan. Its repair takes it from the scan's progress.</param>
+internal sealed record RepairInput(string OperationId, string? Channel = null, bool WithoutSecondary = false)
 {
     /// <summary>Since when this attempt has only waited.</summary>
     public DateTimeOffset? WaitingSince { get; init; }

@@ -27,7 +27,7 @@ internal sealed class RepairStart(
             throw new ApiException(ApiErrorCode.NotFound, $"There is no channel '{Names.Shown(channel)}'.");
         }
 
-        return await StartAsync(request, client, new RepairInput(RepairIds.OfScan(ids.NewGuid()), body.Channel));
+        return await StartAsync(request, client, new RepairInput(RepairIds.OfScan(ids.NewGuid()), body.Channel, body.WithoutSecondary));
     }
 
     /// <summary><c>POST /api/repairs/{id}/confirm</c>.</summary>

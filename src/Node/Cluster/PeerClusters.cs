@@ -90,8 +90,12 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IDi
 
     /// <summary>The response of the first node of <paramref name="peer"/> that gives one.</summary>
     /// <exception cref="PeerException">None does.</exception>
-    public Task<T> AskAnyNodeAsync<T>(MirrorPeer peer, HttpRoute<T> route, CancellationToken ct) => new NodeSearch<T>(
-        peer.ClusterId, Of(peer), (node, token) => CallAsync(peer, node, route, ShortTimeout, token), () => NodesAsync(peer), time)
+    public Task<T> AskAnyNodeAsync<T>(MirrorPeer peer, HttpRoute<T> route, CancellationToken ct) =>
+        AskAnyNodeAsync(peer, route, ShortTimeout, ct);
+
+    /// <inheritdoc cref="AskAnyNodeAsync{T}(MirrorPeer, HttpRoute{T}, CancellationToken)"/>
+    public Task<T> AskAnyNodeAsync<T>(MirrorPeer peer, HttpRoute<T> route, TimeSpan timeout, CancellationToken ct) => new NodeSearch<T>(
+        peer.ClusterId, Of(peer), (node, token) => CallAsync(peer, node, route, timeout, token), () => NodesAsync(peer), time)
         .RunAsync(ct);
 
     /// <summary>A call that may take long. It ends early if the route names another metadata leader meanwhile.</summary>

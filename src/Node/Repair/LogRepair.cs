@@ -16,7 +16,7 @@ internal sealed class LogRepair(RecordSources sources, MetadataRepair metadata, 
     private const string LastResort = "Undelete the blob and run the repair again.";
 
     /// <exception cref="InvalidDataException">It cannot be repaired.</exception>
-    public async Task<(RepairPlan Plan, ChannelRepair Report)> ScanAsync(LogRemains remains, CancellationToken ct)
+    public async Task<(RepairPlan Plan, ChannelRepair Report)> ScanAsync(LogRemains remains, bool withoutSecondary, CancellationToken ct)
     {
         var snapshot = await remains.ReadStateAsync(ct);
         if (MetadataChannel.Is(remains.Manifest.Channel))
@@ -24,7 +24,7 @@ internal sealed class LogRepair(RecordSources sources, MetadataRepair metadata, 
             return await ScanMetadataAsync(remains, snapshot, ct);
         }
 
-        var plan = new RepairPlan(sources);
+        var plan = new RepairPlan(sources, withoutSecondary);
         return (plan, await plan.ScanAsync(remains, Decode(remains, snapshot).Machine, ct));
     }
 

@@ -20,8 +20,8 @@ internal sealed record RecordSource(string Name, bool IsReplica, Func<long, LogE
 
 /// <summary>Finds the places from which a channel's records can be restored.</summary>
 /// <remarks>
-/// A secondary follows its primary's repair, and so drops what the repair has given up. So a primary's repair fails with
-/// <see cref="InvalidDataException"/> where a secondary cannot be asked.
+/// A primary's repair fails with <see cref="InvalidDataException"/> where a secondary cannot be asked. The operator can waive that only for
+/// channels without a topic: the secondary keeps its copy of those, while it drops whatever else the repair has given up.
 /// </remarks>
 internal sealed class RecordSources(ICluster cluster, OwnNodes nodes, PeerClusters peers, MirrorRole role, CatchUpAsync catchUp)
 {
@@ -34,7 +34,7 @@ internal sealed class RecordSources(ICluster cluster, OwnNodes nodes, PeerCluste
         role.Mirror is PairRole.Secondary && role.PlaceOf(channel).Kind == ChannelKind.Mirrored;
 
     /// <summary>Every node, since the leader and former replicas keep their files too; then the other clusters.</summary>
-    public async Task<List<RecordSource>> OfAsync(string channel, CancellationToken ct)
+    public async Task<List<RecordSource>> OfAsync(string channel, bool withoutSecondary, CancellationToken ct)
     {
         List<RecordSource> sources =
         [
@@ -47,7 +47,7 @@ internal sealed class RecordSources(ICluster cluster, OwnNodes nodes, PeerCluste
                 $"cluster {peer.ClusterId}", IsReplica: false, (from, through, token) => ReadAsync(peer, place, from, through, token))));
         }
 
-        return [.. sources, .. await ReplicatedCopiesAsync(channel, ct)];
+        return [.. sources, .. await ReplicatedCopiesAsync(channel, withoutSecondary, ct)];
     }
 
     /// <summary>Call it once before a scan. A follower takes a moment to load repaired metadata, which names a partition's topic.</summary>
@@ -88,8 +88,7 @@ internal sealed class RecordSources(ICluster cluster, OwnNodes nodes, PeerCluste
         return copies.Where(secondary => secondary.Metadata is not null).MaxBy(secondary => secondary.Cut?.At);
     }
 
-    // A secondary keeps such a copy whatever the repair gives up. So one that cannot be asked is only reported.
-    private async Task<List<RecordSource>> ReplicatedCopiesAsync(string channel, CancellationToken ct)
+    private async Task<List<RecordSource>> ReplicatedCopiesAsync(string channel, bool withoutSecondary, CancellationToken ct)
     {
         if (role.Mirror is not { Secondaries: [_, ..] secondaries } || role.PlaceOf(channel).Kind is ChannelKind.Mirrored)
         {
@@ -103,15 +102,34 @@ internal sealed class RecordSources(ICluster cluster, OwnNodes nodes, PeerCluste
                let peerChannel = ChannelMapping.Target(configuration, role.ClusterId, peer.ClusterId, channel)
                where peerChannel is not null
                let copy = new ReplicatedCopy(peers, peer, peerChannel, role.ClusterId, channel)
-               select new RecordSource($"cluster {peer.ClusterId}", IsReplica: false, copy.ReadAsync) { HasCommitTicks = true },
+               select SourceOf(peer, copy),
         ];
+
+        RecordSource SourceOf(MirrorPeer peer, ReplicatedCopy copy) =>
+            new($"cluster {peer.ClusterId}", IsReplica: false, (from, through, token) => AskAsync(peer, copy, from, through, token))
+            {
+                HasCommitTicks = true,
+            };
+
+        async Task<CopiedRecord[]> AskAsync(MirrorPeer peer, ReplicatedCopy copy, long fromLsn, LogEnd through, CancellationToken token)
+        {
+            try
+            {
+                return await copy.ReadAsync(fromLsn, through, token);
+            }
+            catch (PeerException e) when (IsPrimary && !withoutSecondary)
+            {
+                throw await RefusalAsync(peer, e, token);
+            }
+        }
     }
 
     // A detach travels on the configuration's channels, which the same damage may have closed.
     private async Task<InvalidDataException> RefusalAsync(MirrorPeer peer, PeerException cause, CancellationToken ct)
     {
         var channels = (await cluster.ReplicateConfigurationAsync(ct))?.Find(role.ClusterId)?.PChannels ?? [];
-        var commands = channels.Select(channel => $"`baton repair {channel}`").Append($"`baton detach {peer.ClusterId} --gone`");
+        var repairs = channels.Select(channel => $"`baton repair {channel} --without-secondary`");
+        var commands = repairs.Append($"`baton detach {peer.ClusterId} --gone`");
         return new InvalidDataException(
             $"Cluster {peer.ClusterId} may have what is lost here, and cannot be asked: {cause.Message.TrimEnd('.')}. "
             + $"Start, upgrade or repair {peer.ClusterId}, and run this repair again. "

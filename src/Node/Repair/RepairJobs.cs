@@ -64,7 +64,7 @@ internal sealed partial class RepairJobs(
                 var stop = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
                 var started = _job = new Job(request.Id, stop, newTransactionRepair());
                 string[] names = [.. scan.Distinct(StringComparer.Ordinal)];
-                started.Run(names, ct => ScanAsync(started, names, ct));
+                started.Run(names, ct => ScanAsync(started, names, request.WithoutSecondary, ct));
             }
 
             if (_job is not { } job || job.Id != request.Id)
@@ -102,7 +102,7 @@ internal sealed partial class RepairJobs(
         }
     }
 
-    private Task ScanAsync(Job job, IReadOnlyList<string> names, CancellationToken ct)
+    private Task ScanAsync(Job job, IReadOnlyList<string> names, bool withoutSecondary, CancellationToken ct)
     {
         var opening = OpenAsync();
         return ForEachAsync(job, names, async channel =>
@@ -110,7 +110,7 @@ internal sealed partial class RepairJobs(
             ct.ThrowIfCancellationRequested();
             if (await (await opening)(channel) is { } remains)
             {
-                var (plan, report) = await logs.ScanAsync(remains, ct);
+                var (plan, report) = await logs.ScanAsync(remains, withoutSecondary, ct);
                 report = await job.Transactions.PlanAsync(plan, report, ct);
                 scanned.Note(channel, report.Damage is [var first, ..] ? first : null);
                 if (report.Damage.Count == 0 && await WhyNewTermAsync(remains, ct) is { } reason)

@@ -10,7 +10,7 @@ using Baton.Storage.Wal.Repair;
 namespace Baton.Node.Repair;
 
 /// <summary>What a scan of one whole log found. Carrying it out reads only the damaged parts and the end again.</summary>
-internal sealed class RepairPlan(RecordSources sources)
+internal sealed class RepairPlan(RecordSources sources, bool withoutSecondary = false)
 {
     private readonly Dictionary<(bool IsCompacted, long FirstLsn), (long Tick, IReadOnlyList<EpochStart> Epochs)> _damagedParts = [];
     private readonly List<RestoredRange> _restored = [];
@@ -40,7 +40,8 @@ internal sealed class RepairPlan(RecordSources sources)
 
     public async Task<ChannelRepair> ScanAsync(LogRemains remains, ChannelMachine state, CancellationToken ct)
     {
-        var (log, gaps, manifest) = (new RestoredLog(remains, state, sources), new GapPlanner(state), remains.Manifest);
+        var log = new RestoredLog(remains, state, sources, withoutSecondary);
+        var (gaps, manifest) = (new GapPlanner(state), remains.Manifest);
         _deleted = new DeletedKeys(remains, state);
         var endBytes = 0L;
         foreach (var part in remains.Parts)
@@ -88,7 +89,7 @@ internal sealed class RepairPlan(RecordSources sources)
     /// <exception cref="InvalidDataException">It would lose something that the scan has not reported.</exception>
     public async Task<long> WriteAsync(LogRewrite rewrite, ChannelMachine state, CancellationToken ct)
     {
-        var (log, firstLsn) = (new RestoredLog(rewrite.Remains, state, sources), 0L);
+        var (log, firstLsn) = (new RestoredLog(rewrite.Remains, state, sources, withoutSecondary), 0L);
         var replacements = _gaps.Replacements();
         rewrite.RemovedTombstoneLsn = _deleted.RemovedTombstoneLsn;
         foreach (var part in rewrite.Remains.Parts)

@@ -76,7 +76,8 @@ internal sealed class ReplicatedCopy(PeerClusters peers, MirrorPeer peer, string
         for (long? nextLsn = 1; nextLsn is { } searchFromLsn;)
         {
             var request = new ReplicatedRecordsRequest(clusterId, channel, range, searchFromLsn);
-            var page = await peers.AskAnyNodeAsync(peer, PeerRoutes.ReadReplicated.At(peerChannel).Sending(request), ct);
+            var route = PeerRoutes.ReadReplicated.At(peerChannel).Sending(request);
+            var page = await peers.AskAnyNodeAsync(peer, route, PeerClusters.LongTimeout, ct);
             records.AddRange(page.Records);
             nextLsn = page.NextLsn > searchFromLsn ? page.NextLsn : null;
         }

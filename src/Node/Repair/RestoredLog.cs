@@ -20,7 +20,7 @@ namespace Baton.Node.Repair;
 internal sealed record LogPiece(long Term, LsnRange Range, WalBatch? Batch = null, RecordSource? Source = null, bool IsSkip = false);
 
 /// <summary>A log with every LSN accounted for: read from storage, restored from a copy, or lost. One caller at a time.</summary>
-internal sealed class RestoredLog(LogRemains remains, ChannelMachine state, RecordSources sources)
+internal sealed class RestoredLog(LogRemains remains, ChannelMachine state, RecordSources sources, bool withoutSecondary)
 {
     /// <summary>
     /// Skipped after an unknown end, so that no LSN is used twice. It exceeds the bytes of an open segment and the unflushed batches, at
@@ -119,7 +119,7 @@ internal sealed class RestoredLog(LogRemains remains, ChannelMachine state, Reco
     {
         (RecordSource Source, List<WalEntry> Entries)? best = null;
         var end = new LogEnd(throughLsn ?? ExactNumbers.End - 1, 0, Epochs);
-        _sources ??= await sources.OfAsync(Channel, ct);
+        _sources ??= await sources.OfAsync(Channel, withoutSecondary, ct);
 
         // A replica has values that compaction has removed. A primary has no end to read to.
         var asksClusters = throughLsn is not null || !sources.IsMirrorOfPrimary(Channel);

@@ -1,4 +1,5 @@
 using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
@@ -126,6 +127,64 @@ public sealed class PairRepairTests
     });
 
     [Fact]
+    public Task A_channel_without_a_topic_waits_for_a_slow_secondary() => RunWithPlainMessagesAsync(async pair =>
+    {
+        await pair.Cluster.A.CrashAndLoseAsync("a-ch0");
+        foreach (var node in pair.Cluster.B.Nodes)
+        {
+            Tap.Intercept(node, "POST /replicated", async (http, next) =>
+            {
+                await Task.Delay(TimeSpan.FromSeconds(10), pair.Cluster.Test, http.RequestAborted);
+                await next(http);
+            });
+        }
+
+        await pair.Cluster.ExpectAsync("repair --yes -c a");
+
+        Assert.Equal("first second", await pair.Primary.TextsAsync("a-ch0"));
+    });
+
+    [Theory]
+    [InlineData("repair --yes -c a")]
+    [InlineData("repair a-ch0 --yes -c a")]
+    public Task A_channel_without_a_topic_is_not_repaired_while_the_secondary_is_away(string repair) =>
+        RunWithPlainMessagesAsync(async pair =>
+        {
+            var startSecondary = pair.Cluster.B.LoseUntilReleased();
+            await pair.Cluster.A.CrashAndLoseAsync("a-ch0");
+
+            await pair.Cluster.ExpectAsync(repair, 1, "`baton repair a-ch0 --without-secondary`");
+            startSecondary();
+            await pair.Cluster.ExpectEventuallyAsync(repair);
+
+            Assert.Equal("first second", await pair.Primary.TextsAsync("a-ch0"));
+        });
+
+    [Fact]
+    public Task A_repair_without_the_secondary_still_takes_its_copy_if_it_responds() => RunWithPlainMessagesAsync(async pair =>
+    {
+        await pair.Cluster.A.CrashAndLoseAsync("a-ch0");
+
+        await pair.Cluster.ExpectAsync("repair --without-secondary --yes -c a");
+
+        Assert.Equal("first second", await pair.Primary.TextsAsync("a-ch0"));
+    });
+
+    [Fact]
+    public Task A_partition_is_not_repaired_without_the_secondary() => RunAsync(hasRpoZero: true, async pair =>
+    {
+        await pair.Cluster.FlushJournalsAsync();
+        var startSecondary = pair.Cluster.B.LoseUntilReleased();
+        await pair.Cluster.A.CrashAndLoseAsync("late-0");
+
+        await pair.Cluster.ExpectAsync("repair --without-secondary --yes -c a", 1, "Start, upgrade or repair b");
+        startSecondary();
+        await pair.Cluster.ExpectEventuallyAsync("repair --yes -c a");
+
+        await AssertWholeAsync(pair);
+    });
+
+    [Fact]
     public Task A_deleted_topic_is_repaired_once_it_is_restored() => RunAsync(hasRpoZero: false, async pair =>
     {
         await pair.Primary.AppendAsync("late-0", "unflushed");
@@ -156,6 +215,14 @@ public sealed class PairRepairTests
 
             Assert.InRange((pair.Cluster.Now - beganAt).TotalSeconds, 0, 45);
         }
+    });
+
+    private static Task RunWithPlainMessagesAsync(Func<Pair, Task> test) => Pair.RunAsync(Pair.Plan, async pair =>
+    {
+        await pair.Cluster.ExpectAsync("rpo 0 --yes -c a");
+        await pair.Primary.AppendAsync("a-ch0", "first", "second");
+        await pair.Cluster.FlushJournalsAsync();
+        await test(pair);
     });
 
     private static Task RunAsync(bool hasRpoZero, Func<Pair, Task> test) => Pair.RunAsync(Pair.Plan, async pair =>
