@@ -2,7 +2,7 @@
 openapi: '3.1.2'
 info:
   title: Baton
-  description: "Every path of the control plane, the nodes and the gateway. [HTTP API](reference/http-api.md) explains them.\n\n- Paths below `/api` belong to the control plane. The others belong to a node, a gateway or both, as their `servers` say.\n  Clients use the gateway.\n- LSNs, terms, time ticks and broadcast ids are integers of at least 1 and below 2^53.\n- Fields that are not `required` may be omitted from a request. A response omits fields without a value.\n- A write rejects unknown query parameters with 400. A read ignores them, and the response header\n  `X-Baton-Ignored-Query` lists them.\n- A JSON body may have the type `application/json`, `text/json` or any that ends with `+json`.\n- Each body, list and number states its own limits. [Limits](reference/limits.md) has the limits of a whole\n  process, such as bodies in flight.\n"
+  description: "Every path of the control plane, the nodes and the gateway. [HTTP API](reference/http-api.md) explains them.\n\n- Paths below `/api` belong to the control plane. The others belong to a node, a gateway or both, as their `servers` say.\n  Clients use the gateway.\n- An operation with `x-baton-token-right` also takes an access token instead of a key. Replace `/api/` in its path by\n  `/api/bearer/`, and send `Authorization: Bearer TOKEN`. `read` needs a role of `Oidc:Readers` or `Oidc:Operators`, and\n  `operate` one of `Oidc:Operators`.\n- LSNs, terms, time ticks and broadcast ids are integers of at least 1 and below 2^53.\n- Fields that are not `required` may be omitted from a request. A response omits fields without a value.\n- A write rejects unknown query parameters with 400. A read ignores them, and the response header\n  `X-Baton-Ignored-Query` lists them.\n- A JSON body may have the type `application/json`, `text/json` or any that ends with `+json`.\n- Each body, list and number states its own limits. [Limits](reference/limits.md) has the limits of a whole\n  process, such as bodies in flight.\n"
   license:
     name: MIT
     identifier: MIT
@@ -47,6 +47,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   /api/route:
     get:
       tags:
@@ -83,6 +84,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   /api/gateway/route:
     get:
       tags:
@@ -157,6 +159,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: operate
   '/api/channels/{name}/move':
     post:
       tags:
@@ -189,6 +192,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: operate
   /api/rebalance:
     post:
       tags:
@@ -226,6 +230,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: operate
     delete:
       tags:
         - clusters
@@ -243,6 +248,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: operate
   /api/release/require:
     post:
       tags:
@@ -282,6 +288,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
     delete:
       tags:
         - clusters
@@ -298,6 +305,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
   /api/topics/channels:
     post:
       tags:
@@ -400,6 +408,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
   '/api/nodes/{nodeId}/heartbeat':
     post:
       tags:
@@ -466,6 +475,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: operate
   '/api/gateway/nodes/{nodeId}/failed':
     post:
       tags:
@@ -526,6 +536,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: operate
     delete:
       tags:
         - clusters
@@ -548,6 +559,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: operate
   /api/replicate-configuration:
     get:
       tags:
@@ -565,6 +577,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
     put:
       tags:
         - clusters
@@ -602,6 +615,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
   /api/replication/route:
     get:
       tags:
@@ -667,6 +681,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
     put:
       tags:
         - clusters
@@ -691,6 +706,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
     delete:
       tags:
         - clusters
@@ -708,6 +724,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
   /api/cdc-tasks:
     get:
       tags:
@@ -735,6 +752,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   '/api/cdc-tasks/{channel}/{targetCluster}/report':
     post:
       tags:
@@ -851,6 +869,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
   /api/mirror:
     get:
       tags:
@@ -875,6 +894,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   /api/mirror/sync-topics:
     post:
       tags:
@@ -899,6 +919,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
   /api/mirror/suspended:
     put:
       tags:
@@ -923,6 +944,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
   /api/mirror/confirm-primary:
     post:
       tags:
@@ -940,6 +962,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
   /api/mirror/probe:
     post:
       tags:
@@ -964,6 +987,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: operate
   /api/salvage:
     get:
       tags:
@@ -981,6 +1005,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   /api/topics/restore:
     post:
       tags:
@@ -1019,6 +1044,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
   /api/restores:
     get:
       tags:
@@ -1036,6 +1062,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   '/api/restores/{id}':
     get:
       tags:
@@ -1060,6 +1087,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   '/api/restores/{id}/cancel':
     post:
       tags:
@@ -1084,6 +1112,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
   '/api/restores/{id}/undo':
     post:
       tags:
@@ -1120,6 +1149,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
   '/api/channels/{name}/past':
     get:
       tags:
@@ -1157,6 +1187,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   '/api/operations/{id}':
     get:
       tags:
@@ -1180,6 +1211,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   /api/operations:
     get:
       tags:
@@ -1216,6 +1248,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   /api/timeline:
     get:
       tags:
@@ -1245,6 +1278,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   /api/probes:
     post:
       tags:
@@ -1263,6 +1297,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: operate
   '/api/probes/{id}':
     get:
       tags:
@@ -1287,6 +1322,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   /api/queues:
     get:
       tags:
@@ -1306,6 +1342,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   '/api/queues/{name}/dead-letters':
     delete:
       tags:
@@ -1332,6 +1369,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: operate
   /api/status:
     get:
       tags:
@@ -1383,6 +1421,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   /api/status/service:
     get:
       tags:
@@ -1400,6 +1439,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   /api/status/lag:
     get:
       tags:
@@ -1417,6 +1457,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   /api/status/topics:
     get:
       tags:
@@ -1467,6 +1508,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   /api/status/topic:
     get:
       tags:
@@ -1508,6 +1550,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   /api/status/groups:
     get:
       tags:
@@ -1557,6 +1600,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   /api/status/group:
     get:
       tags:
@@ -1598,6 +1642,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   /api/health:
     get:
       tags:
@@ -1614,6 +1659,7 @@ paths:
                 $ref: '#/components/schemas/HealthView'
         default:
           $ref: '#/components/responses/Problem'
+      x-baton-token-right: read
     head:
       tags:
         - status
@@ -1624,6 +1670,7 @@ paths:
           description: Healthy.
         default:
           description: Unhealthy.
+      x-baton-token-right: read
   /api/health/primary:
     get:
       tags:
@@ -1640,6 +1687,7 @@ paths:
                 $ref: '#/components/schemas/HealthView'
         default:
           $ref: '#/components/responses/Problem'
+      x-baton-token-right: read
     head:
       tags:
         - status
@@ -1650,6 +1698,7 @@ paths:
           description: The cluster accepts writes.
         default:
           description: The cluster does not accept writes.
+      x-baton-token-right: read
   '/api/nodes/{nodeId}/drill':
     post:
       tags:
@@ -1692,6 +1741,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
   '/api/drills/{drillId}':
     put:
       tags:
@@ -1722,6 +1772,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: operate
   /api/broadcasts:
     get:
       tags:
@@ -1751,6 +1802,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
     post:
       tags:
         - broadcasts
@@ -1781,6 +1833,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: operate
   '/api/broadcasts/{id}':
     get:
       tags:
@@ -1806,6 +1859,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   '/api/broadcasts/{id}/acks':
     post:
       tags:
@@ -1861,6 +1915,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
   '/api/repairs/{id}/confirm':
     post:
       tags:
@@ -1885,6 +1940,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
   '/api/repairs/{id}':
     get:
       tags:
@@ -1908,6 +1964,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   '/api/nodes/{nodeId}/repair':
     post:
       tags:
@@ -1937,6 +1994,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - adminKey: [ ]
+      x-baton-token-right: operate
   /api/recovery/assignments:
     post:
       tags:
@@ -1962,6 +2020,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: operate
   /api/recovery/replicas:
     get:
       tags:
@@ -1986,6 +2045,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   /api/recovery/log:
     get:
       tags:
@@ -2024,6 +2084,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: read
   '/api/recovery/channels/{channel}/replicas/{nodeId}/session':
     delete:
       tags:
@@ -2057,6 +2118,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - functionKey: [ ]
+      x-baton-token-right: operate
   '/topics/{topic}/partitions/{partition}/messages':
     get:
       tags:
@@ -2946,7 +3008,7 @@ paths:
       tags:
         - catalogue
       summary: Sets the offsets of a group that has no members.
-      description: '409 if it has members, or if an `ifOffset` does not hold.'
+      description: '409 if it has members, or if an `ifOffset` does not hold. A user needs Read on the topics and the group, and Delete on the group to delete an offset.'
       operationId: resetOffsets
       parameters:
         - name: X-Baton-Producer
@@ -2971,6 +3033,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - clientSecret: [ ]
+        - user: [ ]
     servers:
       - url: http://127.0.0.1:7200
         description: gateway
@@ -3000,6 +3063,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - clientSecret: [ ]
+        - user: [ ]
     servers:
       - url: http://127.0.0.1:7200
         description: gateway
@@ -3552,7 +3616,7 @@ paths:
       tags:
         - catalogue
       summary: 'All users with their verifiers, and all ACLs.'
-      description: For the superuser only. Without `since` the metadata leader responds.
+      description: A user needs Describe on the cluster. Only a superuser gets salts and keys. Without `since` the metadata leader responds.
       operationId: readUsers
       parameters:
         - name: since
@@ -3584,6 +3648,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - clientSecret: [ ]
+        - user: [ ]
     servers:
       - url: http://127.0.0.1:7200
         description: gateway
@@ -3669,6 +3734,95 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/MirrorRoleView'
+        default:
+          $ref: '#/components/responses/Problem'
+      security:
+        - clientSecret: [ ]
+        - user: [ ]
+    servers:
+      - url: http://127.0.0.1:7200
+        description: gateway
+      - url: http://127.0.0.1:7301
+        description: node
+  /metadata/login:
+    get:
+      tags:
+        - catalogue
+      summary: 'Returns who the caller is, and which cluster is the primary.'
+      description: It needs no right. Kafka's Metadata tells every user as much.
+      operationId: readLogin
+      parameters:
+        - name: names
+          in: query
+          description: 'Kafka names of topics, separated by commas.'
+          schema:
+            type: string
+      responses:
+        '200':
+          description: The caller and the cluster.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/LoginView'
+        default:
+          $ref: '#/components/responses/Problem'
+      security:
+        - clientSecret: [ ]
+        - user: [ ]
+    servers:
+      - url: http://127.0.0.1:7200
+        description: gateway
+      - url: http://127.0.0.1:7301
+        description: node
+  /metadata/check-rights:
+    post:
+      tags:
+        - catalogue
+      summary: 'Checks the caller''s own rights, and changes nothing.'
+      description: 'The 403 names the missing rights, and the command that grants them.'
+      operationId: checkRights
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CheckRightsRequest'
+        required: true
+      responses:
+        '200':
+          description: The caller has all of them.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/CheckRightsResponse'
+        default:
+          $ref: '#/components/responses/Problem'
+      security:
+        - clientSecret: [ ]
+        - user: [ ]
+    servers:
+      - url: http://127.0.0.1:7200
+        description: gateway
+      - url: http://127.0.0.1:7301
+        description: node
+  /metadata/lag:
+    get:
+      tags:
+        - catalogue
+      summary: Returns the part of `/status/lag` whose groups and topics the caller may describe.
+      operationId: readVisibleLag
+      parameters:
+        - name: group
+          in: query
+          description: 'Only this group, with each partition.'
+          schema:
+            type: string
+      responses:
+        '200':
+          description: The result.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/LagReport'
         default:
           $ref: '#/components/responses/Problem'
       security:
@@ -3853,6 +4007,7 @@ paths:
       tags:
         - status
       summary: Returns the lag of consumer groups.
+      description: A user needs Describe on the cluster.
       operationId: readLag
       parameters:
         - name: group
@@ -3871,6 +4026,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - clientSecret: [ ]
+        - user: [ ]
     servers:
       - url: http://127.0.0.1:7200
         description: gateway
@@ -4170,6 +4326,7 @@ paths:
       tags:
         - status
       summary: The lag of consumer groups in Prometheus' text format.
+      description: A user needs Describe on the cluster.
       operationId: readLagMetrics
       responses:
         '200':
@@ -4180,6 +4337,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - clientSecret: [ ]
+        - user: [ ]
     servers:
       - url: http://127.0.0.1:7200
         description: gateway
@@ -4208,6 +4366,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - clientSecret: [ ]
+        - user: [ ]
     servers:
       - url: http://127.0.0.1:7200
         description: gateway
@@ -4359,7 +4518,7 @@ paths:
       tags:
         - status
       summary: Metrics in Prometheus' text format.
-      description: A node requires the client secret. A gateway requires it if `Gateway:AnonymousMetrics` is false.
+      description: A user needs Describe on the cluster. A gateway on loopback needs no login with `Gateway:AnonymousMetrics`.
       operationId: readMetrics
       responses:
         '200':
@@ -4370,6 +4529,7 @@ paths:
           $ref: '#/components/responses/Problem'
       security:
         - clientSecret: [ ]
+        - user: [ ]
         - { }
     servers:
       - url: http://127.0.0.1:7200
@@ -6824,6 +6984,9 @@ components:
         isFailback:
           type: boolean
           description: A primary that knew it was replaced has sent it. A successor whose promotion is not stored yet must begin an epoch.
+        order:
+          description: 'Who requested it at the sending cluster, for the timelines of all that apply it. Absent before 0.11.0.'
+          $ref: '#/components/schemas/OrderNote'
       description: 'A change of the replicate configuration, as a message.'
     AppendRequest:
       required:
@@ -7016,6 +7179,19 @@ components:
           description: 'The replicas that should get a session, as node id and kind of recovery.'
       additionalProperties: false
       description: Body of `POST /api/recovery/assignments`.
+    AuthorNote:
+      required:
+        - resource
+        - by
+      type: object
+      properties:
+        resource:
+          type: string
+          description: 'The topic, group, user, ACL or quota.'
+        by:
+          type: string
+          description: 'The principal, as the primary''s timeline names it.'
+      description: 'Tells a secondary, for its timeline, who has changed something at the primary.'
     BarrierPart:
       required:
         - channel
@@ -7893,6 +8069,28 @@ components:
             $ref: '#/components/schemas/MissingRecords'
           description: Records permanently missing from this cluster or from its targets; absent if there are none.
       description: A channel of a topology.
+    CheckRightsRequest:
+      required:
+        - rights
+      type: object
+      properties:
+        rights:
+          maxItems: 100
+          type: array
+          items:
+            $ref: '#/components/schemas/NamedRight'
+          description: The rights.
+      additionalProperties: false
+      description: '`POST /metadata/check-rights`: the rights that the caller is about to need.'
+    CheckRightsResponse:
+      required:
+        - name
+      type: object
+      properties:
+        name:
+          type: string
+          description: The caller's name.
+      description: The caller has all of the rights.
     ClassicMember:
       required:
         - sessionTimeoutMs
@@ -8513,7 +8711,7 @@ components:
             - sha256
             - sha512
           type: string
-          description: 'Null removes the user and its ACLs. Otherwise only this verifier goes, and the user with its last one; its ACLs stay, as in Kafka.'
+          description: 'Null removes the user and its ACLs. Otherwise this verifier goes, and the other too unless it has `sessionIds`. The user goes with its last verifier, and its ACLs stay, as in Kafka.'
       additionalProperties: false
       description: 'Removes a user with its ACLs, or only its verifier of one mechanism.'
     DeletedMessages:
@@ -10034,6 +10232,49 @@ components:
             $ref: '#/components/schemas/EpochStart'
           description: 'Its epochs, oldest first.'
       description: 'Where a partition''s log ends, and by which epochs it got there: enough to tell how far two logs are the same.'
+    LoginView:
+      required:
+        - name
+        - isSuperuser
+        - clusterId
+        - primary
+        - secondaries
+        - mirrored
+      type: object
+      properties:
+        name:
+          type: string
+          description: 'The caller: a user''s name, `oid:ID` for a token, or `superuser` for the client secret.'
+        isSuperuser:
+          type: boolean
+          description: No ACL applies to the caller.
+        clusterId:
+          type: string
+          description: This cluster.
+        primary:
+          type: string
+          description: The cluster that takes its writes. A detached cluster names itself.
+        secondaries:
+          type: array
+          items:
+            type: string
+          description: The clusters that mirror this one.
+        mirrored:
+          type: array
+          items:
+            type: string
+          description: Those of the query's topics that the pair's patterns match.
+        lineage:
+          type: string
+          description: 'The same in both clusters of a pair, and in no other pair. Absent in a cluster that was never paired.'
+          format: uuid
+        isSuperseded:
+          type: boolean
+          description: The primary was promoted in this cluster's place.
+        promotedFrom:
+          type: string
+          description: The cluster in whose place this one was promoted.
+      description: '`GET /metadata/login`: who the caller is, and which cluster of a pair this is.'
     LsnRange:
       required:
         - firstLsn
@@ -10815,6 +11056,9 @@ components:
           type: integer
           description: See `BroadcastId`.
           format: int64
+        promotionAuthor:
+          type: string
+          description: See `Author`.
         epoch:
           type: integer
           description: See `Epoch`.
@@ -11189,6 +11433,41 @@ components:
             type: integer
             format: int32
       description: 'Some partitions of one topic, by its Kafka name.'
+    NamedRight:
+      required:
+        - operation
+        - resource
+        - name
+      type: object
+      properties:
+        operation:
+          enum:
+            - all
+            - read
+            - write
+            - create
+            - delete
+            - alter
+            - describe
+            - clusterAction
+            - describeConfigs
+            - alterConfigs
+            - idempotentWrite
+          type: string
+          description: The operation.
+        resource:
+          enum:
+            - topic
+            - group
+            - cluster
+            - transactionalId
+          type: string
+          description: The kind of resource.
+        name:
+          type: string
+          description: Its Kafka name. The cluster is `kafka-cluster`.
+      additionalProperties: false
+      description: An operation on one resource.
     NewMessage:
       type: object
       properties:
@@ -11697,7 +11976,7 @@ components:
           $ref: '#/components/schemas/Problem'
         by:
           type: string
-          description: 'Who ordered it, if they said so.'
+          description: 'The verified principal that requested it. What the caller says of itself follows as `(client: …)`.'
         reason:
           type: string
           description: 'Why, if they said so.'
@@ -11734,6 +12013,16 @@ components:
           type: string
           description: What it is doing or did.
       description: 'One step of an operation, recorded before it starts.'
+    OrderNote:
+      type: object
+      properties:
+        by:
+          type: string
+          description: 'The verified principal. What the caller says of itself follows as `(client: …)`. Before 0.11.0 only that was stored.'
+        reason:
+          type: string
+          description: 'Why, as the caller says.'
+      description: 'Who sent a command, and why.'
     OutageRequest:
       required:
         - ms
@@ -12497,6 +12786,11 @@ components:
         starts:
           description: Null if there is no news. The JSON name is a released one.
           $ref: '#/components/schemas/FirstCommits'
+        authors:
+          type: array
+          items:
+            $ref: '#/components/schemas/AuthorNote'
+          description: 'Who has made these changes and those of the cut, as far as the leader knows. Null from a primary of 0.10.0.'
       description: 'The mirrored part of a primary''s metadata, or what has changed in it since an earlier state.'
     PortableOffset:
       required:
@@ -12906,7 +13200,7 @@ components:
           type: string
           description: '409 unless a current password of the user has this key. With it a rotation, which reads the verifiers and writes them back, cannot undo a removal or another rotation in between.'
       additionalProperties: false
-      description: 'Creates a user, or replaces its verifiers of the given mechanisms.'
+      description: 'Creates a user, or replaces its verifiers of the given mechanisms. If a request revokes a password of only one mechanism, it also removes the other''s verifier, unless that has `sessionIds`.'
     QueueView:
       required:
         - name
@@ -14980,7 +15274,7 @@ components:
           description: Signs the server's last message.
         sessionIds:
           type: string
-          description: 'The sessions taken over from replaced passwords. Write it back unchanged to keep them. Its own logins get the first, so any number of replacements needs one id.'
+          description: 'The sessions taken over from replaced passwords. Write it back unchanged to keep them. Its own logins get the first, so any number of replacements needs one id. A password that has any is the mechanism''s own, and outlives a change of the other mechanism''s.'
       description: 'What a server stores of one password (RFC 5802), in base64. The password cannot be derived from it.'
     ScramVerifier:
       required:
@@ -15547,6 +15841,9 @@ components:
           type: integer
           description: See `BroadcastId`.
           format: int64
+        promotionAuthor:
+          type: string
+          description: See `Author`.
         formerPrimary:
           description: See `FormerPrimary`.
           $ref: '#/components/schemas/MirrorPeer'
@@ -15682,6 +15979,9 @@ components:
           type: integer
           description: The epoch of the promoted cluster.
           format: int64
+        author:
+          type: string
+          description: 'Who requested the promotion, as the promoted cluster says.'
       description: '`POST /api/supersession`: a node has seen that another cluster was promoted in place of its own.'
     SuspendedProtection:
       type: object
@@ -16041,7 +16341,7 @@ components:
           description: 'Timings, if the event has steps.'
         by:
           type: string
-          description: 'The command''s author, if given.'
+          description: 'The command''s verified principal. What the caller says of itself follows as `(client: …)`.'
         reason:
           type: string
           description: 'The command''s reason, if given.'
@@ -16592,6 +16892,9 @@ components:
         origin:
           description: 'Where it was created, if it is a mirrored copy.'
           $ref: '#/components/schemas/TopicOrigin'
+        hidesConfigs:
+          type: boolean
+          description: 'Its configs are left out, since the caller lacks DescribeConfigs on it.'
       description: A topic.
     TopicsReport:
       required:
@@ -17336,6 +17639,9 @@ components:
           items:
             $ref: '#/components/schemas/Acl'
           description: 'By user, resource and name.'
+        hidesKeys:
+          type: boolean
+          description: 'The salts and keys are empty, since the caller is not a superuser.'
       description: '`GET /metadata/users`: all users with their verifiers, and all ACLs.'
     VetoAnswer:
       required:

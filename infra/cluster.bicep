@@ -14,6 +14,7 @@ param lockStorage bool
 param leaderPolicy string
 param paired bool
 param promotionReady bool
+param oidc { issuer: string, audience: string, scopes: string, readers: string, operators: string }
 param trust { ca: string, serverName: string }
 
 @minValue(0)
@@ -232,6 +233,20 @@ resource deployerRole 'Microsoft.Authorization/roleAssignments@2022-04-01' = {
   properties: {
     principalId: deployerId
     roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roles['Key Vault Secrets Officer'])
+  }
+}
+
+// azd creates the nodes' namespace right after provisioning, before any hook and without a retry, and a new role takes up to five
+// minutes to reach Kubernetes. On the group, the role is assigned before hosts.bicep begins, and propagates while that runs.
+// No lesser built-in role may create a namespace.
+resource deployerKubernetesRole 'Microsoft.Authorization/roleAssignments@2022-04-01' = {
+  name: guid(resourceGroup().id, deployerId, roles['Azure Kubernetes Service RBAC Cluster Admin'])
+  properties: {
+    principalId: deployerId
+    roleDefinitionId: subscriptionResourceId(
+      'Microsoft.Authorization/roleDefinitions',
+      roles['Azure Kubernetes Service RBAC Cluster Admin']
+    )
   }
 }
 
@@ -475,6 +490,11 @@ resource controlPlane 'Microsoft.Web/sites@2024-04-01' = {
       Placement__LeaderPolicy: leaderPolicy
       Tls__Ca: trust.ca
       Tls__ServerName: trust.serverName
+      Oidc__Issuer: oidc.issuer
+      Oidc__Audience: oidc.audience
+      Oidc__Scopes: oidc.scopes
+      Oidc__Readers: oidc.readers
+      Oidc__Operators: oidc.operators
       Cluster__Id: clusterId
       Cluster__Paired: paired ? 'true' : 'false'
       Cluster__Secret: clusterSecretValue.outputs.reference

@@ -121,7 +121,6 @@ resource gateway 'Microsoft.App/containerApps@2025-01-01' = {
             { name: 'Oidc__Audience', value: oidcAudience }
             { name: 'Oidc__Scopes', value: oidcScopes }
             { name: 'Oidc__Superusers', value: oidcSuperusers }
-            { name: 'Gateway__AnonymousMetrics', value: 'false' }
             { name: 'Tls__Ca', value: tlsCa }
             { name: 'Tls__ServerName', value: tlsServerName }
             { name: 'ControlPlane__Url', value: controlPlaneUrl }

@@ -72,6 +72,10 @@ resource kubernetes 'Microsoft.ContainerService/managedClusters@2025-05-01' = {
   }
   properties: {
     dnsPrefix: 'baton-${unique}'
+    // A local account is an administrator's certificate, which names nobody and outlasts its holder's roles. cluster.bicep has azd's role.
+    enableRBAC: true
+    aadProfile: { managed: true, enableAzureRBAC: true }
+    disableLocalAccounts: true
     // Without a zone, public DNS has the API server's private address. It then resolves in every connected network.
     ...(isPrivate
       ? { apiServerAccessProfile: { enablePrivateCluster: true, privateDNSZone: 'none', enablePrivateClusterPublicFQDN: true } }

@@ -11,7 +11,7 @@ param environmentName string
 @description('Region of everything. The other cluster of a disaster-recovery pair belongs in another one.')
 param location string
 
-@description('Object id of the user or service principal that runs azd. The hooks read and write the vault as that principal.')
+@description('Object id of the user or service principal that runs azd. It gets roles for the vault and for Kubernetes.')
 param deployerId string
 
 @minLength(1)
@@ -50,6 +50,12 @@ param oidcScopes string = ''
 
 @description('App roles and object ids that have every right, such as role:Baton.Admin.')
 param oidcSuperusers string = ''
+
+@description('App roles and object ids that may read at the control plane. Empty is role:Baton.ControlPlane.Read.')
+param oidcReaders string = ''
+
+@description('App roles and object ids that may also operate there. Empty is role:Baton.ControlPlane.Operate.')
+param oidcOperators string = ''
 
 @allowed(['true', 'false'])
 @description('False turns the shared client secret off.')
@@ -307,6 +313,8 @@ module zones 'private-zone.bicep' = [
   }
 ]
 
+var oidcIssuer = empty(oidcAudience) ? '' : '${environment().authentication.loginEndpoint}${tenant().tenantId}/v2.0'
+
 module cluster 'cluster.bicep' = {
   name: 'cluster'
   scope: group
@@ -338,6 +346,7 @@ module cluster 'cluster.bicep' = {
     alternateGatewaySecret: alternateGatewaySecret
     kafkaCertificate: kafkaCertificate
     schemaRegistryPassword: schemaRegistryPassword
+    oidc: { issuer: oidcIssuer, audience: oidcAudience, scopes: oidcScopes, readers: oidcReaders, operators: oidcOperators }
     trust: trust
     tlsCaKey: tlsCaKey
     tlsNodeCertificate: tlsNodeCertificate
@@ -432,7 +441,7 @@ output BATON_NODE_CLIENT_ID string = cluster.outputs.nodeClientId
 output BATON_NODE_SCHEME string = bool(tls) ? 'HTTPS' : 'HTTP'
 output BATON_NODE_SUBNET string = createsNetwork ? network!.outputs.nodeAddresses : hosts.outputs.nodeAddresses
 output BATON_OBSOLETE_ROLES string = join(cluster.outputs.obsoleteRoles, ' ')
-output BATON_OIDC_ISSUER string = empty(oidcAudience) ? '' : '${environment().authentication.loginEndpoint}${tenant().tenantId}/v2.0'
+output BATON_OIDC_ISSUER string = oidcIssuer
 output BATON_PEERED_NETWORK_ID string = peerNetworkId
 output BATON_PROVISIONING string = deployment().name
 output BATON_QUEUES_HOST string = cluster.outputs.queuesHost
@@ -487,6 +496,8 @@ var packedSettings = {
   BATON_HELD_NODES: heldNodes
   BATON_KAFKA_PAIR_HOST: kafkaPairHost
   BATON_NODE_SUBNET_ID: nodeSubnetId
+  BATON_OIDC_OPERATORS: oidcOperators
+  BATON_OIDC_READERS: oidcReaders
   BATON_OUTBOUND_TYPE: outboundType
   BATON_PAIRED: paired
   BATON_PURGE_PROTECTION: purgeProtection

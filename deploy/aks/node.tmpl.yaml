@@ -1,7 +1,7 @@
 # The nodes in Azure. azd fills in what stands in braces, and applies this with each image that it has built: azure.yaml.
 #
 # A node displaces ordinary pods from its machine. No class of ours can displace AKS's own pods: the CPU request leaves room for those.
-# azd may create this, because the user credentials of an AKS cluster without Entra ID integration are an administrator's.
+# azd may create this, because infra/cluster.bicep makes its user an administrator of Kubernetes.
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
 metadata:

@@ -3,7 +3,9 @@
 # - With KUBECONFIG, it uses the current context, whichever cluster that is. One cluster's nodes could replace the other's.
 # - Without it, it overwrites ~/.kube/config with this cluster alone.
 source "$(dirname "$0")/requests.sh"
-need kubectl
+
+# Kubernetes takes only Entra ID's tokens. azd itself would look for kubelogin only after provisioning.
+need kubectl kubelogin
 
 if [ -n "${KUBECONFIG-}" ]; then
   cluster=${AZURE_AKS_CLUSTER_NAME-}

@@ -6,6 +6,7 @@ using Baton.Cli.Doctor;
 using Baton.Cli.Drill;
 using Baton.Cli.Groups;
 using Baton.Cli.Import;
+using Baton.Cli.Login;
 using Baton.Cli.Mirror;
 using Baton.Cli.Operations;
 using Baton.Cli.Pause;
@@ -46,6 +47,8 @@ internal static class CommandLine
         "Inspect and manage a Baton cluster. Exit code: 0 success or healthy; 1 something is wrong, or the cluster rejected the request; "
         + "2 the cluster could not be queried.")
     {
+        LoginCommand.Login(),
+        LoginCommand.Logout(),
         ConnectCommand.Create(),
         ClustersCommand.Create(),
         StatusCommand.Create(),

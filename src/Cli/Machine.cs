@@ -1,3 +1,5 @@
+using Azure.Core;
+using Baton.Cli.Login;
 using Baton.Cli.Text;
 using Baton.Core.Ids;
 using Baton.Edge.Connections;
@@ -23,6 +25,9 @@ internal sealed record MachinePorts(
     public Random Random { get; init; } = Random.Shared;
 
     public IdSource Ids { get; init; } = IdSource.Secure;
+
+    /// <summary>Who is signed in to Entra ID. The default is nobody, and never the user of this machine.</summary>
+    public TokenCredential? Credential { get; init; }
 }
 
 /// <summary>What the running command takes from its machine. Commands are static, so it flows with their calls.</summary>
@@ -31,6 +36,7 @@ internal static class Machine
     private static readonly AsyncLocal<MachinePorts?> Ports = new();
     private static readonly Lazy<Stream> StandardInput = new(Utf8Console.OpenInput);
     private static readonly AsyncLocal<Lazy<InputLines>> Lines = new();
+    private static readonly AsyncLocal<Lazy<EntraTokens>> Entra = new();
 
     public static TimeProvider Time => Ports.Value?.Time ?? TimeProvider.System;
 
@@ -53,6 +59,12 @@ internal static class Machine
     /// <summary>Whether a question would be seen, and could be answered.</summary>
     public static bool IsTerminal => Ports.Value?.IsTerminal ?? !(Console.IsInputRedirected || Console.IsErrorRedirected);
 
+    /// <summary>Whether the input is this process' keyboard, whose echo can be turned off.</summary>
+    public static bool HasKeyboard => Ports.Value is null && !Console.IsInputRedirected;
+
+    /// <summary>One cache for all of a command's calls, to either cluster.</summary>
+    public static EntraTokens Tokens => Entra.Value!.Value;
+
     public static string? Variable(string name) =>
         Ports.Value is { } ports ? ports.Variable(name) : Environment.GetEnvironmentVariable(name);
 
@@ -61,5 +73,7 @@ internal static class Machine
     {
         Ports.Value = ports;
         Lines.Value = new(() => new InputLines(Input));
+        Entra.Value = new(() => new EntraTokens(
+            ports is null ? EntraTokens.SignedInUser() : ports.Credential ?? throw new InvalidOperationException("No credential is set.")));
     }
 }

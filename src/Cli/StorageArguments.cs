@@ -68,7 +68,9 @@ internal static class StorageArguments
         if (LocalData.Of(cluster.Profile.SecretsFile) is not { } local)
         {
             return IsGiven(environment) ? environment : throw new CannotLookException(
-                $"No storage account is given, and the cluster at {cluster.Profile.ControlPlane} is not one of `baton local`.", Advice);
+                $"No storage account is given, and the cluster at {cluster.Profile.ControlPlane ?? cluster.Profile.Gateway} "
+                + "is not one of `baton local`.",
+                Advice);
         }
 
         // A cluster that was killed has left its addresses behind.

@@ -2,6 +2,7 @@ using Azure.Core;
 using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
 using Baton.Edge.Jobs;
+using Baton.Edge.Oidc;
 using Baton.Edge.Queues;
 using Baton.Edge.Tls;
 using Baton.Functions.Broadcasts;
@@ -39,6 +40,7 @@ internal static class Composition
         services.AddMachine();
         services.AddSingleton(ClusterOptions.From(configuration));
         services.AddSingleton(new ClusterAccess(configuration));
+        services.AddOidc(configuration);
         services.AddSingleton(ForceUpdateOptions.From(configuration));
         services.AddSingleton(FailoverOptions.From(configuration));
         services.AddSingleton(ReconcileOptions.From(configuration));

@@ -106,7 +106,7 @@ internal sealed class ResourceCommand(string noun, Func<Asked, string?, Cancella
         {
             return await showAsync(asked, command.Name, ct);
         }
-        catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.NotFound))
+        catch (RefusedException e) when (e.Code is nameof(ApiErrorCode.NotFound) or nameof(ApiErrorCode.Forbidden))
         {
             return IsList(asked) ? await showAsync(asked, null, ct) : throw new RefusedException($"no {noun} is named. {usage}");
         }

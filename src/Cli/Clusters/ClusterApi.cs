@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Text;
 using System.Text.Json;
+using Baton.Cli.Login;
 using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.HttpApi;
@@ -22,7 +24,7 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
     public const string TlsAdvice =
         $"Check the server's certificate, or run `baton connect` with {ClusterProfile.CaOption} and {ClusterProfile.ServerNameOption}.";
 
-    private const string ClientSecret = "client secret", AccessToken = "access token";
+    private const string ClientSecret = "client secret", AccessToken = "access token", Password = "password";
     private const string OrToken = $"Or set {ClusterSecrets.TokenVariable} to a superuser's access token.";
     private const int MostBytes = 256 * 1024 * 1024;
 
@@ -49,9 +51,16 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
     /// <summary>The probes that failed at the TLS handshake: host and port, and the reason.</summary>
     public IReadOnlyDictionary<string, TlsRejection> TlsRejections => _tlsRejections;
 
+    /// <summary>Whether the gateway gets a password or a token, to which ACLs may apply, instead of the client secret.</summary>
+    public bool IsPersonal => Cluster.Profile.Login is not null || ClusterSecrets.Token is not null;
+
     private string ControlPlane => $"The control plane at {Cluster.Profile.ControlPlane}";
 
-    /// <summary>Calls the control plane, with the key that the route needs.</summary>
+    /// <summary>The access token of the login, or else of the environment; null if there is none.</summary>
+    public async Task<string?> TokenAsync(CancellationToken ct) =>
+        Cluster.Profile.Login?.Entra is { } clientId ? await Machine.Tokens.GetAsync(clientId, ct) : ClusterSecrets.Token;
+
+    /// <summary>Calls the control plane, with the key that the route needs, or else with an access token.</summary>
     public Task<T> CallAsync<T>(HttpRoute<T> route, CancellationToken cancellationToken) =>
         ControlPlaneAsync(route, TimeSpan.Zero, cancellationToken);
 
@@ -70,12 +79,12 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
     public Task CheckReplicationSecretAsync(string secret, CancellationToken cancellationToken)
     {
         const string name = "replication secret";
-        var request = RequestOf(Cluster.Profile.ControlPlane, PairRoutes.ReadRouteOfTarget);
+        var request = RequestOf(Cluster.RequireControlPlane(), PairRoutes.ReadRouteOfTarget);
         Show(request, "Authorization", $"Bearer {secret}", name);
         return CallAsync(request, ControlPlane, name, Patience, Parse<JsonElement>, cancellationToken);
     }
 
-    /// <summary>Asks a node, or the gateway, with the access token or else the client secret.</summary>
+    /// <summary>Asks a node, or the gateway, with the login, the access token or else the client secret.</summary>
     public Task<T> NodeAsync<T>(Uri node, HttpRoute<T> route, CancellationToken cancellationToken) =>
         ClientAsync(node, route, Parse<T>, cancellationToken);
 
@@ -116,36 +125,63 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
-    private Task<T> ClientAsync<T>(Uri server, HttpRoute route, Func<string, string, T> parse, CancellationToken cancellationToken)
+    private async Task<T> ClientAsync<T>(Uri server, HttpRoute route, Func<string, string, T> parse, CancellationToken cancellationToken)
     {
-        var (secret, name) = ClusterSecrets.Token is { } token ? (token, AccessToken) : (Cluster.Secrets.ClientSecret, ClientSecret);
-        if (secret is null)
-        {
-            throw new CannotLookException("This needs the cluster's client secret.",
-                $"Set {ClusterSecrets.ClientSecretVariable}, or connect the cluster with a file that has it. {OrToken}");
-        }
-
+        var (authorization, name) = await AuthorizationAsync(server, cancellationToken);
         var request = RequestOf(server, route);
-        Show(request, "Authorization", $"Bearer {secret}", name);
+        Show(request, "Authorization", authorization, name);
         AddAuthor(request);
         var who = server == Cluster.Profile.Gateway ? "gateway" : "node";
-        return CallAsync(request, $"The {who} at {server}", name, Patience, parse, cancellationToken);
+        return await CallAsync(request, $"The {who} at {server}", name, Patience, parse, cancellationToken);
     }
 
+    // A login never falls back to the client secret: the person would act as the superuser without knowing it.
+    private async Task<(string Header, string Name)> AuthorizationAsync(Uri server, CancellationToken ct)
+    {
+        if (!IsPersonal)
+        {
+            var secret = Cluster.Secrets.ClientSecret ?? throw new CannotLookException("This needs the cluster's client secret.",
+                $"Set {ClusterSecrets.ClientSecretVariable}, or connect the cluster with a file that has it. {OrToken}");
+            return ($"Bearer {secret}", ClientSecret);
+        }
+
+        PersonalLogin.RequireTls(server);
+        if (Cluster.Profile.Login?.User is { } user)
+        {
+            var password = Cluster.Secrets.Password ?? throw Unset(SavedPasswords.Variable);
+            return ($"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"))}", Password);
+        }
+
+        return ($"Bearer {await TokenAsync(ct) ?? throw Unset(ClusterSecrets.TokenVariable)}", AccessToken);
+
+        static CannotLookException Unset(string variable) => new($"This login needs {variable}.", "Set it, or run `baton login` again.");
+    }
+
+    // A key comes first, so that a promotion never depends on the issuer.
     private async Task<T> ControlPlaneAsync<T>(HttpRoute<T> route, TimeSpan wait, CancellationToken cancellationToken)
     {
-        var secrets = Cluster.Secrets;
+        var (server, secrets) = (Cluster.RequireControlPlane(), Cluster.Secrets);
         var admin = route.Caller == Caller.AdminKey;
         var (key, name) = admin ? (secrets.AdminKey, "admin key") : (secrets.FunctionKey ?? secrets.AdminKey, "function key");
-        if (key is null)
+        var request = RequestOf(server, route);
+        if (key is not null)
+        {
+            Show(request, "x-functions-key", key, name);
+        }
+        else if (await TokenAsync(cancellationToken) is { } token)
+        {
+            PersonalLogin.RequireTls(server);
+            name = AccessToken;
+            request.RequestUri = new Uri(server, HttpRoute.BearerPrefix[1..] + route.Target[HttpRoute.ApiPrefix.Length..]);
+            Show(request, "Authorization", $"Bearer {token}", name);
+        }
+        else
         {
             var variable = admin ? ClusterSecrets.AdminKeyVariable : ClusterSecrets.FunctionKeyVariable;
             throw new CannotLookException($"This needs the cluster's {name}, and there is none in {secrets.Origin}.",
                 $"Add it there, or set {variable} for a cluster without a file.");
         }
 
-        var request = RequestOf(Cluster.Profile.ControlPlane, route);
-        Show(request, "x-functions-key", key, name);
         AddAuthor(request);
         return await CallAsync(request, ControlPlane, name, wait + Patience, Parse<T>, cancellationToken);
     }
@@ -242,6 +278,7 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
             var advice = key switch
             {
                 AccessToken => $"Get a new one, and check the cluster's Oidc settings. The response: {ProblemIn(text)?.Detail ?? "none"}.",
+                Password => "Check the user's name and password, and run `baton login` again.",
                 ClientSecret => $"Replace it with the correct one. {OrToken}",
                 _ => "Replace it with the correct one.",
             };
@@ -263,6 +300,8 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
                 },
             (null, 408 or 429 or >= 500) => new NoAnswerException(
                 $"{who} returned HTTP {status}.", "Try again, or see its log for the cause."),
+            (null, 404) when key == AccessToken && who == ControlPlane => new CannotLookException(
+                $"{who} takes no access tokens.", "Check the address. A cluster of 0.10.0 needs its keys: see `baton connect --help`."),
             ({ } problem, _) => new RefusedException(problem.Detail) { Code = problem.Code },
             _ => new CannotLookException(
                 $"{who} returned HTTP {status} with an unexpected body.",
@@ -270,7 +309,12 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
         };
     }
 
-    private string OriginOf(string key) => key == AccessToken ? ClusterSecrets.TokenVariable : Cluster.Secrets.Origin;
+    private string OriginOf(string key) => key switch
+    {
+        AccessToken => Cluster.Profile.Login?.Entra is null ? ClusterSecrets.TokenVariable : "Entra ID",
+        Password => Printable.Plain($"the {Cluster.Profile.Login!.Describe()}"),
+        _ => Cluster.Secrets.Origin,
+    };
 
     private static Problem? ProblemIn(string text)
     {

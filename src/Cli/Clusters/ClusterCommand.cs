@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Baton.Cli.Login;
 using Baton.Cli.Partitions;
 using Baton.Cli.Text;
+using Baton.Core.Api;
 
 namespace Baton.Cli.Clusters;
 
@@ -76,7 +78,14 @@ internal static class ClusterCommand
         }
         catch (RefusedException e)
         {
-            var refusal = e.Code is null ? e.Message : await PartitionNamesReader.InTextAsync(cluster, e.Message, ct);
+            // Lists leave out what the caller may not describe, so a missing right can also look like a missing name.
+            var refusal = e.Code switch
+            {
+                null => e.Message,
+                nameof(ApiErrorCode.Forbidden) => await CommandRights.ExplainAsync(cluster, parsed, ct) ?? e.Message,
+                nameof(ApiErrorCode.NotFound) when await CommandRights.ExplainAsync(cluster, parsed, ct) is { } denial => denial,
+                _ => await PartitionNamesReader.InTextAsync(cluster, e.Message, ct),
+            };
             throw new RefusedException(await redirect.AdviceAsync(ct) is { } advice ? $"{refusal.TrimEnd('.')}. {advice}" : refusal);
         }
     }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Baton.Cli.Login;
 using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.Replication;
@@ -9,13 +10,16 @@ using Baton.Edge.Tls;
 namespace Baton.Cli.Clusters;
 
 /// <summary>A cluster as the operator's machine knows it. No secret is in it.</summary>
-/// <param name="ControlPlane">Address of its control plane.</param>
+/// <param name="ControlPlane">Address of its control plane; a login may have none.</param>
 /// <param name="Gateway">Address of its gateway; without one its nodes are asked for the catalogue.</param>
 /// <param name="SecretsFile">The file with its secrets; without one they come from the environment.</param>
-internal sealed record ClusterProfile(Uri ControlPlane, Uri? Gateway = null, string? SecretsFile = null)
+internal sealed record ClusterProfile(Uri? ControlPlane = null, Uri? Gateway = null, string? SecretsFile = null)
 {
     /// <summary>The options of <c>connect</c> that set <see cref="Ca"/> and <see cref="TlsServerName"/>.</summary>
     public const string CaOption = "--ca-file", ServerNameOption = "--tls-server-name";
+
+    /// <summary>The person who has logged in; null for a cluster that is connected with its secrets.</summary>
+    public PersonalLogin? Login { get; init; }
 
     /// <summary>The CAs to trust beside the public ones, as PEM text.</summary>
     public string? Ca { get; init; }
@@ -82,7 +86,8 @@ internal sealed record ClusterProfiles(string? Current, IReadOnlyDictionary<stri
                 throw Invalid("'clusters' is missing.");
             }
 
-            return kept.Clusters.FirstOrDefault(c => c.Value?.ControlPlane is null).Key is { } name
+            return kept.Clusters.FirstOrDefault(c => c.Value is not ({ ControlPlane: not null } or { Login: not null, Gateway: not null }))
+                .Key is { } name
                 ? throw Invalid($"'clusters.{name}.controlPlane' is missing.")
                 : kept;
         }
@@ -106,10 +111,10 @@ internal sealed record ClusterProfiles(string? Current, IReadOnlyDictionary<stri
         }
 
         // Elsewhere a proxy may serve the control plane below /api.
-        var controlPlane = Address("controlPlane", profile.ControlPlane);
+        var controlPlane = profile.ControlPlane is null ? null : Address("controlPlane", profile.ControlPlane);
         return profile with
         {
-            ControlPlane = controlPlane.IsLoopback ? TypedAddress.WithoutApi(controlPlane) : controlPlane,
+            ControlPlane = controlPlane is { IsLoopback: true } ? TypedAddress.WithoutApi(controlPlane) : controlPlane,
             Gateway = profile.Gateway is null ? null : Address("gateway", profile.Gateway),
         };
 
@@ -118,17 +123,20 @@ internal sealed record ClusterProfiles(string? Current, IReadOnlyDictionary<stri
     }
 
     /// <summary>The profile of a configuration's cluster, found by its address or else by its id; null if it has none.</summary>
+    /// <remarks>One with keys comes before a login, since it does not depend on Entra ID.</remarks>
     public string? NameOf(ReplicateCluster entry) =>
-        Clusters.FirstOrDefault(p => ClusterAddress.Normal($"{p.Value.ControlPlane}") == ClusterAddress.Normal(entry.Uri)).Key
+        Clusters.Where(p => p.Value.ControlPlane is not null).OrderBy(p => p.Value.Login is not null)
+            .FirstOrDefault(p => ClusterAddress.Normal($"{p.Value.ControlPlane}") == ClusterAddress.Normal(entry.Uri)).Key
         ?? (Clusters.ContainsKey(entry.ClusterId!) ? entry.ClusterId : null);
 
-    /// <summary>Writes them, for the owner's eyes alone.</summary>
+    /// <summary>Writes them, for the owner's eyes alone, and deletes the passwords of logins that are gone.</summary>
     /// <exception cref="CannotLookException">The file cannot be written.</exception>
     public void Write()
     {
         try
         {
             PrivateFile.Write(Path, JsonSerializer.SerializeToUtf8Bytes(this, Indented));
+            SavedPasswords.KeepOnly(Clusters.Values);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

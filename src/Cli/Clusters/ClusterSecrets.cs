@@ -17,8 +17,11 @@ internal sealed record ClusterSecrets(string? FunctionKey, string? AdminKey, str
     /// <summary>The variable with an access token.</summary>
     public const string TokenVariable = "BATON_TOKEN";
 
-    /// <summary>An access token, which takes the place of the client secret at every cluster. It expires, so no file has it.</summary>
+    /// <summary>An access token, which takes the place of the client secret and of a missing key. It expires, so no file has it.</summary>
     public static string? Token => Variable(TokenVariable);
+
+    /// <summary>The password of a personal login.</summary>
+    public string? Password { get; init; }
 
     /// <summary>Where they came from, for messages.</summary>
     public string Origin { get; private init; } = $"{FunctionKeyVariable}, {AdminKeyVariable} and {ClientSecretVariable}";

@@ -16,9 +16,9 @@ internal static class ConnectCommand
 
         Most commands use functionKey. promote, switchover, attach, detach, rpo, witness set, witness
         remove, drain, drill, pause, resume and repair need adminKey. topics, groups, transactions, users,
-        verify, salvage and drill need clientSecret, or a superuser's access token in BATON_TOKEN,
-        which takes precedence. attach and drill --region need replicationSecret in the files of both
-        clusters.
+        verify, salvage and drill need clientSecret, or an access token in BATON_TOKEN, which takes
+        precedence. attach and drill --region need replicationSecret in the files of both clusters. To work
+        without these secrets, use `baton login`.
 
         The file may have comments and trailing commas. On Linux and macOS it is rejected if other users can
         read it. Connect again when the CA changes.
@@ -46,13 +46,13 @@ internal static class ConnectCommand
 
     private static readonly Option<string?> Name = new("--name") { Description = "Local name for the cluster. Default: its id." };
 
-    private static readonly Option<string?> CaFile = new(ClusterProfile.CaOption)
+    public static Option<string?> CaFile { get; } = new(ClusterProfile.CaOption)
     {
         Description = "PEM file with the private CAs of this cluster and of those that it replicates with. The certificates are saved.",
         HelpName = "file",
     };
 
-    private static readonly Option<string?> ServerName = new(ClusterProfile.ServerNameOption)
+    public static Option<string?> ServerName { get; } = new(ClusterProfile.ServerNameOption)
     {
         Description = "The name in the certificates of nodes that have IP addresses: the cluster's Tls:ServerName.",
         HelpName = "name",
@@ -126,13 +126,14 @@ internal static class ClustersCommand
         If the default is a secondary or was superseded, a change of topics, groups, users or the pair runs on
         its primary, where that is connected, and says so on standard error. Reads, and commands about one
         cluster such as promote, salvage and detach without an argument, stay. So does a change of a topic
-        that the default has and does not mirror, and `topics restore --id`.
+        that the default has and does not mirror, and `topics restore --id`. With `baton login`, the reads of
+        topics, groups and users also leave a default that was superseded, even if it is down.
         """;
 
     private static readonly Option<string?> Use =
         new("--use") { Description = "Make this cluster the default.", HelpName = "name" };
     private static readonly Option<string?> Forget =
-        new("--forget") { Description = "Remove this cluster from the list. Its secrets are not deleted.", HelpName = "name" };
+        new("--forget") { Description = "Remove this cluster from the list. Its secrets file is not deleted.", HelpName = "name" };
 
     public static Command Create()
     {
@@ -179,8 +180,9 @@ internal static class ClustersCommand
             table.AddRow(
                 name == profiles.Current ? "*" : "",
                 Printable.Cell(name),
-                Printable.Cell($"{profile.ControlPlane}"),
-                Printable.Cell(profile.SecretsFile ?? "from the environment"));
+                Printable.Cell(profile.ControlPlane is { } address ? $"{address}" : "-"),
+                Printable.Cell(profile.Login is { } login ? $"{login.Describe()} at {profile.Gateway}"
+                    : profile.SecretsFile ?? "from the environment"));
         }
 
         output.Widen();

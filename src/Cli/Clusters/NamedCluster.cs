@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Baton.Cli.Login;
+using Baton.Cli.Text;
 using Baton.Core.Settings;
 using Baton.Edge.Tls;
 
@@ -18,6 +20,13 @@ internal sealed record NamedCluster(string Name, ClusterProfile Profile, Cluster
 
     /// <summary>What to add to a command that is to be typed for this very cluster.</summary>
     public string Argument => Name.Length > 0 ? $" {Option.Name} {Name}" : string.Empty;
+
+    /// <summary>The address of its control plane.</summary>
+    /// <exception cref="CannotLookException">It is a login without one.</exception>
+    public Uri RequireControlPlane() => Profile.ControlPlane ?? throw new CannotLookException(
+        Printable.Plain($"This command needs the control plane, and the login to {Name} has only the gateway."),
+        $"With a control plane role in Entra ID, run `baton login {Profile.Gateway} --entra CLIENT_ID --url CONTROL_PLANE`. "
+        + "With the cluster's keys, run `baton connect`.");
 
     /// <summary>The option, else the environment's name or address, else the profile that was used last.</summary>
     /// <exception cref="CannotLookException">None is named, or nobody knows it.</exception>
@@ -47,7 +56,8 @@ internal sealed record NamedCluster(string Name, ClusterProfile Profile, Cluster
         var (source, name) = named;
         if (name is not null && profiles.Find(name) is { } profile)
         {
-            return new NamedCluster(name, profile, ClusterSecrets.Of(profile.SecretsFile));
+            var secrets = ClusterSecrets.Of(profile.SecretsFile) with { Password = SavedPasswords.Of(profile.Login) };
+            return new NamedCluster(name, profile, secrets);
         }
 
         if (name is null && profiles.Clusters.Count > 0)
@@ -58,7 +68,7 @@ internal sealed record NamedCluster(string Name, ClusterProfile Profile, Cluster
         throw new CannotLookException(
             name is null ? "No cluster was specified."
                 : SettingText.Line(source, name, $"no cluster of that name is connected ({Known(profiles)})."),
-            "Connect one, for example a local one: baton connect .baton/data");
+            "Log in with `baton login`, or connect one, for example a local one: baton connect .baton/data");
     }
 
     private static TlsSetting Variable(string name) => new(name, Machine.Variable(name)?.Trim() ?? "");

@@ -58,7 +58,16 @@ internal static class PrimaryCommands
     /// <summary>Whether it may be the undo or the repeat of a topic's deletion.</summary>
     public static bool DeletesOrRestores(ParseResult parsed) => PathOf(parsed) is "topics delete" or "topics restore";
 
-    private static string PathOf(ParseResult parsed) => HelpNotes.PathOf(parsed.CommandResult.Command)["baton ".Length..];
+    /// <summary>Whether it is about topics, groups or users, which both clusters of a pair have. An erasure visits both.</summary>
+    public static bool UsesMirroredData(ParseResult parsed) =>
+        PathOf(parsed).Split(' ') is ["topics" or "groups" or "transactions" or "users", ..] and not [_, "erase"];
+
+    /// <summary>What was typed for the arguments and options of these names.</summary>
+    public static IEnumerable<string> ValuesIn(ParseResult parsed, params string[] names) =>
+        Given(parsed, names).SelectMany(result => result.Tokens).Select(token => token.Value);
+
+    /// <summary>The command's path, such as <c>topics create</c>.</summary>
+    public static string PathOf(ParseResult parsed) => HelpNotes.PathOf(parsed.CommandResult.Command)["baton ".Length..];
 
     private static bool Always(ParseResult _) => true;
 

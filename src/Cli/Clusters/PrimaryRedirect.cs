@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Baton.Cli.Login;
 using Baton.Cli.Text;
 using Baton.Cli.Topics;
 using Baton.Core.Api;
@@ -11,6 +12,7 @@ namespace Baton.Cli.Clusters;
 /// <summary>
 /// Sends one of the <see cref="PrimaryCommands"/> to the primary, if the default cluster is its secondary or was superseded by it. A
 /// command that stays at such a cluster is refused there, and gets advice. A detached cluster has no primary.
+/// A superseded cluster serves no personal login, so there the reads of topics, groups and users follow too.
 /// </summary>
 /// <param name="parsed">The command line.</param>
 /// <param name="given">The cluster that it names, or the default.</param>
@@ -18,13 +20,14 @@ internal sealed class PrimaryRedirect(ParseResult parsed, NamedCluster given)
 {
     private static readonly TimeSpan GatewayTimeout = TimeSpan.FromSeconds(2);
 
-    private Task<Primary?>? _lookup;
+    private Task<PairPrimary?>? _lookup;
     private bool _isRedirected;
 
     /// <summary>The cluster to run the command on. A redirect is reported on standard error.</summary>
     public async Task<NamedCluster> ChooseAsync(CancellationToken ct)
     {
-        if (!given.IsDefault || !PrimaryCommands.Contains(parsed) || ClusterProfiles.Read().Clusters.Count < 2
+        var mayMove = PrimaryCommands.Contains(parsed) || (given.Profile.Login is not null && PrimaryCommands.UsesMirroredData(parsed));
+        if (!given.IsDefault || !mayMove || ClusterProfiles.Read().Clusters.Count < 2
             || await FindOnceAsync(ct) is not { Connected: { } connected } primary
             || await IsAboutGivenAsync(primary, ct))
         {
@@ -60,15 +63,16 @@ internal sealed class PrimaryRedirect(ParseResult parsed, NamedCluster given)
         }
     }
 
-    private static async Task<Primary> FindConnectedAsync(
+    private static async Task<PairPrimary> FindConnectedAsync(
         ClusterApi cluster, ReplicateConfigurationView view, string id, CancellationToken ct)
     {
-        var primary = new Primary(view, id, Connected: null, Advice: "");
+        var primary = new PairPrimary(
+            view.ClusterId, id, IsSuccessor: view.ReplacedBy is not null, name => view.Configuration?.Topics?.Matches(name) == true);
         try
         {
             var peer = await ConnectedPeer.FindAsync(cluster, view, id, ct);
             return PrimaryIdOf(peer.View) is null
-                ? primary with { Connected = peer.Cluster, Advice = $"Run this there, with{peer.Cluster.Argument}." }
+                ? primary.At(peer.Cluster)
                 : primary with { Advice = $"But {id} is not the primary now. See `baton status{peer.Cluster.Argument}`." };
         }
         catch (NoAnswerException e)
@@ -86,9 +90,10 @@ internal sealed class PrimaryRedirect(ParseResult parsed, NamedCluster given)
         ? view.ReplacedBy?.ClusterId ?? ReplicateRoles.SourceOf(view.Configuration, view.ClusterId)
         : null;
 
-    private Task<Primary?> FindOnceAsync(CancellationToken ct) => _lookup ??= FindAsync(ct);
+    private Task<PairPrimary?> FindOnceAsync(CancellationToken ct) =>
+        _lookup ??= given.Profile.Login is null ? FindAsync(ct) : LoginPrimary.FindAsync(given, PrimaryCommands.TopicsIn(parsed), ct);
 
-    private async Task<Primary?> FindAsync(CancellationToken ct)
+    private async Task<PairPrimary?> FindAsync(CancellationToken ct)
     {
         using var cluster = new ClusterApi(given);
         if (await IsPrimaryByGatewayAsync(cluster, ct))
@@ -109,7 +114,7 @@ internal sealed class PrimaryRedirect(ParseResult parsed, NamedCluster given)
     }
 
     /// <summary>Whether the command would mean something else at the primary, as <c>attach</c> of that very cluster would.</summary>
-    private async Task<bool> IsAboutGivenAsync(Primary primary, CancellationToken ct)
+    private async Task<bool> IsAboutGivenAsync(PairPrimary primary, CancellationToken ct)
     {
         if (PrimaryCommands.HasTopicId(parsed)
             || PrimaryCommands.ClustersIn(parsed).Any(name => name == primary.Id || name == primary.Connected?.Name))
@@ -117,9 +122,19 @@ internal sealed class PrimaryRedirect(ParseResult parsed, NamedCluster given)
             return true;
         }
 
+        if (primary.IsSuccessor && given.Profile.Login is not null)
+        {
+            return false;
+        }
+
+        if (!PrimaryCommands.Contains(parsed))
+        {
+            return true;
+        }
+
         // The primary's topic of such a name is another one.
         using var cluster = new ClusterApi(given);
-        foreach (var name in PrimaryCommands.TopicsIn(parsed).Where(name => primary.View.Configuration?.Topics?.Matches(name) != true))
+        foreach (var name in PrimaryCommands.TopicsIn(parsed).Where(name => !primary.IsMirrored(name)))
         {
             if (await TopicListing.FindAsync(cluster, name, ct) is not null
                 || (PrimaryCommands.DeletesOrRestores(parsed) && await RemnantErasure.DeletedAsync(cluster, name, ct) is [_, ..]))
@@ -129,15 +144,5 @@ internal sealed class PrimaryRedirect(ParseResult parsed, NamedCluster given)
         }
 
         return false;
-    }
-
-    /// <summary>The primary of the given cluster.</summary>
-    /// <param name="View">The given cluster's configuration.</param>
-    /// <param name="Id">The primary's cluster id.</param>
-    /// <param name="Connected">Null unless it is connected, and has confirmed its role.</param>
-    /// <param name="Advice">How to run the command there.</param>
-    private sealed record Primary(ReplicateConfigurationView View, string Id, NamedCluster? Connected, string Advice)
-    {
-        public string Relation => $"{View.ClusterId} {(View.ReplacedBy is null ? "is a secondary of" : "was superseded by")} {Id}";
     }
 }

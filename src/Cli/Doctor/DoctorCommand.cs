@@ -61,7 +61,8 @@ internal static class DoctorCommand
             yield break;
         }
 
-        yield return new("control plane", Verdict.Ok, $"{cluster.Cluster.Profile.ControlPlane} is reachable and accepts the function key");
+        var credential = cluster.Cluster.Secrets is { FunctionKey: null, AdminKey: null } ? "access token" : "function key";
+        yield return new("control plane", Verdict.Ok, $"{cluster.Cluster.Profile.ControlPlane} is reachable and accepts the {credential}");
         yield return await OfAdminKeyAsync(cluster, sight.Configuration, cancellationToken);
         yield return OfClock("clock of this machine", Machine.Time.GetUtcNow(), cluster.Now, "the control plane's");
         await foreach (var finding in NodeFindings.LookAsync(cluster, sight.Topology, Patience, cancellationToken))
@@ -201,10 +202,11 @@ internal static class DoctorCommand
 
     private static Finding OfSettings(NamedCluster cluster)
     {
-        var address = cluster.Profile.ControlPlane;
+        var address = cluster.RequireControlPlane();
         return address.Scheme == Uri.UriSchemeHttps || address.IsLoopback
             ? new("settings", Verdict.Ok,
-                $"{(cluster.Name.Length > 0 ? cluster.Name : "BATON_URL")}, secrets from {cluster.Secrets.Origin}")
+                $"{(cluster.Name.Length > 0 ? cluster.Name : "BATON_URL")}, "
+                + (cluster.Profile.Login?.Describe() ?? $"secrets from {cluster.Secrets.Origin}"))
             : new("settings", Verdict.Wrong, $"{address} sends keys in plain text.", "Connect the cluster with its https address.");
     }
 
@@ -215,7 +217,8 @@ internal static class DoctorCommand
         const string what = "admin key";
         if (cluster.Cluster.Secrets.AdminKey is null)
         {
-            return new(what, Verdict.Note, "not configured.", "Without it you cannot promote from this machine.");
+            var when = cluster.IsPersonal ? " while Entra ID is down" : "";
+            return new(what, Verdict.Note, "not configured.", $"Without it you cannot promote from this machine{when}.");
         }
 
         try

@@ -46,7 +46,7 @@ internal static class NodeFindings
             return clock;
         }
 
-        if ((ClusterSecrets.Token ?? cluster.Cluster.Secrets.ClientSecret) is null)
+        if (!cluster.IsPersonal && cluster.Cluster.Secrets.ClientSecret is null)
         {
             return new(
                 what,
@@ -66,6 +66,10 @@ internal static class NodeFindings
         catch (CannotLookException e)
         {
             return new(what, Verdict.Wrong, e.Message, e.Advice);
+        }
+        catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.Forbidden))
+        {
+            return new(what, Verdict.Note, $"is reachable. Its metrics were not checked: {e.Message}");
         }
     }
 

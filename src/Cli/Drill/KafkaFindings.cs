@@ -59,13 +59,19 @@ internal static class KafkaFindings
             return [new(Login, Verdict.Note, $"not checked: no Kafka address of {secondary.Id} is known.", fix)];
         }
 
-        if ((ClusterSecrets.Token ?? secondary.Api.Cluster.Secrets.ClientSecret) is not { } secret)
+        var token = await secondary.Api.TokenAsync(ct);
+        if ((token ?? secondary.Api.Cluster.Secrets.ClientSecret) is not { } secret)
         {
             return [new(Login, Verdict.Wrong, $"there is no client secret in {secondary.Api.Cluster.Secrets.Origin}.", "Add it there.")];
         }
 
         var tls = usesTls
             ?? (secondary.Api.Cluster.Profile.Gateway?.Scheme == "https" || !new UriBuilder("kafka", address.Host).Uri.IsLoopback);
+        if (token is not null && !tls && !new UriBuilder("kafka", address.Host).Uri.IsLoopback)
+        {
+            return [new(Login, Verdict.Note, $"not checked: no access token is sent to {text} without TLS.")];
+        }
+
         var listener = $"{text} {(tls ? "with" : "without")} TLS";
         using var trust = secondary.Api.Cluster.Profile.LoadTrust();
         using var limit = new Deadline(Timeout, Machine.Time, ct);
@@ -79,7 +85,7 @@ internal static class KafkaFindings
             }
 
             await connection.NegotiateAsync(limit.Token);
-            findings.Add(ClusterSecrets.Token is null
+            findings.Add(token is null
                 ? await LogInAsync(connection, listener, secret, limit.Token)
                 : await LogInWithTokenAsync(connection, listener, secret, limit.Token));
             if (findings[0].Verdict == Verdict.Ok)

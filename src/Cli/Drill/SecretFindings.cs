@@ -1,5 +1,4 @@
 using Baton.Cli.Catalogue;
-using Baton.Cli.Clusters;
 using Baton.Cli.Doctor;
 using Baton.Core.Api;
 using Baton.Core.HttpApi;
@@ -40,9 +39,9 @@ internal static class SecretFindings
     {
         var (secondary, source) = (pair.Secondary, pair.Source.ClusterId);
         await MetadataClient.AskAsync(secondary.Api, SmallRead, ct);
-        if (ClusterSecrets.Token is not null)
+        if (secondary.Api.IsPersonal)
         {
-            return new(Client, Verdict.Ok, $"not used: {secondary.Id} accepts the access token in {ClusterSecrets.TokenVariable}");
+            return new(Client, Verdict.Ok, $"not used: {secondary.Id} accepts the access token");
         }
 
         if (pair.PrimarySecrets?.ClientSecret is not { } secret)

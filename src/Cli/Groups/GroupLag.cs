@@ -29,8 +29,8 @@ internal sealed class GroupLag(IReadOnlyList<TopicLag> topics, string? note)
     {
         try
         {
-            var route = StatusRoutes.ReadLag.With(InQuery.Group, group?.GroupId);
-            var (_, report) = await MetadataClient.FirstResponseAsync(cluster, route, ct);
+            var route = cluster.Cluster.Profile.Login is null ? StatusRoutes.ReadLag : MetadataRoutes.ReadVisibleLag;
+            var report = await MetadataClient.AskAsync(cluster, route.With(InQuery.Group, group?.GroupId), ct);
             return new(
                 report.Topics,
                 report.OmittedGroups > 0 ? $"The lag of {Lines.Count(report.OmittedGroups, "group")} is left out: name one to see it."

@@ -1,9 +1,11 @@
 using Baton.Cli.Catalogue;
 using Baton.Cli.Clusters;
+using Baton.Cli.Login;
 using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.HttpApi;
 using Baton.Core.Metadata;
+using Baton.Core.Users;
 
 namespace Baton.Cli.Groups;
 
@@ -40,6 +42,11 @@ internal static class GroupListing
         {
             return await FindByIdAsync(cluster, id, ct)
                 ?? (id != name && Names.IsValidId(name) ? await FindByIdAsync(cluster, name, ct) : null);
+        }
+        catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.Forbidden) && id != name)
+        {
+            await CommandRights.RequireDescribeAsync(cluster, AclResource.Group, name, ct);
+            return null;
         }
         catch (RefusedException e)
         {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Baton.Cli.Clusters;
 using Baton.Cli.KafkaClient;
 using Baton.Cli.Text;
+using Baton.Core.HttpApi;
 using Baton.Core.Mirror;
 
 namespace Baton.Cli.Import;
@@ -81,6 +82,16 @@ internal sealed record ImportSession(Asked Asked, TopicFilter Filter, SourceClus
             .ToDictionary(p => p, p => new SourceBounds(starts[p], Math.Max(starts[p], stable[p]), Math.Max(stable[p], ends[p])));
     }
 
+    // No ACL allows writing at given offsets. Without this check the command would first create its topics.
+    private static async Task RequireSuperuserAsync(Asked asked, CancellationToken ct)
+    {
+        if (asked.Cluster.Cluster.Profile.Login is not null && PrimaryCommands.PathOf(asked.Parsed) is "import" or "import cutover"
+            && !(await asked.Cluster.GatewayAsync(MetadataRoutes.ReadLogin, ct)).IsSuperuser)
+        {
+            throw new RefusedException("only a superuser may import. Log in with a superuser's token, or run `baton connect`.");
+        }
+    }
+
     private static async Task<int> RunAsync(Asked asked, Func<ImportSession, CancellationToken, Task<int>> runAsync, CancellationToken ct)
     {
         var filter = FilterOf(asked);
@@ -89,6 +100,7 @@ internal sealed record ImportSession(Asked Asked, TopicFilter Filter, SourceClus
             ?? throw new CannotLookException(
                 "The source is not named.",
                 "Give --bootstrap-server HOST:PORT, or --command-config with a file that has bootstrap.servers.");
+        await RequireSuperuserAsync(asked, ct);
         var retries = new CallRetries(Timeout);
         var target = await ImportTarget.ConnectAsync(asked.Cluster, retries, ct);
         await using var source = await SourceCluster.ConnectAsync(servers, properties, ct);

@@ -4,7 +4,7 @@ using Baton.Core.Status;
 
 namespace Baton.Cli.Status;
 
-/// <summary>Has the control plane check the service. In Azure it can reach the nodes, and this machine cannot.</summary>
+/// <summary>Has the control plane, or else the gateway, check the service. In Azure this machine cannot reach the nodes.</summary>
 internal static class ServiceStatus
 {
     /// <summary>How long a new topic or a failover may make no progress before its channels count as a problem.</summary>
@@ -23,7 +23,9 @@ internal static class ServiceStatus
         ServiceReport? last = null;
         while (true)
         {
-            var report = await cluster.CallAsync(MonitoringRoutes.CheckServiceAtControlPlane, ct);
+            var report = cluster.Cluster.Profile.ControlPlane is null
+                ? await cluster.GatewayAsync(StatusRoutes.CheckService, ct)
+                : await cluster.CallAsync(MonitoringRoutes.CheckServiceAtControlPlane, ct);
             changed = last?.Problems.SequenceEqual(report.Problems) == true ? changed : Machine.Time.GetTimestamp();
 
             // The first storage call of a control plane that has just woken may time out.

@@ -28,6 +28,10 @@ internal static class StatusCommand
         Mixed versions do not change the exit code. A version is "unknown" for an old release, and for a
         node that is joining or has left. The gateway is any that responds at the saved address within 3 s.
         With --watch, --json prints one document per line.
+
+        A login without a control plane gets the gateway's shorter status, as on the status page. It needs
+        Describe on the cluster and on all topics, groups and transactional ids, and DescribeConfigs on all
+        topics and groups. With --json it has cluster, service and problems.
         """;
 
     private const int MostRows = 12;
@@ -74,6 +78,11 @@ internal static class StatusCommand
 
     private static async Task<int> OnceAsync(Asked asked, ReplicaCatchUp replicas, CancellationToken cancellationToken)
     {
+        if (asked.Cluster.Cluster.Profile.ControlPlane is null)
+        {
+            return await GatewayStatus.ShowAsync(asked, asked.Parsed.GetValue(Watch), cancellationToken);
+        }
+
         var sight = asked.Parsed.GetValue(Watch)
             ? await ClusterSight.LookAsync(asked.Cluster, TimeSpan.Zero, replicas, cancellationToken)
             : await ClusterSight.SettledAsync(asked.Cluster, cancellationToken);

@@ -60,7 +60,7 @@ internal static class TimelineCommand
         foreach (var line in lines)
         {
             var label = UndoCommands.FollowsRestore(line, lines) ? "Last, when you need no more restores" : "Undo";
-            asked.Say($"    {label}: {(cluster is null ? line : UndoCommands.With(line, UndoCommands.Option("--cluster", cluster)))}");
+            asked.Say($"    {label}: {(cluster is null ? line : UndoCommands.With(line, CommandLines.Option("--cluster", cluster)))}");
         }
 
         if (entry.Omitted is { } omitted)

@@ -40,6 +40,7 @@ internal static class EraseCommand
     {
         var isDryRun = asked.Parsed.GetValue(DryRun);
         var given = asked.Parsed.GetRequiredValue(Topic);
+        var view = await ViewAsync(asked.Cluster, ct);
         var topic = (await TopicListing.FindAsync(asked.Cluster, given, ct))?.Topics[0];
         var name = topic is null ? given : KafkaNames.Of(topic);
         var remnants = await RemnantErasure.ListAsync(asked.Cluster, name, onlyMirrored: false, ct);
@@ -49,7 +50,6 @@ internal static class EraseCommand
             topic = (await TopicListing.ReadAsync(asked.Cluster, given, ct)).Topics[0];
         }
 
-        var view = await ViewAsync(asked.Cluster, ct);
         var others = (view.Configuration?.Clusters ?? []).Append(view.FormerPrimary).Append(view.ReplacedBy).OfType<ReplicateCluster>()
             .Where(c => c.ClusterId != view.ClusterId).DistinctBy(c => c.ClusterId, StringComparer.Ordinal).ToList();
         var where = string.Join(" and ", others.Select(c => c.ClusterId).Prepend(view.ClusterId));

@@ -119,7 +119,16 @@ internal static class TopicChangeCommands
         await WriteAsync(asked, [create], [name], ct);
         await ConfigChanges.WarnAsync(name, TopicConfigRules.None, changes);
         asked.Say($"Created topic {name}.");
-        return await TopicsCommand.ShowAsync(asked, name, isNew: true, ct);
+        try
+        {
+            return await TopicsCommand.ShowAsync(asked, name, isNew: true, ct);
+        }
+        catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.Forbidden))
+        {
+            // Create does not include Describe.
+            asked.Print(new { Name = stored, KafkaName = name }, () => asked.Say($"It is not shown: {e.Message}"));
+            return ExitCode.Clean;
+        }
     }
 
     private static async Task<int> AlterAsync(Asked asked, CancellationToken ct)
@@ -138,6 +147,11 @@ internal static class TopicChangeCommands
         }
 
         var topics = listings.ConvertAll(listing => listing.Topics[0]);
+        if (changes.Count > 0 && topics.Exists(topic => topic.HidesConfigs))
+        {
+            throw new RefusedException("this needs the right AlterConfigs on the topics.") { Code = nameof(ApiErrorCode.Forbidden) };
+        }
+
         ConfigChanges.Check(changes, topics.ConvertAll(t => (KafkaNames.Of(t), t.Config)));
         var expiry = await WarnOfExpiryAsync(asked, listings, changes, ct);
         var losses = await WarnOfLossesAsync(asked, listings, changes, ct);

@@ -1,9 +1,11 @@
 using Baton.Cli.Catalogue;
 using Baton.Cli.Clusters;
+using Baton.Cli.Login;
 using Baton.Core.Api;
 using Baton.Core.HttpApi;
 using Baton.Core.Metadata;
 using Baton.Core.Topics;
+using Baton.Core.Users;
 
 namespace Baton.Cli.Topics;
 
@@ -46,6 +48,11 @@ internal sealed record TopicListing(IReadOnlyList<TopicView> Topics, TopicDefaul
         {
             return await FindStoredAsync(cluster, KafkaNames.TopicOf(name), ct)
                 ?? (KafkaNames.IsHidden(name) ? await FindStoredAsync(cluster, name, ct) : null);
+        }
+        catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.Forbidden) && KafkaNames.TopicOf(name) != name)
+        {
+            await CommandRights.RequireDescribeAsync(cluster, AclResource.Topic, name, ct);
+            return null;
         }
         catch (RefusedException e)
         {

@@ -19,7 +19,7 @@ internal static class TopicsCommand
     private const string Notes = """
         SIZE is the stored bytes, and START and END are Kafka's earliest and latest offsets. They are
         unknown if a leader does not respond in 10 s. RETENTION is the limit in force by age, and by size
-        per partition.
+        per partition. It and CLEANUP are unknown without the right DescribeConfigs on the topic.
 
         With --json, name is the stored name and kafkaName the one that clients use. -1 means no limit, and
         null unknown.
@@ -121,6 +121,11 @@ internal static class TopicsCommand
             output.Line(Printable.Plain(filling));
         }
 
+        if (topic.HidesConfigs)
+        {
+            output.Line("Its configs need the right DescribeConfigs on it.");
+        }
+
         var configs = hasInternals ? topic.Config : TopicCodec.ShownToOperators(topic.Properties());
         foreach (var (key, value) in configs)
         {
@@ -154,10 +159,10 @@ internal static class TopicsCommand
         var policy = TopicPolicy.Of(topic.Config, defaults);
         json["kafkaName"] = KafkaNames.Of(topic);
         json["sizeBytes"] = logs.SizeOf(topic);
-        json["retentionMs"] = policy.RetentionMs ?? -1;
-        json["retentionBytes"] = policy.RetentionBytes ?? -1;
-        json["cleanupPolicy"] = CleanupPolicy(topic, defaults);
-        json["importing"] = topic.Lifecycle() is TopicLifecycle.Importing;
+        json["retentionMs"] = topic.HidesConfigs ? null : policy.RetentionMs ?? -1;
+        json["retentionBytes"] = topic.HidesConfigs ? null : policy.RetentionBytes ?? -1;
+        json["cleanupPolicy"] = topic.HidesConfigs ? null : CleanupPolicy(topic, defaults);
+        json["importing"] = topic.HidesConfigs ? null : topic.Lifecycle() is TopicLifecycle.Importing;
         foreach (var (partition, member) in topic.Partitions.Zip(json["partitions"]!.AsArray()))
         {
             member!["sizeBytes"] = logs.Find(partition)?.SizeBytes;
@@ -176,6 +181,7 @@ internal static class TopicsCommand
     private static string Retention(TopicView topic, TopicDefaults defaults) =>
         TopicPolicy.Of(topic.Config, defaults) switch
         {
+            _ when topic.HidesConfigs => Unknown,
             { RetentionMs: { } ms, RetentionBytes: { } bytes } => $"{Lines.Span(ms)}, {Lines.Bytes(bytes)}",
             { RetentionMs: { } ms } => Lines.Span(ms),
             { RetentionBytes: { } bytes } => Lines.Bytes(bytes),
@@ -183,7 +189,7 @@ internal static class TopicsCommand
         };
 
     private static string Cleanup(TopicView topic, TopicDefaults defaults) =>
-        CleanupPolicy(topic, defaults) switch { "" => "none", var policy => policy };
+        topic.HidesConfigs ? Unknown : CleanupPolicy(topic, defaults) switch { "" => "none", var policy => policy };
 
     private static string CleanupPolicy(TopicView topic, TopicDefaults defaults) =>
         TopicConfigTable.Find("cleanup.policy")!.InForce(topic.Config, defaults);

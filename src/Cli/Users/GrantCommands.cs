@@ -9,7 +9,7 @@ namespace Baton.Cli.Users;
 
 /// <summary>
 /// <c>users grant</c> and <c>revoke</c>: three rights, mapped to Kafka's ACLs. No ACL belongs to two rights, so revoking one leaves the
-/// others whole.
+/// others whole. <c>--monitor</c> is no fourth right, but one of the ACLs of <c>--read --cluster-wide</c>.
 /// </summary>
 internal static class GrantCommands
 {
@@ -19,6 +19,11 @@ internal static class GrantCommands
 
     private static readonly Option<bool> Admin =
         new("--admin") { Description = "Create, configure, grow and delete topics, and delete their records; delete groups." };
+
+    private static readonly Option<bool> Monitor = new("--monitor")
+    {
+        Description = "Read metrics and consumer lag: Describe on the cluster. It takes no resource. --read --cluster-wide includes it.",
+    };
 
     private static readonly Option<string[]> Topic = Names("--topic", "name", "A topic, or '*' for all.");
     private static readonly Option<string[]> TopicPrefix = Names("--topic-prefix", "prefix", "All topics whose name starts so.");
@@ -40,7 +45,7 @@ internal static class GrantCommands
     private static readonly Symbol[] Inputs =
     [
         UsersCommand.Name, Read, Write, Admin, Topic, TopicPrefix, Group, GroupPrefix, TransactionalId, TransactionalIdPrefix, ClusterWide,
-        Exact,
+        Monitor, Exact,
     ];
 
     public static Command Grant() =>
@@ -97,16 +102,21 @@ internal static class GrantCommands
         AclText.Parse(parsed.GetRequiredValue(UsersCommand.Name), text) ?? throw new CannotLookException(
             $"--acl is {Printable.Quote(text)}.", "Give allow|deny:OPERATION:RESOURCE:Literal|Prefixed:NAME."));
 
+    private static Acl[] MonitorAcls(ParseResult parsed) => parsed.GetValue(Monitor)
+        ? [new(parsed.GetRequiredValue(UsersCommand.Name), AclResource.Cluster, Acl.ClusterName, AclPattern.Literal, AclOperation.Describe)]
+        : [];
+
     private static List<Acl> AclsOf(ParseResult parsed)
     {
         List<Option<bool>> rights = [.. new[] { Read, Write, Admin }.Where(r => parsed.GetValue(r))];
         var resources = ResourcesOf(parsed).ToList();
-        var isExactOnly = rights.Count == 0 && resources.Count == 0 && ExactAcls(parsed).Any();
+        var isExactOnly = rights.Count == 0 && resources.Count == 0 && MonitorAcls(parsed).Concat(ExactAcls(parsed)).Any();
         if (!isExactOnly && (rights.Count == 0 || resources.Count == 0))
         {
             throw new CannotLookException(
                 "A right and a resource are needed.",
-                "Give --read, --write or --admin, and --topic, --topic-prefix, --group, --group-prefix or --cluster-wide.");
+                "Give --read, --write or --admin, and --topic, --topic-prefix, --group, --group-prefix or --cluster-wide. "
+                + "--monitor takes no resource.");
         }
 
         var namesGroup = parsed.GetValue(Group) is { Length: > 0 } || parsed.GetValue(GroupPrefix) is { Length: > 0 };
@@ -125,7 +135,7 @@ internal static class GrantCommands
                    from right in rights
                    from operation in OperationsOf(right, resource.Kind)
                    select new Acl(user, resource.Kind, resource.Name, resource.Pattern, operation);
-        return [.. acls.Union(ExactAcls(parsed))];
+        return [.. acls.Union(MonitorAcls(parsed)).Union(ExactAcls(parsed))];
     }
 
     private static IEnumerable<(AclResource Kind, string Name, AclPattern Pattern)> ResourcesOf(ParseResult parsed)

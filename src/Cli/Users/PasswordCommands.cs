@@ -75,7 +75,13 @@ internal static class PasswordCommands
             throw new CannotLookException("--finish, --cancel and --immediately exclude each other.", "Give one of them.");
         }
 
-        var user = UsersCommand.Find(await UsersCommand.ReadAsync(asked, ct), parsed.GetRequiredValue(UsersCommand.Name));
+        var view = await UsersCommand.ReadAsync(asked, ct);
+        var user = UsersCommand.Find(view, parsed.GetRequiredValue(UsersCommand.Name));
+        if (view.HidesKeys && !immediately)
+        {
+            throw new RefusedException("only a superuser may read the verifier that a rotation keeps. --immediately needs none.");
+        }
+
         if (finish || cancel)
         {
             return await EndRotationAsync(asked, user, finish, ct);
@@ -115,7 +121,7 @@ internal static class PasswordCommands
     }
 
     private static PutUser Replacing(User user, IEnumerable<ScramVerifier> verifiers) =>
-        new(user.Name, [.. verifiers], IfStoredKey: user.Verifiers[0].Current.StoredKey);
+        new(user.Name, [.. verifiers], IfStoredKey: user.Verifiers[0].Current.StoredKey is { Length: > 0 } key ? key : null);
 
     private static string NewPassword() => RandomNumberGenerator.GetString(Alphabet, PasswordLength);
 

@@ -77,7 +77,10 @@ internal sealed class VerifiedCluster(ClusterApi api, ReplicateConfigurationView
     }
 
     /// <summary>Its users and ACLs.</summary>
-    public Task<UsersView> UsersAsync(CancellationToken ct) => MetadataClient.AskAsync(api, MetadataRoutes.ReadUsers, ct);
+    public async Task<UsersView> UsersAsync(CancellationToken ct) =>
+        await MetadataClient.AskAsync(api, MetadataRoutes.ReadUsers, ct) is { HidesKeys: false } view
+            ? view
+            : throw new RefusedException("only a superuser may read the password verifiers, which this command compares.");
 
     /// <summary>Its quotas.</summary>
     public Task<QuotasView> QuotasAsync(CancellationToken ct) => MetadataClient.AskAsync(api, MetadataRoutes.ReadQuotas, ct);

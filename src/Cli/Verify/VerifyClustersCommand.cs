@@ -100,7 +100,7 @@ internal static class VerifyClustersCommand
     private static async Task<Comparison> CompareAsync(Asked asked, VerifiedCluster mine, string name, CancellationToken cancellationToken)
     {
         using var other = new ClusterApi(NamedCluster.Of(name));
-        if (other.Cluster.Profile.ControlPlane == asked.Cluster.Cluster.Profile.ControlPlane)
+        if (other.Cluster.RequireControlPlane() == asked.Cluster.Cluster.Profile.ControlPlane)
         {
             throw new CannotLookException(
                 Printable.Plain($"{name} would be compared with itself."), "Name two clusters: baton verify ONE OTHER");

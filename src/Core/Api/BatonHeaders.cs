@@ -36,10 +36,15 @@ public static class BatonHeaders
     public const string Reason = "X-Baton-Reason";
 
     /// <summary>
-    /// The Kafka client for which a gateway changes the metadata. A gateway never passes it on from an HTTP client, and a node ignores it
-    /// from a named user.
+    /// The Kafka client for which a gateway changes the metadata. A gateway never passes it on from an HTTP client. A node believes it
+    /// with a <see cref="PrincipalSignature"/>, or from a caller with the cluster or gateway secret.
     /// </summary>
     public const string Principal = "X-Baton-Principal";
+
+    /// <summary>
+    /// The HMAC of <see cref="Principal"/> under the gateway secret. A gateway's bearer token proves nothing: it is the client secret.
+    /// </summary>
+    public const string PrincipalSignature = "X-Baton-Principal-Signature";
 
     /// <summary>From a gateway: when the Kafka request began of which this one is a part, in ISO 8601.</summary>
     public const string RequestedAt = "X-Baton-Requested-At";

@@ -122,6 +122,10 @@ public sealed record TopicView(
     /// <summary>Where it was created, if it is a mirrored copy.</summary>
     public TopicOrigin? Origin { get; init; }
 
+    /// <summary>Its configs are left out, since the caller lacks DescribeConfigs on it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HidesConfigs { get; init; }
+
     /// <summary>What <see cref="Config"/> means. Each call decodes it.</summary>
     public TopicProperties Properties() => TopicCodec.Decode(Config);
 

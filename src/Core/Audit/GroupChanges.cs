@@ -58,8 +58,11 @@ public static class GroupChanges
         var name = group.Name ?? group.GroupId;
         var cleared = group.Offsets.SelectMany(t => t.Value.Keys.Select(p => OffsetState.Deleted.StoreIn(group.GroupId, t.Key, p)));
         var was = Was(name, MovesOf(state, cleared));
-        return new("Deleted", "group", Names.Shown(name)) { Was = was, Undo = was is null ? [] : [ResetAsOf(name, at, [])] };
+        return Change("Deleted", name, Names.Shown(name)) with { Was = was, Undo = was is null ? [] : [ResetAsOf(name, at, [])] };
     }
+
+    private static MetadataChange Change(string verb, string name, string subject) =>
+        new(verb, "group", subject) { Resource = $"group {name}", IsInCut = true };
 
     private static IEnumerable<MetadataChange> Resets(
         MetadataState state, IEnumerable<MetadataCommand> commands, DateTimeOffset at, bool isMirrored)
@@ -94,10 +97,10 @@ public static class GroupChanges
     {
         var (was, scope) = (Was(name, moves), Scope(moves));
         var undo = was is null
-            ? UndoCommands.Of("groups delete-offsets", name, scope)
+            ? CommandLines.Of("groups delete-offsets", name, scope)
             : ResetAsOf(name, at, scope.Length <= MaxScopeLength ? [scope] : []);
         var details = moves.ConvertAll(m => $"{m.TopicName}-{m.Partition} from {Shown(m.From)} to {Shown(m.To)}");
-        return new("Reset", "group", $"{Names.Shown(name)} ({InWords.Few(details)})") { Was = was, Undo = [undo] };
+        return Change("Reset", name, $"{Names.Shown(name)} ({InWords.Few(details)})") with { Was = was, Undo = [undo] };
     }
 
     private static string Shown(long? offset) =>
@@ -108,14 +111,14 @@ public static class GroupChanges
         : null;
 
     private static string ResetAsOf(string name, DateTimeOffset at, string[] scope) =>
-        UndoCommands.Of("groups reset", name, [UndoCommands.Option("--as-of", UndoCommands.TimeBefore(at)), .. scope]);
+        CommandLines.Of("groups reset", name, [CommandLines.Option("--as-of", UndoCommands.TimeBefore(at)), .. scope]);
 
     private static string Scope(IEnumerable<Move> moves) => string.Join(
         ' ',
         from topic in moves.GroupBy(m => m.TopicName, StringComparer.Ordinal)
         let partitions = topic.Select(m => m.Partition).Distinct().Order().ToList()
         let isWhole = partitions.Count == topic.First().Topic.PartitionCount
-        select UndoCommands.Option("--topic", isWhole ? topic.Key : $"{topic.Key}:{string.Join(',', partitions)}"));
+        select CommandLines.Option("--topic", isWhole ? topic.Key : $"{topic.Key}:{string.Join(',', partitions)}"));
 
     private readonly record struct Move(TopicState Topic, int Partition, long? From, long? To)
     {

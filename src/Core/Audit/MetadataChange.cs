@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Mirror;
 using Baton.Core.Topics;
 using Baton.Core.Users;
 
@@ -29,6 +30,12 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
     /// <summary>It may remove records that are still wanted, unlike other changes of its kind.</summary>
     public bool RisksRecords { get; init; }
 
+    /// <summary>What it changes, in the same words at both clusters of a pair. Null if it is not mirrored.</summary>
+    public string? Resource { get; init; }
+
+    /// <summary>A secondary gets it with a cut, and not at once.</summary>
+    public bool IsInCut { get; init; }
+
     /// <summary>Set if it may be an application's routine.</summary>
     public ChangeSeries? Series { get; init; }
 
@@ -45,7 +52,7 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
         foreach (var command in commands.Where(c => c.ChangesUsers || c is UpdateGroupConfig || TopicOf(c) is not null))
         {
             var next = state.Apply(state.LastLsn + 1, DateTimeOffset.UnixEpoch, command);
-            changes.AddRange(command switch
+            var made = command switch
             {
                 UpdateGroupConfig c when StoredQuotas.Read(next.ConfigOfGroup(c.Name)) is { } quota =>
                     OfQuota(quota, StoredQuotas.Read(state.ConfigOfGroup(c.Name))?.BytesPerSecond),
@@ -61,12 +68,23 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
                     .Select(change => MirroredRestores.OfTopic(change, state.Topics.GetValueOrDefault(topic), commands))
                     .Concat(Evictions(command, state, next)),
                 _ => OfUsers(command, state.UserTable, next.UserTable),
-            });
+            };
+            changes.AddRange(made.Select(change => change with { Resource = ResourceOf(command) ?? change.Resource }));
             state = next;
         }
 
         return changes;
     }
+
+    // A secondary retires a topic by its own decision.
+    private static string? ResourceOf(MetadataCommand command) => command switch
+    {
+        RetireTopic => null,
+        PutUser c => $"user {c.Name}",
+        DeleteUser c => $"user {c.Name}",
+        UpdateGroupConfig c => $"config {c.Name}",
+        _ => TopicOf(command) is { } topic ? AuthorNote.OfTopic(topic) : null,
+    };
 
     private static string? TopicOf(MetadataCommand command) => command switch
     {
@@ -125,7 +143,7 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
     private static MetadataChange[] OfGroup(GroupConfig before, GroupConfig after)
     {
         var keys = GroupConfig.Keys.Where(key => before.ValueOf(key) != after.ValueOf(key)).ToList();
-        var undo = UndoCommands.Of("groups alter", after.Name, keys.Select(key => UndoCommands.Config(key, before.ValueOf(key))));
+        var undo = CommandLines.Of("groups alter", after.Name, keys.Select(key => UndoCommands.Config(key, before.ValueOf(key))));
         return before == after ? [] : [new(Changed, "group", Shown(after, "removed")) { Was = Shown(before, "unset"), Undo = [undo] }];
 
         string Shown(GroupConfig config, string absent)
@@ -160,15 +178,16 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
 
     // The user gets a new password. The command takes no name with a colon.
     private static MetadataChange DeletedUser(string name) =>
-        new(Deleted, "user", name) { Undo = name.Contains(':', StringComparison.Ordinal) ? [] : [UndoCommands.Of("users add", name)] };
+        new(Deleted, "user", name) { Undo = name.Contains(':', StringComparison.Ordinal) ? [] : [CommandLines.Of("users add", name)] };
 
     private static IEnumerable<MetadataChange> OfAcls(string verb, IEnumerable<Acl> acls, UserTable without) =>
         from acl in acls.Distinct()
         where !without.Acls.Contains(acl)
         let resource = $"{acl.Resource}{(acl.Pattern == AclPattern.Prefixed ? " prefix" : "")} {acl.Name}"
-        let option = UndoCommands.Option("--acl", AclText.Of(acl))
+        let option = CommandLines.Option("--acl", AclText.Of(acl))
         select new MetadataChange(verb, "ACL", $"for {acl.User} ({(acl.Deny ? "deny" : "allow")} {acl.Operation} on {resource})")
         {
-            Undo = verb == Deleted || acl.Deny ? [UndoCommands.Of(verb == Deleted ? "users grant" : "users revoke", acl.User, option)] : [],
+            Resource = $"ACL {acl.User} {AclText.Of(acl)}",
+            Undo = verb == Deleted || acl.Deny ? [CommandLines.Of(verb == Deleted ? "users grant" : "users revoke", acl.User, option)] : [],
         };
 }

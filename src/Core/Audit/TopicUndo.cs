@@ -48,14 +48,14 @@ internal static class TopicUndo
 
         string OptionOf(string key) => UndoCommands.Config(key, old.Properties.IsInherited(key) ? null : ValidValue(old, key));
 
-        string[] Alter(List<string> some) => some.Count > 0 ? [UndoCommands.Of("topics alter", name, some)] : [];
+        string[] Alter(List<string> some) => some.Count > 0 ? [CommandLines.Of("topics alter", name, some)] : [];
     }
 
     public static MetadataChange OfDeleted(MetadataChange change, TopicState topic, MetadataState after, bool isReplaced)
     {
         var name = topic.KafkaName;
         var configs = topic.Config.Keys.Where(key => ValidValue(topic, key) is not null).Select(key => Shown(topic, key));
-        var restore = UndoCommands.Of("topics restore", name, $"--id {topic.TopicId}{(isReplaced ? " --replace" : "")}");
+        var restore = CommandLines.Of("topics restore", name, $"--id {topic.TopicId}{(isReplaced ? " --replace" : "")}");
         return change with
         {
             Was = $"{name} ({string.Join(", ", configs.Prepend($"partitions={topic.PartitionCount}"))})",

@@ -3,26 +3,20 @@ using System.Security.Cryptography;
 using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Users;
+using static Baton.Core.Api.CommandLines;
 
 namespace Baton.Core.Audit;
 
-/// <summary>Command lines of <c>baton</c>, quoted for bash and zsh. Clients choose the names in them.</summary>
+/// <summary>The commands of <c>baton</c> that undo changes.</summary>
 public static class UndoCommands
 {
     internal const string Window = "file.delete.delay.ms", Deadline = "max.compaction.lag.ms";
-
-    /// <summary>A command of two words, such as <c>topics alter</c>, for the resource <paramref name="name"/>.</summary>
-    public static string Of(string command, string name, params IEnumerable<string> options) => string.Join(
-        ' ', name is ['-', ..] ? ["baton", command, .. options, "--", Quote(name)] : (string[])["baton", command, Quote(name), .. options]);
-
-    /// <summary>An option with its value.</summary>
-    public static string Option(string option, string value) => $"{option}{(value is ['-', ..] ? '=' : ' ')}{Quote(value)}";
 
     /// <summary>The option that sets a config, or removes it if <paramref name="value"/> is null.</summary>
     public static string Config(string key, string? value) =>
         value is null ? Option("--delete-config", key) : Option("--config", $"{key}={value}");
 
-    /// <summary>Adds an option to a line of <see cref="Of"/>.</summary>
+    /// <summary>Adds an option to a line of <see cref="CommandLines.Of"/>.</summary>
     public static string With(string line, string option)
     {
         ArgumentNullException.ThrowIfNull(line);
@@ -67,20 +61,5 @@ public static class UndoCommands
             Quota.Default => $"baton users quota --default-user {options}",
             var user => Of("users quota", user, options),
         };
-    }
-
-    private static string Quote(string word)
-    {
-        if (word is [not '=', ..] && word.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or ':' or ',' or '=' or '/'))
-        {
-            return word;
-        }
-
-        // Any other character may be invisible, or end the line.
-        return word.All(c => c is >= ' ' and <= '~' || char.IsLetterOrDigit(c))
-            ? $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'"
-            : $"$'{string.Concat(Encoding.UTF8.GetBytes(word).Select(Escaped))}'";
-
-        static string Escaped(byte b) => char.IsAsciiLetterOrDigit((char)b) ? $"{(char)b}" : $"\\x{b:x2}";
     }
 }

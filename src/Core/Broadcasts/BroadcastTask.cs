@@ -70,6 +70,12 @@ public sealed record AlterReplicateConfig(Replication.ReplicateConfiguration Con
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsFailback { get; init; }
+
+    /// <summary>Who requested it at the sending cluster, for the timelines of all that apply it. Absent before 0.11.0.</summary>
+    public string? By { get; init; }
+
+    /// <summary>Why, as that caller says.</summary>
+    public string? Reason { get; init; }
 }
 
 /// <summary>The position of a broadcast's record on one vchannel.</summary>

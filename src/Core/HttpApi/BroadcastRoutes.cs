@@ -14,7 +14,7 @@ public static class BroadcastRoutes
     /// <summary>Lists up to 1,000 broadcasts, by id.</summary>
     /// <response code="200">The broadcasts.</response>
     public static HttpRoute<IReadOnlyList<BroadcastView>> ListBroadcasts { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ListBroadcastsPath, Caller.FunctionKey, RouteTag.Broadcasts)
+        HttpMethod.Get, HttpRoute.Api(ListBroadcastsPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Broadcasts)
     {
         Parameters = [InQuery.State with { Schema = "enum: [pending, replicated, tombstone, done]" }],
     };
@@ -25,7 +25,7 @@ public static class BroadcastRoutes
     /// <response code="200">The broadcast has finished.</response>
     /// <response code="202">The broadcast is in flight.</response>
     public static HttpRoute<CreateBroadcastRequest, BroadcastView> CreateBroadcast { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + CreateBroadcastPath, Caller.FunctionKey, RouteTag.Broadcasts)
+        HttpMethod.Post, HttpRoute.Api(CreateBroadcastPath, TokenRight.Operate), Caller.FunctionKey, RouteTag.Broadcasts)
     {
         Responses = [RouteResponse.Json<BroadcastView>(200), RouteResponse.Json<BroadcastView>(202)],
     };
@@ -33,7 +33,7 @@ public static class BroadcastRoutes
     /// <summary>Returns the status of a broadcast.</summary>
     /// <response code="200">The broadcast.</response>
     public static HttpRoute<BroadcastView> ReadBroadcast { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadBroadcastPath, Caller.FunctionKey, RouteTag.Broadcasts)
+        HttpMethod.Get, HttpRoute.Api(ReadBroadcastPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Broadcasts)
     {
         Parameters = [InPath.IdNumber],
     };
@@ -42,7 +42,7 @@ public static class BroadcastRoutes
     /// <request>Up to 4 MiB.</request>
     /// <response code="200">The broadcast.</response>
     public static HttpRoute<BroadcastAckRequest, BroadcastView> AcknowledgeBroadcast { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + AcknowledgeBroadcastPath, Caller.FunctionKey, RouteTag.Broadcasts)
+        HttpMethod.Post, HttpRoute.Api(AcknowledgeBroadcastPath, TokenRight.None), Caller.FunctionKey, RouteTag.Broadcasts)
     {
         Parameters = [InPath.IdNumber],
     };

@@ -11,7 +11,10 @@ namespace Baton.Core.HttpApi;
 public abstract record HttpRoute
 {
     /// <summary>The Functions host puts this before the route of each trigger.</summary>
-    public const string Api = "/api/";
+    public const string ApiPrefix = "/api/";
+
+    /// <summary>Replaces <see cref="ApiPrefix"/> in a request that has an access token instead of a key.</summary>
+    public const string BearerPrefix = "/api/bearer/";
 
     private readonly IReadOnlyList<RouteParameter> _parameters = [];
 
@@ -22,9 +25,16 @@ public abstract record HttpRoute
         Path = template.Replace(":long}", "}", StringComparison.Ordinal);
         Caller = caller;
         Tag = tag;
-        Servers = template.StartsWith(Api, StringComparison.Ordinal) ? RouteServers.ControlPlane : RouteServers.Node;
+        Servers = RouteServers.Node;
         Filled = Path;
         MissingValues = Path.AsSpan().Count('{');
+    }
+
+    private protected HttpRoute(HttpMethod method, ApiPath path, Caller caller, RouteTag tag)
+        : this(method, ApiPrefix + path.TriggerRoute, caller, tag)
+    {
+        Servers = RouteServers.ControlPlane;
+        TokenRight = path.Right;
     }
 
     /// <summary>Its method.</summary>
@@ -45,11 +55,14 @@ public abstract record HttpRoute
     /// <summary>Its section in the document.</summary>
     public RouteTag Tag { get; }
 
-    /// <summary>Who serves it. By default the control plane serves what is below <see cref="Api"/>, and a node the rest.</summary>
+    /// <summary>Who serves it. By default the control plane serves an <see cref="ApiPath"/>, and a node the rest.</summary>
     public RouteServers Servers { get; init; }
 
     /// <summary>What a named user or a token needs. Neither may call a route without one.</summary>
     public UserRight? Right { get; init; }
+
+    /// <summary>What an access token needs at the control plane.</summary>
+    public TokenRight TokenRight { get; }
 
     /// <summary>A setting opens it to anyone.</summary>
     public bool MayBeAnonymous { get; init; }
@@ -91,6 +104,9 @@ public abstract record HttpRoute
 
     internal int MissingValues { get; init; }
 
+    /// <summary>The path of a route of the control plane, which cannot be defined without its right.</summary>
+    public static ApiPath Api(string triggerRoute, TokenRight right) => new(triggerRoute, right);
+
     /// <summary>The same request, for a client with a type of its own for the response.</summary>
     public HttpRoute<TView> As<TView>() => new(this, Body);
 
@@ -104,6 +120,11 @@ public sealed record HttpRoute<TResponse> : HttpRoute
 {
     internal HttpRoute(HttpMethod method, string template, Caller caller, RouteTag tag)
         : base(method, template, caller, tag)
+    {
+    }
+
+    internal HttpRoute(HttpMethod method, ApiPath path, Caller caller, RouteTag tag)
+        : base(method, path, caller, tag)
     {
     }
 
@@ -121,6 +142,11 @@ public sealed record HttpRoute<TRequest, TResponse> : HttpRoute
 {
     internal HttpRoute(HttpMethod method, string template, Caller caller, RouteTag tag)
         : base(method, template, caller, tag)
+    {
+    }
+
+    internal HttpRoute(HttpMethod method, ApiPath path, Caller caller, RouteTag tag)
+        : base(method, path, caller, tag)
     {
     }
 

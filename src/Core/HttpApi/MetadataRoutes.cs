@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Lag;
 using Baton.Core.Mirror;
 using Baton.Core.OffsetResets;
 using Baton.Core.Topics;
@@ -31,12 +32,16 @@ public static class MetadataRoutes
     };
 
     /// <summary>Sets the offsets of a group that has no members.</summary>
-    /// <remarks>409 if it has members, or if an <c>ifOffset</c> does not hold.</remarks>
+    /// <remarks>
+    /// 409 if it has members, or if an <c>ifOffset</c> does not hold. A user needs Read on the topics and the group, and Delete on the
+    /// group to delete an offset.
+    /// </remarks>
     /// <response code="200">The offsets are durable, unless it was a dry run.</response>
     public static HttpRoute<OffsetResetRequest, OffsetResetResponse> ResetOffsets { get; } = new(
         HttpMethod.Post, "/metadata/reset-offsets", Caller.Client, RouteTag.Catalogue)
     {
         Servers = RouteServers.Gateway | RouteServers.Node,
+        Right = new(RightScope.InHandler),
         Parameters = [InHeader.Producer],
     };
 
@@ -47,6 +52,7 @@ public static class MetadataRoutes
         HttpMethod.Post, "/metadata/past-offsets", Caller.Client, RouteTag.Catalogue)
     {
         Servers = RouteServers.Gateway | RouteServers.Node,
+        Right = new(RightScope.InHandler),
     };
 
     /// <summary>Tells whether past Kafka transactions committed consumed offsets here, for <c>baton salvage</c>.</summary>
@@ -187,13 +193,16 @@ public static class MetadataRoutes
     };
 
     /// <summary>All users with their verifiers, and all ACLs.</summary>
-    /// <remarks>For the superuser only. Without <c>since</c> the metadata leader responds.</remarks>
+    /// <remarks>
+    /// A user needs Describe on the cluster. Only a superuser gets salts and keys. Without <c>since</c> the metadata leader responds.
+    /// </remarks>
     /// <response code="200">The users and ACLs.</response>
     /// <response code="304">They have not changed after <c>since</c>.</response>
     public static HttpRoute<UsersView> ReadUsers { get; } = new(
         HttpMethod.Get, "/metadata/users", Caller.Client, RouteTag.Catalogue)
     {
         Servers = RouteServers.Gateway | RouteServers.Node,
+        Right = new(RightScope.Cluster, AclOperation.Describe),
         Parameters = [InQuery.Since with { Description = "Waits for an `lsn` above this one." }, InQuery.WaitMs],
         Responses = [RouteResponse.Json<UsersView>(200), new(304)],
     };
@@ -228,6 +237,37 @@ public static class MetadataRoutes
     {
         Servers = RouteServers.Gateway | RouteServers.Node,
         Right = new(RightScope.Cluster, AclOperation.Describe),
+    };
+
+    /// <summary>Returns who the caller is, and which cluster is the primary.</summary>
+    /// <remarks>It needs no right. Kafka's Metadata tells every user as much.</remarks>
+    /// <response code="200">The caller and the cluster.</response>
+    public static HttpRoute<LoginView> ReadLogin { get; } = new(
+        HttpMethod.Get, "/metadata/login", Caller.Client, RouteTag.Catalogue)
+    {
+        Servers = RouteServers.Gateway | RouteServers.Node,
+        Right = new(RightScope.InHandler),
+        Parameters = [InQuery.Names with { Description = "Kafka names of topics, separated by commas." }],
+    };
+
+    /// <summary>Checks the caller's own rights, and changes nothing.</summary>
+    /// <remarks>The 403 names the missing rights, and the command that grants them.</remarks>
+    /// <response code="200">The caller has all of them.</response>
+    public static HttpRoute<CheckRightsRequest, CheckRightsResponse> CheckRights { get; } = new(
+        HttpMethod.Post, "/metadata/check-rights", Caller.Client, RouteTag.Catalogue)
+    {
+        Servers = RouteServers.Gateway | RouteServers.Node,
+        Right = new(RightScope.InHandler),
+    };
+
+    /// <summary>Returns the part of <c>/status/lag</c> whose groups and topics the caller may describe.</summary>
+    /// <response code="200">The result.</response>
+    public static HttpRoute<LagReport> ReadVisibleLag { get; } = new(
+        HttpMethod.Get, "/metadata/lag", Caller.Client, RouteTag.Catalogue)
+    {
+        Servers = RouteServers.Gateway | RouteServers.Node,
+        Right = new(RightScope.InHandler),
+        Parameters = [InQuery.Group],
     };
 
     /// <summary>Has a cluster that is not the primary ask that for its topics.</summary>

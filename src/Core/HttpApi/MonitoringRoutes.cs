@@ -38,7 +38,7 @@ public static class MonitoringRoutes
     /// <summary>Returns the status of an operation.</summary>
     /// <response code="200">The operation and its steps.</response>
     public static HttpRoute<Operation> ReadOperation { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadOperationPath, Caller.FunctionKey, RouteTag.Clusters)
+        HttpMethod.Get, HttpRoute.Api(ReadOperationPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Clusters)
     {
         Parameters = [InPath.Id],
     };
@@ -46,7 +46,7 @@ public static class MonitoringRoutes
     /// <summary>Lists the newest operations.</summary>
     /// <response code="200">The operations with their steps, newest first.</response>
     public static HttpRoute<IReadOnlyList<Operation>> ReadOperations { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadOperationsPath, Caller.FunctionKey, RouteTag.Clusters)
+        HttpMethod.Get, HttpRoute.Api(ReadOperationsPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Clusters)
     {
         Parameters = [InQuery.Status, InQuery.Last with { Maximum = 100, Default = 20 }],
     };
@@ -54,7 +54,7 @@ public static class MonitoringRoutes
     /// <summary>Lists the cluster's events, newest first.</summary>
     /// <response code="200">The newest entries.</response>
     public static HttpRoute<JsonElement> ReadTimeline { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadTimelinePath, Caller.FunctionKey, RouteTag.Clusters)
+        HttpMethod.Get, HttpRoute.Api(ReadTimelinePath, TokenRight.Read), Caller.FunctionKey, RouteTag.Clusters)
     {
         Parameters = [InQuery.Last],
         Responses = [new(200, RouteContent.Json("type: array, items: {$ref: TimelineEntry}"))],
@@ -66,7 +66,7 @@ public static class MonitoringRoutes
     /// </remarks>
     /// <response code="202">The probe was sent. If a send fails, a 503 names the part.</response>
     public static HttpRoute<TriggerProbeView> StartProbe { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + StartProbePath, Caller.FunctionKey, RouteTag.Status)
+        HttpMethod.Post, HttpRoute.Api(StartProbePath, TokenRight.Operate), Caller.FunctionKey, RouteTag.Status)
     {
         Responses = [RouteResponse.Json<TriggerProbeView>(202)],
     };
@@ -74,7 +74,7 @@ public static class MonitoringRoutes
     /// <summary>Returns which parts have handled a probe.</summary>
     /// <response code="200">The state of the probe. Poll until every part has passed.</response>
     public static HttpRoute<TriggerProbeView> ReadProbe { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadProbePath, Caller.FunctionKey, RouteTag.Status)
+        HttpMethod.Get, HttpRoute.Api(ReadProbePath, TokenRight.Read), Caller.FunctionKey, RouteTag.Status)
     {
         Parameters = [InPath.IdNumber with { Minimum = null }],
     };
@@ -82,12 +82,12 @@ public static class MonitoringRoutes
     /// <summary>Returns the backlog of the control plane's queues.</summary>
     /// <response code="200">Both queues. Counts are capped at 100.</response>
     public static HttpRoute<IReadOnlyList<QueueView>> ReadQueues { get; } =
-        new(HttpMethod.Get, HttpRoute.Api + ReadQueuesPath, Caller.FunctionKey, RouteTag.Status);
+        new(HttpMethod.Get, HttpRoute.Api(ReadQueuesPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Status);
 
     /// <summary>Deletes dead-lettered messages.</summary>
     /// <response code="200">The number of deleted messages.</response>
     public static HttpRoute<DeadLettersDeleted> ForgetDeadLetters { get; } = new(
-        HttpMethod.Delete, HttpRoute.Api + ForgetDeadLettersPath, Caller.FunctionKey, RouteTag.Status)
+        HttpMethod.Delete, HttpRoute.Api(ForgetDeadLettersPath, TokenRight.Operate), Caller.FunctionKey, RouteTag.Status)
     {
         Parameters = [InPath.Name with { Schema = "enum: [urgent-failover, routine-reconcile]" }],
     };
@@ -95,7 +95,7 @@ public static class MonitoringRoutes
     /// <summary>The status page.</summary>
     /// <response code="200">The page.</response>
     public static HttpRoute<RawBody> OpenStatusPageOfControlPlane { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + OpenStatusPageOfControlPlanePath, Caller.Anyone, RouteTag.Status)
+        HttpMethod.Get, HttpRoute.Api(OpenStatusPageOfControlPlanePath, TokenRight.None), Caller.Anyone, RouteTag.Status)
     {
         Responses = [new(200, new RouteContent("text/html"))],
     };
@@ -103,7 +103,7 @@ public static class MonitoringRoutes
     /// <summary>A static file of the status page.</summary>
     /// <response code="200">The file.</response>
     public static HttpRoute<RawBody> ReadStatusFileOfControlPlane { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadStatusFileOfControlPlanePath, Caller.Anyone, RouteTag.Status)
+        HttpMethod.Get, HttpRoute.Api(ReadStatusFileOfControlPlanePath, TokenRight.None), Caller.Anyone, RouteTag.Status)
     {
         Parameters = [InPath.Name],
         Responses = [new(200, new RouteContent("text/css"), new RouteContent("text/javascript"), new RouteContent("image/svg+xml"))],
@@ -112,22 +112,22 @@ public static class MonitoringRoutes
     /// <summary>Returns the status page's data. A gateway serves the same without waking the function app.</summary>
     /// <response code="200">The cluster overview.</response>
     public static HttpRoute<StatusView> ReadStatusAtControlPlane { get; } =
-        new(HttpMethod.Get, HttpRoute.Api + ReadStatusAtControlPlanePath, Caller.FunctionKey, RouteTag.Status);
+        new(HttpMethod.Get, HttpRoute.Api(ReadStatusAtControlPlanePath, TokenRight.Read), Caller.FunctionKey, RouteTag.Status);
 
     /// <summary>Reports what the cluster cannot serve, also while the storage fails.</summary>
     /// <response code="200">The result.</response>
     public static HttpRoute<ServiceReport> CheckServiceAtControlPlane { get; } =
-        new(HttpMethod.Get, HttpRoute.Api + CheckServiceAtControlPlanePath, Caller.FunctionKey, RouteTag.Status);
+        new(HttpMethod.Get, HttpRoute.Api(CheckServiceAtControlPlanePath, TokenRight.Read), Caller.FunctionKey, RouteTag.Status);
 
     /// <summary>Returns the lag of consumer groups.</summary>
     /// <response code="200">The result.</response>
     public static HttpRoute<LagReport> ReadLagAtControlPlane { get; } =
-        new(HttpMethod.Get, HttpRoute.Api + ReadLagAtControlPlanePath, Caller.FunctionKey, RouteTag.Status);
+        new(HttpMethod.Get, HttpRoute.Api(ReadLagAtControlPlanePath, TokenRight.Read), Caller.FunctionKey, RouteTag.Status);
 
     /// <summary>Returns the same as <c>/status/topics</c> does to the superuser.</summary>
     /// <response code="200">The result.</response>
     public static HttpRoute<TopicsReport> ReadTopicsReportAtControlPlane { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadTopicsReportAtControlPlanePath, Caller.FunctionKey, RouteTag.Status)
+        HttpMethod.Get, HttpRoute.Api(ReadTopicsReportAtControlPlanePath, TokenRight.Read), Caller.FunctionKey, RouteTag.Status)
     {
         Parameters = [InQuery.Search, InQuery.Sort, InQuery.Skip, InQuery.Max],
     };
@@ -135,7 +135,7 @@ public static class MonitoringRoutes
     /// <summary>Returns the same as <c>/status/topic</c> does to the superuser.</summary>
     /// <response code="200">The result.</response>
     public static HttpRoute<TopicReport> ReadTopicReportAtControlPlane { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadTopicReportAtControlPlanePath, Caller.FunctionKey, RouteTag.Status)
+        HttpMethod.Get, HttpRoute.Api(ReadTopicReportAtControlPlanePath, TokenRight.Read), Caller.FunctionKey, RouteTag.Status)
     {
         Parameters = [InQuery.Name, InQuery.Skip, InQuery.Max],
     };
@@ -143,7 +143,7 @@ public static class MonitoringRoutes
     /// <summary>Returns the same as <c>/status/groups</c> does to the superuser.</summary>
     /// <response code="200">The result.</response>
     public static HttpRoute<GroupsReport> ReadGroupsReportAtControlPlane { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadGroupsReportAtControlPlanePath, Caller.FunctionKey, RouteTag.Status)
+        HttpMethod.Get, HttpRoute.Api(ReadGroupsReportAtControlPlanePath, TokenRight.Read), Caller.FunctionKey, RouteTag.Status)
     {
         Parameters = [InQuery.Search, InQuery.Sort with { Schema = "enum: [name, lag, members]" }, InQuery.Skip, InQuery.Max],
     };
@@ -151,7 +151,7 @@ public static class MonitoringRoutes
     /// <summary>Returns the same as <c>/status/group</c> does to the superuser.</summary>
     /// <response code="200">The result.</response>
     public static HttpRoute<GroupReport> ReadGroupReportAtControlPlane { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadGroupReportAtControlPlanePath, Caller.FunctionKey, RouteTag.Status)
+        HttpMethod.Get, HttpRoute.Api(ReadGroupReportAtControlPlanePath, TokenRight.Read), Caller.FunctionKey, RouteTag.Status)
     {
         Parameters = [InQuery.Name, InQuery.Skip, InQuery.Max],
     };
@@ -160,13 +160,13 @@ public static class MonitoringRoutes
     /// <remarks>503 if storage does not respond within 2 s.</remarks>
     /// <response code="200">Healthy.</response>
     public static HttpRoute<HealthView> ReadHealth { get; } =
-        new(HttpMethod.Get, HttpRoute.Api + ReadHealthPath, Caller.Anyone, RouteTag.Status);
+        new(HttpMethod.Get, HttpRoute.Api(ReadHealthPath, TokenRight.Read), Caller.Anyone, RouteTag.Status);
 
     /// <summary>As GET, without the body.</summary>
     /// <response code="200">Healthy.</response>
     /// <response code="default">Unhealthy.</response>
     public static HttpRoute<NoBody> ProbeHealth { get; } = new(
-        HttpMethod.Head, HttpRoute.Api + ProbeHealthPath, Caller.Anyone, RouteTag.Status)
+        HttpMethod.Head, HttpRoute.Api(ProbeHealthPath, TokenRight.Read), Caller.Anyone, RouteTag.Status)
     {
         Responses = [new(200), new(RouteResponse.Otherwise)],
     };
@@ -175,13 +175,13 @@ public static class MonitoringRoutes
     /// <remarks>503 on a secondary, a read-only cluster, and a primary that was replaced or waits to hear whether it was.</remarks>
     /// <response code="200">The cluster accepts writes.</response>
     public static HttpRoute<HealthView> ReadPrimaryHealth { get; } =
-        new(HttpMethod.Get, HttpRoute.Api + ReadPrimaryHealthPath, Caller.Anyone, RouteTag.Status);
+        new(HttpMethod.Get, HttpRoute.Api(ReadPrimaryHealthPath, TokenRight.Read), Caller.Anyone, RouteTag.Status);
 
     /// <summary>As GET, without the body.</summary>
     /// <response code="200">The cluster accepts writes.</response>
     /// <response code="default">The cluster does not accept writes.</response>
     public static HttpRoute<NoBody> ProbePrimaryHealth { get; } = new(
-        HttpMethod.Head, HttpRoute.Api + ProbePrimaryHealthPath, Caller.Anyone, RouteTag.Status)
+        HttpMethod.Head, HttpRoute.Api(ProbePrimaryHealthPath, TokenRight.Read), Caller.Anyone, RouteTag.Status)
     {
         Responses = [new(200), new(RouteResponse.Otherwise)],
     };
@@ -192,7 +192,7 @@ public static class MonitoringRoutes
     /// <response code="200">The drill's preconditions.</response>
     /// <response code="202">The drill has started.</response>
     public static HttpRoute<DrillRequest, DrillView> DrillNode { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + DrillNodePath, Caller.AdminKey, RouteTag.Clusters)
+        HttpMethod.Post, HttpRoute.Api(DrillNodePath, TokenRight.Operate), Caller.AdminKey, RouteTag.Clusters)
     {
         Parameters = [InPath.NodeId, InQuery.DryRun],
         IsBodyOptional = true,
@@ -203,7 +203,7 @@ public static class MonitoringRoutes
     /// <request>Up to 16 KiB.</request>
     /// <response code="200">The result is on the timeline.</response>
     public static HttpRoute<DrillReport, DrillReport> ReportDrill { get; } = new(
-        HttpMethod.Put, HttpRoute.Api + ReportDrillPath, Caller.FunctionKey, RouteTag.Clusters)
+        HttpMethod.Put, HttpRoute.Api(ReportDrillPath, TokenRight.Operate), Caller.FunctionKey, RouteTag.Clusters)
     {
         Parameters = [InPath.DrillId],
     };

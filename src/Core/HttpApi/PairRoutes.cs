@@ -30,7 +30,7 @@ public static class PairRoutes
     /// <summary>Returns the replicate configuration. Tokens are never shown.</summary>
     /// <response code="200">The current configuration.</response>
     public static HttpRoute<ReplicateConfigurationView> ReadReplicateConfiguration { get; } =
-        new(HttpMethod.Get, HttpRoute.Api + ReadReplicateConfigurationPath, Caller.FunctionKey, RouteTag.Clusters);
+        new(HttpMethod.Get, HttpRoute.Api(ReadReplicateConfigurationPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Clusters);
 
     /// <summary>Changes the replicate configuration, or promotes this secondary.</summary>
     /// <remarks>
@@ -40,7 +40,7 @@ public static class PairRoutes
     /// <request>Up to 1 MiB.</request>
     /// <response code="200">The configuration is in effect, or the dry run passed.</response>
     public static HttpRoute<UpdateReplicateConfigurationRequest, UpdateReplicateConfigurationResponse> UpdateReplicateConfiguration
-    { get; } = new(HttpMethod.Put, HttpRoute.Api + UpdateReplicateConfigurationPath, Caller.AdminKey, RouteTag.Clusters)
+    { get; } = new(HttpMethod.Put, HttpRoute.Api(UpdateReplicateConfigurationPath, TokenRight.Operate), Caller.AdminKey, RouteTag.Clusters)
     {
         Parameters = [InQuery.DryRun],
         Responses = [RouteResponse.Json<UpdateReplicateConfigurationResponse>(200), RouteResponse.Accepted],
@@ -50,7 +50,7 @@ public static class PairRoutes
     /// <response code="200">The route.</response>
     /// <response code="304">No version above <c>since</c> came in that time.</response>
     public static HttpRoute<RouteView> ReadRouteOfTarget { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadRouteOfTargetPath, Caller.Replication, RouteTag.Replication)
+        HttpMethod.Get, HttpRoute.Api(ReadRouteOfTargetPath, TokenRight.None), Caller.Replication, RouteTag.Replication)
     {
         Parameters = [InQuery.Since, InQuery.WaitMs],
         Responses = [RouteResponse.Json<RouteView>(200), new(304)],
@@ -59,7 +59,7 @@ public static class PairRoutes
     /// <summary>Returns the scheduled switchover, and whether a secondary could become the primary now.</summary>
     /// <response code="200">With <c>to</c>, each precondition.</response>
     public static HttpRoute<SwitchoverView> ReadSwitchover { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadSwitchoverPath, Caller.FunctionKey, RouteTag.Clusters)
+        HttpMethod.Get, HttpRoute.Api(ReadSwitchoverPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Clusters)
     {
         Parameters = [InQuery.To, InQuery.IgnoreVeto],
     };
@@ -69,19 +69,19 @@ public static class PairRoutes
     /// <request>Up to 16 KiB.</request>
     /// <response code="200">The switchover is scheduled.</response>
     public static HttpRoute<ScheduleSwitchoverRequest, ScheduledSwitchover> ScheduleSwitchover { get; } =
-        new(HttpMethod.Put, HttpRoute.Api + ScheduleSwitchoverPath, Caller.AdminKey, RouteTag.Clusters);
+        new(HttpMethod.Put, HttpRoute.Api(ScheduleSwitchoverPath, TokenRight.Operate), Caller.AdminKey, RouteTag.Clusters);
 
     /// <summary>Cancels the scheduled switchover.</summary>
     /// <remarks>404 if none is scheduled.</remarks>
     /// <response code="200">The cancelled switchover.</response>
     public static HttpRoute<ScheduledSwitchover> CancelSwitchover { get; } =
-        new(HttpMethod.Delete, HttpRoute.Api + CancelSwitchoverPath, Caller.AdminKey, RouteTag.Clusters);
+        new(HttpMethod.Delete, HttpRoute.Api(CancelSwitchoverPath, TokenRight.Operate), Caller.AdminKey, RouteTag.Clusters);
 
     /// <summary>Lists the tasks that replicate channels to other clusters.</summary>
     /// <remarks>Tokens are included only if the caller's bearer token is the cluster's control secret.</remarks>
     /// <response code="200">The tasks.</response>
     public static HttpRoute<CdcTasksView> ReadCdcTasks { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadCdcTasksPath, Caller.FunctionKey, RouteTag.Replication)
+        HttpMethod.Get, HttpRoute.Api(ReadCdcTasksPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Replication)
     {
         Parameters = [InQuery.State],
     };
@@ -91,7 +91,7 @@ public static class PairRoutes
     /// <request>Up to 512 KiB.</request>
     /// <response code="200">The task.</response>
     public static HttpRoute<CdcReport, CdcTaskView> ReportCdcTask { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + ReportCdcTaskPath, Caller.FunctionKey, RouteTag.Replication)
+        HttpMethod.Post, HttpRoute.Api(ReportCdcTaskPath, TokenRight.None), Caller.FunctionKey, RouteTag.Replication)
     {
         Parameters = [InPath.Channel, InPath.TargetCluster],
     };
@@ -101,13 +101,13 @@ public static class PairRoutes
     /// <request>Up to 1 KiB.</request>
     /// <response code="200">The report was read.</response>
     public static HttpRoute<SupersessionReport, SupersessionReport> ReportSupersession { get; } =
-        new(HttpMethod.Post, HttpRoute.Api + ReportSupersessionPath, Caller.FunctionKey, RouteTag.Replication);
+        new(HttpMethod.Post, HttpRoute.Api(ReportSupersessionPath, TokenRight.None), Caller.FunctionKey, RouteTag.Replication);
 
     /// <summary>Has the control plane reconcile with the witness. For nodes.</summary>
     /// <request>Up to 1 KiB.</request>
     /// <response code="202">The report is queued, or with <c>direct</c> handled.</response>
     public static HttpRoute<WitnessReport, WitnessReport> ReportToWitness { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + ReportToWitnessPath, Caller.FunctionKey, RouteTag.Replication)
+        HttpMethod.Post, HttpRoute.Api(ReportToWitnessPath, TokenRight.None), Caller.FunctionKey, RouteTag.Replication)
     {
         Parameters = [InQuery.Direct],
         Responses = [RouteResponse.Json<WitnessReport>(202)],
@@ -117,7 +117,7 @@ public static class PairRoutes
     /// <remarks>409 while the current configuration names the target.</remarks>
     /// <response code="200">How many tasks ended.</response>
     public static HttpRoute<CdcTasksGivenUp> GiveUpTarget { get; } = new(
-        HttpMethod.Delete, HttpRoute.Api + GiveUpTargetPath, Caller.AdminKey, RouteTag.Replication)
+        HttpMethod.Delete, HttpRoute.Api(GiveUpTargetPath, TokenRight.Operate), Caller.AdminKey, RouteTag.Replication)
     {
         Parameters = [InPath.TargetCluster],
     };
@@ -125,7 +125,7 @@ public static class PairRoutes
     /// <summary>Returns the progress of topic mirroring.</summary>
     /// <response code="200">The status. Mirroring is healthy only if <c>problems</c> is empty.</response>
     public static HttpRoute<MirrorStatus> ReadMirror { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadMirrorPath, Caller.FunctionKey, RouteTag.Replication)
+        HttpMethod.Get, HttpRoute.Api(ReadMirrorPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Replication)
     {
         Parameters = [InQuery.Partitions],
     };
@@ -137,7 +137,7 @@ public static class PairRoutes
     /// </remarks>
     /// <response code="200">The change is stored.</response>
     public static HttpRoute<SyncTopicsChange, SyncTopicsChanged> ChangeSyncTopics { get; } =
-        new(HttpMethod.Post, HttpRoute.Api + ChangeSyncTopicsPath, Caller.AdminKey, RouteTag.Replication);
+        new(HttpMethod.Post, HttpRoute.Api(ChangeSyncTopicsPath, TokenRight.Operate), Caller.AdminKey, RouteTag.Replication);
 
     /// <summary>Restores or drops the RPO and the witness that a promotion has suspended.</summary>
     /// <remarks>
@@ -145,19 +145,19 @@ public static class PairRoutes
     /// </remarks>
     /// <response code="200">The change is stored.</response>
     public static HttpRoute<SuspendedProtection, ReplicateConfigurationView> ReplaceSuspendedProtection { get; } =
-        new(HttpMethod.Put, HttpRoute.Api + ReplaceSuspendedProtectionPath, Caller.AdminKey, RouteTag.Replication);
+        new(HttpMethod.Put, HttpRoute.Api(ReplaceSuspendedProtectionPath, TokenRight.Operate), Caller.AdminKey, RouteTag.Replication);
 
     /// <summary>Tells a primary that was down that no secondary was promoted, so that it accepts writes.</summary>
     /// <response code="200">The status afterwards.</response>
     public static HttpRoute<MirrorStatus> ConfirmPrimary { get; } =
-        new(HttpMethod.Post, HttpRoute.Api + ConfirmPrimaryPath, Caller.AdminKey, RouteTag.Replication);
+        new(HttpMethod.Post, HttpRoute.Api(ConfirmPrimaryPath, TokenRight.Operate), Caller.AdminKey, RouteTag.Replication);
 
     /// <summary>
     /// Has every live node try what a promotion and the failback need, for the region drill. Changes nothing.
     /// </summary>
     /// <response code="200">The results, also of checks that have failed.</response>
     public static HttpRoute<PairProbeView> ProbeMirror { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + ProbeMirrorPath, Caller.FunctionKey, RouteTag.Replication)
+        HttpMethod.Post, HttpRoute.Api(ProbeMirrorPath, TokenRight.Operate), Caller.FunctionKey, RouteTag.Replication)
     {
         Parameters = [InQuery.Peer],
     };
@@ -165,5 +165,5 @@ public static class PairRoutes
     /// <summary>On a former primary: the records that the promoted cluster lacks.</summary>
     /// <response code="200">The records, by channel.</response>
     public static HttpRoute<SalvageView> ReadSalvage { get; } =
-        new(HttpMethod.Get, HttpRoute.Api + ReadSalvagePath, Caller.FunctionKey, RouteTag.Replication);
+        new(HttpMethod.Get, HttpRoute.Api(ReadSalvagePath, TokenRight.Read), Caller.FunctionKey, RouteTag.Replication);
 }

@@ -20,7 +20,7 @@ public static class RecoveryRoutes
 
     /// <summary>Starts an operation that scans logs for damage. It gives up no record.</summary>
     public static HttpRoute<ScanLogsRequest, OperationAccepted> ScanLogs { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + ScanLogsPath, Caller.AdminKey, RouteTag.Clusters)
+        HttpMethod.Post, HttpRoute.Api(ScanLogsPath, TokenRight.Operate), Caller.AdminKey, RouteTag.Clusters)
     {
         Responses = [RouteResponse.Accepted],
     };
@@ -28,7 +28,7 @@ public static class RecoveryRoutes
     /// <summary>Starts the operation that repairs what a scan has found. It accepts that scan's losses, and no others.</summary>
     /// <remarks>The id is the scan's. The same request again returns the same operation. 409 while the scan runs.</remarks>
     public static HttpRoute<OperationAccepted> ConfirmRepair { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + ConfirmRepairPath, Caller.AdminKey, RouteTag.Clusters)
+        HttpMethod.Post, HttpRoute.Api(ConfirmRepairPath, TokenRight.Operate), Caller.AdminKey, RouteTag.Clusters)
     {
         Parameters = [InPath.Id],
         Responses = [RouteResponse.Accepted],
@@ -37,7 +37,7 @@ public static class RecoveryRoutes
     /// <summary>Returns what the operation of a scan has found, or what that of a repair has done.</summary>
     /// <response code="200">The result. It is complete once <c>running</c> is false.</response>
     public static HttpRoute<RepairView> ReadRepair { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadRepairPath, Caller.FunctionKey, RouteTag.Clusters)
+        HttpMethod.Get, HttpRoute.Api(ReadRepairPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Clusters)
     {
         Parameters = [InPath.Id],
     };
@@ -45,7 +45,7 @@ public static class RecoveryRoutes
     /// <summary>Scans or repairs channels that a node leads, without an operation. It advances only while the caller polls.</summary>
     /// <response code="200">The job.</response>
     public static HttpRoute<RepairRequest, RepairView> RepairNode { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + RepairNodePath, Caller.AdminKey, RouteTag.Clusters)
+        HttpMethod.Post, HttpRoute.Api(RepairNodePath, TokenRight.Operate), Caller.AdminKey, RouteTag.Clusters)
     {
         Parameters = [InPath.NodeId],
     };
@@ -55,12 +55,12 @@ public static class RecoveryRoutes
     /// <request>Up to 64 KiB.</request>
     /// <response code="200">What the request changed.</response>
     public static HttpRoute<AssignmentsRequest, AssignmentResult> AssignRecovery { get; } =
-        new(HttpMethod.Post, HttpRoute.Api + AssignRecoveryPath, Caller.FunctionKey, RouteTag.Recovery);
+        new(HttpMethod.Post, HttpRoute.Api(AssignRecoveryPath, TokenRight.Operate), Caller.FunctionKey, RouteTag.Recovery);
 
     /// <summary>Returns the recovery status of each replica.</summary>
     /// <response code="200">The replicas.</response>
     public static HttpRoute<IReadOnlyList<RecoveryView>> ReadRecoveries { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadRecoveriesPath, Caller.FunctionKey, RouteTag.Recovery)
+        HttpMethod.Get, HttpRoute.Api(ReadRecoveriesPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Recovery)
     {
         Parameters = [InQuery.Channel],
     };
@@ -68,7 +68,7 @@ public static class RecoveryRoutes
     /// <summary>Lists recovery events, newest first.</summary>
     /// <response code="200">The newest events.</response>
     public static HttpRoute<JsonElement> ReadRecoveryLog { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadRecoveryLogPath, Caller.FunctionKey, RouteTag.Recovery)
+        HttpMethod.Get, HttpRoute.Api(ReadRecoveryLogPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Recovery)
     {
         Parameters = [InQuery.Channel, InQuery.Replica with { IsRequired = false }, InQuery.Last],
         Responses = [new(200, RouteContent.Json("type: array, items: {$ref: RecoveryEntry}"))],
@@ -77,7 +77,7 @@ public static class RecoveryRoutes
     /// <summary>Ends a recovery session.</summary>
     /// <response code="200">Whether there was a session to end.</response>
     public static HttpRoute<JsonElement> EndRecoverySession { get; } = new(
-        HttpMethod.Delete, HttpRoute.Api + EndRecoverySessionPath, Caller.FunctionKey, RouteTag.Recovery)
+        HttpMethod.Delete, HttpRoute.Api(EndRecoverySessionPath, TokenRight.Operate), Caller.FunctionKey, RouteTag.Recovery)
     {
         Parameters = [InPath.Channel, InPath.NodeId],
         Responses = [new(200, RouteContent.Json("type: object, required: [ended], properties: {ended: {type: boolean}}"))],

@@ -20,7 +20,7 @@ public static class RestoreRoutes
     /// <request>Up to 16 KiB.</request>
     /// <response code="200">The plan: with <c>dryRun</c>, or if the same request is done and its results are in place.</response>
     public static HttpRoute<TopicRestoreRequest, RestorePreview> RestoreTopic { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + RestoreTopicPath, Caller.AdminKey, RouteTag.Clusters)
+        HttpMethod.Post, HttpRoute.Api(RestoreTopicPath, TokenRight.Operate), Caller.AdminKey, RouteTag.Clusters)
     {
         Parameters = [InQuery.DryRun],
         Responses = [RouteResponse.Json<RestorePreview>(200), RouteResponse.Accepted],
@@ -29,13 +29,13 @@ public static class RestoreRoutes
     /// <summary>Lists the running and the latest restores. A secondary lists those of its primary.</summary>
     /// <response code="200">The restores, oldest first.</response>
     public static HttpRoute<RestoreList> ListRestores { get; } =
-        new(HttpMethod.Get, HttpRoute.Api + ListRestoresPath, Caller.FunctionKey, RouteTag.Clusters);
+        new(HttpMethod.Get, HttpRoute.Api(ListRestoresPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Clusters);
 
     /// <summary>Returns one restore.</summary>
     /// <remarks>503 while its operation has started, but has not stored the record yet.</remarks>
     /// <response code="200">The restore.</response>
     public static HttpRoute<RestoreView> ReadRestore { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadRestorePath, Caller.FunctionKey, RouteTag.Clusters)
+        HttpMethod.Get, HttpRoute.Api(ReadRestorePath, TokenRight.Read), Caller.FunctionKey, RouteTag.Clusters)
     {
         Parameters = [InPath.Id],
     };
@@ -44,7 +44,7 @@ public static class RestoreRoutes
     /// <remarks>409 for any other restore that has swapped its topics.</remarks>
     /// <response code="200">The restore afterwards.</response>
     public static HttpRoute<RestoreView> CancelRestore { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + CancelRestorePath, Caller.AdminKey, RouteTag.Clusters)
+        HttpMethod.Post, HttpRoute.Api(CancelRestorePath, TokenRight.Operate), Caller.AdminKey, RouteTag.Clusters)
     {
         Parameters = [InPath.Id],
     };
@@ -56,7 +56,7 @@ public static class RestoreRoutes
     /// </remarks>
     /// <response code="200">The plan: with <c>dryRun</c>, or if the restore is undone already.</response>
     public static HttpRoute<RestorePreview> UndoRestore { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + UndoRestorePath, Caller.AdminKey, RouteTag.Clusters)
+        HttpMethod.Post, HttpRoute.Api(UndoRestorePath, TokenRight.Operate), Caller.AdminKey, RouteTag.Clusters)
     {
         Parameters = [InPath.Id, InQuery.DryRun],
         Responses = [RouteResponse.Json<RestorePreview>(200), RouteResponse.Accepted],
@@ -65,7 +65,7 @@ public static class RestoreRoutes
     /// <summary>Returns the offsets that a partition had at a time.</summary>
     /// <response code="200">Its offsets then and now.</response>
     public static HttpRoute<PastPartition> ReadPastPartition { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadPastPartitionPath, Caller.FunctionKey, RouteTag.Clusters)
+        HttpMethod.Get, HttpRoute.Api(ReadPastPartitionPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Clusters)
     {
         Parameters = [InPath.Name with { Description = "The channel.", Schema = "$ref: Id" }, InQuery.At, InQuery.WholeTransactions],
     };

@@ -58,11 +58,13 @@ public static class StatusRoutes
     };
 
     /// <summary>Returns the lag of consumer groups.</summary>
+    /// <remarks>A user needs Describe on the cluster.</remarks>
     /// <response code="200">The result.</response>
     public static HttpRoute<LagReport> ReadLag { get; } = new(
         HttpMethod.Get, "/status/lag", Caller.Client, RouteTag.Status)
     {
         Servers = RouteServers.Gateway | RouteServers.Node,
+        Right = UserRight.ToMonitor,
         Parameters = [InQuery.Group],
     };
 
@@ -140,11 +142,13 @@ public static class StatusRoutes
         new(HttpMethod.Post, "/status/usage", Caller.Control, RouteTag.BetweenNodes);
 
     /// <summary>The lag of consumer groups in Prometheus' text format.</summary>
+    /// <remarks>A user needs Describe on the cluster.</remarks>
     /// <response code="200">The result.</response>
     public static HttpRoute<RawBody> ReadLagMetrics { get; } = new(
         HttpMethod.Get, "/metrics/lag", Caller.Client, RouteTag.Status)
     {
         Servers = RouteServers.Gateway | RouteServers.Node,
+        Right = UserRight.ToMonitor,
         Responses = [new(200, new RouteContent("text/plain"))],
     };
 
@@ -154,6 +158,7 @@ public static class StatusRoutes
         HttpMethod.Get, "/status/transactions", Caller.Client, RouteTag.Status)
     {
         Servers = RouteServers.Gateway | RouteServers.Node,
+        Right = new(RightScope.Everything),
         Parameters = [InQuery.Id],
     };
 
@@ -230,12 +235,13 @@ public static class StatusRoutes
     };
 
     /// <summary>Metrics in Prometheus' text format.</summary>
-    /// <remarks>A node requires the client secret. A gateway requires it if <c>Gateway:AnonymousMetrics</c> is false.</remarks>
+    /// <remarks>A user needs Describe on the cluster. A gateway on loopback needs no login with <c>Gateway:AnonymousMetrics</c>.</remarks>
     /// <response code="200">The metrics.</response>
     public static HttpRoute<RawBody> ReadMetrics { get; } = new(
         HttpMethod.Get, "/metrics", Caller.Client, RouteTag.Status)
     {
         Servers = RouteServers.Gateway | RouteServers.Node,
+        Right = UserRight.ToMonitor,
         MayBeAnonymous = true,
         Responses = [new(200, new RouteContent("text/plain"))],
     };

@@ -30,7 +30,7 @@ public static class TopologyRoutes
     /// <response code="200">The cluster's state.</response>
     /// <response code="304">The wait expired without a version above <c>since</c>.</response>
     public static HttpRoute<TopologyView> ReadTopology { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadTopologyPath, Caller.FunctionKey, RouteTag.Clusters)
+        HttpMethod.Get, HttpRoute.Api(ReadTopologyPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Clusters)
     {
         Parameters = [InQuery.Since, InQuery.WaitMs],
         Responses = [RouteResponse.Json<TopologyView>(200), new(304)],
@@ -40,7 +40,7 @@ public static class TopologyRoutes
     /// <response code="200">The route.</response>
     /// <response code="304">The wait expired without a version above <c>since</c>.</response>
     public static HttpRoute<RouteView> ReadRoute { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadRoutePath, Caller.FunctionKey, RouteTag.Clusters)
+        HttpMethod.Get, HttpRoute.Api(ReadRoutePath, TokenRight.Read), Caller.FunctionKey, RouteTag.Clusters)
     {
         Parameters = [InQuery.Since, InQuery.WaitMs],
         Responses = [RouteResponse.Json<RouteView>(200), new(304)],
@@ -50,7 +50,7 @@ public static class TopologyRoutes
     /// <response code="200">The route.</response>
     /// <response code="304">The wait expired without a version above <c>since</c>.</response>
     public static HttpRoute<RouteView> ReadRouteAsGateway { get; } = new(
-        HttpMethod.Get, HttpRoute.Api + ReadRouteAsGatewayPath, Caller.Gateway, RouteTag.Clusters)
+        HttpMethod.Get, HttpRoute.Api(ReadRouteAsGatewayPath, TokenRight.None), Caller.Gateway, RouteTag.Clusters)
     {
         Parameters = [InQuery.Since, InQuery.WaitMs],
         Responses = [RouteResponse.Json<RouteView>(200), new(304)],
@@ -62,7 +62,7 @@ public static class TopologyRoutes
     /// <response code="200">The channel already existed.</response>
     /// <response code="201">The channel was created.</response>
     public static HttpRoute<CreateChannelRequest, ChannelView> CreateChannel { get; } = new(
-        HttpMethod.Put, HttpRoute.Api + CreateChannelPath, Caller.FunctionKey, RouteTag.Clusters)
+        HttpMethod.Put, HttpRoute.Api(CreateChannelPath, TokenRight.Operate), Caller.FunctionKey, RouteTag.Clusters)
     {
         Parameters = [InPath.Name with { Description = "A channel.", Schema = "$ref: Channel" }],
         Responses = [RouteResponse.Json<ChannelView>(200), RouteResponse.Json<ChannelView>(201)],
@@ -72,7 +72,7 @@ public static class TopologyRoutes
     /// <remarks>404 for an unknown channel or node. 409 for a node that has failed, has missed its heartbeats or is draining.</remarks>
     /// <request>Up to 16 KiB.</request>
     public static HttpRoute<MoveChannelRequest, OperationAccepted> MoveChannel { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + MoveChannelPath, Caller.FunctionKey, RouteTag.Clusters)
+        HttpMethod.Post, HttpRoute.Api(MoveChannelPath, TokenRight.Operate), Caller.FunctionKey, RouteTag.Clusters)
     {
         Parameters = [InPath.Name with { Description = "A channel.", Schema = "$ref: Channel" }],
         Responses = [RouteResponse.Accepted],
@@ -83,7 +83,7 @@ public static class TopologyRoutes
     /// <request>Up to 16 KiB.</request>
     /// <response code="200">With <c>dryRun</c>, what would move.</response>
     public static HttpRoute<RebalanceRequest, RebalanceView> Rebalance { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + RebalancePath, Caller.FunctionKey, RouteTag.Clusters)
+        HttpMethod.Post, HttpRoute.Api(RebalancePath, TokenRight.Operate), Caller.FunctionKey, RouteTag.Clusters)
     {
         Parameters = [InQuery.DryRun],
         IsBodyOptional = true,
@@ -93,7 +93,7 @@ public static class TopologyRoutes
     /// <summary>Cancels the running rebalance. Completed moves are not undone.</summary>
     /// <remarks>404 if no rebalance is running.</remarks>
     public static HttpRoute<OperationAccepted> CancelRebalance { get; } = new(
-        HttpMethod.Delete, HttpRoute.Api + CancelRebalancePath, Caller.FunctionKey, RouteTag.Clusters)
+        HttpMethod.Delete, HttpRoute.Api(CancelRebalancePath, TokenRight.Operate), Caller.FunctionKey, RouteTag.Clusters)
     {
         Responses = [RouteResponse.Accepted],
     };
@@ -102,7 +102,7 @@ public static class TopologyRoutes
     /// <remarks>A metadata leader of 0.10.0 calls it before it stores the first restore. 409 while such a node is a member.</remarks>
     /// <response code="204">Such nodes are refused.</response>
     public static HttpRoute<NoBody> RequireRelease { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + RequireReleasePath, Caller.FunctionKey, RouteTag.Nodes)
+        HttpMethod.Post, HttpRoute.Api(RequireReleasePath, TokenRight.None), Caller.FunctionKey, RouteTag.Nodes)
     {
         Responses = [new(204)],
     };
@@ -112,12 +112,12 @@ public static class TopologyRoutes
     /// <request>Up to 16 KiB.</request>
     /// <response code="200">The pause is in effect.</response>
     public static HttpRoute<PauseRequest, PauseView> PauseFailover { get; } =
-        new(HttpMethod.Put, HttpRoute.Api + PauseFailoverPath, Caller.AdminKey, RouteTag.Clusters);
+        new(HttpMethod.Put, HttpRoute.Api(PauseFailoverPath, TokenRight.Operate), Caller.AdminKey, RouteTag.Clusters);
 
     /// <summary>Ends the pause.</summary>
     /// <response code="200">The pause that ended.</response>
     public static HttpRoute<PauseView> ResumeFailover { get; } =
-        new(HttpMethod.Delete, HttpRoute.Api + ResumeFailoverPath, Caller.AdminKey, RouteTag.Clusters);
+        new(HttpMethod.Delete, HttpRoute.Api(ResumeFailoverPath, TokenRight.Operate), Caller.AdminKey, RouteTag.Clusters);
 
     /// <summary>Creates the channels of partitions. For the metadata leader.</summary>
     /// <remarks>
@@ -127,14 +127,14 @@ public static class TopologyRoutes
     /// <request>Up to 256 KiB.</request>
     /// <response code="200">All requested channels, including those that already existed.</response>
     public static HttpRoute<CreateTopicChannelsRequest, TopicChannelsResponse> CreateTopicChannels { get; } =
-        new(HttpMethod.Post, HttpRoute.Api + CreateTopicChannelsPath, Caller.FunctionKey, RouteTag.Nodes);
+        new(HttpMethod.Post, HttpRoute.Api(CreateTopicChannelsPath, TokenRight.None), Caller.FunctionKey, RouteTag.Nodes);
 
     /// <summary>Deletes the channels of deleted topics. For the metadata leader.</summary>
     /// <remarks>Channels named in the replicate configuration are not deleted.</remarks>
     /// <request>Up to 256 KiB.</request>
     /// <response code="200">The deleted channels.</response>
     public static HttpRoute<DeleteTopicChannelsRequest, DeletedTopicChannels> DeleteTopicChannels { get; } =
-        new(HttpMethod.Delete, HttpRoute.Api + DeleteTopicChannelsPath, Caller.FunctionKey, RouteTag.Nodes);
+        new(HttpMethod.Delete, HttpRoute.Api(DeleteTopicChannelsPath, TokenRight.None), Caller.FunctionKey, RouteTag.Nodes);
 
     /// <summary>Joins a node to the cluster.</summary>
     /// <remarks>
@@ -144,14 +144,14 @@ public static class TopologyRoutes
     /// <request>Up to 16 KiB.</request>
     /// <response code="200">The node's assignments.</response>
     public static HttpRoute<JoinNodeRequest, JoinNodeResponse> JoinNode { get; } = new(
-        HttpMethod.Put, HttpRoute.Api + JoinNodePath, Caller.FunctionKey, RouteTag.Nodes)
+        HttpMethod.Put, HttpRoute.Api(JoinNodePath, TokenRight.None), Caller.FunctionKey, RouteTag.Nodes)
     {
         Parameters = [InPath.NodeId],
     };
 
     /// <summary>Moves everything off a node and removes it from the cluster.</summary>
     public static HttpRoute<OperationAccepted> RemoveNode { get; } = new(
-        HttpMethod.Delete, HttpRoute.Api + RemoveNodePath, Caller.AdminKey, RouteTag.Clusters)
+        HttpMethod.Delete, HttpRoute.Api(RemoveNodePath, TokenRight.Operate), Caller.AdminKey, RouteTag.Clusters)
     {
         Parameters = [InPath.NodeId],
         Responses = [RouteResponse.Accepted],
@@ -161,7 +161,7 @@ public static class TopologyRoutes
     /// <request>Up to 8 MiB.</request>
     /// <response code="200">The channels that other nodes have taken over.</response>
     public static HttpRoute<HeartbeatRequest, HeartbeatResponse> Leave { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + LeavePath, Caller.FunctionKey, RouteTag.Nodes)
+        HttpMethod.Post, HttpRoute.Api(LeavePath, TokenRight.None), Caller.FunctionKey, RouteTag.Nodes)
     {
         Parameters = [InPath.NodeId],
     };
@@ -170,7 +170,7 @@ public static class TopologyRoutes
     /// <request>Up to 32 KiB.</request>
     /// <response code="202">The report is queued, or with <c>direct</c> handled.</response>
     public static HttpRoute<NodeFailedRequest, NodeFailedAccepted> ReportNode { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + ReportNodePath, Caller.FunctionKey, RouteTag.Nodes)
+        HttpMethod.Post, HttpRoute.Api(ReportNodePath, TokenRight.Operate), Caller.FunctionKey, RouteTag.Nodes)
     {
         Parameters = [InPath.NodeId, InQuery.Direct],
         Responses = [RouteResponse.Json<NodeFailedAccepted>(202)],
@@ -181,7 +181,7 @@ public static class TopologyRoutes
     /// <request>Up to 32 KiB.</request>
     /// <response code="202">The report is queued, or with <c>direct</c> handled.</response>
     public static HttpRoute<NodeFailedRequest, NodeFailedAccepted> ReportNodeAsGateway { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + ReportNodeAsGatewayPath, Caller.Gateway, RouteTag.Nodes)
+        HttpMethod.Post, HttpRoute.Api(ReportNodeAsGatewayPath, TokenRight.None), Caller.Gateway, RouteTag.Nodes)
     {
         Parameters = [InPath.NodeId, InQuery.Direct],
         Responses = [RouteResponse.Json<NodeFailedAccepted>(202)],
@@ -189,7 +189,7 @@ public static class TopologyRoutes
 
     /// <summary>Moves a node's leaderships to other nodes. The node stays a member.</summary>
     public static HttpRoute<OperationAccepted> DrainNode { get; } = new(
-        HttpMethod.Post, HttpRoute.Api + DrainNodePath, Caller.FunctionKey, RouteTag.Clusters)
+        HttpMethod.Post, HttpRoute.Api(DrainNodePath, TokenRight.Operate), Caller.FunctionKey, RouteTag.Clusters)
     {
         Parameters = [InPath.NodeId],
         Responses = [RouteResponse.Accepted],
@@ -198,7 +198,7 @@ public static class TopologyRoutes
     /// <summary>Lets a drained node lead again.</summary>
     /// <response code="200">Whether the node was drained.</response>
     public static HttpRoute<NodeUndrained> UndrainNode { get; } = new(
-        HttpMethod.Delete, HttpRoute.Api + UndrainNodePath, Caller.FunctionKey, RouteTag.Clusters)
+        HttpMethod.Delete, HttpRoute.Api(UndrainNodePath, TokenRight.Operate), Caller.FunctionKey, RouteTag.Clusters)
     {
         Parameters = [InPath.NodeId],
     };

@@ -25,4 +25,14 @@ public enum RightScope
 }
 
 /// <summary>What a named user or a token needs for a route.</summary>
-public sealed record UserRight(RightScope Scope, AclOperation Operation = AclOperation.Describe);
+public sealed record UserRight(RightScope Scope, AclOperation Operation = AclOperation.Describe)
+{
+    /// <summary>The right for metrics and lag.</summary>
+    public static UserRight ToMonitor { get; } = new(RightScope.Cluster) { AcceptsStaleUsers = true };
+
+    /// <summary>
+    /// A node grants it by its last known users and ACLs, even if its metadata has stalled or its cluster is superseded. A removed user
+    /// keeps it that long, but monitoring does not fail together with the cluster.
+    /// </summary>
+    public bool AcceptsStaleUsers { get; private init; }
+}

@@ -133,9 +133,12 @@ public static class MetadataViews
 
     // The Kafka name is stored as a config, but is not one.
     private static TopicView Of(TopicState topic, Rights? rights, MetadataState state) =>
-        Of(Allow(rights, AclOperation.DescribeConfigs, topic.Name, state)
-            ? topic
-            : topic with { Config = TopicCodec.Encode(new TopicProperties { Alias = topic.Properties.Alias }) });
+        Allow(rights, AclOperation.DescribeConfigs, topic.Name, state)
+            ? Of(topic)
+            : Of(topic with { Config = TopicCodec.Encode(new TopicProperties { Alias = topic.Properties.Alias }) }) with
+            {
+                HidesConfigs = true,
+            };
 
     private static PartitionView Of(TopicState topic, int number) => topic.Partitions.TryGetValue(number, out var p)
         ? new PartitionView(number, p.Channel, p.Leader, p.Term, p.Replicas, p.Isr, p.HighWatermark)

@@ -3,7 +3,10 @@ using Baton.Core.Users;
 
 namespace Baton.Core.Metadata;
 
-/// <summary>Creates a user, or replaces its verifiers of the given mechanisms.</summary>
+/// <summary>
+/// Creates a user, or replaces its verifiers of the given mechanisms. If a request revokes a password of only one mechanism, it also
+/// removes the other's verifier, unless that has <c>sessionIds</c>.
+/// </summary>
 /// <param name="Name">The user.</param>
 /// <param name="Verifiers">One or two, of different mechanisms.</param>
 /// <param name="MustBeNew">409 if the user exists.</param>
@@ -25,7 +28,8 @@ public sealed record PutUser(
 /// <summary>Removes a user with its ACLs, or only its verifier of one mechanism.</summary>
 /// <param name="Name">The user.</param>
 /// <param name="Mechanism">
-/// Null removes the user and its ACLs. Otherwise only this verifier goes, and the user with its last one; its ACLs stay, as in Kafka.
+/// Null removes the user and its ACLs. Otherwise this verifier goes, and the other too unless it has <c>sessionIds</c>. The user goes
+/// with its last verifier, and its ACLs stay, as in Kafka.
 /// </param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record DeleteUser([property: JsonRequired] string Name, ScramMechanism? Mechanism = null) : MetadataCommand;

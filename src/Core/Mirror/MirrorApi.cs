@@ -272,6 +272,9 @@ public sealed record MirrorRoleView(
     /// <summary>See <see cref="RoleOrigin.Promotion.BroadcastId"/>.</summary>
     public long? PromotionBroadcastId { get; init; }
 
+    /// <summary>See <see cref="RoleOrigin.Promotion.Author"/>.</summary>
+    public string? PromotionAuthor { get; init; }
+
     /// <summary>See <see cref="MirrorState.Epoch"/>.</summary>
     public long Epoch { get; init; }
 
@@ -356,7 +359,23 @@ public sealed record MirrorRoleView(
 /// <param name="By">The promoted cluster.</param>
 /// <param name="BroadcastId">The broadcast that forced it.</param>
 /// <param name="Epoch">The epoch of the promoted cluster.</param>
-public sealed record SupersessionReport(long Version, string By, long BroadcastId, long Epoch = 0) : IRequestBody;
+public sealed record SupersessionReport(long Version, string By, long BroadcastId, long Epoch = 0) : IRequestBody
+{
+    private const int MaxAuthorBytes = 800;
+
+    /// <summary>Who requested the promotion, as the promoted cluster says.</summary>
+    public string? Author { get; init; }
+
+    /// <summary>As much of an author as surely fits into this body, which every release limits to 1 KiB.</summary>
+    public static string? Shorten(string? author)
+    {
+        // JSON escapes a character to at most 12 bytes, and a printable ASCII one to 2.
+        var bytes = 0;
+        return author is null
+            ? null
+            : string.Concat(author.EnumerateRunes().TakeWhile(c => (bytes += c.Value is >= ' ' and <= '~' ? 2 : 12) <= MaxAuthorBytes));
+    }
+}
 
 /// <summary>Another cluster as a Kafka broker.</summary>
 public sealed record MirrorBroker(string ClusterId, int BrokerId, KafkaAddress Address);

@@ -76,6 +76,9 @@ public abstract record PairEvent
     {
         /// <summary>An epoch that the other cluster may have reached, as the operator says; else 0.</summary>
         public long AboveEpoch { get; init; }
+
+        /// <summary>See <see cref="RoleOrigin.Promotion.Author"/>.</summary>
+        public string? Author { get; init; }
     }
 
     /// <summary>Another cluster says that it was promoted in this one's place.</summary>

@@ -147,6 +147,7 @@ public static class PairTransitions
             : Since(role, version, new RoleOrigin.Promotion(former.ClusterId, forced.BroadcastId, forced.Mode)
             {
                 IsWitnessed = forced.WonBy is not null && role.Witness is not null,
+                Author = forced.Author,
             });
         basis = basis with
         {

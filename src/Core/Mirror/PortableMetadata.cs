@@ -100,6 +100,9 @@ public sealed record PortableMetadata(
     [System.Text.Json.Serialization.JsonPropertyName("starts")]
     public FirstCommits? FirstCommits { get; init; }
 
+    /// <summary>Who has made these changes and those of the cut, as far as the leader knows. Null from a primary of 0.10.0.</summary>
+    public IReadOnlyList<AuthorNote>? Authors { get; init; }
+
     /// <summary>Whether a secondary has nothing to do about it.</summary>
     [System.Text.Json.Serialization.JsonIgnore]
     public bool IsEmpty => !IsComplete && Users is null && GroupConfigs is null && Transactions is null && FirstCommits is null

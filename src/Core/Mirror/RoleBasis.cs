@@ -48,6 +48,9 @@ public abstract record RoleOrigin
     {
         /// <summary>It has won the witness, which proves that RPO 0 held until then. False if a version before 0.8.0 stored it.</summary>
         public bool IsWitnessed { get; init; }
+
+        /// <summary>Who requested it, for the timeline of the replaced primary. Null if a version before 0.11.0 stored it.</summary>
+        public string? Author { get; init; }
     }
 
     /// <summary>It has left its pair without replacing the primary, so its data is its own.</summary>

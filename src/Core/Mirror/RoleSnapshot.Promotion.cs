@@ -74,7 +74,8 @@ public readonly partial record struct RoleSnapshot
         }
 
         var isRecorded = role is PairRole.Replaced { Notice: not null } && role.Basis.SuccessorEpoch >= view.Epoch;
-        return isRecorded ? null : new SupersessionReport(standing.Version, view.ClusterId, broadcastId, view.Epoch);
+        var author = view.PromotedFrom == ClusterId ? SupersessionReport.Shorten(view.PromotionAuthor) : null;
+        return isRecorded ? null : new SupersessionReport(standing.Version, view.ClusterId, broadcastId, view.Epoch) { Author = author };
     }
 
     /// <summary>

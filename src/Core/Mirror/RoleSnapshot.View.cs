@@ -38,6 +38,7 @@ public readonly partial record struct RoleSnapshot
             IsAttaching = !KnowsPrimary(mirror, promoted, uptime),
             PromotedFrom = promotion?.From,
             PromotionBroadcastId = promotion?.BroadcastId,
+            PromotionAuthor = promotion?.Author,
             Epoch = state?.Epoch ?? 0,
             KnownEpoch = Math.Max(state?.HighestEpoch ?? 0, mirror.Basis.SuccessorEpoch),
             Secondaries = [.. mirror.Secondaries.Select(s => s.ClusterId)],

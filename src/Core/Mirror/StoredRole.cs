@@ -35,6 +35,9 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
     /// <summary>See <see cref="RoleOrigin.Promotion.BroadcastId"/>.</summary>
     public long? PromotionBroadcastId { get; init; }
 
+    /// <summary>See <see cref="RoleOrigin.Promotion.Author"/>.</summary>
+    public string? PromotionAuthor { get; init; }
+
     /// <summary>See <see cref="Promoted.FormerPrimary"/>.</summary>
     public MirrorPeer? FormerPrimary { get; init; }
 
@@ -94,6 +97,7 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
             HandedOver = basis.Origin is RoleOrigin.Switchover && role is Secondary,
             PromotedFrom = promotion?.From,
             PromotionBroadcastId = promotion?.BroadcastId,
+            PromotionAuthor = promotion?.Author,
             FormerPrimary = promoted?.FormerPrimary,
             PromoteAs = promotion?.Mode,
             PromotionWitnessed = promotion is { IsWitnessed: true },
@@ -166,7 +170,7 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
         && (PromotedFrom, HandoverId, IsRedacted) == (other.PromotedFrom, other.HandoverId, other.IsRedacted)
         && (PromotionBroadcastId, FormerPrimary, ReadOnlyCopyToken)
             == (other.PromotionBroadcastId, other.FormerPrimary, other.ReadOnlyCopyToken)
-        && PromotionWitnessed == other.PromotionWitnessed
+        && (PromotionWitnessed, PromotionAuthor) == (other.PromotionWitnessed, other.PromotionAuthor)
         && DetachedWhenReplaced == other.DetachedWhenReplaced
         && (HandingOverTo, TookOver, PromoteAs, Witness) == (other.HandingOverTo, other.TookOver, other.PromoteAs, other.Witness);
 
@@ -182,7 +186,7 @@ public sealed record StoredRole(TopicFilter? Topics, string? Source, IReadOnlyLi
     {
         { Source: not null, HandedOver: true } or { Source: null, TookOver: true } => new RoleOrigin.Switchover(),
         { Source: null, PromotedFrom: { } from } =>
-            new RoleOrigin.Promotion(from, PromotionBroadcastId, PromoteAs) { IsWitnessed = PromotionWitnessed },
+            new RoleOrigin.Promotion(from, PromotionBroadcastId, PromoteAs) { IsWitnessed = PromotionWitnessed, Author = PromotionAuthor },
         { DetachedFrom: not null } or { Source: null, PrimarySince: > 0 } =>
             new RoleOrigin.Detach(DetachedFrom) { WasReplaced = DetachedWhenReplaced },
         _ => new RoleOrigin.Attach(),

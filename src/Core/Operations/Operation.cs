@@ -41,7 +41,7 @@ public sealed record Operation(
     IReadOnlyList<OperationStep> Steps,
     Api.Problem? Error = null)
 {
-    /// <summary>Who ordered it, if they said so.</summary>
+    /// <summary>The verified principal that requested it. What the caller says of itself follows as <c>(client: …)</c>.</summary>
     public string? By { get; init; }
 
     /// <summary>Why, if they said so.</summary>

@@ -1,11 +1,13 @@
 namespace Baton.Core.Operations;
 
-/// <summary>Who gave an order and why, as they say it: for people, and no proof of anything.</summary>
-/// <param name="By">Who.</param>
-/// <param name="Reason">Why.</param>
+/// <summary>Who sent a command, and why.</summary>
+/// <param name="By">
+/// The verified principal. What the caller says of itself follows as <c>(client: …)</c>. Before 0.11.0 only that was stored.
+/// </param>
+/// <param name="Reason">Why, as the caller says.</param>
 public sealed record OrderNote(string? By = null, string? Reason = null)
 {
-    /// <summary>The most characters of a name.</summary>
+    /// <summary>The most characters of what a caller says of itself.</summary>
     public const int MaxBy = 200;
 
     /// <summary>The most characters of a reason.</summary>

@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Audit;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 
@@ -111,7 +110,7 @@ internal sealed class LeftBehind(RestorePlan plan, MetadataState? then, Applicat
             Replaces = true,
             Groups = InOrder(RestoreViews.GroupsOf(restore).Concat(groupNames)),
         };
-        var missing = topics.Select(KafkaNameOf).Concat(groupNames.Select(name => UndoCommands.Option("--group", name)));
+        var missing = topics.Select(KafkaNameOf).Concat(groupNames.Select(name => CommandLines.Option("--group", name)));
         var how = restore.Request.Undoes is null ? $"add {InWords.Few([.. missing])}" : "restore it to that moment instead";
         yield return $"To return all of the application, {how}: `{RestoreLines.Of(whole)}`.";
     }
@@ -132,7 +131,7 @@ internal sealed class LeftBehind(RestorePlan plan, MetadataState? then, Applicat
                where others.Count > 0
                let name = reader.Name ?? reader.GroupId
                select $"Group {Names.Shown(name)} also reads {NamesOf(others)}. To return it to the same moment there, "
-                   + $"add {UndoCommands.Option("--group", name)}.";
+                   + $"add {CommandLines.Option("--group", name)}.";
     }
 
     /// <summary>Kafka Streams names its internal topics after its group, also when it uses no transactions.</summary>

@@ -29,11 +29,11 @@ public static class RestoreLines
         List<string> options = request.At is { } at ? [$"--at {InWords.ExactTime(at)}"] : [];
         if (request.NewName is { } name)
         {
-            options.Add(UndoCommands.Option("--as", name));
+            options.Add(CommandLines.Option("--as", name));
             options.AddRange(request.WithoutGroups || request.At is null ? [] : ["--with-groups"]);
         }
 
-        options.AddRange(request.Groups.Select(group => UndoCommands.Option("--group", group)));
+        options.AddRange(request.Groups.Select(group => CommandLines.Option("--group", group)));
         options.AddRange(request.Replaces ? ["--replace"] : []);
 
         // Valid topic names need no quotes, but one may look like an option.

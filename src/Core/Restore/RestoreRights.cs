@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Audit;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
 
@@ -47,7 +46,7 @@ public sealed class RestoreRights(UserDirectory users, string source, string tar
 
     /// <summary>The command lines that create them, each in backticks.</summary>
     public string DenyLines() =>
-        InWords.Few([.. Denies.Select(acl => $"`{UndoCommands.Of("users grant", acl.User, $"--acl {AclText.Of(acl)}")}`")]);
+        InWords.Few([.. Denies.Select(acl => $"`{CommandLines.Of("users grant", acl.User, $"--acl {AclText.Of(acl)}")}`")]);
 
     /// <summary>How the right to read the copy differs from the right to read the original.</summary>
     public IEnumerable<string> Warnings()
@@ -69,7 +68,7 @@ public sealed class RestoreRights(UserDirectory users, string source, string tar
         {
             var deniedCopy = DeniedOn(users, target).ToList();
             var grants = losing.Where(name => !deniedCopy.Contains(name) && !deniedCopy.Contains(Acl.Wildcard))
-                .Select(name => $"`{UndoCommands.Of("users grant", name, "--read", UndoCommands.Option("--topic", target))}`").ToList();
+                .Select(name => $"`{CommandLines.Of("users grant", name, "--read", CommandLines.Option("--topic", target))}`").ToList();
             yield return $"These can read {source}, but lack the rights to read {target}: {InWords.Few(losing)}. "
                 + (grants.Count > 0 ? $"To grant them, run {InWords.Few(grants)}." : "An ACL denies them that name.");
         }

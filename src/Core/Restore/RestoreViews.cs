@@ -121,7 +121,7 @@ public sealed class RestoreViews(MetadataState state, string clusterId)
     private static string CommandToRestore(string name, RestorableTopic replaced)
     {
         var options = string.Create(CultureInfo.InvariantCulture, $"--id {replaced.TopicId} --replace");
-        return UndoCommands.Of("topics restore", name, options);
+        return CommandLines.Of("topics restore", name, options);
     }
 
     private RestoreView WithUndo(RestoreView view, RestoreRecord restore)

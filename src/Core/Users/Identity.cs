@@ -32,6 +32,9 @@ public sealed class Identity
     /// <summary>When its token expires; null if it has none.</summary>
     public DateTimeOffset? ExpiresAt { get; private init; }
 
+    /// <summary>The person to whom its token was issued, if the token says so. It may change, so no right follows from it.</summary>
+    public string? SignInName { get; private init; }
+
     /// <summary>A named user whose password has matched <paramref name="keys"/>.</summary>
     public static Identity OfUser(string name, ScramKeys keys)
     {
@@ -45,7 +48,9 @@ public sealed class Identity
     /// <param name="roles">Its app roles.</param>
     /// <param name="expiresAt">When the token expires.</param>
     /// <param name="superusers">The <see cref="TokenNames"/> that have every right.</param>
-    public static Identity OfToken(string id, IEnumerable<string> roles, DateTimeOffset expiresAt, IEnumerable<string> superusers)
+    /// <param name="signInName">See <see cref="SignInName"/>.</param>
+    public static Identity OfToken(
+        string id, IEnumerable<string> roles, DateTimeOffset expiresAt, IEnumerable<string> superusers, string? signInName = null)
     {
         string[] names = [TokenNames.OfId(id), .. roles.Select(TokenNames.OfRole)];
         var isSuperuser = names.Intersect(superusers, StringComparer.Ordinal).Any();
@@ -53,6 +58,7 @@ public sealed class Identity
         {
             AclNames = names,
             ExpiresAt = expiresAt,
+            SignInName = signInName,
         };
     }
 

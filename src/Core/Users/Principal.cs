@@ -21,7 +21,7 @@ public enum PrincipalKind
 /// <param name="Name">A user's name, or a token's <see cref="TokenNames.OfId"/>.</param>
 public readonly record struct Principal(PrincipalKind Kind, string Name)
 {
-    /// <summary>As the audit trail names it.</summary>
+    /// <summary>As messages name it.</summary>
     public override string ToString() => Kind switch
     {
         PrincipalKind.Superuser => "superuser",

@@ -24,7 +24,7 @@ public sealed record RequiredRight(AclOperation Operation, AclResource Resource,
     private bool IsOnAll { get; init; }
 
     /// <summary>What the request does, where no ACL can allow it.</summary>
-    private string? ReservedAction { get; init; }
+    internal string? ReservedAction { get; init; }
 
     /// <summary>What the request calls the resource, if that is not its Kafka name. A denial repeats only this.</summary>
     private string? GivenName { get; init; }
@@ -115,6 +115,10 @@ public sealed record RequiredRight(AclOperation Operation, AclResource Resource,
         _ => [Reserved($"send the command {command?.GetType().Name}")],
     };
 
+    /// <summary>The rights on a group by its Kafka name. A name that looks internal may also be taken for an id.</summary>
+    public static RequiredRight[] OnNamedGroup(AclOperation operation, string name, MetadataState state) =>
+        [new(operation, AclResource.Group, name), OnGroup(operation, name, state)];
+
     /// <summary>Whether <paramref name="rights"/> include it. As in Kafka, Create on the cluster allows creating any topic.</summary>
     public bool IsIn(Rights rights)
     {
@@ -126,17 +130,32 @@ public sealed record RequiredRight(AclOperation Operation, AclResource Resource,
     }
 
     /// <summary>The 403 for a user who lacks it.</summary>
-    public ApiError DeniedTo(string user) => new(ApiErrorCode.Forbidden, ReservedAction is not null
-        ? $"user {user} may not {ReservedAction}: no ACL allows that"
-        : $"user {user} needs the right {Operation} on " + Resource switch
-        {
-            AclResource.Cluster => "the cluster",
-            AclResource.TransactionalId when IsOnAll => "every transactional id",
-            AclResource.Group when IsOnAll => "every group",
-            AclResource.Topic when IsOnAll => "every topic",
-            AclResource.Group => $"group '{Names.Shown(GivenName ?? Name)}'",
-            _ => $"topic '{Names.Shown(GivenName ?? Name)}'",
-        });
+    public ApiError DeniedTo(string user, Rights? rights = null) => Denial.Of(user, [this], rights);
+
+    /// <summary>Such as <c>Read on topic 'orders'</c>.</summary>
+    internal string Describe() => $"{Operation} on " + Resource switch
+    {
+        AclResource.Cluster => "the cluster",
+        AclResource.TransactionalId when IsOnAll => "every transactional id",
+        AclResource.Group when IsOnAll => "every group",
+        AclResource.Topic when IsOnAll => "every topic",
+        AclResource.TransactionalId => $"transactional id '{Names.Shown(Name)}'",
+        AclResource.Group => $"group '{Names.Shown(GivenName ?? Name)}'",
+        _ => $"topic '{Names.Shown(GivenName ?? Name)}'",
+    };
+
+    /// <summary>The ACL that allows this and no more; null if there is none.</summary>
+    /// <remarks>It follows from the request alone. What a name resolves to would show whether its topic exists.</remarks>
+    internal Acl? AclFor(string user)
+    {
+        var name = GivenName ?? Name;
+        var acl = new Acl(user, Resource, name, AclPattern.Literal, Operation);
+        var isExact = !KafkaNames.IsHidden(name) && (IsOnAll || name != Acl.Wildcard);
+        return isExact && UserForms.Check(acl) is null ? acl : null;
+    }
+
+    /// <summary>Whether an ACL denies the name in the request, so that no grant helps.</summary>
+    internal bool IsDeniedIn(Rights rights) => rights.Deny(Operation, Resource, IsOnAll ? null : GivenName ?? Name);
 
     private static RequiredRight OnAll(AclOperation operation, AclResource resource) =>
         new(operation, resource, Acl.Wildcard) { IsOnAll = true };

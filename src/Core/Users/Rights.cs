@@ -34,6 +34,10 @@ public sealed class Rights
         return allowed;
     }
 
+    /// <summary>Whether an ACL denies the operation on the resource with this Kafka name, or for null on any of its kind.</summary>
+    public bool Deny(AclOperation operation, AclResource resource, string? name) =>
+        _acls.Any(acl => acl.Deny && acl.Covers(operation) && (name is null ? acl.Resource == resource : acl.Matches(resource, name)));
+
     /// <summary>Whether the operation is allowed on the cluster.</summary>
     public bool AllowOnCluster(AclOperation operation) => Allow(operation, AclResource.Cluster, Acl.ClusterName);
 

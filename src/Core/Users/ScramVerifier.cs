@@ -27,7 +27,7 @@ public sealed record ScramKeys(string StoredKey, string ServerKey)
 
     /// <summary>
     /// The sessions taken over from replaced passwords. Write it back unchanged to keep them. Its own logins get the first, so any number
-    /// of replacements needs one id.
+    /// of replacements needs one id. A password that has any is the mechanism's own, and outlives a change of the other mechanism's.
     /// </summary>
     public string? SessionIds { get; init; }
 
@@ -86,17 +86,17 @@ public sealed record ScramVerifier(ScramMechanism Mechanism, int Iterations, str
     /// <summary>Accepts <paramref name="password"/>, and the current password as the previous one.</summary>
     public ScramVerifier RotatedTo(ReadOnlySpan<byte> password) => this with { Current = KeysOf(password), Previous = Current };
 
-    /// <summary>This verifier as a replacement that ends no session of <paramref name="replaced"/>.</summary>
-    public ScramVerifier KeepingSessionsOf(ScramVerifier? replaced)
-    {
-        if (replaced is null || replaced == this)
-        {
-            return this;
-        }
+    /// <summary>
+    /// Whether its current password was given for this mechanism alone, as through Kafka's API. Session ids say so: only that API has ever
+    /// set them, a rotation drops them, and nodes of 0.10.0 would reject a new field.
+    /// </summary>
+    public bool IsIndependent() => Current.SessionIds is not null;
 
-        var ids = replaced.Current.Sessions().Union(replaced.Previous?.Sessions() ?? [], StringComparer.Ordinal);
-        return this with { Current = Current with { SessionIds = string.Join(' ', ids.Take(ScramKeys.MaxSessionIds)) } };
-    }
+    /// <summary>This verifier as an independent one, with the same sessions.</summary>
+    public ScramVerifier AsIndependent() => WithSessions(Current.Sessions());
+
+    /// <summary>This verifier as an independent replacement that ends no session of <paramref name="replaced"/>.</summary>
+    public ScramVerifier KeepingSessionsOf(ScramVerifier? replaced) => WithSessions(replaced?.AllSessions() ?? Current.Sessions());
 
     /// <summary>Only its passwords.</summary>
     public ScramVerifier WithoutSessionIds() => this with
@@ -115,6 +115,22 @@ public sealed record ScramVerifier(ScramMechanism Mechanism, int Iterations, str
         bool Is(ScramKeys? keys) =>
             keys is not null && CryptographicOperations.FixedTimeEquals(given, Convert.FromBase64String(keys.StoredKey));
     }
+
+    /// <summary>Whether it accepts every password that <paramref name="old"/> does.</summary>
+    internal bool AcceptsPasswordsOf(ScramVerifier old) => Accepts(old.Current) && (old.Previous is null || Accepts(old.Previous));
+
+    internal bool KeepsSessionOf(ScramVerifier old) =>
+        IsIndependent() && Current.Sessions().Contains(old.Current.Sessions()[0], StringComparer.Ordinal);
+
+    internal ScramVerifier AlsoKeepingSessionsOf(ScramVerifier other) =>
+        WithSessions(Current.Sessions().Union(other.AllSessions(), StringComparer.Ordinal));
+
+    private bool Accepts(ScramKeys keys) => keys.StoredKey == Current.StoredKey || keys.StoredKey == Previous?.StoredKey;
+
+    private IEnumerable<string> AllSessions() => Current.Sessions().Union(Previous?.Sessions() ?? [], StringComparer.Ordinal);
+
+    private ScramVerifier WithSessions(IEnumerable<string> ids) =>
+        this with { Current = Current with { SessionIds = string.Join(' ', ids.Take(ScramKeys.MaxSessionIds)) } };
 
     private ScramKeys KeysOf(ReadOnlySpan<byte> password) => Derive(Mechanism, password, Convert.FromBase64String(Salt), Iterations);
 

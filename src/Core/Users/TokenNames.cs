@@ -17,6 +17,9 @@ public static class TokenNames
     /// <summary>The name of all callers with this app role.</summary>
     public static string OfRole(string role) => RolePrefix + role;
 
+    /// <summary>Whether it names a role.</summary>
+    public static bool IsRole(string name) => name.StartsWith(RolePrefix, StringComparison.Ordinal);
+
     /// <summary>Whether the name begins like one of these.</summary>
     public static bool IsReserved(string? name) =>
         name is not null && (name.StartsWith(IdPrefix, StringComparison.Ordinal) || name.StartsWith(RolePrefix, StringComparison.Ordinal));

@@ -436,6 +436,9 @@ public sealed class LocalCluster : IAsyncDisposable
             environment["Kafka__PairAdvertisedPort"] = name.Port.ToString(CultureInfo.InvariantCulture);
         }
 
+        const string anonymousMetrics = "Gateway__AnonymousMetrics";
+        var inFile = _options.FileSettings is { } file ? new ServerEnvironment(file).Find(anonymousMetrics) : null;
+        SetUnlessInherited(environment, anonymousMetrics, inFile ?? "true");
         SetUnlessInherited(environment, "Cluster__Paired", _options.IsPaired ? "true" : null);
         _options.Tls?.ConfigureGateway(environment);
         foreach (var (key, value) in _options.GatewaySettings)

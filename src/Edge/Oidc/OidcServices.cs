@@ -1,5 +1,6 @@
 using Baton.Edge.Jobs;
 using Baton.Edge.Settings;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
@@ -13,7 +14,27 @@ public static class OidcServices
     {
         services.AddSettings<OidcSettings>(OidcSettings.Section);
         services.AddSingleton<IValidateOptions<OidcSettings>, OidcSettingsCheck>();
-        services.AddJobs<IssuerKeys>();
+        AddAuthenticator(services);
+    }
+
+    /// <summary>The same for the control plane, which reads its settings while it is composed.</summary>
+    /// <exception cref="InvalidOperationException">Settings do not fit each other.</exception>
+    public static void AddOidc(this IServiceCollection services, IConfiguration configuration)
+    {
+        var settings = configuration.ReadSettings<OidcSettings>(OidcSettings.Section);
+        if (new OidcSettingsCheck().Validate(name: null, settings).FailureMessage is { } problems)
+        {
+            throw new InvalidOperationException(problems);
+        }
+
+        services.AddSingleton(Options.Create(settings));
+        AddAuthenticator(services);
+    }
+
+    private static void AddAuthenticator(IServiceCollection services)
+    {
+        services.AddSingleton<DiscoveryRetriever>();
+        services.AddJobs<KeyRefresh>();
         services.AddSingleton<TokenAuthenticator>();
     }
 }

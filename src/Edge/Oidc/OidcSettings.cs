@@ -1,13 +1,14 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using Baton.Core.Drill;
+using Baton.Core.HttpApi;
 using Baton.Core.Users;
 using Baton.Edge.Settings;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Edge.Oidc;
 
-/// <summary>Section <c>Oidc</c>: whose access tokens are accepted. Off unless there is an issuer. The same on nodes and gateways.</summary>
+/// <summary>Section <c>Oidc</c>: whose access tokens are accepted. Off unless there is an issuer. The same in all programs.</summary>
 public sealed class OidcSettings
 {
     /// <summary>Configuration section.</summary>
@@ -38,6 +39,12 @@ public sealed class OidcSettings
     /// <summary>Object ids and roles that have every right, as ACLs name them, separated by commas.</summary>
     public string Superusers { get; set; } = "";
 
+    /// <summary>Object ids and roles that may read at the control plane, separated by commas.</summary>
+    public string Readers { get; set; } = "role:Baton.ControlPlane.Read";
+
+    /// <summary>Object ids and roles that may read and operate at the control plane, separated by commas.</summary>
+    public string Operators { get; set; } = "role:Baton.ControlPlane.Operate";
+
     /// <summary>Whether tokens are accepted.</summary>
     public bool IsOn => Issuer.Length > 0;
 
@@ -60,6 +67,14 @@ public sealed class OidcSettings
         return Convert.ToHexStringLower(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(sets)), 0, DigestBytes);
     }
 
+    /// <summary>The object ids and roles that have this right at the control plane.</summary>
+    public string[] HoldersOf(TokenRight right) => right switch
+    {
+        TokenRight.Read => [.. Split(Readers), .. Split(Operators)],
+        TokenRight.Operate => Split(Operators),
+        _ => [],
+    };
+
     /// <summary>An Entra tenant has one name in v1 tokens and another in v2 tokens. Either stands for both.</summary>
     internal string[] Issuers() => [.. Split(Issuer).SelectMany(issuer => TenantOf(issuer) is { } tenant
         ? new[] { $"{EntraLogin}{tenant}{EntraV2}", $"{EntraV1}{tenant}/" }
@@ -81,6 +96,8 @@ public sealed class OidcSettings
     internal static bool IsSecure(Uri? url) =>
         url is { IsAbsoluteUri: true } && (url.Scheme == Uri.UriSchemeHttps || (url.Scheme == Uri.UriSchemeHttp && url.IsLoopback));
 
+    internal static string[] Split(string list) => list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
     private static string? TenantOf(string issuer) =>
         GuidIn(issuer.TrimEnd('/'), EntraLogin, EntraV2) ?? GuidIn(issuer.TrimEnd('/'), EntraV1, "");
 
@@ -88,8 +105,6 @@ public sealed class OidcSettings
         text.Length > before.Length + after.Length
         && text.StartsWith(before, StringComparison.Ordinal) && text.EndsWith(after, StringComparison.Ordinal)
         && Guid.TryParseExact(text[before.Length..^after.Length], "D", out var id) ? id.ToString() : null;
-
-    private static string[] Split(string list) => list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 }
 
 /// <summary>Names the setting, its value and the fix.</summary>
@@ -115,10 +130,9 @@ public sealed class OidcSettingsCheck : IValidateOptions<OidcSettings>
             wrong.Add("Oidc:Audience", options.Audience, "give the tokens' audience: in Entra ID, the app registration's client id.");
         }
 
-        if (!options.SuperuserNames().All(TokenNames.IsValid))
-        {
-            wrong.Add("Oidc:Superusers", options.Superusers, "give names such as role:Baton.Admin or oid:OBJECT_ID, separated by commas.");
-        }
+        CheckNames("Oidc:Superusers", options.Superusers);
+        CheckNames("Oidc:Readers", options.Readers);
+        CheckNames("Oidc:Operators", options.Operators);
 
         // Clients ask for api://CLIENT_ID/NAME or for .default, but Entra ID puts only the name into a token.
         if (options.ScopeNames().Any(scope => scope.Contains(' ', StringComparison.Ordinal)
@@ -128,5 +142,13 @@ public sealed class OidcSettingsCheck : IValidateOptions<OidcSettings>
         }
 
         return wrong.Result();
+
+        void CheckNames(string setting, string names)
+        {
+            if (!OidcSettings.Split(names).All(TokenNames.IsValid))
+            {
+                wrong.Add(setting, names, "give names such as role:Baton.Admin or oid:OBJECT_ID, separated by commas.");
+            }
+        }
     }
 }

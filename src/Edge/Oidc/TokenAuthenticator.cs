@@ -10,7 +10,7 @@ using Microsoft.IdentityModel.Tokens;
 namespace Baton.Edge.Oidc;
 
 /// <summary>Validates access tokens. No error quotes any part of a token.</summary>
-public sealed class TokenAuthenticator(IOptions<OidcSettings> settings, IssuerKeys keys, TimeProvider time)
+public sealed class TokenAuthenticator(IOptions<OidcSettings> settings, KeyRefresh keys, TimeProvider time)
 {
     /// <summary>The longest token. One of Entra ID with 200 groups has about 12,000 characters.</summary>
     public const int MaxLength = 16 * 1024;
@@ -27,6 +27,9 @@ public sealed class TokenAuthenticator(IOptions<OidcSettings> settings, IssuerKe
 
     /// <summary>Entra ID issues these only when a person has signed in.</summary>
     private static readonly string[] SignInClaims = ["nonce", "preferred_username", "unique_name"];
+
+    /// <summary>A person's sign-in name in Entra's v2 tokens and OpenID Connect, and in v1 tokens of members and of guests.</summary>
+    private static readonly string[] NameClaims = ["preferred_username", "upn", "unique_name"];
 
     private readonly JsonWebTokenHandler _handler = new();
     private readonly string[] _issuers = settings.Value.Issuers();
@@ -56,7 +59,7 @@ public sealed class TokenAuthenticator(IOptions<OidcSettings> settings, IssuerKe
         var failure = await ValidateAsync(jwt, known).ConfigureAwait(false);
         if (failure is not null && !known.Any(key => key.KeyId == jwt.Kid) && _issuers.Contains(jwt.Issuer, StringComparer.Ordinal))
         {
-            var isCurrent = await keys.DemandAsync().WaitAsync(ct).ConfigureAwait(false);
+            var isCurrent = await keys.DemandAsync(ct).ConfigureAwait(false);
             failure = await ValidateAsync(jwt, keys.Current).ConfigureAwait(false);
             if (failure is not null && !isCurrent)
             {
@@ -72,8 +75,9 @@ public sealed class TokenAuthenticator(IOptions<OidcSettings> settings, IssuerKe
 
         CheckScopes(jwt);
         var (idClaim, rolesClaim) = (settings.Value.IdClaim, settings.Value.RolesClaim);
+        var signInName = NameClaims.SelectMany(claim => TextsOf(jwt, claim)).FirstOrDefault(name => name.Length > 0);
         return TextsOf(jwt, idClaim) is [var id] && TokenNames.IsValid(TokenNames.OfId(id))
-            ? Identity.OfToken(id, TextsOf(jwt, rolesClaim), new DateTimeOffset(jwt.ValidTo, TimeSpan.Zero), _superusers)
+            ? Identity.OfToken(id, TextsOf(jwt, rolesClaim), new DateTimeOffset(jwt.ValidTo, TimeSpan.Zero), _superusers, signInName)
             : throw Rejected($"it has no valid claim '{idClaim}' (Oidc:IdClaim)");
     }
 

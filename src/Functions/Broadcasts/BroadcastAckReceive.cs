@@ -31,6 +31,11 @@ internal sealed class BroadcastAckReceive(ClusterAccess access, BroadcastStore b
         // A pending task was created here, with its operation. A tombstone needs none.
         if (task.State == BroadcastState.Replicated && BroadcastRules.AllAcked(task))
         {
+            if (body.Source is { } source)
+            {
+                CommandAuthor.Continue(CommandAuthor.ReportedBy(source.ClusterId, CommandAuthor.Of(task)));
+            }
+
             await BroadcastOrchestration.StartAsync(starter, client, id, CancellationToken.None);
         }
 

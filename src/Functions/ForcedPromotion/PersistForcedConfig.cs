@@ -48,6 +48,7 @@ internal sealed class PersistForcedConfig(
         var forced = new PairEvent.Forced(configuration.Topics, decision.BroadcastId, promotion.PromoteAs, wonBy, decision.SkippedWitness)
         {
             AboveEpoch = decision.AboveEpoch,
+            Author = promotion.Order?.By,
         };
         var stored = await conditional.RunAsync("the replicate configuration", StoreAsync, cancellationToken);
         logger.LogInformation(

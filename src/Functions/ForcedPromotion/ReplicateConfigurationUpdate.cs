@@ -189,9 +189,7 @@ internal sealed class ReplicateConfigurationUpdate(
         switch (head.Status)
         {
             case OperationStatus.Running:
-                var statusUrl = new Uri($"{request.Scheme}://{request.Host}/api/operations/{head.Id}");
-                return Results.Json(
-                    new OperationAccepted(head.Id, statusUrl), BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
+                return Accepted.Of(request, head);
             case OperationStatus.Succeeded:
                 return Results.Json(await responses.OfAsync(head.Id, wait, cancellationToken), BatonJson.Options);
             default:

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.HttpApi;
 using Baton.Edge.Access;
 
 namespace Baton.Functions.Hosting;
@@ -39,6 +40,19 @@ internal sealed class ClusterAccess
 
     /// <summary>Whether the request has the cluster secret.</summary>
     public bool IsNode(HttpRequest request) => Has(request, _cluster);
+
+    /// <summary>
+    /// Who sends a request without an access token, as far as that is verified: by the host for its keys, and otherwise by the function,
+    /// before it records anything. The admin key also opens the routes of the function key.
+    /// </summary>
+    public string PrincipalOf(HttpRequest request, Caller caller) => caller switch
+    {
+        Caller.AdminKey => "the admin key",
+        Caller.FunctionKey => IsNode(request) ? "a node" : "a key of the function app",
+        Caller.Gateway => "a gateway",
+        Caller.Replication => "another cluster",
+        _ => "nobody",
+    };
 
     /// <summary>Guards a route that only nodes call. Whoever joins is sent the cluster secret, so a function key is not enough.</summary>
     /// <exception cref="ApiException"><see cref="ApiErrorCode.Unauthorized"/>.</exception>

@@ -5,7 +5,7 @@ namespace Baton.Functions.Hosting;
 /// <summary>Adds a timeline entry for commands that have none of their own.</summary>
 internal sealed class CommandLog(TimelineStore timeline, TimeProvider time, IdSource ids, ILogger<CommandLog> logger)
 {
-    /// <summary>Records a completed command if it has an author or a reason. A transient storage error does not fail the command.</summary>
+    /// <summary>Records a completed command with its author. A transient storage error does not fail the command.</summary>
     public async Task NoteAsync(string summary, string? operationId = null)
     {
         if (CommandAuthor.Current is not { } author)

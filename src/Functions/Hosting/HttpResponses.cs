@@ -6,7 +6,8 @@ using Microsoft.Azure.Functions.Worker.Middleware;
 namespace Baton.Functions.Hosting;
 
 /// <summary>Writes an HTTP function's result, or its exception as a problem response.</summary>
-internal sealed class HttpResponses(IHostApplicationLifetime lifetime, ILogger<HttpResponses> logger) : IFunctionsWorkerMiddleware
+internal sealed class HttpResponses(ClusterAccess access, IHostApplicationLifetime lifetime, ILogger<HttpResponses> logger)
+    : IFunctionsWorkerMiddleware
 {
     /// <inheritdoc/>
     public async Task Invoke(FunctionContext context, FunctionExecutionDelegate next)
@@ -22,8 +23,7 @@ internal sealed class HttpResponses(IHostApplicationLifetime lifetime, ILogger<H
         HttpCancellation.Set(context, ended.Token);
         try
         {
-            KnownQuery.Check(http, context.FunctionDefinition.Name);
-            CommandAuthor.Take(http.Request);
+            RoutedFunction.BeginKeyed(http.Request, context.FunctionDefinition.Name, access);
             await next(context);
             await TakeResult(context).ExecuteAsync(http);
         }

@@ -20,7 +20,7 @@ internal sealed record TimelineEntry(
     string? OperationId = null,
     IReadOnlyList<TimelineStep>? Steps = null)
 {
-    /// <summary>The command's author, if given.</summary>
+    /// <summary>The command's verified principal. What the caller says of itself follows as <c>(client: …)</c>.</summary>
     public string? By { get; init; }
 
     /// <summary>The command's reason, if given.</summary>

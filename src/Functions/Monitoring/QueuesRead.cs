@@ -15,11 +15,20 @@ internal sealed class QueuesRead(QueueInspector queues)
 }
 
 /// <summary><c>DELETE /api/queues/{name}/dead-letters</c>.</summary>
-internal sealed class DeadLettersDelete(QueueInspector queues)
+internal sealed class DeadLettersDelete(QueueInspector queues, CommandLog commands)
 {
     [Function("DeadLettersDelete")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "delete", Route = MonitoringRoutes.ForgetDeadLettersPath)] HttpRequest request,
-        CancellationToken cancellationToken) =>
-        Results.Json(new DeadLettersDeleted(await queues.PurgeAsync(request.RouteId("name"), cancellationToken)), BatonJson.Options);
+        CancellationToken cancellationToken)
+    {
+        var queue = request.RouteId("name");
+        var deleted = await queues.PurgeAsync(queue, cancellationToken);
+        if (deleted > 0)
+        {
+            await commands.NoteAsync($"The dead letters of {queue} were deleted: {deleted}.");
+        }
+
+        return Results.Json(new DeadLettersDeleted(deleted), BatonJson.Options);
+    }
 }

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Operations;
 
@@ -6,7 +7,7 @@ namespace Baton.Functions.Operations;
 internal static class Accepted
 {
     public static IResult Of(HttpRequest request, OperationHead head) => Results.Json(
-        new OperationAccepted(head.Id, new Uri($"{request.Scheme}://{request.Host}/api/operations/{head.Id}")),
+        new OperationAccepted(head.Id, new Uri($"{request.Scheme}://{request.Host}{BearerAccess.PrefixOf(request)}operations/{head.Id}")),
         BatonJson.Options,
         statusCode: StatusCodes.Status202Accepted);
 }

@@ -153,7 +153,8 @@ internal sealed class BeginAlter(
         await withdrawal.RunAsync(wanted, broadcastId, input.IgnoreWitness, cancellationToken);
         var isFailback = (await configurations.ReadAsync(cancellationToken)).Role is PairRole.Replaced replaced
             && replaced.Successor.ClusterId == ReplicateRoles.SourceOf(wanted, cluster.Id);
-        var message = ConfigurationMessage.Normal(state, wanted, cluster.Id, isFailback);
+        var head = await operations.ReadHeadAsync(input.OperationId, cancellationToken);
+        var message = ConfigurationMessage.Normal(state, wanted, cluster.Id, isFailback, head?.Order);
         await broadcasts.AddAsync(BroadcastRules.Create(broadcastId, message, time.GetUtcNow()), cancellationToken);
         return new AlterBegun(BroadcastId: broadcastId);
     }

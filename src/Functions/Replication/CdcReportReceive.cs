@@ -78,7 +78,7 @@ internal sealed class CdcReportReceive(
         if (task.State == CdcTaskState.Superseded && report.Departure is { } departure
             && (configuration.Superseded is not null || CdcTaskRules.HasEdge(configuration.Meta.Configuration, cluster.Id, departure.By)))
         {
-            await supersessions.RecordAsync(configuration, departure.By, departure.BroadcastId, epoch: 0, cancellationToken);
+            await supersessions.RecordAsync(configuration, departure.By, departure.BroadcastId, epoch: 0, author: null, cancellationToken);
         }
 
         return task;

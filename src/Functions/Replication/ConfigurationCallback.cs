@@ -45,7 +45,7 @@ internal sealed class ConfigurationCallback(
             logger.LogWarning("Rejected the configuration of broadcast {BroadcastId}: {Reason}", task.BroadcastId, refused);
             await AddEntryAsync(
                 TimelineKinds.ConfigurationRefused,
-                task,
+                broadcast,
                 $"A configuration from cluster {broadcast.SourceClusterId} was rejected: {refused}.",
                 cancellationToken);
         }
@@ -53,7 +53,7 @@ internal sealed class ConfigurationCallback(
         {
             await AddEntryAsync(
                 TimelineKinds.ConfigurationApplied,
-                task,
+                broadcast,
                 $"The configuration of broadcast {task.BroadcastId} was applied.",
                 cancellationToken);
         }
@@ -144,8 +144,12 @@ internal sealed class ConfigurationCallback(
             OwnBroadcastId = arrived ? stored.OwnBroadcastId : broadcast.Task.BroadcastId,
         };
 
-    private Task AddEntryAsync(string kind, BroadcastTask task, string summary, CancellationToken cancellationToken) =>
-        timeline.AddAsync(
-            new TimelineEntry($"{kind}-{task.BroadcastId}", kind, time.GetUtcNow(), summary, BroadcastViews.OperationId(task.BroadcastId)),
-            cancellationToken);
+    private Task AddEntryAsync(string kind, StoredBroadcast broadcast, string summary, CancellationToken cancellationToken)
+    {
+        var (task, order) = (broadcast.Task, CommandAuthor.Of(broadcast.Task));
+        var author = task.State == BroadcastState.Replicated ? CommandAuthor.ReportedBy(broadcast.SourceClusterId, order) : order;
+        var operationId = BroadcastViews.OperationId(task.BroadcastId);
+        var entry = new TimelineEntry($"{kind}-{task.BroadcastId}", kind, time.GetUtcNow(), summary, operationId);
+        return timeline.AddAsync(entry.RequestedBy(author), cancellationToken);
+    }
 }

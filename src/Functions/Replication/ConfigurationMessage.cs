@@ -1,5 +1,6 @@
 using Baton.Core.Broadcasts;
 using Baton.Core.Cluster;
+using Baton.Core.Operations;
 using Baton.Core.Replication;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
@@ -12,10 +13,17 @@ namespace Baton.Functions.Replication;
 internal static class ConfigurationMessage
 {
     /// <summary>Goes to the channels that it names. One created after the validation has no counterpart in the other cluster.</summary>
-    public static BroadcastMessage Normal(ClusterState state, Configuration configuration, string clusterId, bool isFailback = false)
+    public static BroadcastMessage Normal(
+        ClusterState state, Configuration configuration, string clusterId, bool isFailback = false, OrderNote? author = null)
     {
         var named = configuration.Find(clusterId)?.PChannels;
-        var change = new AlterReplicateConfig(configuration) { ReadOnly = true, IsFailback = isFailback };
+        var change = new AlterReplicateConfig(configuration)
+        {
+            ReadOnly = true,
+            IsFailback = isFailback,
+            By = author?.By,
+            Reason = author?.Reason,
+        };
         return Of(state, c => named is null || named.Contains(c, StringComparer.Ordinal), change);
     }
 

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Baton.Core.Api;
 using Baton.Core.HttpApi;
 using Baton.Core.Mirror;
+using Baton.Core.Operations;
 using Baton.Core.Replication;
 using Baton.Functions.Hosting;
 using Baton.Functions.Topology;
@@ -24,7 +25,7 @@ internal sealed class Supersessions(
     /// <paramref name="epoch"/>, and the same timeline entry, which a crash may have left out.
     /// </summary>
     /// <exception cref="Azure.RequestFailedException">The row has changed: see <see cref="Hosting.ConditionalWrite"/>.</exception>
-    public async Task RecordAsync(StoredConfiguration stored, string by, long broadcastId, long epoch, CancellationToken ct)
+    public async Task RecordAsync(StoredConfiguration stored, string by, long broadcastId, long epoch, string? author, CancellationToken ct)
     {
         if (stored.Superseded is not { } superseded)
         {
@@ -48,6 +49,14 @@ internal sealed class Supersessions(
                 $"Cluster {superseded.By} was promoted in place of this one. Replication to it has stopped, and client writes are "
                 + "rejected until an operator attaches or detaches this cluster. GET /api/salvage lists the unreplicated records."),
             ct);
+
+        // An entry of its own, because a replication task, which does not know the author, may have written the one above.
+        if (author is not null && (superseded.By, superseded.BroadcastId) == (by, broadcastId))
+        {
+            var entry = new TimelineEntry(
+                $"promotion-{by}-{broadcastId}", TimelineKinds.Ordered, superseded.At, $"The promotion of cluster {by} was requested.");
+            await timeline.AddAsync(entry.RequestedBy(CommandAuthor.ReportedBy(by, new OrderNote(author))), ct);
+        }
     }
 }
 
@@ -88,7 +97,7 @@ internal sealed class SupersessionReceive(
         var isCurrent = stored.Meta.Version == report.Version && stored.Role?.Candidate(report.By) is not null;
         if (isCurrent)
         {
-            await supersessions.RecordAsync(stored, report.By, report.BroadcastId, report.Epoch, ct);
+            await supersessions.RecordAsync(stored, report.By, report.BroadcastId, report.Epoch, report.Author, ct);
         }
 
         return isCurrent;

@@ -1,10 +1,12 @@
 using Azure;
 using Azure.Data.Tables;
 using Baton.Core.Api;
+using Baton.Core.Operations;
 using Baton.Core.Replication;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
 using Baton.Functions.Topology;
+using Baton.Storage.Status;
 
 namespace Baton.Functions.Replication;
 
@@ -79,7 +81,7 @@ internal sealed class SwitchoverSchedule(
         var wanted = new ScheduledSwitchover(to, at.ToUniversalTime(), time.GetUtcNow());
         try
         {
-            await tables.Operations.AddEntityAsync(ToRow(wanted, operationId: null), cancellationToken);
+            await tables.Operations.AddEntityAsync(ToRow(wanted, CommandAuthor.Current, operationId: null), cancellationToken);
         }
         catch (RequestFailedException e) when (ConditionalWrite.IsLostRace(e))
         {
@@ -132,6 +134,7 @@ internal sealed class SwitchoverSchedule(
             return left < Horizon ? left : null;
         }
 
+        CommandAuthor.Continue(row.Order);
         try
         {
             if ((row.OperationId is null ? await DecideAsync(row, -left, cancellationToken) : row) is { } decided)
@@ -191,7 +194,7 @@ internal sealed class SwitchoverSchedule(
         var id = AlterOperationId.For(wanted, meta);
         await WantedConfiguration.KeepAsync(operations, id, wanted, cancellationToken);
         var written = await tables.Operations.UpdateEntityAsync(
-            ToRow(row.Switchover, id), row.ETag, TableUpdateMode.Replace, cancellationToken);
+            ToRow(row.Switchover, row.Order, id), row.ETag, TableUpdateMode.Replace, cancellationToken);
         return row with { OperationId = id, ETag = written.Headers.ETag ?? default };
     }
 
@@ -219,7 +222,7 @@ internal sealed class SwitchoverSchedule(
         return timeline.AddAsync(entry.RequestedBy(CommandAuthor.Current), cancellationToken);
     }
 
-    private static TableEntity ToRow(ScheduledSwitchover switchover, string? operationId)
+    private static TableEntity ToRow(ScheduledSwitchover switchover, OrderNote? order, string? operationId)
     {
         var row = new TableEntity(Partition, RowKey)
         {
@@ -227,6 +230,11 @@ internal sealed class SwitchoverSchedule(
             [nameof(ScheduledSwitchover.At)] = switchover.At,
             [nameof(ScheduledSwitchover.ScheduledAt)] = switchover.ScheduledAt,
         };
+        if (order is not null)
+        {
+            OperationRow.Write(row, order);
+        }
+
         if (operationId is not null)
         {
             row[nameof(Row.OperationId)] = operationId;
@@ -244,11 +252,12 @@ internal sealed class SwitchoverSchedule(
                     row.GetString(nameof(ScheduledSwitchover.To))!,
                     row.GetDateTimeOffset(nameof(ScheduledSwitchover.At))!.Value,
                     row.GetDateTimeOffset(nameof(ScheduledSwitchover.ScheduledAt))!.Value),
+                OperationRow.OrderOf(row),
                 row.GetString(nameof(Row.OperationId)),
                 row.ETag)
             : null;
     }
 
     /// <summary><c>OperationId</c> is set once the switchover is decided.</summary>
-    private sealed record Row(ScheduledSwitchover Switchover, string? OperationId, ETag ETag);
+    private sealed record Row(ScheduledSwitchover Switchover, OrderNote? Order, string? OperationId, ETag ETag);
 }

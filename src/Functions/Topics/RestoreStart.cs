@@ -11,7 +11,8 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.Topics;
 
 /// <summary>The routes of restores.</summary>
-internal sealed class RestoreStart(ClusterStateStore states, NodeClient nodes, OperationStore operations, OperationStarter starter)
+internal sealed class RestoreStart(
+    ClusterStateStore states, NodeClient nodes, OperationStore operations, OperationStarter starter, CommandLog commands)
 {
     private const int MaxBodyBytes = 16 * 1024;
 
@@ -45,14 +46,19 @@ internal sealed class RestoreStart(ClusterStateStore states, NodeClient nodes, O
     {
         var id = request.RouteId("id");
         var cluster = await NodesAsync(ct);
-        if (await operations.ReadHeadAsync(id, ct) is not { Running: true, Kind: RestoreOrchestration.Name })
+        var step = new RestoreIdStep(id);
+        if (await operations.ReadHeadAsync(id, ct) is { Running: true, Kind: RestoreOrchestration.Name })
+        {
+            var input = await operations.ReadInputAsync(id, ct);
+            step = step with { Request = input.Deserialize<RestoreInput>(BatonJson.Options)!.ToRequest() };
+        }
+        else
         {
             await FindAsync(cluster, id, ct);
-            return Results.Json((await cluster.EndAsync(new RestoreIdStep(id))).View, BatonJson.Options);
         }
 
-        var restore = (await operations.ReadInputAsync(id, ct)).Deserialize<RestoreInput>(BatonJson.Options)!.ToRequest();
-        var ended = await cluster.EndAsync(new RestoreIdStep(id) { Request = restore });
+        var ended = await cluster.EndAsync(step);
+        await commands.NoteAsync($"The end of restore {id} was requested.", id);
         return Results.Json(ended.View, BatonJson.Options);
     }
 

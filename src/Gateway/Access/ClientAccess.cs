@@ -70,9 +70,10 @@ internal static class ClientAccess
         }
 
         var (identity, users) = (context.Features.GetRequiredFeature<Identity>(), context.RequestServices.GetRequiredService<UserCache>());
-        if (!right.IsIn(identity.RightsIn(await users.ReadAsync(context.RequestAborted)) ?? throw BasicAuthenticator.Rejected()))
+        var rights = identity.RightsIn(await users.ReadAsync(context.RequestAborted)) ?? throw BasicAuthenticator.Rejected();
+        if (!right.IsIn(rights))
         {
-            throw right.DeniedTo(identity.Name).ToException();
+            throw right.DeniedTo(identity.Name, rights).ToException();
         }
     }
 

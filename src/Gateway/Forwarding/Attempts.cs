@@ -24,6 +24,7 @@ internal sealed class Attempts(
     NodeMonitor monitor,
     GatewayMetrics metrics,
     IOptions<GatewaySettings> settings,
+    IOptions<ClusterSettings> cluster,
     TimeProvider time)
 {
     private readonly TimeSpan _timeout = TimeSpan.FromMilliseconds(settings.Value.AttemptTimeoutMs);
@@ -154,14 +155,14 @@ internal sealed class Attempts(
         }
     }
 
-    private static HttpRequestMessage Message(
+    private HttpRequestMessage Message(
         ForwardedRequest request, Peer node, string? stamp, RouteEntry leader, TimeSpan waitLeft, bool isFirst)
     {
         var peer = request.UserAuthorization is { } user ? node.OnBehalfOf(user) : node;
         var verbatim = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
         var message = peer.CreateRequest(request.Method, request.Target(waitLeft, isFirst), verbatim);
         message.Content = request.Body.ForAttempt();
-        request.Author?.AddTo(message);
+        request.Author?.SignedWith(cluster.Value.GatewaySecret).AddTo(message);
         if (leader.Term > 0)
         {
             message.Headers.TryAddWithoutValidation(BatonHeaders.Term, leader.Term.ToString(CultureInfo.InvariantCulture));

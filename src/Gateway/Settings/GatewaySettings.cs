@@ -1,3 +1,4 @@
+using System.Net;
 using Baton.Core.Limits;
 using Baton.Edge.Access;
 using Baton.Edge.Hosting;
@@ -62,8 +63,10 @@ internal sealed class GatewaySettings
     /// </summary>
     public int ProducersPerChannel { get; set; } = 1_000;
 
-    /// <summary>Whether <c>GET /metrics</c> needs no secret. Turn it off where the gateway faces the internet.</summary>
-    public bool AnonymousMetrics { get; set; } = true;
+    /// <summary>
+    /// Whether <c>GET /metrics</c> needs no login on a loopback listener. It is off by default, because a reverse proxy may publish one.
+    /// </summary>
+    public bool AnonymousMetrics { get; set; }
 
     /// <summary>How logs are printed: <c>text</c>, a line each to read; <c>json</c>, an object a line with every named property, for machines.</summary>
     public string LogFormat { get; set; } = LogOutput.Text;
@@ -73,6 +76,9 @@ internal sealed class GatewaySettings
     /// <see cref="HoldMs"/> was raised to a second above a longer heartbeat timeout.
     /// </summary>
     public TimeSpan StallTimeout() => TimeSpan.FromMilliseconds(Math.Max(HoldMs - 1_000, 4_000));
+
+    /// <summary>Whether <see cref="AnonymousMetrics"/> is in effect.</summary>
+    public bool ServesMetricsToAnyone() => AnonymousMetrics && IPAddress.IsLoopback(IPAddress.Parse(ListenAddress));
 }
 
 /// <summary>Section <c>Cluster</c>: what opens the nodes' doors, and this one.</summary>

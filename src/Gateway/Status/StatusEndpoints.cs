@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Drill;
 using Baton.Core.HttpApi;
 using Baton.Core.Status;
+using Baton.Core.Users;
 using Baton.Edge.Hosting;
 using Baton.Edge.Jobs;
 using Baton.Edge.Limits;
@@ -63,10 +64,14 @@ internal static class StatusEndpoints
 
         // Defines its metric before the first scrape.
         routes.ServiceProvider.GetRequiredService<JobProblems>();
-        var scrape = routes.For(StatusRoutes.ReadMetrics).Map("", (MetricRegistry metrics, CancellationToken ct) => metrics.Scrape(ct));
-        if (routes.ServiceProvider.GetRequiredService<IOptions<GatewaySettings>>().Value.AnonymousMetrics)
+        var scrape = routes.For(StatusRoutes.ReadMetrics);
+        if (routes.ServiceProvider.GetRequiredService<IOptions<GatewaySettings>>().Value.ServesMetricsToAnyone())
         {
-            scrape.TakesAnyone();
+            scrape.Map("", (MetricRegistry metrics, CancellationToken ct) => metrics.Scrape(ct)).TakesAnyone();
+        }
+        else
+        {
+            scrape.Map("", ScrapeAsync).TakesUsers();
         }
     }
 
@@ -91,6 +96,13 @@ internal static class StatusEndpoints
                 }
             }
         });
+    }
+
+    // The gateway's cached ACLs are enough to allow it, so it works while no node responds.
+    private static async Task<IResult> ScrapeAsync(HttpContext context, MetricRegistry metrics)
+    {
+        await context.RequireAsync(RequiredRight.OnCluster(UserRight.ToMonitor.Operation));
+        return metrics.Scrape(context.RequestAborted);
     }
 
     private static IResult Health(

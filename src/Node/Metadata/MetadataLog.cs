@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Baton.Core.Api;
+using Baton.Core.Audit;
 using Baton.Core.Ids;
 using Baton.Core.Metadata;
 using Baton.Core.Producers;
@@ -22,15 +23,18 @@ namespace Baton.Node.Metadata;
 /// <param name="Durable">Completes when readers see <paramref name="LastLsn"/>: see <see cref="ChannelLog.SettledAsync"/>.</param>
 internal sealed record MetadataAppend(long FirstLsn, long LastLsn, int Commands, MetadataState Before, Task Durable)
 {
-    /// <summary>False for a retry, which gets the LSNs of its first attempt, and where there were no commands.</summary>
-    public bool IsNew => LastLsn > Before.LastLsn;
-
     /// <summary>The time of the first command's record.</summary>
     public DateTimeOffset At { get; init; }
 
     /// <summary>They change definitions, or repeat commands that did. See <see cref="MetadataState.LastDefinitionLsn"/>.</summary>
     public bool ChangesDefinitions { get; init; }
+
+    /// <summary>What its <see cref="AppendAudit"/> has found. Empty for a retry.</summary>
+    public IReadOnlyList<MetadataChange> Changes { get; init; } = [];
 }
+
+/// <summary>Who asks for an append, and what it changes in the state before it, at its time.</summary>
+internal sealed record AppendAudit(Author Author, Func<MetadataState, DateTimeOffset, IReadOnlyList<MetadataChange>> Describe);
 
 /// <summary>
 /// The log of <c>__metadata</c> at its leader. Commands are checked under the log's lock against everything queued so far. A state is
@@ -61,6 +65,9 @@ internal sealed class MetadataLog : IChannelObserver
 
     public RoundTripCheck RoundTrips { get; }
 
+    /// <summary>An append is noted when it is queued, so before a secondary can get it.</summary>
+    public AuthorNotes Authors { get; } = new();
+
     /// <summary>The state with every command that is queued. It changes under the log's lock only.</summary>
     public MetadataState Head { get; private set; }
 
@@ -68,8 +75,8 @@ internal sealed class MetadataLog : IChannelObserver
     /// Queues the commands that <paramref name="decide"/> makes of <see cref="Head"/>, all or none, with nothing between.
     /// </summary>
     /// <exception cref="ApiException">The state rejects one; or what any append may fail with.</exception>
-    public Task<MetadataAppend> AppendAsync(Func<MetadataState, EncodedCommands?> decide, CancellationToken ct) =>
-        Log.WriteLockedAsync(() => QueueAsync(decide), ct);
+    public Task<MetadataAppend> AppendAsync(Func<MetadataState, EncodedCommands?> decide, AppendAudit? audit, CancellationToken ct) =>
+        Log.WriteLockedAsync(() => QueueAsync(decide, audit), ct);
 
     /// <summary>Queues the record of a new producer id. The id may be given out when that record, or a later one, is durable.</summary>
     public Task<(long ProducerId, Task Durable)> AppendProducerIdAsync(Func<ReplicateStanding?> standing, IdSource ids) =>
@@ -111,7 +118,7 @@ internal sealed class MetadataLog : IChannelObserver
     // Until now this node's copy was the leader's.
     public void OnEnded(LeadershipEnd reason) => _copy.SeenLeaderAt(_copy.State.LastLsn);
 
-    private async Task<MetadataAppend> QueueAsync(Func<MetadataState, EncodedCommands?> decide)
+    private async Task<MetadataAppend> QueueAsync(Func<MetadataState, EncodedCommands?> decide, AppendAudit? audit)
     {
         var (before, machine) = (Head, Log.Machine);
         if (decide(before) is not { } encoded)
@@ -120,10 +127,21 @@ internal sealed class MetadataLog : IChannelObserver
         }
 
         var prepared = MetadataAppends.Prepare(machine, before, encoded.Commands, encoded.Append, Log.Now);
+        var answer = prepared.Answer;
+        var at = answer is null ? default : TimeTicks.ToInstant(answer.TimeTick - (answer.LastLsn - answer.FirstLsn));
+        var changes = audit is not null && answer?.LastLsn > before.LastLsn ? audit.Describe(before, at) : [];
+
+        // It throws if the append was rejected.
         var durable = await Log.QueueAsync(prepared);
-        return new MetadataAppend(prepared.Answer!.FirstLsn, prepared.Answer.LastLsn, encoded.Commands.Count, before, durable)
+        if (audit is not null)
         {
-            At = TimeTicks.ToInstant(prepared.Answer.TimeTick - (prepared.Answer.LastLsn - prepared.Answer.FirstLsn)),
+            Authors.Add(answer!.LastLsn, changes, audit.Author);
+        }
+
+        return new MetadataAppend(answer!.FirstLsn, answer.LastLsn, encoded.Commands.Count, before, durable)
+        {
+            At = at,
+            Changes = changes,
             ChangesDefinitions = Head.LastDefinitionLsn > before.LastLsn || encoded.Commands.Any(command => command.ChangesDefinitions),
         };
     }

@@ -152,7 +152,7 @@ internal sealed class FrameAppender(
         if (part.Deletion is { } note && earlier.Lsn < note.StartLsn && note.StartLsn <= led.Log.StartLsn && topic.CreatedAt <= note.At)
         {
             var deletion = new RecordDeletion(topic, partition, earlier, note.StartLsn);
-            var author = new Author($"{note.By} at cluster {source.Primary.ClusterId}");
+            var author = Author.AtPrimary(note.By, source.Primary.ClusterId);
             source.Audit.Record([deletion.Describe(source.Role.Metadata, led.Kafka.Start, note.At)], author);
         }
     }

@@ -163,6 +163,7 @@ internal sealed class MetadataMirror(
         };
         var retired = copy.State.Retired;
         IReadOnlyList<string> deferred = [];
+        IReadOnlyList<AuthorNote> deferredAuthors = [];
         while (true)
         {
             var own = copy.State;
@@ -183,8 +184,13 @@ internal sealed class MetadataMirror(
             var timeout = request.SinceLsn == 0 || request.CutLsn == 0 ? PeerClusters.LongTimeout : ChangesTimeout;
             var news = await peers.CallMetadataLeaderAsync(primary, leader, MirrorRoutes.MirrorMetadata.Sending(request), timeout, ct);
             await guard.CheckAsync(coordinator.Log.Mirror.Copy, secondary, news.State, ct);
-            news = news with { DeletedTopics = [.. deferred, .. news.DeletedTopics] };
+            news = news with
+            {
+                DeletedTopics = [.. deferred, .. news.DeletedTopics],
+                Authors = [.. deferredAuthors.Union(news.Authors ?? [])],
+            };
             deferred = news.IsEmpty ? [] : await ApplyAsync(coordinator, news, standing, (askedAt, retired.Count), ct);
+            deferredAuthors = [.. deferred.Join(news.Authors, AuthorNote.OfTopic, n => n.Resource, (_, n) => n, StringComparer.Ordinal)];
 
             // The cut that the primary is preparing may be older than a restored topic. A complete sync begins another.
             var startsOver = !news.IsComplete && news.Topics.Any(t => t.RestoredFrom is not null && IsNew(t.Name, own));
@@ -254,7 +260,7 @@ internal sealed class MetadataMirror(
             CutToKeep = CutOf(own, secondary, coordinator.Log.Log.Machine.LastTimeTick),
         };
         var commands = sync.Commands(primary, version, await EmptyAsync([.. sync.Namesakes], version, ct));
-        await coordinator.Mirrored.CopyAsync(own, commands, version, primary, ct);
+        await coordinator.Mirrored.CopyAsync(own, commands, version, primary, news.Authors ?? [], ct);
         foreach (var retired in commands.OfType<RetireTopic>())
         {
             log.LogWarning(

@@ -5,7 +5,6 @@ using Baton.Core.Audit;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
-using Baton.Core.Operations;
 using Baton.Edge.Audit;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination;
@@ -21,6 +20,9 @@ namespace Baton.Node.Mirror;
 internal sealed class MirrorMetadataHandler(
     Coordinators coordinators, MetadataCopy copy, ICluster cluster, MirrorRole role, Barriers barriers, TimeProvider time)
 {
+    /// <summary>Room for the longest principal with all that its caller says of itself.</summary>
+    private const int AuthorLength = 1_000;
+
     private readonly ConditionalWeakTable<MetadataLog, ConcurrentDictionary<string, CutSource>> _sources = [];
 
     /// <summary>Whether <paramref name="secondary"/> has this very state durably, and not just an earlier one that is equal.</summary>
@@ -63,7 +65,7 @@ internal sealed class MirrorMetadataHandler(
 
         var news = await WaitForNewsAsync(coordinator, request, ct);
         trips.Responding(request.ClusterId, time.GetElapsedTime(0));
-        return news;
+        return coordinator.Log.Authors.AddTo(news, request.ClusterId);
     }
 
     /// <summary>Who leads what.</summary>
@@ -102,7 +104,7 @@ internal sealed class MirrorMetadataHandler(
         if (!copy.State.Topics.ContainsKey(name))
         {
             var create = new CreateTopic(name, request.Partitions, request.ReplicationFactor, config.Count > 0 ? config : null);
-            var author = new Author($"a secondary, for {AuthorHeaders.Clean(request.Principal ?? "a Kafka client", OrderNote.MaxBy)}");
+            var author = new Author($"a secondary, for {AuthorHeaders.Clean(request.Principal ?? "a Kafka client", AuthorLength)}");
             author = author with { Reason = request.IsAutoCreation ? Author.AutoCreation : null };
             await coordinators.Require().Commands.WriteAsync([create], producer: null, author, ct);
         }
@@ -127,6 +129,7 @@ internal sealed class MirrorMetadataHandler(
                 throw new ApiException(ApiErrorCode.Unavailable, "it has not stored its RPO yet");
             }
 
+            led.Authors.Acknowledge(request);
             var news = PortableMetadata.AheadOfCut(before, now, role.ClusterId);
             var sources = _sources.GetOrCreateValue(led);
             if (news.IsComplete)

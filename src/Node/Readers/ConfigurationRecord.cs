@@ -26,7 +26,9 @@ internal static class ConfigurationRecord
         };
     }
 
-    /// <summary>The payload without the clusters' tokens, which are for CDC alone.</summary>
+    /// <summary>
+    /// The payload without the clusters' tokens and the author, which are for CDC alone. So its checksum is the one that 0.10.0 computes.
+    /// </summary>
     public static ReadOnlyMemory<byte> WithoutTokens(WalRecord record)
     {
         var content = Parse(record);
@@ -35,9 +37,9 @@ internal static class ConfigurationRecord
             return record.Payload;
         }
 
-        var bare = ReplicateTokens.Hidden(change.Configuration)!;
+        var bare = change with { Configuration = ReplicateTokens.Hidden(change.Configuration)!, By = null, Reason = null };
         return JsonSerializer.SerializeToUtf8Bytes(
-            content with { Message = content.Message with { AlterReplicateConfig = change with { Configuration = bare } } },
+            content with { Message = content.Message with { AlterReplicateConfig = bare } },
             BatonJson.Options);
     }
 }

@@ -33,6 +33,7 @@ public sealed class KafkaAuthorTests
         {
             headers.Authorization = new("Bearer", Region.ClientSecret);
             headers.Add(BatonHeaders.Principal, "user 'ann' over Kafka");
+            headers.Add(BatonHeaders.PrincipalSignature, seen?.Signature);
             headers.Add(BatonHeaders.By, "bob");
         });
         Assert.Equal(new AuthorHeaders(Principal: null, "bob", Reason: null), seen);

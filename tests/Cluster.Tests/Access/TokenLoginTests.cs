@@ -27,7 +27,10 @@ public sealed class TokenLoginTests
     private const KafkaError Failed = KafkaError.SaslAuthenticationFailed, Denied = KafkaError.TopicAuthorizationFailed;
 
     // Only a loopback name may go without TLS. On this network it is a host like any other.
-    private const string IssuerHost = "localhost", IssuerUrl = $"http://{IssuerHost}";
+    internal const string IssuerHost = "localhost", IssuerUrl = $"http://{IssuerHost}";
+
+    internal static readonly string[] OidcSettings =
+        [$"Oidc:Issuer={IssuerUrl}", $"Oidc:Audience={TestIssuer.Audience}", $"Oidc:Superusers=role:{TestIssuer.AdminRole}"];
 
     private static readonly ProduceRequest Produce = new(
         null, -1, 30_000, [new("t", [new(0, Batches.Write([new(-1, "k", "v")], VirtualClock.Start, null, 0, isTransactional: false))])]);
@@ -140,8 +143,8 @@ public sealed class TokenLoginTests
         });
 
     [Fact]
-    public Task Over_HTTP_nodes_get_the_callers_own_token_and_only_a_superuser_gets_the_gateways_metrics() =>
-        RunAsync(["Gateway:AnonymousMetrics=false"], async (s, issuer) =>
+    public Task Over_HTTP_nodes_get_the_callers_own_token() =>
+        RunAsync([], async (s, issuer) =>
         {
             var forwarded = Tap.Watch(s.Node, "GET /metadata/topics");
 
@@ -151,10 +154,25 @@ public sealed class TokenLoginTests
                 Assert.Contains($"Bearer {token}", forwarded.Requests.Select(r => $"{r.Headers.Authorization}"), StringComparer.Ordinal);
             }
 
-            Assert.Equal(200, (await GetAsync(s, issuer.AdminToken(), "metrics")).Status);
-            (await GetAsync(s, issuer.Token("app"), "metrics")).AssertProblem(ApiErrorCode.Forbidden);
             (await GetAsync(s, issuer.Token("app", -1), "metadata/topics")).AssertProblem(ApiErrorCode.Unauthorized);
         });
+
+    [Fact]
+    public Task A_token_reads_metrics_and_lag_with_Describe_on_the_cluster() => RunAsync([], async (s, issuer) =>
+    {
+        await s.ChangeUsersAsync(new CreateAcls([OnCluster("role:monitor", Describe)]));
+
+        foreach (var server in (Server[])[s.Gateway, s.Node])
+        {
+            foreach (var path in MonitorTests.Paths)
+            {
+                Assert.Equal(200, (await GetAsync(s, issuer.Token("other", 60, "monitor"), path, server)).Status);
+                Assert.Equal(200, (await GetAsync(s, issuer.AdminToken(), path, server)).Status);
+                (await GetAsync(s, issuer.Token("app"), path, server)).AssertProblem(ApiErrorCode.Forbidden);
+                (await GetAsync(s, issuer.Token("other", -1, "monitor"), path, server)).AssertProblem(ApiErrorCode.Unauthorized);
+            }
+        }
+    });
 
     [Fact]
     public Task With_the_client_secret_off_neither_it_nor_anonymity_opens_anything() => RunAsync([], async (s, issuer) =>
@@ -177,8 +195,9 @@ public sealed class TokenLoginTests
 
     private static string Message(string token) => $"n,,\u0001auth=Bearer {token}\u0001\u0001";
 
-    private static Task<Response<object>> GetAsync(KafkaScenario s, string token, string path) =>
-        s.Http.ExchangeAsync<object>(HttpMethod.Get, s.Gateway.Host, path, null, headers => headers.Authorization = new("Bearer", token));
+    private static Task<Response<object>> GetAsync(KafkaScenario s, string token, string path, Server? server = null) =>
+        s.Http.ExchangeAsync<object>(
+            HttpMethod.Get, (server ?? s.Gateway).Host, path, null, headers => headers.Authorization = new("Bearer", token));
 
     private static async Task<KafkaConnection> LogInAsync(KafkaScenario s, string token)
     {
@@ -194,7 +213,7 @@ public sealed class TokenLoginTests
         return await client.ErrorsAsync(Produce);
     }
 
-    private static async Task<TestIssuer> StartIssuerAsync(TestCluster cluster)
+    internal static async Task<TestIssuer> StartIssuerAsync(TestCluster cluster)
     {
         TestIssuer issuer = null!;
         var host = new Server(cluster, cluster.A, IssuerHost, server =>
@@ -212,7 +231,7 @@ public sealed class TokenLoginTests
     }
 
     private static Task RunAsync(string[] settings, Func<KafkaScenario, TestIssuer, Task> test) => KafkaScenario.RunAsync(
-        [$"Oidc:Issuer={IssuerUrl}", $"Oidc:Audience={TestIssuer.Audience}", $"Oidc:Superusers=role:{TestIssuer.AdminRole}", .. settings],
+        [.. OidcSettings, .. settings],
         async s =>
         {
             var issuer = await StartIssuerAsync(s.Cluster);

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Azure.Core;
 using Baton.Cli;
 using Baton.Cli.Clusters;
 using Baton.Cluster.Tests.Platform;
@@ -31,12 +32,12 @@ internal sealed record CommandResult(int ExitCode, string Printed, string Error)
 }
 
 /// <summary>Runs the real <c>baton</c> on a machine outside the regions. Its profiles are files in a temporary folder.</summary>
-internal sealed class Operator(TestCluster cluster) : IDisposable
+internal sealed class Operator(TestCluster cluster, string host = "operator") : IDisposable
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromMinutes(10);
 
-    private readonly VirtualProcess _process = cluster.Network.Spawn("operator");
+    private readonly VirtualProcess _process = cluster.Network.Spawn(host);
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("baton-operator-");
 
     /// <summary>The variables of the commands that follow.</summary>
@@ -47,6 +48,9 @@ internal sealed class Operator(TestCluster cluster) : IDisposable
 
     /// <summary>What a person types instead, which makes the input a terminal.</summary>
     public string? Typed { get; set; }
+
+    /// <summary>Who is signed in to Entra ID.</summary>
+    public TokenCredential? Credential { get; set; }
 
     public string ProfilesFile => PathOf("config.json");
 
@@ -149,6 +153,7 @@ internal sealed class Operator(TestCluster cluster) : IDisposable
         {
             Input = new MemoryStream(Typed is null ? Input : Encoding.UTF8.GetBytes(Typed)),
             IsTerminal = Typed is not null,
+            Credential = Credential,
             Random = cluster.Streams.Of($"commands of {process.Host}"),
             Ids = cluster.Streams.IdsOf(process.Host),
         };

@@ -37,7 +37,7 @@ public sealed class EraseCommandTests
         {
             Assert.False(await IsStoredAsync(region));
             await region.UntilTimelineSaysAsync("Erased partition t-0");
-            Assert.Matches("By superuser.*ticket-7", await cluster.ExpectAsync($"timeline -c {region}"));
+            Assert.Matches("By the client secret.*ticket-7", await cluster.ExpectAsync($"timeline -c {region}"));
         }
     });
 

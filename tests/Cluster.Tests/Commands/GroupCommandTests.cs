@@ -44,7 +44,7 @@ public sealed class GroupCommandTests
         await member.LeaveAsync();
         await cluster.ExpectAsync("groups delete Billing --yes --reason unused", 0, "Deleted group Billing.");
         await cluster.ExpectAsync("groups", 0, "No group.");
-        await cluster.ExpectEventuallyAsync("timeline", 0, "Deleted group Billing. By superuser");
+        await cluster.ExpectEventuallyAsync("timeline", 0, "Deleted group Billing. By the client secret");
     });
 
     [Theory]
@@ -124,7 +124,7 @@ public sealed class GroupCommandTests
         var consumer = new Consumer(client) { Positions = { [partitions[0]] = (await member.FetchOffsetsAsync(partitions))[0] } };
         var polled = await consumer.PollAsync([partitions[0]], TimeSpan.Zero);
         Assert.Equal(["m7", "m8", "m9"], polled[0].Messages.Select(m => m.Value));
-        await cluster.ExpectEventuallyAsync("timeline", 0, "Reset group Billing (Orders-0 from 9 to 7). By superuser");
+        await cluster.ExpectEventuallyAsync("timeline", 0, "Reset group Billing (Orders-0 from 9 to 7). By the client secret");
         await cluster.ExpectAsync("timeline", 0, $"{Environment.UserName}@{Environment.MachineName}). Reason: replay");
     });
 

@@ -8,7 +8,7 @@ namespace Baton.Cluster.Tests.Commands;
 /// <summary><c>pause</c> and <c>resume</c>, and the status between them.</summary>
 public sealed class PauseCommandTests
 {
-    private static readonly string Author = $"{Environment.UserName}@{Environment.MachineName}";
+    private static readonly string Author = $"the admin key (client: {Environment.UserName}@{Environment.MachineName})";
 
     [Fact]
     public Task A_pause_is_shown_with_its_author_its_reason_and_the_failovers_that_it_defers() =>

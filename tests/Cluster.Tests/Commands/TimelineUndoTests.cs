@@ -197,7 +197,7 @@ public sealed class TimelineUndoTests
                 await region.UntilTimelineSaysAsync(summary);
                 var entry = (await region.GetAsync<List<ChangeEntry>>("api/timeline")).First(e => e.Undo is not null);
                 Assert.StartsWith($"baton {undo} ", Assert.Single(entry.Undo!), StringComparison.Ordinal);
-                Assert.Contains(region == pair.Primary ? "(client: tool)" : "cluster a", entry.By, StringComparison.Ordinal);
+                Assert.EndsWith($"(client: tool){(region == pair.Primary ? "" : " at cluster a")}", entry.By, StringComparison.Ordinal);
             }
         }
 

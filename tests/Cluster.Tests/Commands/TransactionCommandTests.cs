@@ -46,7 +46,7 @@ public sealed class TransactionCommandTests
         await s.Cluster.ExpectAsync("status", 0, Healthy);
         await s.Cluster.ExpectAsync("transactions", 0, "No open transaction.");
         Assert.Equal(KafkaError.ProducerFenced, (await Assert.ThrowsAsync<KafkaException>(() => producer.EndAsync(commits: true))).Error);
-        await s.Cluster.ExpectEventuallyAsync("timeline", 0, $"of '{Job}'. By superuser");
+        await s.Cluster.ExpectEventuallyAsync("timeline", 0, $"of '{Job}'. By the client secret");
         await s.Cluster.ExpectAsync($"transactions abort {Job} --yes", 1, "there is no open transaction");
     });
 

@@ -94,6 +94,7 @@ public sealed class UserCommandTests
             ("--write --topic a --transactional-id-prefix t.", "Write on topic a|Write on transactional ids starting with t.", 2),
             ("--admin --topic-prefix a --group g", "Create, Delete, Alter, AlterConfigs on topics starting with a|Delete on group g", 5),
             ("--read --cluster-wide", "Read on all topics|Read on all groups|Describe, DescribeConfigs on the cluster", 4),
+            ("--monitor", "Describe on the cluster", 1),
         ];
         await WriteAsync(Ann());
 
@@ -125,6 +126,8 @@ public sealed class UserCommandTests
         (string, int, string)[] mistakes =
         [
             ("grant ann --read", 2, "A right and a resource"),
+            ("grant ann --monitor --topic t", 2, "--monitor takes no resource"),
+            ("grant anne --monitor", 1, "no user anne"),
             ("grant ann --write --group g", 2, "only to topics"),
             ("grant ann --read --topic orders.*", 1, "--topic-prefix"),
             ("grant anne --read --topic t", 1, "no user anne"),

@@ -95,6 +95,7 @@ public sealed partial class FailoverTests
         Assert.Equal(new OutageRequest(4_000), Assert.Single(outages.Requests).BodyAs<OutageRequest>());
         var entries = (await a.GetAsync<List<Functions.Hosting.TimelineEntry>>("api/timeline?last=100")).FindAll(e => e.Kind == "drill");
         Assert.Equal(2, entries.Count);
-        Assert.All(entries, e => Assert.Equal($"{Environment.UserName}@{Environment.MachineName}", e.By));
+        Assert.All(
+            entries, e => Assert.EndsWith($" (client: {Environment.UserName}@{Environment.MachineName})", e.By, StringComparison.Ordinal));
     });
 }

@@ -33,7 +33,8 @@ public sealed class OperatorCommandTests
         await cluster.ExpectAsync($"move {Channel} {leader} --reason Köln", 0, "\nDone in");
 
         Assert.Same(leader, await a.LeaderAsync(Channel));
-        await cluster.ExpectAsync("timeline", 0, $"By {Environment.UserName}@{Environment.MachineName}. Reason: Köln");
+        await cluster.ExpectAsync(
+            "timeline", 0, $"By a key of the function app (client: {Environment.UserName}@{Environment.MachineName}). Reason: Köln");
         await cluster.ExpectAsync("resume");
     });
 

@@ -17,7 +17,7 @@ public sealed class UndoTests
     [InlineData("a\n'b", @"$'a\x0a\x27b' --yes -c b")]
     [InlineData("-g", "-c b --yes -- -g")]
     public void A_name_stays_one_argument(string name, string expected) =>
-        Assert.Equal($"baton groups reset {expected}", UndoCommands.With(UndoCommands.Of("groups reset", name, "--yes"), "-c b"));
+        Assert.Equal($"baton groups reset {expected}", UndoCommands.With(CommandLines.Of("groups reset", name, "--yes"), "-c b"));
 
     [Theory]
     [InlineData("retention.ms", "9000", "5000", true)]

@@ -19,6 +19,7 @@ internal sealed class ExtraGateway(ChildProcess process, IPEndPoint kafka, Uri h
             ["Gateway__Id"] = "extra-gateway",
             ["Gateway__ListenPort"] = "0",
             ["Gateway__HoldMs"] = "60000",
+            ["Gateway__AnonymousMetrics"] = "true",
             ["Kafka__Port"] = "0",
             ["Kafka__HoldMs"] = "45000",
             ["Cluster__ClientSecret"] = cluster.Secrets.ClientSecret,

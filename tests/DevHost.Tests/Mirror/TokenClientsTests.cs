@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Operations;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.Kafka;
@@ -38,7 +39,10 @@ public sealed class TokenClientsTests : IAsyncLifetime
                 NodeSettings = settings,
 
                 // A starved node must not count as a dead one.
-                AppSettings = new Dictionary<string, string>(StringComparer.Ordinal) { ["Failover__HeartbeatTimeoutMs"] = "15000" },
+                AppSettings = new Dictionary<string, string>(settings, StringComparer.Ordinal)
+                {
+                    ["Failover__HeartbeatTimeoutMs"] = "15000",
+                },
                 StartTimeout = TwoClusters.Patience,
             },
             CancellationToken.None);
@@ -53,6 +57,25 @@ public sealed class TokenClientsTests : IAsyncLifetime
         await _clusters.DisposeAsync();
         await _issuer.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact, Tier(Tier.Gate)]
+    public async Task The_real_worker_runs_a_function_for_an_operators_token_and_not_for_a_readers()
+    {
+        using var http = new HttpClient { BaseAddress = _clusters.A.ControlPlane };
+        var reader = $"Bearer {_issuer.Token("ben", roles: "Baton.ControlPlane.Read")}";
+        var @operator = $"Bearer {_issuer.Token("ann", roles: "Baton.ControlPlane.Operate")}";
+
+        using var withoutKey = await http.SendAsAsync(@operator, "POST", "api/rebalance");
+        using var refused = await http.SendAsAsync(reader, "POST", "api/bearer/rebalance");
+        using var accepted = await http.SendAsAsync(@operator, "POST", "api/bearer/rebalance");
+
+        Assert.Equal(
+            (HttpStatusCode.Unauthorized, HttpStatusCode.Forbidden, HttpStatusCode.Accepted),
+            (withoutKey.StatusCode, refused.StatusCode, accepted.StatusCode));
+        var started = await accepted.Content.ReadFromJsonAsync<OperationAccepted>(BatonJson.Options);
+        using var status = await http.SendAsAsync(reader, "GET", started!.StatusUrl.AbsolutePath);
+        Assert.Equal("token of oid:ann", (await status.Content.ReadFromJsonAsync<Operation>(BatonJson.Options))!.By);
     }
 
     [Fact, Tier(Tier.Nightly)]

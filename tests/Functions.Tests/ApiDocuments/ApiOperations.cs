@@ -31,6 +31,11 @@ internal sealed class ApiOperations(ApiSchemas schemas, DocComments comments)
             operation["security"] = Security(route);
         }
 
+        if (route.TokenRight != TokenRight.None)
+        {
+            operation["x-baton-token-right"] = JsonNamingPolicy.CamelCase.ConvertName(route.TokenRight.ToString());
+        }
+
         if (types is [var request, _])
         {
             var body = new JsonObject { ["required"] = !route.IsBodyOptional, ["content"] = Content(route.Request ?? FormsOf(request)) };

@@ -8,6 +8,9 @@ info:
 
     - Paths below `/api` belong to the control plane. The others belong to a node, a gateway or both, as their `servers` say.
       Clients use the gateway.
+    - An operation with `x-baton-token-right` also takes an access token instead of a key. Replace `/api/` in its path by
+      `/api/bearer/`, and send `Authorization: Bearer TOKEN`. `read` needs a role of `Oidc:Readers` or `Oidc:Operators`, and
+      `operate` one of `Oidc:Operators`.
     - LSNs, terms, time ticks and broadcast ids are integers of at least 1 and below 2^53.
     - Fields that are not `required` may be omitted from a request. A response omits fields without a value.
     - A write rejects unknown query parameters with 400. A read ignores them, and the response header

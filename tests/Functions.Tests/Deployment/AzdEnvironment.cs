@@ -92,6 +92,8 @@ internal sealed partial class AzdEnvironment
         ("BATON_OIDC_AUDIENCE", "client-id"),
         ("BATON_OIDC_SCOPES", "Kafka"),
         ("BATON_OIDC_SUPERUSERS", "role:Admin"),
+        ("BATON_OIDC_READERS", "role:Viewer"),
+        ("BATON_OIDC_OPERATORS", "role:OnCall"),
         ("BATON_ACCEPT_CLIENT_SECRET", "false"),
         ("BATON_TLS", "false"),
         ("BATON_ZONE_REDUNDANT", "true")));

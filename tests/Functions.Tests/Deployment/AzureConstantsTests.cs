@@ -13,7 +13,7 @@ namespace Baton.Functions.Tests.Deployment;
 public sealed class AzureConstantsTests
 {
     // The output of tests/azure-roles.sh for Azure/terraform-azure-avm-utl-roledefinitions at 4f23f53. Never compute it from roles.json.
-    private const string AzureRolesChecksum = "bc5d6a46d4f386092048f83dfeb5cf739eafcddf39edb36243a81a6e63f6a5a0";
+    private const string AzureRolesChecksum = "2cee9c20d295fe8d05476cbff8f2041d32a25628aa71432608fe5fb5f021548a";
 
     private static readonly AzTypeLoader Types = new();
     private static readonly Lazy<TypeIndex> Index = new(Types.LoadTypeIndex);

@@ -42,6 +42,10 @@ public sealed class CoreToolsTests(ITestOutputHelper output) : IDisposable
         {
             await ClusterClient.UntilAsync("every part has handled the probe", PendingAsync, Timeout, CancellationToken.None);
             Assert.Equal(3, probe!.Parts.Count);
+
+            // Only the function names this setting, so the host has routed the request and has left the token to it.
+            using var bearer = await http.SendAsAsync("Bearer a.b.c", "GET", $"bearer/probes/{probe.Id}");
+            Assert.Contains("Oidc:Issuer", await bearer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         }
         finally
         {

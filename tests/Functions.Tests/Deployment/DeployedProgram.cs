@@ -17,6 +17,7 @@ internal sealed record DeployedProgram(
     {
         ["NODE_ID"] = "node-0",
         ["NODE_HOST"] = "node.invalid",
+        ["GATEWAY_HOST"] = "gateway.invalid",
         ["CLUSTER_ID"] = "a",
         ["CLUSTER_SECRET"] = "the-cluster-secret",
         ["CLIENT_SECRET"] = "the-client-secret",
@@ -31,6 +32,9 @@ internal sealed record DeployedProgram(
         ["AZURE_CLIENT_ID"] = "client",
         ["AZURE_CLIENT_SECRET"] = "secret",
     };
+
+    /// <summary>Compose's port mappings, as <c>[ADDRESS:]PUBLISHED:TARGET</c>.</summary>
+    public IReadOnlyList<string> Published { get; private init; } = [];
 
     /// <summary>A node in Azure: <c>deploy/aks</c>.</summary>
     public static async Task<DeployedProgram> NodeAsync(AzdEnvironment azd)
@@ -90,16 +94,33 @@ internal sealed record DeployedProgram(
     }
 
     /// <summary>A node or a gateway on a machine of one's own: <c>deploy/compose.yaml</c>.</summary>
-    public static async Task<DeployedProgram> ComposedAsync(string service)
+    /// <param name="service">Its name there.</param>
+    /// <param name="isPublic">Whether <c>compose.public.yaml</c> follows.</param>
+    public static async Task<DeployedProgram> ComposedAsync(string service, bool isPublic = false)
     {
-        var file = AzdEnvironment.Fill(await CompiledInfra.ReadAsync("deploy/compose.yaml"), ComposeVariables);
-        var program = AzdProject.Documents(file).Single()["services"]![service]!;
-        return new DeployedProgram(
-            program["environment"]!.AsObject().ToDictionary(v => v.Key, v => (string)v.Value!, StringComparer.Ordinal),
-            [],
-            Number(((string)program["ports"]![0]!).Split(':')[1]),
-            TimeSpan.FromSeconds(Number(((string)program["stop_grace_period"]!).TrimEnd('s'))),
-            []);
+        using NewCertificate node = new(ComposeVariables["NODE_HOST"]), gateway = new(ComposeVariables["GATEWAY_HOST"]);
+        var variables = new Dictionary<string, string>(ComposeVariables, StringComparer.Ordinal)
+        {
+            ["NODE_CERTIFICATE"] = node.Pfx,
+            ["GATEWAY_CERTIFICATE"] = gateway.Pfx,
+        };
+        List<JsonNode> layers = [await ReadAsync("compose.yaml")];
+        if (isPublic)
+        {
+            layers.Add(await ReadAsync("compose.public.yaml"));
+        }
+
+        var environment = layers.SelectMany(layer => layer["environment"]!.AsObject()).GroupBy(v => v.Key, StringComparer.Ordinal)
+            .ToDictionary(values => values.Key, values => (string)values.Last().Value!, StringComparer.Ordinal);
+        List<string> ports = [.. layers[^1]["ports"]!.AsArray().Select(port => (string)port!)];
+        var grace = TimeSpan.FromSeconds(Number(((string)layers[0]["stop_grace_period"]!).TrimEnd('s')));
+        return new DeployedProgram(environment, [], Number(ports[0].Split(':')[^1]), grace, []) { Published = ports };
+
+        async Task<JsonNode> ReadAsync(string file)
+        {
+            var text = (await CompiledInfra.ReadAsync($"deploy/{file}")).Replace(": !override", ":", StringComparison.Ordinal);
+            return AzdProject.Documents(AzdEnvironment.Fill(text, variables)).Single()["services"]![service]!;
+        }
     }
 
     private static int Number(JsonNode? value) => int.Parse((string)value!, CultureInfo.InvariantCulture);

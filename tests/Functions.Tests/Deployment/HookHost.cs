@@ -12,7 +12,7 @@ namespace Baton.Functions.Tests.Deployment;
 
 /// <summary>
 /// Runs the hooks of <c>azure.yaml</c> as azd does. Every address that they get is that of one scripted server on this machine, and
-/// <c>azd</c> and <c>kubectl</c> are scripts.
+/// <c>azd</c>, <c>kubectl</c> and <c>kubelogin</c> are scripts.
 /// </summary>
 internal sealed partial class HookHost : IAsyncDisposable
 {
@@ -91,6 +91,7 @@ internal sealed partial class HookHost : IAsyncDisposable
             esac
             """);
         await host.ToolAsync("kubectl", "exit 0");
+        await host.ToolAsync("kubelogin", "exit 0");
         return host;
     }
 

@@ -70,6 +70,7 @@ public sealed partial class InfraTests
             "control plane: Storage Blob Data Owner on storageAccounts",
             "control plane: Storage Queue Data Contributor on storageAccounts",
             "control plane: Storage Table Data Contributor on storageAccounts",
+            "deployer: Azure Kubernetes Service RBAC Cluster Admin on rg-baton-a",
             "deployer: Key Vault Secrets Officer on vaults",
             "gateways: AcrPull on registries",
             "gateways: Azure Service Bus Data Sender on urgent-failover",
@@ -227,6 +228,21 @@ public sealed partial class InfraTests
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
+    public async Task The_control_plane_takes_the_same_tokens_and_has_its_own_roles()
+    {
+        var (usual, changed) = (await AzdEnvironment.Plain.Value, await AzdEnvironment.Changed.Value);
+
+        Assert.Equal(["", "", "", "", ""], Settings(AppSettings(usual)));
+        Assert.Equal(["client-id", "Kafka", "role:Viewer", "role:OnCall"], Settings(AppSettings(changed))[1..]);
+
+        // Only Azure can evaluate the issuer's expression.
+        Assert.Contains("/v2.0", AppSettings(changed)["Oidc:Issuer"], StringComparison.Ordinal);
+
+        static string[] Settings(Dictionary<string, string> of) =>
+            [of["Oidc:Issuer"], of["Oidc:Audience"], of["Oidc:Scopes"], of["Oidc:Readers"], of["Oidc:Operators"]];
+    }
+
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_operator_chooses_the_number_and_size_of_the_gateways()
     {
         Assert.Equal("2 to 10 of 0.5, 1Gi", await SizeAsync(await AzdEnvironment.Plain.Value));
@@ -297,6 +313,16 @@ public sealed partial class InfraTests
                 "Deny Inbound from * to *",
             ],
             rules);
+    }
+
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
+    public async Task Kubernetes_takes_only_Entra_logins_with_Azures_roles()
+    {
+        var kubernetes = Assert.Single((await MainAsync()).Resources("Microsoft.ContainerService/managedClusters"))["properties"]!;
+
+        Assert.True((bool?)kubernetes["disableLocalAccounts"]);
+        Assert.True((bool?)kubernetes["aadProfile"]!["managed"]);
+        Assert.True((bool?)kubernetes["aadProfile"]!["enableAzureRBAC"]);
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]

@@ -44,6 +44,16 @@ public sealed class KubeConfigHookTests : IAsyncLifetime
     }
 
     [Fact, Needs(Tool.Shell)]
+    public async Task Without_kubelogin_provisioning_does_not_start()
+    {
+        // bash reads this file first. It hides the tool even on a machine that has it.
+        await _host.ToolAsync("profile", """command() { [ "$2" != kubelogin ] && builtin command "$@"; }""");
+        _host.Variables["BASH_ENV"] = Path.Combine(_host.Variables["HOME"], "profile");
+
+        Assert.Contains("needs kubelogin.", await _host.FailsAsync(service: null, "preprovision"), StringComparison.Ordinal);
+    }
+
+    [Fact, Needs(Tool.Shell)]
     public async Task Without_KUBECONFIG_each_configuration_with_other_contexts_is_saved_once()
     {
         foreach (var contexts in new[] { "work", "work", "aks-baton-a", "aks-baton-b\nhome" })

@@ -34,8 +34,45 @@ public sealed class ProgramSettingsTests
     public async Task A_gateway_with_the_name_of_a_pair() =>
         await CheckGatewayAsync(await DeployedProgram.GatewayAsync(await AzdEnvironment.PrivateSecond.Value));
 
-    [Fact]
-    public async Task A_gateway_elsewhere() => await CheckGatewayAsync(await DeployedProgram.ComposedAsync("gateway"));
+    [Theory]
+    [InlineData(false, "127.0.0.1")]
+    [InlineData(true, "gateway.invalid")]
+    public async Task A_gateway_elsewhere_advertises_the_Kafka_port_that_it_publishes(bool isPublic, string host)
+    {
+        var gateway = await DeployedProgram.ComposedAsync("gateway", isPublic);
+        var port = gateway.Environment["Kafka__Port"];
+
+        await CheckGatewayAsync(gateway);
+        Assert.Equal(host, gateway.Environment["Kafka__AdvertisedHost"]);
+        Assert.Contains(isPublic ? $"{port}:{port}" : $"{host}:{port}:{port}", gateway.Published, StringComparer.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("node", false)]
+    [InlineData("gateway", false)]
+    [InlineData("gateway", true)]
+    public async Task Compose_publishes_no_port_without_TLS_beyond_loopback(string service, bool isPublic)
+    {
+        var program = await DeployedProgram.ComposedAsync(service, isPublic);
+
+        var certificates = from port in program.Published
+                           where !port.StartsWith("127.0.0.1:", StringComparison.Ordinal)
+                           select port.EndsWith($":{program.Port}", StringComparison.Ordinal) ? "Tls__Certificate" : "Kafka__Certificate";
+
+        Assert.All(certificates, setting => Assert.NotEmpty(program.Environment.GetValueOrDefault(setting, "")));
+    }
+
+    [Theory]
+    [InlineData("compose.yaml")]
+    [InlineData("compose.public.yaml")]
+    public async Task Compose_does_not_start_with_an_empty_certificate(string file)
+    {
+        var lines = (await CompiledInfra.ReadAsync($"deploy/{file}")).Split('\n');
+        var certificates = lines.Where(line => line.Contains("__Certificate:", StringComparison.Ordinal)).ToList();
+
+        Assert.NotEmpty(certificates);
+        Assert.All(certificates, line => Assert.Contains("_CERTIFICATE:?", line, StringComparison.Ordinal));
+    }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task A_node_reads_its_secrets_from_a_folder_as_Kubernetes_mounts_it()

@@ -25,10 +25,11 @@ internal sealed record HttpFunction(string Name, MethodInfo Method, string Verb,
 /// <summary>Requests by verb and path, which find their functions as in the host, and are looked at before as in the worker.</summary>
 internal static class HttpRoutes
 {
-    /// <summary>One for each verb of each function.</summary>
+    /// <summary>One for each verb of each function that has a route of its own.</summary>
     public static IReadOnlyList<HttpFunction> All { get; } =
     [
         .. from method in WorkerSetup.Functions
+           where method.DeclaringType != typeof(BearerAccess)
            from trigger in method.GetParameters().SelectMany(p => p.GetCustomAttributes<HttpTriggerAttribute>())
            from verb in trigger.Methods!
            select new HttpFunction(method.GetCustomAttribute<FunctionAttribute>()!.Name, method, verb.ToUpperInvariant(), trigger.Route!),
@@ -48,13 +49,12 @@ internal static class HttpRoutes
             (services, http) =>
             {
                 http.Method = verb;
-                KnownQuery.Check(http.HttpContext, function.Name);
                 foreach (var (name, value) in headers)
                 {
                     http.Headers[name] = value;
                 }
 
-                CommandAuthor.Take(http);
+                RoutedFunction.BeginKeyed(http, function.Name, plane.Get<ClusterAccess>());
                 var arguments = function.Method.GetParameters().Select(p =>
                     p.ParameterType == typeof(HttpRequest) ? http
                     : p.ParameterType == typeof(DurableTaskClient) ? plane.Engine

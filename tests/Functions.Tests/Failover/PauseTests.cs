@@ -57,7 +57,7 @@ public sealed class PauseTests(ModelAccounts storage) : IClassFixture<ModelAccou
         await plane.HandleAsync(Assert.Single(plane.Reported()));
         var state = await plane.StateAsync();
         Assert.Equal(("n2", null), (state.Channels["ch1"].Leader, state.Pause));
-        Assert.Equal("ben", Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Resumed).By);
+        Assert.Equal("the admin key (client: ben)", Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Resumed).By);
         Assert.Equal(404, (await plane.SendAsync("DELETE pause")).Status);
     }
 
@@ -119,7 +119,7 @@ public sealed class PauseTests(ModelAccounts storage) : IClassFixture<ModelAccou
 
         Assert.Equal("n2", (await plane.StateAsync()).Channels["ch1"].Leader);
         var failover = Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Failover);
-        Assert.Equal(("anna", "disk"), (failover.By, failover.Reason));
+        Assert.Equal(("a key of the function app (client: anna)", "disk"), (failover.By, failover.Reason));
         await plane.PassIsOverAsync();
     }
 
@@ -132,7 +132,7 @@ public sealed class PauseTests(ModelAccounts storage) : IClassFixture<ModelAccou
 
         var second = (await plane.SendAsync("PUT pause", """{"forMs":7200000}""", (BatonHeaders.Reason, "more"))).Read<PauseView>();
 
-        Assert.Equal((first.Since, null, "more"), (second.Since, second.By, second.Reason));
+        Assert.Equal((first.Since, "the admin key", "more"), (second.Since, second.By, second.Reason));
         Assert.True(second.Until > first.Until);
         Assert.Equal("n1", Assert.Single(second.HeldBack).NodeId);
     }

@@ -16,12 +16,12 @@ public sealed class ApiDocumentTests
         var trigger = function.GetParameters()
             .Select(p => p.GetCustomAttribute<HttpTriggerAttribute>())
             .SingleOrDefault(t => t is not null);
-        if (trigger is null)
+        if (trigger is null || function.DeclaringType == typeof(BearerAccess))
         {
             return [];
         }
 
-        var query = KnownQuery.RouteOf(function.GetCustomAttribute<FunctionAttribute>()!.Name).QueryNames;
+        var query = RoutedFunction.Named(function.GetCustomAttribute<FunctionAttribute>()!.Name).Route.QueryNames;
         return trigger.Methods!.Select(
             method => new ApiRoute(method.ToUpperInvariant(), $"/api/{trigger.Route}", SecretsOf(trigger.AuthLevel), query));
     }

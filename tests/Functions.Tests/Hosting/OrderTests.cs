@@ -1,4 +1,6 @@
+using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Core.Operations;
 using Baton.Functions.Hosting;
 using Baton.Functions.Tests.Doubles;
@@ -25,20 +27,42 @@ public sealed class OrderTests(ModelAccounts storage) : IClassFixture<ModelAccou
 
         var operation = await OperationAsync(plane, id);
         var moved = Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Moved);
-        Assert.Equal(("Jürgen", "n1 is <b>hot</b>"), (operation.By, operation.Reason));
+        Assert.Equal(("a key of the function app (client: Jürgen)", "n1 is <b>hot</b>"), (operation.By, operation.Reason));
         Assert.Equal((operation.By, operation.Reason), (moved.By, moved.Reason));
     }
 
     [Fact]
-    public async Task An_order_that_leaves_nothing_else_is_on_the_timeline_where_somebody_said_who_gave_it()
+    public async Task A_command_that_leaves_nothing_else_is_on_the_timeline_with_its_principal_before_what_the_caller_says()
     {
         await using var plane = await StartAsync();
 
         await plane.SendAsync("PUT channels/ch3", "{}");
         await plane.SendAsync("PUT channels/ch4", "{}", (BatonHeaders.By, "anna\r\nforged"));
+        await plane.SendAsync("PUT channels/ch5", "{}", ("Authorization", $"Bearer {ControlPlane.Secret}"));
 
-        var ordered = Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Ordered);
-        Assert.Equal(("Channel ch4 was created.", "anna forged", null), (ordered.Summary, ordered.By, ordered.Reason));
+        Assert.Equivalent(
+            (string[])
+            [
+                "Channel ch3 was created. By a key of the function app",
+                "Channel ch4 was created. By a key of the function app (client: anna_forged)",
+                "Channel ch5 was created. By a node",
+            ],
+            (await plane.TimelineAsync()).Where(e => e.Kind == TimelineKinds.Ordered).Select(e => $"{e.Summary} By {e.By}"),
+            strict: true);
+    }
+
+    [Theory]
+    [InlineData("x")]
+    [InlineData("\"")]
+    [InlineData("😀")]
+    public void The_longest_author_of_a_promotion_fits_into_a_report_to_any_release(string character)
+    {
+        var report = new SupersessionReport(long.MaxValue, new string('b', Names.MaxLength), long.MaxValue, long.MaxValue)
+        {
+            Author = SupersessionReport.Shorten(string.Concat(Enumerable.Repeat(character, 1_000))),
+        };
+
+        Assert.InRange(JsonSerializer.SerializeToUtf8Bytes(report, BatonJson.Options).Length, 500, 1_024);
     }
 
     [Theory]

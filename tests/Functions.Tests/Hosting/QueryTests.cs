@@ -69,7 +69,7 @@ public sealed partial class QueryTests(ModelAccounts storage) : IClassFixture<Mo
     {
         var http = Read("?since=1&sinze=2&code=k&clientId=c");
 
-        KnownQuery.Check(http, "TopologyRead");
+        RoutedFunction.Named("TopologyRead").Begin(http.Request, "a test");
 
         Assert.Equal("sinze", http.Response.Headers[BatonHeaders.IgnoredQuery]);
     }
@@ -87,7 +87,7 @@ public sealed partial class QueryTests(ModelAccounts storage) : IClassFixture<Mo
         {
             var names = read.Groups["name"].Captures.Select(name => $"{name.Value}=1");
             var http = Read($"?{string.Join('&', names)}");
-            KnownQuery.Check(http, HttpRoutes.All.Single(f => f.Verb == "GET" && f.Route == read.Groups["path"].Value).Name);
+            RoutedFunction.Match("GET", read.Groups["path"].Value)!.Value.Function.Begin(http.Request, "a test");
             Assert.Empty(http.Response.Headers);
         });
     }

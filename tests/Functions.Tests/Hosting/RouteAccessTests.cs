@@ -1,6 +1,8 @@
 using System.Reflection;
 using Baton.Core.Api;
+using Baton.Core.HttpApi;
 using Baton.DevHost.ServiceBus;
+using Baton.Functions.Hosting;
 using Baton.Functions.Tests.Doubles;
 using Microsoft.Azure.Functions.Worker;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
@@ -70,6 +72,22 @@ public sealed class RouteAccessTests(ModelAccounts storage) : IClassFixture<Mode
     [Fact]
     public void The_table_lists_every_route_once() => Assert.Equal(
         HttpRoutes.All.Select(NameOf).Order(StringComparer.Ordinal), Table.Values.SelectMany(r => r).Order(StringComparer.Ordinal));
+
+    [Fact]
+    public void Tokens_open_only_the_routes_of_operators_and_a_reader_only_the_reads() => Assert.All(HttpRoutes.All, function =>
+    {
+        var expected = Table.Single(row => row.Value.Contains(NameOf(function), StringComparer.Ordinal)).Key switch
+        {
+            Who.Anyone when function.Route.StartsWith("health", StringComparison.Ordinal) => TokenRight.Read,
+            Who.Operator when function.Verb == "GET" => TokenRight.Read,
+            Who.Operator or Who.Admin => TokenRight.Operate,
+            _ => TokenRight.None,
+        };
+
+        var matched = RoutedFunction.Match(function.Verb, function.Route)!.Value.Function;
+
+        Assert.Equal((function.Name, expected), (matched.Name, matched.Route.TokenRight));
+    });
 
     [Fact]
     [RealTime("The Service Bus client's own sockets and timers")]

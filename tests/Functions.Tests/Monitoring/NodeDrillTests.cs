@@ -49,7 +49,7 @@ public sealed class NodeDrillTests(ModelAccounts storage) : IClassFixture<ModelA
         Assert.Equal(200, (await plane.SendAsync("PUT drills/drill-1", report, (BatonHeaders.By, "anna"))).Status);
 
         var entry = Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Drill);
-        Assert.Equal("anna", entry.By);
+        Assert.Equal("a key of the function app (client: anna)", entry.By);
         Assert.Matches("n1 failed: 1 acknowledged .*lost", entry.Summary);
     }
 }

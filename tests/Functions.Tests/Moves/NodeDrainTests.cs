@@ -35,7 +35,8 @@ public sealed class NodeDrainTests(ModelAccounts storage) : IClassFixture<ModelA
         Assert.Equal((true, false), (undone.Read<NodeUndrained>().Changed, again.Read<NodeUndrained>().Changed));
         Assert.True((await plane.StateAsync()).Nodes["n1"].IsCandidate);
         Assert.Equal(2, (await plane.TimelineAsync()).Count(e => e.Kind == TimelineKinds.NodeDrained));
-        Assert.Contains(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.NodeDrained && e.By == "anna");
+        Assert.Contains(
+            await plane.TimelineAsync(), e => e.Kind == TimelineKinds.NodeDrained && e.By == "a key of the function app (client: anna)");
         Assert.Equal(OperationStatus.Succeeded, (await DrainAsync(plane)).Status);
     }
 

@@ -50,7 +50,7 @@ public sealed class PromotionVetoTests(ModelAccounts storage) : IClassFixture<Mo
 
         var order = JsonSerializer.Serialize(new UpdateReplicateConfigurationRequest(Clusters.AToB), BatonJson.Options);
         Assert.Equal(409, (await plane.SendAsync("PUT replicate-configuration", order, (BatonHeaders.By, "anna"))).Status);
-        Assert.Contains(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.PromotionVeto && e.By == "anna");
+        Assert.Contains(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.PromotionVeto && e.By == "the admin key (client: anna)");
     }
 
     [Theory]

@@ -57,7 +57,7 @@ public sealed class ScheduledSwitchoverTests(ModelAccounts storage) : IClassFixt
         Assert.Equal(200, (await PutAsync(plane, "a", at)).Status);
         var cancelled = await plane.SendAsync("DELETE switchover", body: null, (BatonHeaders.By, "anna"));
         Assert.Equal(at, cancelled.Read<ScheduledSwitchover>().At);
-        Assert.Contains(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Switchover && e.By == "anna");
+        Assert.Contains(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Switchover && e.By == "the admin key (client: anna)");
         Assert.Equal(200, (await PutAsync(plane, "a", at.AddHours(1))).Status);
         Assert.Equal((409, 400), ((await PutAsync(plane, "c", at)).Status, (await PutAsync(plane, "a", at.AddDays(-1))).Status));
     }

@@ -22,7 +22,7 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
     private TestIssuer _issuer = null!;
     private ServiceProvider? _services;
 
-    private IssuerKeys Keys => _services!.GetRequiredService<IssuerKeys>();
+    private KeyRefresh Keys => _services!.GetRequiredService<KeyRefresh>();
 
     public async Task InitializeAsync()
     {
@@ -196,10 +196,25 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
         await AuthenticateAsync(_issuer.Token("app"));
         _issuer.Published = ["second"];
         await AuthenticateAsync(old);
-        await TestMachine.AdvanceAsync(IssuerKeys.RefreshInterval);
+        await TestMachine.AdvanceAsync(KeyRefresh.RefreshInterval);
         Assert.Single(Keys.Current);
 
         await FailsAsync(old, "key of the issuer");
+    }
+
+    [Fact]
+    public async Task Unknown_key_ids_cost_one_fetch_per_interval_also_while_the_issuer_fails()
+    {
+        await StartAsync();
+        _issuer.Fault = () => Results.StatusCode(503);
+
+        for (var i = 0; i < 5; i++)
+        {
+            await FailsAsync(TestIssuer.Sign(_issuer.Claims("app"), "foreign", kid: $"{i}"), "is unknown", ApiErrorCode.Unavailable);
+            await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.Equal(2, _issuer.Fetches);
     }
 
     [Fact]
@@ -211,7 +226,7 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
         await Task.WhenAll(Enumerable.Range(0, 20).Select(UnknownAsync));
         await UnknownAsync(20);
         Assert.Equal(2, _issuer.Fetches);
-        await TestMachine.AdvanceAsync(IssuerKeys.DemandInterval);
+        await TestMachine.AdvanceAsync(KeyRefresh.DemandInterval);
         await UnknownAsync(21);
         Assert.Equal(3, _issuer.Fetches);
     }
@@ -219,6 +234,8 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
     [Theory]
     [InlineData(503, "")]
     [InlineData(200, "<html>")]
+    [InlineData(200, """{"issuer":"URL"}""")]
+    [InlineData(200, """{"issuer":"URL","jwks_uri":"keys"}""")]
     [InlineData(200, """{"issuer":"https://other.example/","jwks_uri":"URL/keys"}""")]
     [InlineData(200, """{"issuer":"URL","jwks_uri":"URL/.well-known/openid-configuration"}""")]
     public async Task While_the_issuer_fails_known_keys_work_and_an_unknown_one_is_not_called_wrong(int status, string body)
@@ -257,6 +274,8 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
     [InlineData("Oidc:Scopes", ".default")]
     [InlineData("Oidc:Superusers", "alice")]
     [InlineData("Oidc:Superusers", "role:")]
+    [InlineData("Oidc:Readers", "alice")]
+    [InlineData("Oidc:Operators", "alice")]
     public void A_wrong_setting_is_named(string setting, string value)
     {
         Configure((setting, value));

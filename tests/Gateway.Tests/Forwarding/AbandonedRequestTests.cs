@@ -124,6 +124,7 @@ public sealed class AbandonedRequestTests
     private static async Task<string?> CountedRequestAsync(WebApplication gateway)
     {
         using var http = TestMachine.NewClient(new Uri(gateway.Urls.First()));
+        http.DefaultRequestHeaders.Authorization = new("Bearer", TestGateway.ClientSecret);
         string? sample = null;
         await Eventually.HoldsAsync(
             async () =>

@@ -82,7 +82,7 @@ internal sealed class TestGateway : IAsyncDisposable
     public Task<HttpResponseMessage> GetAsync(string path) => Client.GetAsync(new Uri(path, UriKind.Relative));
 
     /// <summary>The gateway's metrics.</summary>
-    public Task<string> MetricsAsync() => Anonymous.GetStringAsync(new Uri("metrics", UriKind.Relative));
+    public Task<string> MetricsAsync() => Client.GetStringAsync(new Uri("metrics", UriKind.Relative));
 
     /// <summary>Gives it a route by which <c>node-1</c>, at this address, leads the channel <c>ch</c>.</summary>
     public Task RouteToAsync(Uri leader)

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Baton.Core.Api;
+using Baton.Gateway.Settings;
 using Baton.Gateway.Tests.Harness;
 
 namespace Baton.Gateway.Tests.Status;
@@ -8,9 +9,9 @@ namespace Baton.Gateway.Tests.Status;
 public sealed partial class GatewayMetricsTests
 {
     [Fact]
-    public async Task Without_anonymous_metrics_a_scrape_needs_the_client_secret_and_is_not_counted_as_a_request()
+    public async Task By_default_a_scrape_needs_a_login_even_on_loopback_and_is_not_counted_as_a_request()
     {
-        await using var gateway = await TestGateway.StartAsync(("Gateway:AnonymousMetrics", "false"));
+        await using var gateway = await TestGateway.StartAsync();
         var path = new Uri("metrics", UriKind.Relative);
 
         await gateway.Anonymous.GetAsync(path).ProblemAsync(ApiErrorCode.Unauthorized);
@@ -20,6 +21,24 @@ public sealed partial class GatewayMetricsTests
         Assert.Contains("\nbaton_gateway_route_channels 0\n", text, StringComparison.Ordinal);
         Assert.DoesNotContain("baton_gateway_requests_total{", text, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task With_anonymous_metrics_a_scrape_on_loopback_needs_no_login()
+    {
+        await using var gateway = await TestGateway.StartAsync(("Gateway:AnonymousMetrics", "true"));
+
+        var text = await gateway.Anonymous.GetStringAsync(new Uri("metrics", UriKind.Relative));
+
+        Assert.Contains("\nbaton_gateway_route_channels 0\n", text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("::1", true)]
+    [InlineData("0.0.0.0", false)]
+    [InlineData("::", false)]
+    [InlineData("10.0.0.4", false)]
+    public void Metrics_are_anonymous_only_on_a_loopback_listener(string address, bool isAnonymous) =>
+        Assert.Equal(isAnonymous, new GatewaySettings { AnonymousMetrics = true, ListenAddress = address }.ServesMetricsToAnyone());
 
     [Fact]
     public async Task Every_family_is_in_the_page_and_the_page_names_no_other()

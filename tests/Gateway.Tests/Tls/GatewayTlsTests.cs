@@ -95,6 +95,7 @@ public sealed class GatewayTlsTests : IDisposable
             ("Tls:CertificateFile", first.File),
             ("Tls:KeyFile", first.KeyFile),
             ("Tls:CaFile", first.RootFile),
+            ("Gateway:AnonymousMetrics", "true"),
             ("Kafka:Port", "0"),
             ("Kafka:CertificateFile", first.File),
             ("Kafka:KeyFile", first.KeyFile));

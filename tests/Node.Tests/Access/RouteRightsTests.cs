@@ -42,11 +42,11 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
 
     private static readonly string[] SuperuserRoutes =
     [
-        "GET /metrics", "GET /route", "GET /metadata/users", "POST /metadata/wanted-topics", "POST /outage",
-        "GET /metadata/primary-topics", "GET /mirror/topics", "POST /metadata/past-offsets", "POST /metadata/past-transactions",
-        "GET /link", "GET /probe", "GET /mirror/health", "POST /metadata/reset-offsets", "POST /groups/starts",
-        "GET /status/problems", "GET /status/lag", "POST /status/positions", "POST /status/usage", "GET /metrics/lag",
-        "GET /status/transactions", "GET /status/http-transactions", "POST /metadata/abort-transaction",
+        "GET /route", "POST /metadata/wanted-topics", "POST /outage",
+        "GET /metadata/primary-topics", "GET /mirror/topics", "POST /metadata/past-transactions",
+        "GET /link", "GET /probe", "GET /mirror/health", "POST /groups/starts",
+        "GET /status/problems", "POST /status/positions", "POST /status/usage",
+        "GET /status/http-transactions", "POST /metadata/abort-transaction",
         "POST /groups/join", "POST /groups/sync", "POST /groups/heartbeat", "POST /groups/leave", "POST /groups/commit",
         "POST /groups/offsets", "POST /groups/forget", "POST /groups/describe", "POST /groups/list", "POST /groups/delete",
         "POST /groups/consumer-heartbeat", "POST /groups/consumer-describe", "POST /groups/resume",
@@ -101,8 +101,17 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
         new("GET /metadata/nodes", Describing(AclResource.Cluster)),
         new("GET /metadata/nodes/{id}", Describing(AclResource.Cluster), Id: "n1"),
         new("GET /metadata/role", Describing(AclResource.Cluster)),
+        new("GET /metadata/users", Describing(AclResource.Cluster)),
+        new("GET /metadata/login", Everyone),
+        new("GET /metadata/lag", Everyone),
+        new("POST /metadata/check-rights", With(Topic, Read), """{"rights":[{"operation":"Read","resource":"Topic","name":"t"}]}"""),
+        new("POST /metadata/past-offsets", Describing(Group), $$"""{"group":"g","at":"{{TestMachine.Time.GetUtcNow().AddDays(-1):O}}"}"""),
+        new("POST /metadata/reset-offsets", [Admin], """{"group":"g","offsets":[{"topic":"t","partition":0,"offset":0}]}"""),
         new("GET /metadata/status", Describing(AclResource.Cluster)),
         new("POST /metadata/commands", With(Topic, Alter), BodyOf(new GrowTopic("t", 1))),
+        new("GET /metrics", Describing(AclResource.Cluster)),
+        new("GET /metrics/lag", Describing(AclResource.Cluster)),
+        new("GET /status/lag", Describing(AclResource.Cluster)),
         new("GET /status/topics", Everyone),
         new("GET /status/groups", Everyone),
         new("GET /status/topic", Describing(Topic), Query: "?name=t"),
@@ -111,6 +120,7 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
         // They need rights on every topic and group, which nobody has here.
         new("GET /status/cluster", []),
         new("GET /status/service", []),
+        new("GET /status/transactions", []),
         .. SuperuserRoutes.Select(route => new Row(route, [])),
     ];
 

@@ -50,10 +50,11 @@ public sealed class AuditTrailTests(NodeFixture fixture) : IClassFixture<NodeFix
         var changes = log.Of<AuditTrail>().Where(line => !line.StartsWith("Was: ", StringComparison.Ordinal)).ToList();
         Assert.Equal(
             [
-                "Created user ann. By superuser over HTTP. Reason: none given",
-                "Created ACL for ann (allow All on Topic *). By superuser over HTTP. Reason: none given",
+                "Created user ann. By the client secret over HTTP. Reason: none given",
+                "Created ACL for ann (allow All on Topic *). By the client secret over HTTP. Reason: none given",
                 "Created topic Orders (partitions=1). By user 'ann' over HTTP. Reason: auto-creation",
-                "Deleted topic Orders. By user 'bob' over Kafka (client: two lines). Reason: none given",
+                "Deleted topic Orders. By the client secret over HTTP (unverified: user__bob__over_Kafka) (client: two_lines). "
+                + "Reason: none given",
             ],
             changes);
         IReadOnlyList<ChangeEntry> entries = [];

@@ -53,8 +53,7 @@ internal static class HttpFunctions
 
         try
         {
-            KnownQuery.Check(http, function.Name);
-            CommandAuthor.Take(http.Request);
+            RoutedFunction.BeginKeyed(http.Request, function.Name, http.RequestServices.GetRequiredService<ClusterAccess>());
             var result = (IResult?)await function.RunAsync(http.RequestServices, http.Request, engine, http.RequestAborted);
             await result!.ExecuteAsync(http);
         }

@@ -13,7 +13,8 @@ namespace Baton.Gateway.Kafka.Apis;
 
 /// <summary>
 /// AlterUserScramCredentials. The changes of one user are made all or not at all, and this gateway enforces them before it responds.
-/// As in Kafka, a new password ends no session.
+/// As in Kafka, a new password ends no session. The metadata leader removes <see cref="PasswordTwins"/>, but one of 0.10.0 does not, and
+/// gateways may be upgraded first.
 /// </summary>
 internal sealed class AlterUserScramCredentialsHandler(Catalogue catalogue, UserCache users)
     : IKafkaHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>
@@ -98,7 +99,8 @@ internal sealed class AlterUserScramCredentialsHandler(Catalogue catalogue, User
                 return await SetAsync(name, [.. upsertions.Select(VerifierOf)], ct);
             }
 
-            await catalogue.WriteAsync([.. deletions.Select(m => new DeleteUser(name, m))], ct);
+            var known = (await users.ReadAsync(ct)).Users;
+            await catalogue.WriteAsync(PasswordTwins.Complete(known, [.. deletions.Select(m => new DeleteUser(name, m))]), ct);
             return AdminResult.Ok;
         }
         catch (ApiException e)
@@ -112,13 +114,14 @@ internal sealed class AlterUserScramCredentialsHandler(Catalogue catalogue, User
     {
         for (var attempt = 1; ; attempt++)
         {
-            var stored = (await users.ReadAsync(ct)).Users.GetValueOrDefault(name)?.Verifiers ?? [];
+            var known = (await users.ReadAsync(ct)).Users;
+            var stored = known.GetValueOrDefault(name)?.Verifiers ?? [];
             var replaced = Array.ConvertAll(verifiers, v => stored.FirstOrDefault(old => old.Mechanism == v.Mechanism));
-            var condition = Array.Find(replaced, old => old is not null)?.Current.StoredKey;
+            var condition = replaced.Concat(stored).FirstOrDefault(old => old is not null)?.Current.StoredKey;
+            var put = new PutUser(name, [.. verifiers.Zip(replaced, (v, old) => v.KeepingSessionsOf(old))], IfStoredKey: condition);
             try
             {
-                await catalogue.WriteAsync(
-                    new PutUser(name, [.. verifiers.Zip(replaced, (v, old) => v.KeepingSessionsOf(old))], IfStoredKey: condition), ct);
+                await catalogue.WriteAsync(PasswordTwins.Complete(known, [put]), ct);
                 return AdminResult.Ok;
             }
             catch (ApiException e) when (condition is not null && e.Error.Code is ApiErrorCode.Conflict or ApiErrorCode.NotFound)

@@ -84,7 +84,7 @@ internal sealed class RequestPipeline<TRequest, TResponse> : IRequestPipeline
     }
 
     private static AuthorHeaders HeadersOf(AuditAuthor author, KafkaCall call) => new(
-        $"{Author.Client(call.Client.Login.Identity.Principal, "Kafka")} from {call.Client.Host.TrimStart('/')}",
+        $"{call.Client.Login.AuditName} from {call.Client.Host.TrimStart('/')}",
         call.Header.ClientId is { Length: > 0 } id ? AuthorHeaders.Clean(id, Names.MaxLength) : null,
         author == AuditAuthor.AutoCreation ? Author.AutoCreation : null);
 

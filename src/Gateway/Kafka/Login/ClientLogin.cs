@@ -1,5 +1,6 @@
 using System.Text;
 using Baton.Core.Api;
+using Baton.Core.Audit;
 using Baton.Core.Users;
 using Baton.Edge.Oidc;
 using Baton.Gateway.Access;
@@ -48,6 +49,9 @@ internal sealed class ClientLogin(LoginSecrets secrets, UserCache users, TokenAu
     public bool TakesBareTokens { get; private set; }
 
     public Identity Identity => session.Identity;
+
+    /// <summary>As the audit trail names it. An anonymous client is the superuser too, but has shown no secret.</summary>
+    public string AuditName => session.HasAuthenticated ? Author.Client(Identity.Principal, "Kafka") : "an anonymous client over Kafka";
 
     private string Revoked => $"{Identity.Principal} was removed, or its password was replaced";
 

@@ -6,7 +6,6 @@ using Baton.Core.Metadata;
 using Baton.Core.OffsetResets;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination.Store;
-using Baton.Node.Metadata;
 
 namespace Baton.Node.Coordination.Groups;
 
@@ -35,34 +34,13 @@ internal sealed class GroupAdmin(
     public Task ResetAsync(OffsetResetRequest request, ProducerStamp? producer, Author author, CancellationToken ct)
     {
         var plan = Plan(store.Cached, request);
-        var write = MetadataWrite.Of(plan.Commands) with
-        {
-            Producer = producer,
-            Check = head => CheckReset(head, plan),
-            WhenDurable = RecordAsync,
-        };
-        return store.WriteAsync(write, ct);
-
-        Task RecordAsync(MetadataAppend append)
-        {
-            if (append.IsNew)
-            {
-                audit.Record([plan.Describe(append.Before, append.At)], author);
-            }
-
-            return Task.CompletedTask;
-        }
+        var write = MetadataWrite.Of(plan.Commands) with { Producer = producer, Check = head => CheckReset(head, plan) };
+        return store.WriteAsync(write.AuditedBy(audit, author, (before, at) => [plan.Describe(before, at)]), ct);
     }
 
     /// <summary>Makes a Kafka client's write report its deletions and resets to the audit trail.</summary>
-    public MetadataWrite Audited(MetadataWrite write, Author? author) => author is null ? write : write with
-    {
-        WhenDurable = append =>
-        {
-            audit.Record(append.IsNew ? GroupChanges.OfClient(append.Before, write.Commands!, append.At) : [], author);
-            return Task.CompletedTask;
-        },
-    };
+    public MetadataWrite Audited(MetadataWrite write, Author? author) =>
+        author is null ? write : write.AuditedBy(audit, author, (before, at) => GroupChanges.OfClient(before, write.Commands!, at));
 
     /// <summary>Waits for the write that empties a group whose last member has just left. It would create the group again.</summary>
     public async Task PrepareDeletionsAsync(IEnumerable<DeleteConsumerGroup> deletions, CancellationToken ct)

@@ -204,7 +204,7 @@ internal sealed class MetadataStore
         MetadataAppend append;
         try
         {
-            append = await Eviction.WithRoomAsync(Wanted, () => _log.AppendAsync(Decide, ct), ct);
+            append = await Eviction.WithRoomAsync(Wanted, () => _log.AppendAsync(Decide, write.Audit, ct), ct);
         }
         catch (ApiException e) when (e.Error is { Code: ApiErrorCode.Conflict or ApiErrorCode.NotFound, Limit: null })
         {

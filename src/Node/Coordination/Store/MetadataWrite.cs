@@ -1,5 +1,7 @@
 using Baton.Core.Api;
+using Baton.Core.Audit;
 using Baton.Core.Metadata;
+using Baton.Node.Cluster;
 using Baton.Node.Metadata;
 
 namespace Baton.Node.Coordination.Store;
@@ -51,6 +53,9 @@ internal sealed record MetadataWrite
     /// </summary>
     public long? MirroredUnder { get; init; }
 
+    /// <summary>Set for a change that the timeline shows. It runs under the log's lock.</summary>
+    public AppendAudit? Audit { get; init; }
+
     /// <summary>Is called when <see cref="MetadataStore.Queued"/> has the commands.</summary>
     public Action? WhenQueued { get; init; }
 
@@ -63,4 +68,16 @@ internal sealed record MetadataWrite
 
     /// <summary>A read-modify-write. Without commands it writes nothing, and waits for the state that it was decided on.</summary>
     public static MetadataWrite Decided(Func<MetadataState, IReadOnlyList<MetadataCommand>> decide) => new(commands: null, decide);
+
+    /// <summary>The same write, whose <see cref="WhenDurable"/> reports its changes to <paramref name="trail"/>.</summary>
+    public MetadataWrite AuditedBy(
+        AuditTrail trail, Author author, Func<MetadataState, DateTimeOffset, IReadOnlyList<MetadataChange>> describe) => this with
+        {
+            Audit = new(author, describe),
+            WhenDurable = append =>
+            {
+                trail.Record(append.Changes, author);
+                return Task.CompletedTask;
+            },
+        };
 }

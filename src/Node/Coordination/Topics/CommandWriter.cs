@@ -64,13 +64,14 @@ internal sealed class CommandWriter(
             ? MetadataWrite.Decided(head => KeepingCut(toWrite[0], head))
             : MetadataWrite.Of(toWrite) with
             {
-                Decide = head => restorer.WithRecords(head, toWrite),
+                Decide = head => restorer.WithRecords(head, PasswordTwins.Complete(head, toWrite)),
                 Producer = producer,
                 Check = CheckGroups,
             };
         var removes = store.IsMirrored([.. commands.Where(MirrorAccess.IsRemoval)]);
         await fence.RemoveMembersAsync(toWrite, ct);
-        var written = await store.WriteAsync(write with { WhenDurable = CompleteAsync }, ct);
+        write = write with { Audit = author is null ? null : new(author, Describe), WhenDurable = CompleteAsync };
+        var written = await store.WriteAsync(write, ct);
         var created = MetadataViews.Created(store.Cached, commands, written.FirstLsn, written.LastLsn);
 
         // The LSN of a restore is the topic's new id, so the response leaves out what the restorer has added.
@@ -84,12 +85,17 @@ internal sealed class CommandWriter(
         ApiError? CheckGroups(MetadataState head) => check?.Invoke(head) ?? fence.Check(head, toWrite)
             ?? commands.OfType<DeleteConsumerGroup>().Select(c => groups.CheckDeletion(head, c.GroupId)).FirstOrDefault(e => e is not null);
 
+        IReadOnlyList<MetadataChange> Describe(MetadataState before, DateTimeOffset at) =>
+        [
+            .. MetadataChange.Of(before, PasswordTwins.Complete(before, toWrite), at, policies.Defaults),
+            .. GroupChanges.OfClient(before, toWrite, at),
+        ];
+
         async Task CompleteAsync(MetadataAppend append)
         {
-            if (append.IsNew && author is not null)
+            if (author is not null)
             {
-                audit.Record(MetadataChange.Of(append.Before, toWrite, append.At, policies.Defaults), author);
-                audit.Record(GroupChanges.OfClient(append.Before, toWrite, append.At), author);
+                audit.Record(append.Changes, author);
             }
 
             await initializer.InitializeAsync(toPlace, TimeSpan.FromMilliseconds(defaults.ForwardTimeoutMs), ct);
@@ -104,18 +110,9 @@ internal sealed class CommandWriter(
         IReadOnlyList<Quota> quotas, ProducerStamp? producer, Author author, CancellationToken ct)
     {
         MetadataCommand[] commands = [.. quotas.Select(StoredQuotas.CommandFor)];
-        var written = await store.WriteAsync(MetadataWrite.Of(commands) with { Producer = producer, WhenDurable = AuditAsync }, ct);
+        var write = MetadataWrite.Of(commands) with { Producer = producer };
+        var written = await store.WriteAsync(write.AuditedBy(audit, author, (before, at) => MetadataChange.Of(before, commands, at)), ct);
         return new MetadataCommandsResponse(written.FirstLsn, written.LastLsn, store.Term, node.Value.Id);
-
-        Task AuditAsync(MetadataAppend append)
-        {
-            if (append.IsNew)
-            {
-                audit.Record(MetadataChange.Of(append.Before, commands, append.At), author);
-            }
-
-            return Task.CompletedTask;
-        }
     }
 
     // A retirement names its topic's id, so a retry is rejected without a producer id.

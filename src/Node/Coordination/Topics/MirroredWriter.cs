@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Audit;
 using Baton.Core.Metadata;
+using Baton.Core.Mirror;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination.Store;
 using Baton.Node.Metadata;
@@ -19,10 +20,16 @@ internal sealed class MirroredWriter(
     /// <summary>Applies the commands that make <paramref name="own"/> equal to the primary's metadata, and places the new topics.</summary>
     /// <exception cref="ApiException">As <see cref="WriteAsync"/>.</exception>
     public async Task CopyAsync(
-        MetadataState own, IReadOnlyList<MetadataCommand> commands, long version, string primary, CancellationToken ct)
+        MetadataState own,
+        IReadOnlyList<MetadataCommand> commands,
+        long version,
+        string primary,
+        IReadOnlyList<AuthorNote> authors,
+        CancellationToken ct)
     {
         var toWrite = await restorer.ReuseLogsAsync(own, deletedTopics.MakeRestorable(commands), ct);
-        await WriteAsync(toWrite, version, Author.Mirroring(primary));
+        var notes = authors.ToLookup(note => note.Resource, StringComparer.Ordinal);
+        await WriteAsync(toWrite, version, change => AuthorNotes.Find(notes, change, primary));
         if (commands.Any(c => c.ChangesUsers))
         {
             // A repaired secondary lets readers in before it has heard of its primary.
@@ -40,9 +47,9 @@ internal sealed class MirroredWriter(
     /// </summary>
     /// <param name="commands">The commands.</param>
     /// <param name="version">The configuration version under which they were made.</param>
-    /// <param name="author">For the audit trail.</param>
+    /// <param name="authorOf">For the audit trail.</param>
     /// <exception cref="ApiException">As a metadata write; or the configuration is no longer of <paramref name="version"/>.</exception>
-    public async Task WriteAsync(IEnumerable<MetadataCommand> commands, long version, Author? author = null)
+    public async Task WriteAsync(IEnumerable<MetadataCommand> commands, long version, Func<MetadataChange, Author>? authorOf = null)
     {
         var queued = new List<(IReadOnlyList<MetadataCommand> Batch, MetadataAppend Append)>();
         try
@@ -59,12 +66,20 @@ internal sealed class MirroredWriter(
             foreach (var (batch, append) in queued)
             {
                 await store.SettledAsync(append.Durable);
-                if (author is not null)
+                if (authorOf is not null)
                 {
-                    audit.Record(MetadataChange.Of(append.Before, batch, append.At, policies.Defaults), author);
-                    audit.Record(GroupChanges.OfMirror(append.Before, batch, append.At), author);
+                    Record(MetadataChange.Of(append.Before, batch, append.At, policies.Defaults), authorOf);
+                    Record(GroupChanges.OfMirror(append.Before, batch, append.At), authorOf);
                 }
             }
+        }
+    }
+
+    private void Record(IReadOnlyList<MetadataChange> changes, Func<MetadataChange, Author> authorOf)
+    {
+        foreach (var ofAuthor in changes.GroupBy(authorOf))
+        {
+            audit.Record([.. ofAuthor], ofAuthor.Key);
         }
     }
 }

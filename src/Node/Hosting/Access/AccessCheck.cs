@@ -18,14 +18,27 @@ internal static class AccessCheck
     /// <summary>The caller and its rights, once the check has passed. A holder of one of the cluster's secrets is the superuser.</summary>
     public static UserRequest UserOf(this HttpContext context) => context.Features.GetRequiredFeature<UserRequest>();
 
-    /// <summary>Who asks for a change. Only a caller with one of the cluster's secrets, such as a gateway, may speak for another.</summary>
+    /// <summary>Who asks for a change. Only a gateway, a node and the control plane may vouch for another principal.</summary>
     public static Author AuthorOf(this HttpContext context)
     {
         var (headers, caller) = (AuthorHeaders.Of(context.Request), context.UserOf().Identity.Principal);
-        return headers.ToAuthor(
-            caller.Kind == PrincipalKind.Superuser && headers.Principal is { } principal ? principal
-            : context.CallerOf() == Caller.Control ? "a holder of the cluster secret"
-            : Author.Client(caller, "HTTP"));
+        if (caller.Kind != PrincipalKind.Superuser)
+        {
+            return headers.ToAuthor(Author.Client(caller, "HTTP"));
+        }
+
+        var secrets = context.RequestServices.GetRequiredService<NodeSecrets>();
+        var ownSecret = context.CallerOf() == Caller.Control ? "the cluster secret"
+            : secrets.IsGateway(context.Request.Headers.Authorization) ? "the gateway secret"
+            : null;
+        return headers.ToAuthor(headers.Principal switch
+        {
+            null => ownSecret ?? Author.Client(caller, "HTTP"),
+            var principal when ownSecret is not null || secrets.IsSignedByGateway(headers) => principal,
+
+            // It may be true: a gateway of 0.10.0 does not sign.
+            var claim => $"{Author.Client(caller, "HTTP")} (unverified: {Author.Claim(claim)})",
+        });
     }
 
     /// <summary>The same read, but it ends with the caller's rights: <see cref="UserRequest.WhileAllowedAsync"/>.</summary>

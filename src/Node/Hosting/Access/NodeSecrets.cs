@@ -1,5 +1,6 @@
 using Baton.Core.HttpApi;
 using Baton.Edge.Access;
+using Baton.Edge.Audit;
 using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.Options;
 
@@ -37,4 +38,11 @@ internal sealed class NodeSecrets(IOptions<ClusterSettings> cluster)
 
         return isReplication ? Caller.Replication : Caller.Anyone;
     }
+
+    /// <summary>Whether a gateway has signed the principal. A node without the gateway secret cannot tell.</summary>
+    public bool IsSignedByGateway(AuthorHeaders headers) =>
+        headers.IsSignedWith(cluster.Value.GatewaySecret) || headers.IsSignedWith(cluster.Value.AlternateGatewaySecret);
+
+    /// <summary>Tells the gateway secret from the client secret, which open the same routes.</summary>
+    public bool IsGateway(string? authorization) => _gateway.Is(BearerSecret.DigestOf(authorization));
 }

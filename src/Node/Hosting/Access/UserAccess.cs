@@ -42,7 +42,18 @@ internal sealed class UserAccess(
 
     private async Task AuthorizeAsync(UserRequest request, HttpRoute route, HttpContext context)
     {
-        if (!ReferenceEquals(route, MetadataRoutes.ReadRole) && role.CheckUsers() is { } superseded)
+        if (route.Right is not { AcceptsStaleUsers: true })
+        {
+            await RequireCurrentUsersAsync(route, context.RequestAborted);
+        }
+
+        await RouteRights.CheckAsync(request, route, context.Request);
+    }
+
+    private async Task RequireCurrentUsersAsync(HttpRoute route, CancellationToken ct)
+    {
+        var tellsPrimary = ReferenceEquals(route, MetadataRoutes.ReadRole) || ReferenceEquals(route, MetadataRoutes.ReadLogin);
+        if (!tellsPrimary && role.CheckUsers() is { } superseded)
         {
             throw superseded.ToException();
         }
@@ -50,10 +61,8 @@ internal sealed class UserAccess(
         if (catchUp.MayBeStalled)
         {
             // A replica that has stopped would accept a removed user for good.
-            await catchUp.WaitAsync(context.RequestAborted);
+            await catchUp.WaitAsync(ct);
         }
-
-        await RouteRights.CheckAsync(request, route, context.Request);
     }
 
     private async Task<UserDirectory> CurrentUsersAsync(CancellationToken ct)

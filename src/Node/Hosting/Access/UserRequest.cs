@@ -137,9 +137,10 @@ internal sealed class UserRequest(
 
     private void ThrowIfMissing(List<RequiredRight> required, MetadataState state)
     {
-        if (Missing(required, state) is { } missing)
+        if (Missing(required, state) is not null)
         {
-            throw missing.DeniedTo(user.Name).ToException();
+            var rights = RightsIn(state);
+            throw Denial.Of(user.Name, required.FindAll(r => !r.IsIn(rights)), rights).ToException();
         }
     }
 

@@ -35,6 +35,7 @@ internal static class MetadataEndpoints
         routes.For(MetadataRoutes.ReadCatalogueStatus).Map("", Status);
         routes.For(MetadataRoutes.ListDeletedTopics).Map("", ListDeletedAsync);
         routes.MapUsers();
+        routes.MapLogin();
         routes.MapOffsetResets();
         routes.MapPastOffsets();
         routes.MapPastTransactions();

@@ -32,6 +32,8 @@ internal static class OffsetResetEndpoint
 
         var body = await RequestBody.ReadAsync(context.Request);
         var request = JsonBody.Parse<OffsetResetRequest>(body.Span, maxObjects: MetadataLimits.MaxOffsetsPerGroup + 1);
+        var user = context.UserOf();
+        var rights = user.RightsIn(await user.RequireAsync(state => OffsetResetRights.For(request, state)));
         var forwarded = ForwardedRequest.Of(context.Request, body) with { Author = AuthorHeaders.Of(context.Request) };
         return await drain.AnswerAsync(
             context, ct => forwarder.AnswerAsync(forwarded, (coordinator, own) => ResetHereAsync(coordinator, own, ct), ct));
@@ -42,7 +44,7 @@ internal static class OffsetResetEndpoint
             {
                 var state = coordinator.Store.Cached;
                 var report = await surveyor.RunAsync(new LagSurvey(state, coordinator.GroupAdmin.PreviewReset(state, request)), ct);
-                return Results.Json(new OffsetResetResponse(report.Topics), BatonJson.Options);
+                return Results.Json(new OffsetResetResponse(VisibleLag.RowsOf(report, rights)), BatonJson.Options);
             }
 
             var producer = context.ProducerOf(own is null ? stamp : ProducerHeader.Parse(own)).WithDigestOf(request);

@@ -2,8 +2,10 @@ using Baton.Core.Api;
 using Baton.Core.HttpApi;
 using Baton.Core.OffsetResets;
 using Baton.Core.Time;
+using Baton.Core.Users;
 using Baton.Edge.Bodies;
 using Baton.Edge.Hosting;
+using Baton.Node.Hosting.Access;
 using Baton.Node.Hosting.Requests;
 using Baton.Node.Metadata;
 using Baton.Node.Runtime.Settings;
@@ -32,13 +34,18 @@ internal static class PastOffsetsEndpoint
             throw new ApiException(ApiErrorCode.InvalidArgument, "The group's name is empty.");
         }
 
+        var user = context.UserOf();
+        var rights = user.RightsIn(
+            await user.RequireAsync(state => RequiredRight.OnNamedGroup(AclOperation.Describe, request.Group, state)));
         return await routes.AtCoordinatorAsync(context, body, async (coordinator, ct) =>
         {
             using var wait = new Deadline(TimeSpan.FromMilliseconds(node.Value.SlowReadMs), time, ct);
             try
             {
                 var then = await history.AtAsync(request.At, wait.Token);
-                return Results.Json(PastOffsets.Of(request, then, coordinator.Store.Cached), BatonJson.Options);
+                var past = PastOffsets.Of(request, then, coordinator.Store.Cached);
+                var visible = past.Topics!.Where(topic => rights.Allow(AclOperation.Describe, AclResource.Topic, topic.Topic));
+                return Results.Json(past with { Topics = [.. visible] }, BatonJson.Options);
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {

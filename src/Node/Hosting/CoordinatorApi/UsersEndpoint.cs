@@ -23,14 +23,17 @@ internal static class UsersEndpoint
 {
     public static void MapUsers(this IEndpointRouteBuilder routes)
     {
-        MapRead(MetadataRoutes.ReadUsers, new(state => state.UsersLsn, MetadataViews.Users));
-        MapRead(MetadataRoutes.ReadQuotas, new(state => state.QuotasLsn, StoredQuotas.ViewOf));
+        MapRead(MetadataRoutes.ReadUsers, new(state => state.UsersLsn, UsersFor));
+        MapRead(MetadataRoutes.ReadQuotas, new(state => state.QuotasLsn, (state, _) => StoredQuotas.ViewOf(state)));
         routes.For(MetadataRoutes.AlterQuotas).Map("", AlterQuotasAsync);
 
         void MapRead(HttpRoute route, Table table) => routes.For(route)
             .Map("", (HttpContext context, MetadataCopy copy, MetadataReader reader, MetadataForwarder forwarder, Drain drain) =>
                 ReadAsync(table, context, copy, reader, forwarder, drain));
     }
+
+    private static UsersView UsersFor(MetadataState state, UserRequest caller) =>
+        caller.Identity.IsSuperuser ? MetadataViews.Users(state) : MetadataViews.Users(state).WithoutKeys();
 
     // Node:MaxWaitingReaders does not count these waits: consumers that use it up must not keep a removal from reaching the gateways.
     private static Task<IResult> ReadAsync(
@@ -51,7 +54,7 @@ internal static class UsersEndpoint
             return hasChanged ? View() : Results.StatusCode(StatusCodes.Status304NotModified);
         });
 
-        IResult View() => Results.Json(table.ViewOf(copy.State), BatonJson.Options);
+        IResult View() => Results.Json(table.ViewOf(copy.State, context.UserOf()), BatonJson.Options);
     }
 
     private static async Task<IResult> AlterQuotasAsync(HttpContext context, MetadataForwarder forwarder, Drain drain)
@@ -83,5 +86,5 @@ internal static class UsersEndpoint
             ct));
     }
 
-    private sealed record Table(Func<MetadataState, long> LsnOf, Func<MetadataState, object> ViewOf);
+    private sealed record Table(Func<MetadataState, long> LsnOf, Func<MetadataState, UserRequest, object> ViewOf);
 }

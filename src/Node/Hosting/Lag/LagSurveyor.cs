@@ -14,9 +14,11 @@ internal sealed partial class LagSurveyor(
 {
     /// <summary>The lag of one group, given by its id or its Kafka name, or of all.</summary>
     /// <exception cref="ApiException">NotFound.</exception>
-    public async Task<LagReport> ReadAsync(string? group, CancellationToken ct)
+    public Task<LagReport> ReadAsync(string? group, CancellationToken ct) => ReadAsync(copy.State, group, ct);
+
+    /// <summary>The same for the groups in <paramref name="state"/>.</summary>
+    public async Task<LagReport> ReadAsync(MetadataState state, string? group, CancellationToken ct)
     {
-        var state = copy.State;
         var only = group is null ? null
             : state.Groups.GetValueOrDefault(group) ?? state.Groups.GetValueOrDefault(KafkaNames.GroupOf(group))
                 ?? throw new ApiException(ApiErrorCode.NotFound, $"there is no group {Names.Shown(group)}");

@@ -147,7 +147,7 @@ internal sealed class ClusterSettings
     /// <summary>False turns the client secret off. Gateways then send <see cref="GatewaySecret"/>.</summary>
     public bool AcceptClientSecret { get; set; } = true;
 
-    /// <summary>Opens what <see cref="ClientSecret"/> opens, for gateways on which that is turned off.</summary>
+    /// <summary>Verifies the principals that gateways name, and opens what <see cref="ClientSecret"/> opens.</summary>
     public string? GatewaySecret { get; set; }
 
     /// <summary>Accepted like <see cref="GatewaySecret"/> during a rotation.</summary>

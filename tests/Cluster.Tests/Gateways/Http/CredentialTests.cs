@@ -26,8 +26,7 @@ public sealed class CredentialTests
 
     private static readonly string[] Anonymous =
     [
-        "GET /health", "HEAD /health", "GET /health/primary", "HEAD /health/primary", "GET /metrics", "GET /status",
-        "GET /status/files/{name}",
+        "GET /health", "HEAD /health", "GET /health/primary", "HEAD /health/primary", "GET /status", "GET /status/files/{name}",
     ];
 
     /// <summary>They filter by the user's rights instead of denying: see <see cref="Status.OverviewTests"/>.</summary>
@@ -43,8 +42,8 @@ public sealed class CredentialTests
     /// <summary>Any user may call them, since they tell nothing about the cluster.</summary>
     private static readonly string[] ForAllUsers = ["GET /status/time"];
 
-    /// <summary>The gateway serves them itself: the first to superusers only, the second with DescribeConfigs on the cluster.</summary>
-    private static readonly string[] Own = ["GET /status/problems", "GET /status/throttled"];
+    /// <summary>The gateway serves them itself: the first to superusers only, the others with a right on the cluster.</summary>
+    private static readonly string[] Own = ["GET /status/problems", "GET /status/throttled", "GET /metrics"];
 
     private static readonly (string Route, string Path, string? Body)[] Forwarded =
     [
@@ -98,8 +97,31 @@ public sealed class CredentialTests
     });
 
     [Fact]
+    public Task Describe_on_the_cluster_reads_no_message_and_changes_nothing() => RunAsync(nodes: 1, async s =>
+    {
+        await CreateUsersAsync(s, ["monitor"], Access.KafkaUsers.OnCluster("monitor", AclOperation.Describe));
+        await s.Client.RunAsync(new CreateTopic("t"));
+        var byPattern = ByTopic.Concat(Own).Select(route => (
+            Route: route,
+            Path: route.Split(" /")[1].Replace("{topic}", "t", StringComparison.Ordinal)
+                .Replace("{partition}", "0", StringComparison.Ordinal),
+            Body: route.StartsWith("POST", StringComparison.Ordinal) ? Append : null));
+
+        List<string> served = [];
+        foreach (var (route, path, body) in Forwarded.Concat(byPattern))
+        {
+            if (await StatusAsync(s, Basic("monitor"), route.Split(' ')[0], path, body) is var status and not 403)
+            {
+                served.Add($"{path} {status}");
+            }
+        }
+
+        Assert.Equal(["status/lag 200", "metrics/lag 200", "metadata/nodes 200", "metrics 200"], served);
+    });
+
+    [Fact]
     public Task A_user_gets_neither_the_gateways_cache_of_users_nor_a_route_that_the_gateway_serves_itself() =>
-        RunAsync(nodes: 1, ["Gateway:AnonymousMetrics=false"], async s =>
+        RunAsync(nodes: 1, async s =>
         {
             await CreateUsersAsync(s, ["alice"], OnTopic("alice", AclOperation.All, "ch"));
 
