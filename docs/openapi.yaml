@@ -6984,9 +6984,12 @@ components:
         isFailback:
           type: boolean
           description: A primary that knew it was replaced has sent it. A successor whose promotion is not stored yet must begin an epoch.
-        order:
+        by:
+          type: string
           description: 'Who requested it at the sending cluster, for the timelines of all that apply it. Absent before 0.11.0.'
-          $ref: '#/components/schemas/OrderNote'
+        reason:
+          type: string
+          description: 'Why, as that caller says.'
       description: 'A change of the replicate configuration, as a message.'
     AppendRequest:
       required:
@@ -12013,16 +12016,6 @@ components:
           type: string
           description: What it is doing or did.
       description: 'One step of an operation, recorded before it starts.'
-    OrderNote:
-      type: object
-      properties:
-        by:
-          type: string
-          description: 'The verified principal. What the caller says of itself follows as `(client: …)`. Before 0.11.0 only that was stored.'
-        reason:
-          type: string
-          description: 'Why, as the caller says.'
-      description: 'Who sent a command, and why.'
     OutageRequest:
       required:
         - ms
@@ -13742,6 +13735,9 @@ components:
           items:
             type: string
           description: 'After the scan: the channels to repair. This accepts the losses that the scan has reported, and no others.'
+        withoutSecondary:
+          type: boolean
+          description: 'With a scan: repair channels without a topic even if a secondary cannot be asked for its copy.'
       description: '`POST /api/nodes/{nodeId}/repair`. With an id alone it asks how far the job is. Every request may be repeated.'
     RepairView:
       required:
@@ -15193,6 +15189,9 @@ components:
         channel:
           type: string
           description: 'The stored name of the only channel to scan. Without it, all are scanned.'
+        withoutSecondary:
+          type: boolean
+          description: Repair channels without a topic even if a secondary cannot be asked for its copy.
       description: '`POST /api/repairs/scan`.'
     ScanPage:
       required:

@@ -73,8 +73,8 @@ public sealed class RepairTests(NodeFixture fixture) : IClassFixture<NodeFixture
             var store = new WalStore(
                 new InterceptedLogs(scene.Storage, calls), new() { MaxAttempts = 1 }, TestMachine.Time, NullLoggerFactory.Instance);
             var repair = ActivatorUtilities.CreateInstance<LogRepair>(scene.Leader.Services);
-            var (plan, _) =
-                await repair.ScanAsync((await (await store.Damaged.ReadRemainsAsync([channel], null, default))(channel))!, default);
+            var remains = await (await store.Damaged.ReadRemainsAsync([channel], null, default))(channel);
+            var (plan, _) = await repair.ScanAsync(remains!, withoutSecondary: false, default);
             calls.Before = StorageCalls.FailFrom(calls.Count + nth);
 
             var failure = await Record.ExceptionAsync(
