@@ -65,5 +65,9 @@ internal sealed class GroupOffsets(GroupView group, Dictionary<string, TopicView
         }
 
         output.Rows(table, "offset");
+        if (group.HidesOffsets)
+        {
+            output.Line("The group also has offsets in topics that you may not describe.");
+        }
     }
 }

@@ -17,6 +17,9 @@ internal sealed class PastGroup(DateTimeOffset at, IReadOnlyList<PastTopicOffset
     private readonly Dictionary<(long? TopicId, int Partition), PastOffset> _offsets =
         topics.SelectMany(t => t.Offsets, (t, offset) => ((t.TopicId, offset.Partition), offset)).ToDictionary();
 
+    /// <inheritdoc cref="PastOffsetsResponse.HidesOffsets"/>
+    public bool HidesOffsets { get; private init; }
+
     /// <summary>Waits for the coordinator to replay the metadata log.</summary>
     public static async Task<PastGroup> ReadAsync(ClusterApi cluster, string name, DateTimeOffset at, CancellationToken ct)
     {
@@ -25,7 +28,7 @@ internal sealed class PastGroup(DateTimeOffset at, IReadOnlyList<PastTopicOffset
         {
             if (await retries.RunAsync(end => SendAsync(cluster, new(name, at), end), ct) is { Topics: { } found } response)
             {
-                return new PastGroup(at, found, response.MirroredFrom);
+                return new PastGroup(at, found, response.MirroredFrom) { HidesOffsets = response.HidesOffsets };
             }
 
             if (polls == 1)

@@ -54,6 +54,13 @@ internal static class ResetCommand
 
         name = group?.KafkaName() ?? name;
         var past = target.AsOf is { } at ? await PastGroup.ReadAsync(asked.Cluster, name, at, ct) : null;
+        if (named.Length == 0 && (group?.HidesOffsets == true || past?.HidesOffsets == true))
+        {
+            throw new RefusedException(Printable.Plain(
+                $"group {name} has offsets in topics that you may not describe, so the reset would leave those out. "
+                + "Name your topics with --topic, or ask an administrator for Read on all of the group's topics."));
+        }
+
         var rows = past is null
             ? await PlanAsync(asked.Cluster, group, target, named, ct)
             : await PlanAsync(asked.Cluster, group, past, named, ct);

@@ -53,6 +53,16 @@ internal static class ResetScope
         return [.. selected.DistinctBy(p => p.Key).OrderBy(p => p.TopicName, StringComparer.Ordinal).ThenBy(p => p.Number)];
     }
 
+    /// <summary>The topic that a value of <c>--topic</c> names, whether or not it is among <paramref name="topics"/>.</summary>
+    public static string TopicIn(IReadOnlyList<TopicView> topics, string text) =>
+        Find(topics, text) is null && AsPartition(text) is var (owner, _) && Find(topics, owner) is not null ? owner : text.Split(':')[0];
+
+    /// <summary>Advice if a value may be a partition of a topic that is not among <paramref name="topics"/>; otherwise null.</summary>
+    public static string? HintFor(IReadOnlyList<TopicView> topics, string text) =>
+        Find(topics, TopicIn(topics, text)) is null && AsPartition(text) is var (owner, number)
+            ? Printable.Plain($"If you mean partition {number} of topic {owner}, write {owner}:{number}.")
+            : null;
+
     private static IEnumerable<SelectedPartition> Parse(IReadOnlyList<TopicView> topics, string text)
     {
         if (text.Split(':', 2) is [var name, var numbers])
@@ -66,11 +76,13 @@ internal static class ResetScope
             return AllOf(whole);
         }
 
-        var dash = text.LastIndexOf('-');
-        return dash > 0 && text[(dash + 1)..].All(char.IsAsciiDigit) && Find(topics, text[..dash]) is { } owner
-            ? [OneOf(owner, text[(dash + 1)..])]
+        return AsPartition(text) is var (ownerName, partition) && Find(topics, ownerName) is { } owner
+            ? [OneOf(owner, partition)]
             : throw NotFound(topics, text);
     }
+
+    private static (string Topic, string Number)? AsPartition(string text) =>
+        text.LastIndexOf('-') is > 0 and var dash && text[(dash + 1)..].All(char.IsAsciiDigit) ? (text[..dash], text[(dash + 1)..]) : null;
 
     private static TopicView? Find(IReadOnlyList<TopicView> topics, string name) =>
         topics.FirstOrDefault(t => KafkaNames.Of(t) == name) ?? topics.FirstOrDefault(t => t.Name == name);

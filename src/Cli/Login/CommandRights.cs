@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Baton.Cli.Catalogue;
 using Baton.Cli.Clusters;
+using Baton.Cli.Groups;
+using Baton.Cli.Topics;
 using Baton.Core.Api;
 using Baton.Core.HttpApi;
 using Baton.Core.Users;
@@ -17,11 +19,22 @@ internal static class CommandRights
     /// <summary>The refusal that names all missing rights; null if the command has them, or if the cluster does not tell.</summary>
     public static async Task<string?> ExplainAsync(ClusterApi cluster, ParseResult parsed, CancellationToken ct)
     {
+        if (!cluster.IsPersonal)
+        {
+            return null;
+        }
+
+        string? hint = null;
         try
         {
-            if (cluster.IsPersonal && Of(parsed).Take(CheckRightsRequest.MaxRights).ToList() is [_, ..] rights)
+            // Only the topics can tell whether "logs-2026" is a topic or a partition.
+            var isAboutGroups = PrimaryCommands.PathOf(parsed).StartsWith("groups ", StringComparison.Ordinal);
+            List<string> named = isAboutGroups ? [.. PrimaryCommands.ValuesIn(parsed, "--topic")] : [];
+            var topics = named.Count > 0 ? (await TopicListing.ReadAsync(cluster, ct)).Topics : [];
+            hint = named.Select(text => ResetScope.HintFor(topics, text)).FirstOrDefault(advice => advice is not null);
+            if (Of(parsed, named.ConvertAll(text => ResetScope.TopicIn(topics, text))) is [_, ..] rights)
             {
-                await RequireAsync(cluster, rights, ct);
+                await RequireAsync(cluster, [.. rights.Take(CheckRightsRequest.MaxRights)], ct);
             }
 
             return null;
@@ -29,7 +42,7 @@ internal static class CommandRights
         catch (Exception e) when (e is CannotLookException or RefusedException)
         {
             // Otherwise the command's own refusal is reported.
-            return e is RefusedException { Code: nameof(ApiErrorCode.Forbidden) } ? e.Message : null;
+            return e is RefusedException { Code: nameof(ApiErrorCode.Forbidden) } ? $"{e.Message} {hint}".TrimEnd() : null;
         }
     }
 
@@ -42,7 +55,7 @@ internal static class CommandRights
     private static Task<CheckRightsResponse> RequireAsync(ClusterApi cluster, List<NamedRight> rights, CancellationToken ct) =>
         MetadataClient.PostAsync(cluster, MetadataRoutes.CheckRights.Sending(new CheckRightsRequest(rights)), ct);
 
-    private static NamedRight[] Of(ParseResult parsed)
+    private static NamedRight[] Of(ParseResult parsed, List<string> offsetTopics)
     {
         return PrimaryCommands.PathOf(parsed) switch
         {
@@ -62,7 +75,7 @@ internal static class CommandRights
             "groups reset" => [.. OnGroups(Read), .. OnOffsets()],
             "groups delete-offsets" => [.. OnGroups(Delete), .. OnOffsets()],
             "groups delete" => OnGroups(Delete),
-            "users" or "users list" or "users show" => [.. OnCluster(Describe), .. OnCluster(DescribeConfigs)],
+            "users" or "users list" or "users show" => OnCluster(Describe),
             "users add" or "users remove" or "users grant" or "users revoke" or "users rotate" or "import acls" => OnCluster(Alter),
             "users quota" or "import quotas" => [.. OnCluster(Describe), .. OnCluster(AlterConfigs)],
             _ => [],
@@ -74,9 +87,7 @@ internal static class CommandRights
 
         NamedRight[] OnGroups(AclOperation operation) => On(operation, AclResource.Group, Values("group"));
 
-        // Only the topics can tell whether "orders-0" is a topic or a partition.
-        NamedRight[] OnOffsets() => On(
-            Read, AclResource.Topic, PrimaryCommands.TopicsIn(parsed).Where(name => !name.Split('-')[^1].All(char.IsAsciiDigit)));
+        NamedRight[] OnOffsets() => On(Read, AclResource.Topic, offsetTopics);
     }
 
     private static NamedRight[] OnCluster(AclOperation operation) => On(operation, AclResource.Cluster, [Acl.ClusterName]);

@@ -134,20 +134,37 @@ internal static class LoginCommand
         return address;
     }
 
-    // The same command must work while one region is down.
+    // The same command must work while one region is down, or was replaced and so has missed a change of the password.
     private static async Task<List<Accepted>> CheckAllAsync(List<NamedCluster> clusters, CancellationToken ct)
     {
-        var accepted = new List<Accepted>();
-        foreach (var (index, cluster) in clusters.Index())
+        var (accepted, failures) = (new List<Accepted>(), new List<CannotLookException>());
+        foreach (var cluster in clusters)
         {
             try
             {
                 accepted.Add(await CheckAsync(cluster, ct));
             }
-            catch (NoAnswerException e) when (accepted.Count > 0 || index + 1 < clusters.Count)
+            catch (CannotLookException e) when (e is NoAnswerException || e.IsSecretRejected)
             {
-                await ExitCode.SayAsync($"Warning: {e.Message} Log in again when it is back.");
+                failures.Add(e);
             }
+        }
+
+        var hasPrimary = accepted.Exists(cluster => cluster.View.Lineage is not null && cluster.View.Primary == cluster.View.ClusterId);
+        if (!hasPrimary && failures.Find(failure => failure.IsSecretRejected) is { } rejection)
+        {
+            throw rejection;
+        }
+
+        if (accepted.Count == 0)
+        {
+            throw failures[0];
+        }
+
+        foreach (var failure in failures)
+        {
+            var when = failure.IsSecretRejected ? "it mirrors the primary's users" : "it is back";
+            await ExitCode.SayAsync($"Warning: {failure.Message} Log in again when {when}.");
         }
 
         return accepted;

@@ -103,6 +103,13 @@ internal static class PasswordCommands
 
         var rotated = user.Verifiers.Select(v => v.RotatedTo(Encoding.UTF8.GetBytes(password)));
         await UsersCommand.WriteAsync(asked, [Replacing(user, rotated)], ct, "If it shows a rotation, undo that with --cancel.");
+        if (user.Verifiers is [var only])
+        {
+            await ExitCode.SayAsync(Printable.Plain(
+                $"Warning: user {user.Name} has no credential for the other SCRAM mechanism, so the new password works only with "
+                + $"{UsersCommand.NameOf(only.Mechanism)}, PLAIN and HTTP. --immediately sets one for both."));
+        }
+
         var next = "When all its clients have the new one, run this command with --finish.";
         return Print(asked, user.Name, password, $"User {user.Name} has two valid passwords. {next}");
     }

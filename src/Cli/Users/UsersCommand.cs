@@ -72,6 +72,9 @@ internal static class UsersCommand
     /// <summary>Whether the user's previous password is still accepted.</summary>
     public static bool IsRotating(User user) => user.Verifiers.Any(v => v.Previous is not null);
 
+    /// <summary>The mechanism's name in SASL.</summary>
+    public static string NameOf(ScramMechanism mechanism) => mechanism == ScramMechanism.Sha256 ? "SCRAM-SHA-256" : "SCRAM-SHA-512";
+
     /// <summary>The resources of an ACL in words, such as <c>topic orders</c> or <c>topics starting with logs.</c></summary>
     public static string ResourceOf(Acl acl)
     {
@@ -85,7 +88,7 @@ internal static class UsersCommand
     private static async Task<int> ListAsync(Asked asked, CancellationToken ct)
     {
         var view = await ReadAsync(asked, ct);
-        var quotas = await QuotaCommands.ReadAsync(asked.Cluster, ct);
+        var quotas = await ReadVisibleQuotasAsync(asked, ct);
         var acls = view.Acls.ToLookup(a => a.User, StringComparer.Ordinal);
         var users = view.Users.ToDictionary(u => u.Name, StringComparer.Ordinal);
         List<Shown> rows =
@@ -111,7 +114,7 @@ internal static class UsersCommand
     {
         var (name, view) = (asked.Parsed.GetRequiredValue(Name), await ReadAsync(asked, ct));
         var user = view.Users.FirstOrDefault(u => u.Name == name);
-        var quotas = await QuotaCommands.ReadAsync(asked.Cluster, ct);
+        var quotas = await ReadVisibleQuotasAsync(asked, ct);
         if (user is null && name != Acl.Wildcard && view.Acls.All(a => a.User != name) && quotas.All(q => q.User != name))
         {
             throw NoUser(name);
@@ -133,6 +136,19 @@ internal static class UsersCommand
             QuotaCommands.PrintAny(asked, shown.Quotas);
         });
         return ExitCode.Clean;
+    }
+
+    private static async Task<IReadOnlyList<Quota>> ReadVisibleQuotasAsync(Asked asked, CancellationToken ct)
+    {
+        try
+        {
+            return await QuotaCommands.ReadAsync(asked.Cluster, ct);
+        }
+        catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.Forbidden))
+        {
+            await ExitCode.SayAsync(Printable.Plain($"Quotas are left out: {e.Message}"));
+            return [];
+        }
     }
 
     private static async Task<int> RemoveAsync(Asked asked, CancellationToken ct)
@@ -170,7 +186,7 @@ internal static class UsersCommand
     {
         public static Shown Of(string name, User? user, IEnumerable<Acl> acls, IEnumerable<Quota> quotas) => new(
             name,
-            [.. (user?.Verifiers ?? []).Select(v => v.Mechanism == ScramMechanism.Sha256 ? "SCRAM-SHA-256" : "SCRAM-SHA-512")],
+            [.. (user?.Verifiers ?? []).Select(v => NameOf(v.Mechanism))],
             user is not null && UsersCommand.IsRotating(user),
             [.. acls],
             [.. quotas]);

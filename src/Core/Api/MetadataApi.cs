@@ -177,6 +177,10 @@ public sealed record GroupView(
 
     /// <summary>With <c>live=true</c>: false if no coordinator served the read, so this is what was stored.</summary>
     public bool? IsLive { get; init; }
+
+    /// <summary>It also has offsets in topics that the caller may not describe.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HidesOffsets { get; init; }
 }
 
 /// <summary>A group's committed offset in a partition.</summary>

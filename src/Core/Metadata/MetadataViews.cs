@@ -93,6 +93,8 @@ public static class MetadataViews
                     ? [.. members.Select(m => Of(group.Modern, m, IsShown))]
                     : view.Members,
                 Offsets = [.. view.Offsets!.Where(o => Allow(rights, AclOperation.Describe, o.Topic, state))],
+                HidesOffsets = group.Offsets.Any(topic => !Allow(rights, AclOperation.Describe, topic.Key, state)
+                    && topic.Value.Values.Any(offset => CommittedOffset.Of(offset) is not null)),
             }
             : null;
 

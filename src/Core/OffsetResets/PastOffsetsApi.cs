@@ -12,7 +12,12 @@ public sealed record PastOffsetsRequest([property: JsonRequired] string Group, [
 /// <summary>Its 200.</summary>
 /// <param name="Topics">If absent, repeat the request. Null while the history is being read: repeat the request.</param>
 /// <param name="MirroredFrom">The primary, if this cluster was a secondary then. The offsets are those that had arrived.</param>
-public sealed record PastOffsetsResponse(IReadOnlyList<PastTopicOffsets>? Topics = null, string? MirroredFrom = null);
+public sealed record PastOffsetsResponse(IReadOnlyList<PastTopicOffsets>? Topics = null, string? MirroredFrom = null)
+{
+    /// <summary>Topics that the caller may not describe are left out.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HidesOffsets { get; init; }
+}
 
 /// <summary>A group's earlier offsets in one topic.</summary>
 /// <param name="Topic">Its present Kafka name.</param>

@@ -58,6 +58,18 @@ public sealed class ReplacedPasswordTests
             Assert.Equal($"{other} PLAIN Basic", await LoginsAsync(s.Cluster, s.Cluster.A, "kept"));
         });
 
+    [Fact]
+    public Task A_rotation_says_if_its_password_is_for_one_mechanism() => KafkaScenario.RunAsync(async s =>
+    {
+        await GenerateAsync(s.Cluster, "add");
+        Assert.Empty(await s.Client.ErrorsAsync(Set(Sha512, "one")));
+
+        var result = await s.Cluster.Operator.RunAsync($"users rotate {App}");
+
+        Assert.Contains("only with SCRAM-SHA-512", result.Error, StringComparison.Ordinal);
+        Assert.Equal("Sha512 PLAIN Basic", await LoginsAsync(s.Cluster, s.Cluster.A, result.Printed.Trim().Split(' ')[^1]));
+    });
+
     [Theory]
     [InlineData("")]
     [InlineData("--finish")]

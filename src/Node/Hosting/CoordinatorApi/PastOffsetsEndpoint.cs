@@ -44,8 +44,9 @@ internal static class PastOffsetsEndpoint
             {
                 var then = await history.AtAsync(request.At, wait.Token);
                 var past = PastOffsets.Of(request, then, coordinator.Store.Cached);
-                var visible = past.Topics!.Where(topic => rights.Allow(AclOperation.Describe, AclResource.Topic, topic.Topic));
-                return Results.Json(past with { Topics = [.. visible] }, BatonJson.Options);
+                var visible = past.Topics!.Where(topic => rights.Allow(AclOperation.Describe, AclResource.Topic, topic.Topic)).ToList();
+                var hidesOffsets = past.Topics!.Except(visible).Any(topic => topic.Skipped is null);
+                return Results.Json(past with { Topics = visible, HidesOffsets = hidesOffsets }, BatonJson.Options);
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {

@@ -157,15 +157,76 @@ public sealed class LoginCommandTests
 
         var group = JsonNode.Parse((await s.ExpectAsync("groups --json")).Printed)!.AsArray().Single()!;
         var topics = await s.ExpectAsync("topics");
-        await s.ExpectAsync("groups describe billing");
-        await s.ExpectAsync("groups reset billing --as-of 2s --dry-run");
-        await s.ExpectAsync("groups reset billing --to-earliest --yes");
+        await s.ExpectAsync("groups describe billing", 0, "topics that you may not describe");
+        await s.ExpectAsync("groups reset billing --topic mine --as-of 2s --dry-run");
+        await s.ExpectAsync("groups reset billing --topic mine --to-earliest --yes");
         await s.ExpectAsync("topics tail mine", 0, "three");
 
         Assert.Equal(2, (int)group["lag"]!.AsArray().Single()!["lag"]!["messages"]!);
         Assert.EndsWith("unknown unknown", topics.Row("mine"), StringComparison.Ordinal);
         Assert.Contains(responses, response => response.Contains("billing", StringComparison.Ordinal));
         Assert.DoesNotContain(responses, response => response.Contains("secret", StringComparison.Ordinal));
+    });
+
+    [Theory]
+    [InlineData("--read --topic mine --group billing", "--to-earliest")]
+    [InlineData("--read --topic mine --group billing", "--as-of 2s")]
+    [InlineData("--read --group billing", "--to-earliest")]
+    public Task A_reset_of_all_topics_is_refused_if_it_would_leave_out_hidden_ones(string rights, string target) => RunAsync(async s =>
+    {
+        foreach (var topic in (string[])["mine", "secret"])
+        {
+            await s.Cluster.ExpectAsync($"topics create {topic}");
+            await s.Cluster.ExpectAsync($"topics produce {topic} one two three");
+            await s.Cluster.ExpectAsync($"groups reset billing --topic {topic} --to-offset 1 --yes");
+        }
+
+        await s.LogInAsync("ann", rights);
+        await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        var refused = await s.ExpectAsync($"groups reset billing {target} --yes", 1, "--topic");
+
+        Assert.DoesNotContain("secret", refused.Output, StringComparison.Ordinal);
+        await s.Cluster.ExpectAsync("users grant ann --read --topic mine --topic secret");
+        await s.ExpectAsync($"groups reset billing {target} --yes", 0, "Reset 2 offsets");
+    });
+
+    [Theory]
+    [InlineData("logs-2026", null)]
+    [InlineData("logs-2026:0", null)]
+    [InlineData("logs-2026-0", "--acl allow:Describe:Topic:Literal:logs-2026")]
+    public Task The_grant_for_a_reset_covers_a_name_that_ends_in_a_number(string named, string? rights) => RunAsync(async s =>
+    {
+        await s.Cluster.ExpectAsync("topics create logs-2026");
+        await s.LogInAsync("ann", rights);
+        var reset = $"groups reset billing --topic {named} --to-earliest --yes";
+
+        await s.Cluster.ExpectAsync(GrantIn(await s.Person.RunAsync(reset)));
+
+        await s.ExpectAsync(reset, 0, "Reset 1 offset");
+    });
+
+    [Fact]
+    public Task A_refusal_for_a_partition_of_a_hidden_topic_says_how_to_name_it() => RunAsync(async s =>
+    {
+        await s.Cluster.ExpectAsync("topics create orders");
+        await s.LogInAsync("ann");
+
+        await s.ExpectAsync("groups reset billing --topic orders-0 --to-earliest --yes", 1, "orders:0");
+    });
+
+    [Fact]
+    public Task A_monitor_lists_users_without_their_quotas() => RunAsync(async s =>
+    {
+        await s.LogInAsync("ann", "--monitor");
+        await s.Cluster.ExpectAsync("users quota ann --produce 7MiB");
+
+        foreach (var command in (string[])["users", "users show ann"])
+        {
+            var result = await s.ExpectAsync(command, 0, "SCRAM-SHA-256");
+            Assert.Contains("DescribeConfigs", result.Error, StringComparison.Ordinal);
+            Assert.DoesNotContain("MiB", result.Output, StringComparison.Ordinal);
+        }
     });
 
     [Fact]

@@ -59,6 +59,36 @@ public sealed class PairLoginTests
         await s.ExpectAsync("topics tail t", 0, "hello");
     });
 
+    [Theory]
+    [InlineData(GatewayA, GatewayB)]
+    [InlineData(GatewayB, GatewayA)]
+    public Task A_login_needs_the_primary_to_accept_its_password_and_only_warns_of_the_other(string first, string second) =>
+        RunAsync(2, async s =>
+        {
+            await LogInAsync(s);
+            Tap.Reject(s.Cluster.B.Gateways[0], "GET /metadata/login", 401);
+            await s.ExpectAsync($"login {first} {second} --user ann", 0, $"Warning: The gateway at {GatewayB}/ rejected");
+
+            await s.Cluster.Pair.SwitchOverAsync();
+
+            await s.ExpectAsync($"login {first} {second} --user ann", 2, $"{GatewayB}/ rejected the password");
+        });
+
+    [Fact]
+    public Task A_password_that_was_changed_after_a_promotion_logs_in_beside_the_old_primary() => RunAsync(2, async s =>
+    {
+        await LogInAsync(s);
+        var release = s.Cluster.A.LoseUntilReleased();
+        await s.Cluster.Pair.PromoteAsync();
+        s.Person.Variables["BATON_PASSWORD"] = (await s.Cluster.ExpectAsync("users rotate ann --immediately -c b")).Split(' ')[^1];
+        release();
+        await s.Cluster.UntilAsync("a is superseded", () => s.Cluster.A.Servers.All(x => x.IsStarted) && s.Cluster.A.Role.IsSuperseded);
+
+        await s.ExpectAsync($"{Both} --user ann", 0, "The default cluster is b.");
+
+        await s.ExpectAsync("topics produce t hello");
+    });
+
     [Fact]
     public Task A_cluster_of_the_same_id_in_another_pair_is_not_taken_for_the_successor() => RunAsync(2, async s =>
     {
