@@ -154,7 +154,8 @@ internal sealed class DeletedTopicRestore(Asked asked, string name, long? id, st
 
     private async Task PrintAsync(string stored, string? restoreId, CancellationToken ct)
     {
-        var (restored, defaults) = await TopicListing.ReadAsync(asked.Cluster, stored, ct);
+        var (restored, defaults) = await TopicListing.FindStoredAsync(asked.Cluster, stored, ct)
+            ?? throw new RefusedException("the restored topic has been deleted again. `baton timeline` shows by whom.");
         if (TopicPolicy.Of(restored[0].Config, defaults).RetentionMs is { } retentionMs)
         {
             asked.Say($"Its records expire in {Lines.Span(retentionMs)}: retention.ms counts from the restore.");
