@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using System.Text.Json.Nodes;
+using System.Text.Json;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.Kafka;
@@ -37,8 +37,11 @@ internal sealed class RestartingConsumer : IAsyncDisposable
     public int KeepAlives => _keepAlives;
 
     /// <summary>In librdkafka's statistics, a keepalive counts as a response to no request.</summary>
-    public static int KeepAlivesOf(string statistics) =>
-        JsonNode.Parse(statistics)!["brokers"]!.AsObject().Select(broker => (int)broker.Value!["rxcorriderrs"]!).DefaultIfEmpty().Max();
+    /// <remarks>While the client bootstraps again, two brokers have one name, which a <c>JsonNode</c> would reject.</remarks>
+    public static int KeepAlivesOf(string statistics) => JsonElement.Parse(statistics).GetProperty("brokers").EnumerateObject()
+        .Select(broker => broker.Value.GetProperty("rxcorriderrs").GetInt32())
+        .DefaultIfEmpty()
+        .Max();
 
     public async ValueTask DisposeAsync()
     {
