@@ -26,6 +26,8 @@ public sealed partial class KafkaNamesTests
     private static readonly Dictionary<string, string> Exempt = new(StringComparer.Ordinal)
     {
         ["local"] = "It starts real processes.",
+        ["login"] = "It names no topic or group. CommandTableTests has such names under a login.",
+        ["logout"] = "It names only clusters.",
         ["wal"] = "It reads real storage. WalNamesTests has its names.",
     };
 
