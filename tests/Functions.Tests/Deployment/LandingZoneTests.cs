@@ -54,7 +54,7 @@ public sealed class LandingZoneTests
 
         Assert.Contains(
             $"--policy-definition-reference-ids {string.Join(' ', denied)}\n",
-            await CompiledInfra.ReadAsync("docs/operate/deploy.md"),
+            await CompiledInfra.ReadAsync("docs/operate/networks.md"),
             StringComparison.Ordinal);
     }
 

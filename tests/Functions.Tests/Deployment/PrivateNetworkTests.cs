@@ -18,7 +18,7 @@ public sealed class PrivateNetworkTests
     private const string Vaults = "Microsoft.KeyVault/vaults";
     private const string Zones = "Microsoft.Network/privateDnsZones";
     private const string Links = $"{Zones}/virtualNetworkLinks";
-    private const string Page = "docs/operate/deploy.md";
+    private const string Page = "docs/operate/networks.md";
 
     // https://learn.microsoft.com/azure/private-link/private-endpoint-dns
     private static readonly (string Type, string GroupId, string Zone)[] PrivateLinks =
