@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Baton.Cli.Clusters;
 using Baton.Cli.Operations;
-using Baton.Cli.Topics;
 using Baton.Core.Metadata;
 using Baton.Core.OffsetResets;
 
@@ -26,7 +25,7 @@ internal static class DeleteOffsetsCommand
     {
         var group = await GroupListing.ReadAsync(asked.Cluster, asked.Parsed.GetValue(Group)!, ct);
         var named = asked.Parsed.GetValue(Topic)!;
-        var offsets = ResetScope.Select((await TopicListing.ReadAsync(asked.Cluster, ct)).Topics, named, group)
+        var offsets = ResetScope.Select(await ResetScope.ReadTopicsAsync(asked.Cluster, named, ct), named, group)
             .ConvertAll(p => new OffsetReset(p.TopicName, p.Number, CommittedOffset.None.Offset, TopicId: p.Topic.TopicId));
         var request = new OffsetResetRequest(group.KafkaName(), offsets) { Delete = true };
         var subject = $"the offsets of group {request.Group} in {string.Join(", ", named)}";

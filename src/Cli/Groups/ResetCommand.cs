@@ -110,7 +110,8 @@ internal static class ResetCommand
     private static async Task<List<ResetRow>> PlanAsync(
         ClusterApi cluster, GroupView? group, PastGroup past, string[] named, CancellationToken ct)
     {
-        var (partitions, committed) = (past.Select((await TopicListing.ReadAsync(cluster, ct)).Topics, named), group.CommittedOffsets());
+        var partitions = past.Select(await ResetScope.ReadTopicsAsync(cluster, named, ct), named);
+        var committed = group.CommittedOffsets();
         var starts = await LookUpAsync(cluster, partitions, ChannelTime.Earliest, ct);
         var ends = await LookUpAsync(cluster, partitions, ChannelTime.Latest, ct);
         var rows = partitions.Select(
@@ -125,7 +126,7 @@ internal static class ResetCommand
     private static async Task<List<ResetRow>> PlanAsync(
         ClusterApi cluster, GroupView? group, ResetTarget target, string[] named, CancellationToken ct)
     {
-        var partitions = ResetScope.Select((await TopicListing.ReadAsync(cluster, ct)).Topics, named, group);
+        var partitions = ResetScope.Select(await ResetScope.ReadTopicsAsync(cluster, named, ct), named, group);
         var committed = group.CommittedOffsets();
         if (target.IsShift)
         {

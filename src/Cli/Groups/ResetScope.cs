@@ -2,9 +2,12 @@ using System.CommandLine;
 using System.Globalization;
 using Baton.Cli.Catalogue;
 using Baton.Cli.Clusters;
+using Baton.Cli.Login;
 using Baton.Cli.Text;
+using Baton.Cli.Topics;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Users;
 
 namespace Baton.Cli.Groups;
 
@@ -42,6 +45,26 @@ internal static class ResetScope
             : named;
     }
 
+    /// <summary>The topics among which the values of <c>--topic</c> choose.</summary>
+    /// <exception cref="RefusedException">A value such as <c>orders-1</c> may also name a topic that is hidden from the caller.</exception>
+    public static async Task<IReadOnlyList<TopicView>> ReadTopicsAsync(ClusterApi cluster, string[] named, CancellationToken ct)
+    {
+        var topics = (await TopicListing.ReadAsync(cluster, ct)).Topics;
+        foreach (var text in named.Where(text => cluster.IsPersonal && !text.Contains(':') && TopicIn(topics, text) != text))
+        {
+            try
+            {
+                await CommandRights.RequireDescribeAsync(cluster, AclResource.Topic, text, ct);
+            }
+            catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.Forbidden))
+            {
+                throw new RefusedException(Printable.Plain($"{text} may be a topic that you may not describe. {PartitionHint(text)}"));
+            }
+        }
+
+        return topics;
+    }
+
     /// <summary>The named partitions in order; without names, all of the topics on which the group has committed.</summary>
     /// <exception cref="RefusedException">A topic or partition does not exist.</exception>
     public static List<SelectedPartition> Select(IReadOnlyList<TopicView> topics, string[] named, GroupView? group)
@@ -59,9 +82,11 @@ internal static class ResetScope
 
     /// <summary>Advice if a value may be a partition of a topic that is not among <paramref name="topics"/>; otherwise null.</summary>
     public static string? HintFor(IReadOnlyList<TopicView> topics, string text) =>
-        Find(topics, TopicIn(topics, text)) is null && AsPartition(text) is var (owner, number)
-            ? Printable.Plain($"If you mean partition {number} of topic {owner}, write {owner}:{number}.")
-            : null;
+        Find(topics, TopicIn(topics, text)) is null ? PartitionHint(text) : null;
+
+    private static string? PartitionHint(string text) => AsPartition(text) is var (owner, number)
+        ? Printable.Plain($"If you mean partition {number} of topic {owner}, write {owner}:{number}.")
+        : null;
 
     private static IEnumerable<SelectedPartition> Parse(IReadOnlyList<TopicView> topics, string text)
     {

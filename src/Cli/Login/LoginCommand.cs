@@ -68,6 +68,17 @@ internal static class LoginCommand
 
         login = login with { PasswordFile = typed is null ? null : SavedPasswords.Add(typed) };
         var profiles = new Dictionary<string, ClusterProfile>(saved.Clusters, StringComparer.Ordinal);
+
+        // A cluster of the pair that is away gets the new password when it is attached again.
+        var lineages = accepted.Select(cluster => cluster.View.Lineage).OfType<Guid>().ToHashSet();
+        foreach (var (name, profile) in saved.Clusters)
+        {
+            if (profile.Login is { Lineage: { } lineage } earlier && login.IsLike(earlier) && lineages.Contains(lineage))
+            {
+                profiles[name] = profile with { Login = earlier with { PasswordFile = login.PasswordFile } };
+            }
+        }
+
         foreach (var (name, profile, view) in accepted)
         {
             profiles[name] = profile with { Login = login with { ClusterId = view.ClusterId, Lineage = view.Lineage } };
@@ -75,7 +86,8 @@ internal static class LoginCommand
 
         var current = accepted.Find(cluster => cluster.View.Primary == cluster.View.ClusterId) ?? accepted[0];
         new ClusterProfiles(current.Name, profiles).Write();
-        var others = accepted.SelectMany(cluster => cluster.View.Secondaries.Append(cluster.View.Primary))
+        var others = accepted.Where(_ => accepted.Count == given.Count)
+            .SelectMany(cluster => cluster.View.Secondaries.Append(cluster.View.Primary))
             .Except(profiles.Values.Select(p => p.Login).Where(login.IsLike).Select(l => l!.ClusterId), StringComparer.Ordinal);
         return await PrintAsync(
         [
@@ -134,55 +146,47 @@ internal static class LoginCommand
         return address;
     }
 
-    // The same command must work while one region is down, or was replaced and so has missed a change of the password.
+    // The same command must work while one cluster is down, is not upgraded yet, or was replaced and has missed a change of the password.
     private static async Task<List<Accepted>> CheckAllAsync(List<NamedCluster> clusters, CancellationToken ct)
     {
-        var (accepted, failures) = (new List<Accepted>(), new List<CannotLookException>());
+        List<Accepted> accepted = [];
+        List<(CannotLookException Error, string Until)> failures = [];
         foreach (var cluster in clusters)
         {
             try
             {
-                accepted.Add(await CheckAsync(cluster, ct));
+                using var api = new ClusterApi(cluster);
+                var view = await api.GatewayAsync(MetadataRoutes.ReadLogin, ct);
+                accepted.Add(new(cluster.Name.Length > 0 ? cluster.Name : view.ClusterId, cluster.Profile, view));
             }
             catch (CannotLookException e) when (e is NoAnswerException || e.IsSecretRejected)
             {
-                failures.Add(e);
+                failures.Add((e, e.IsSecretRejected ? "it mirrors the primary's users" : "it is back"));
+            }
+            catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.NotFound))
+            {
+                var advice = "Give the gateway's address, and upgrade a cluster of 0.10.0 first.";
+                failures.Add((new($"{cluster.Profile.Gateway} does not serve logins.", advice), "it is upgraded"));
             }
         }
 
         var hasPrimary = accepted.Exists(cluster => cluster.View.Lineage is not null && cluster.View.Primary == cluster.View.ClusterId);
-        if (!hasPrimary && failures.Find(failure => failure.IsSecretRejected) is { } rejection)
+        if (!hasPrimary && failures.Select(failure => failure.Error).FirstOrDefault(error => error.IsSecretRejected) is { } rejection)
         {
             throw rejection;
         }
 
         if (accepted.Count == 0)
         {
-            throw failures[0];
+            throw failures[0].Error;
         }
 
-        foreach (var failure in failures)
+        foreach (var (error, until) in failures)
         {
-            var when = failure.IsSecretRejected ? "it mirrors the primary's users" : "it is back";
-            await ExitCode.SayAsync($"Warning: {failure.Message} Log in again when {when}.");
+            await ExitCode.SayAsync($"Warning: {error.Message} Log in again when {until}.");
         }
 
         return accepted;
-    }
-
-    private static async Task<Accepted> CheckAsync(NamedCluster cluster, CancellationToken ct)
-    {
-        using var api = new ClusterApi(cluster);
-        try
-        {
-            var view = await api.GatewayAsync(MetadataRoutes.ReadLogin, ct);
-            return new(cluster.Name.Length > 0 ? cluster.Name : view.ClusterId, cluster.Profile, view);
-        }
-        catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.NotFound))
-        {
-            throw new CannotLookException(
-                $"{cluster.Profile.Gateway} does not serve logins.", "Give the gateway's address, and upgrade a cluster of 0.10.0 first.");
-        }
     }
 
     private static void CheckNames(List<Accepted> accepted, ClusterProfiles saved)

@@ -16,15 +16,15 @@ internal static class LoginPrimary
     {
         var login = given.Profile.Login!;
         var names = string.Join(',', topics.Where(KafkaNames.IsValid));
-        var own = await ReadAsync(() => given, MetadataRoutes.ReadLogin.With(InQuery.Names, names.Length > 0 ? names : null), ct);
+        var route = MetadataRoutes.ReadLogin.With(InQuery.Names, names.Length > 0 ? names : null);
+        var own = await ReadAsync(() => given, route, reportsRejection: false, ct);
         if (own is not null && own.Primary == own.ClusterId)
         {
             return null;
         }
 
         var others = ClusterProfiles.Read().Clusters.Where(c => c.Key != given.Name && login.IsLike(c.Value.Login)).Select(c => c.Key);
-        var views = await Task.WhenAll(
-            others.Select(async name => (Name: name, View: await ReadAsync(() => NamedCluster.Of(name), MetadataRoutes.ReadLogin, ct))));
+        var views = await Task.WhenAll(others.Select(async name => (Name: name, View: await ReadOtherAsync(name, ct))));
 
         // Ids repeat between pairs, and lineages do not.
         var lineage = own is null ? login.Lineage : own.Lineage;
@@ -46,7 +46,12 @@ internal static class LoginPrimary
         return confirmed.View is null ? primary : primary.At(NamedCluster.Of(confirmed.Name));
     }
 
-    private static async Task<LoginView?> ReadAsync(Func<NamedCluster> find, HttpRoute<LoginView> route, CancellationToken ct)
+    // The command does not run at a cluster that rejects the login, so nothing else would report that.
+    private static Task<LoginView?> ReadOtherAsync(string name, CancellationToken ct) =>
+        ReadAsync(() => NamedCluster.Of(name), MetadataRoutes.ReadLogin, reportsRejection: true, ct);
+
+    private static async Task<LoginView?> ReadAsync(
+        Func<NamedCluster> find, HttpRoute<LoginView> route, bool reportsRejection, CancellationToken ct)
     {
         try
         {
@@ -56,6 +61,11 @@ internal static class LoginPrimary
             await cluster.TokenAsync(ct);
             using var limit = new Deadline(Timeout, Machine.Time, ct);
             return await cluster.GatewayAsync(route, limit.Token);
+        }
+        catch (CannotLookException e) when (e.IsSecretRejected && reportsRejection)
+        {
+            await ExitCode.SayAsync($"Warning: {e.Message} Run `baton login` again.");
+            return null;
         }
         catch (Exception e) when (e is CannotLookException or RefusedException or OperationCanceledException && !ct.IsCancellationRequested)
         {

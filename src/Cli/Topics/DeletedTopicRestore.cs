@@ -93,7 +93,8 @@ internal sealed class DeletedTopicRestore(Asked asked, string name, long? id, st
             // Not on standard output, whose lines scripts read.
             asked.Output.Flush();
             var undo = UndoCommands.UndoRestore(restoreId) + asked.Cluster.Cluster.Argument;
-            await ExitCode.SayAsync(Printable.Plain($"`{undo}` takes it back."));
+            var limit = asked.Cluster.Cluster.Profile.ControlPlane is null ? " That needs the control plane, which this login lacks." : "";
+            await ExitCode.SayAsync(Printable.Plain($"`{undo}` takes it back.{limit}"));
         }
 
         return ExitCode.Clean;

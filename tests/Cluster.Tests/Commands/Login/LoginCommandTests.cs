@@ -194,7 +194,7 @@ public sealed class LoginCommandTests
     [Theory]
     [InlineData("logs-2026", null)]
     [InlineData("logs-2026:0", null)]
-    [InlineData("logs-2026-0", "--acl allow:Describe:Topic:Literal:logs-2026")]
+    [InlineData("logs-2026-0", "--acl allow:Describe:Topic:Prefixed:logs-2026")]
     public Task The_grant_for_a_reset_covers_a_name_that_ends_in_a_number(string named, string? rights) => RunAsync(async s =>
     {
         await s.Cluster.ExpectAsync("topics create logs-2026");
@@ -213,6 +213,21 @@ public sealed class LoginCommandTests
         await s.LogInAsync("ann");
 
         await s.ExpectAsync("groups reset billing --topic orders-0 --to-earliest --yes", 1, "orders:0");
+    });
+
+    [Theory]
+    [InlineData("reset billing --to-latest")]
+    [InlineData("delete-offsets billing")]
+    public Task A_hidden_topic_is_not_taken_for_a_partition_of_another(string command) => RunAsync(async s =>
+    {
+        await s.Cluster.ExpectAsync("topics create orders --partitions 2");
+        await s.Cluster.ExpectAsync("topics create orders-1");
+        await s.Cluster.ExpectAsync("groups reset billing --topic orders --topic orders-1 --to-earliest --yes");
+        await s.LogInAsync("ann", "--read --admin --topic orders --group billing");
+
+        await s.ExpectAsync($"groups {command} --topic orders-1 --yes", 1, "write orders:1");
+
+        await s.ExpectAsync($"groups {command} --topic orders:1 --yes");
     });
 
     [Fact]

@@ -81,12 +81,28 @@ public sealed class PairLoginTests
         var release = s.Cluster.A.LoseUntilReleased();
         await s.Cluster.Pair.PromoteAsync();
         s.Person.Variables["BATON_PASSWORD"] = (await s.Cluster.ExpectAsync("users rotate ann --immediately -c b")).Split(' ')[^1];
+        await s.ExpectAsync("topics", 2, $"{GatewayB}/ rejected the password");
         release();
         await s.Cluster.UntilAsync("a is superseded", () => s.Cluster.A.Servers.All(x => x.IsStarted) && s.Cluster.A.Role.IsSuperseded);
 
         await s.ExpectAsync($"{Both} --user ann", 0, "The default cluster is b.");
 
         await s.ExpectAsync("topics produce t hello");
+        await s.Cluster.Pair.AttachAndVerifyAsync();
+        await s.Cluster.Pair.SwitchOverAsync();
+        await s.ExpectAsync("topics produce t again", 0, "runs with --cluster a.");
+    });
+
+    [Fact]
+    public Task A_login_warns_of_a_cluster_that_is_not_upgraded() => RunAsync(2, async s =>
+    {
+        await AddAnnAsync(s);
+        Tap.Reject(s.Cluster.A.Gateways[0], "GET /metadata/login", new Core.Api.ApiError(Core.Api.ApiErrorCode.NotFound, "no such path"));
+
+        var login = await s.ExpectAsync($"{Both} --user ann", 0, "when it is upgraded");
+
+        Assert.DoesNotContain("Give its gateway", login.Output, StringComparison.Ordinal);
+        await s.ExpectAsync($"login {GatewayA} --user ann", 2, "does not serve logins");
     });
 
     [Fact]
