@@ -14,6 +14,7 @@ param lockStorage bool
 param leaderPolicy string
 param paired bool
 param promotionReady bool
+param takesKafka bool
 param oidc { issuer: string, audience: string, scopes: string, readers: string, operators: string }
 param trust { ca: string, serverName: string }
 
@@ -250,11 +251,13 @@ resource deployerKubernetesRole 'Microsoft.Authorization/roleAssignments@2022-04
   }
 }
 
+// The Functions host creates the nodes' key, and a hook stores it here before the nodes start.
 module functionKey 'keys.bicep' = {
   name: 'function-key'
   params: {
     keyVaultName: keyVault.name
     expiryDays: expiryDays
+    name: 'function-key'
     readers: [programIdentities[0].name]
   }
 }
@@ -317,6 +320,12 @@ module kafkaCertificateValue 'secret.bicep' = if (!empty(kafkaCertificate)) {
     value: kafkaCertificate
     readers: [programIdentities[1].name]
   }
+}
+
+// Only provisioning tells the gateways' host name, so a hook issues their certificate afterwards.
+module issuedKafkaCertificate 'keys.bicep' = if (takesKafka && empty(kafkaCertificate)) {
+  name: 'issued-kafka-certificate'
+  params: { keyVaultName: keyVault.name, expiryDays: expiryDays, name: 'kafka-certificate', readers: [programIdentities[1].name] }
 }
 
 module schemaRegistryPasswordValue 'secret.bicep' = if (!empty(schemaRegistryPassword)) {

@@ -1,4 +1,5 @@
 // The gateways. azd deploys this with each image that it has built: azure.yaml.
+import { opensKafkaPort } from 'kafka-port.bicep'
 import { parseTags } from 'tags.bicep'
 
 param location string
@@ -9,6 +10,7 @@ param identityName string
 param registryEndpoint string
 param keyVaultName string
 param controlPlaneUrl string
+param gatewayUrl string
 param queuesHost string
 param insightsConnectionString string
 param tlsCa string
@@ -21,10 +23,14 @@ param schemaRegistryUrl string = ''
 param schemaRegistryUser string = ''
 param acceptSharedLogin string
 
-@description('The name that Kafka clients connect to. Without it there is no port for them.')
+@allowed(['true', 'false', ''])
+@description('Whether there is a port for Kafka clients. Empty opens it only if kafkaHost is set.')
+param kafka string = ''
+
+@description('The name that Kafka clients connect to. Empty is the host of gatewayUrl.')
 param kafkaHost string = ''
 
-@description('The name that follows the primary of a pair. Its clients get a port of their own. It needs kafkaHost.')
+@description('The name that follows the primary of a pair. Its clients get a port of their own.')
 param kafkaPairHost string = ''
 
 @description('Whether the cluster is one of a pair: true, false or empty. Only with false does a detached cluster serve that name.')
@@ -41,7 +47,8 @@ param gateways string
 param cores string
 
 var memory = { '0.5': '1Gi', '1': '2Gi', '2': '4Gi', '4': '8Gi' }
-var takesKafka = !empty(kafkaHost)
+var takesKafka = opensKafkaPort(kafka, kafkaHost)
+var advertisedHost = empty(kafkaHost) ? split(gatewayUrl, '/')[2] : kafkaHost
 var kafkaPort = 9092
 var hasPairName = takesKafka && !empty(kafkaPairHost)
 var kafkaPairPort = 9093
@@ -133,7 +140,7 @@ resource gateway 'Microsoft.App/containerApps@2025-01-01' = {
             ...(takesKafka
               ? [
                   { name: 'Kafka__Port', value: string(kafkaPort) }
-                  { name: 'Kafka__AdvertisedHost', value: kafkaHost }
+                  { name: 'Kafka__AdvertisedHost', value: advertisedHost }
                   { name: 'Kafka__BrokerIds', value: kafkaBrokerIds }
                   // Azure's load balancer silently drops a flow after four idle minutes, which is not configurable. TCP keepalives end at
                   // the ingress proxy, and never reach it. So after this time the gateway sends librdkafka clients an empty response,

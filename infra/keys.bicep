@@ -1,7 +1,8 @@
-// The nodes' function key. The Functions host creates it, and deploy/hooks/control-plane.sh stores it here before the nodes start.
+// A secret whose value a hook stores after provisioning, and who may read it. A value that is already there stays.
 param keyVaultName string
 param expiryDays int
 param now string = utcNow('yyyy-MM-ddTHH:mm:ssZ')
+param name string
 
 @description('Names of the identities that may read it.')
 param readers array
@@ -15,11 +16,11 @@ resource keyVault 'Microsoft.KeyVault/vaults@2026-02-01' existing = {
   name: keyVaultName
 }
 
-// A role assignment needs its scope to exist. The host does not accept this value as a key.
+// A role assignment needs its scope to exist. No program accepts this value, as a key or as a certificate.
 @onlyIfNotExists()
 resource secret 'Microsoft.KeyVault/vaults/secrets@2026-02-01' = {
   parent: keyVault
-  name: 'function-key'
+  name: name
   properties: { value: 'not yet deployed', contentType: 'text/plain', attributes: attributes }
 }
 

@@ -1,6 +1,7 @@
 // One Baton cluster, whole: control plane, storage, nodes and gateways. azd builds the images and starts them: azure.yaml.
 targetScope = 'subscription'
 
+import { opensKafkaPort } from 'kafka-port.bicep'
 import { parseTags } from 'tags.bicep'
 
 @minLength(1)
@@ -160,7 +161,11 @@ param serviceCidr string
 @description('The output BATON_PACKED_SETTINGS of the last provisioning.')
 param provisionedSettings string = ''
 
-@description('The name that Kafka clients connect to. Without it there is no port for them.')
+@allowed(['true', 'false', ''])
+@description('Whether the gateways have a port for Kafka clients. Empty opens it only if kafkaHost is set.')
+param kafka string = ''
+
+@description('The name that Kafka clients connect to. Empty is the host name of the gateways.')
 param kafkaHost string = ''
 
 @description('The name that follows the primary of a pair: pair-name/main.bicep. Only gateway.bicep applies it.')
@@ -170,7 +175,7 @@ param kafkaPairHost string = ''
 param paired string = ''
 
 @secure()
-@description('Certificate of both names with its key: a PEM or PFX file in base64. Kept in Key Vault, and left there where none is given.')
+@description('Certificate of both names with its key: a PEM or PFX file in base64. Empty keeps the one in the vault, or a hook issues one.')
 param kafkaCertificate string = ''
 
 @description('The schema registry that decodes messages for the status page and the CLI. Only gateway.bicep applies it.')
@@ -344,6 +349,7 @@ module cluster 'cluster.bicep' = {
     alternateReplicationSecret: alternateReplicationSecret
     alternateClientSecret: alternateClientSecret
     alternateGatewaySecret: alternateGatewaySecret
+    takesKafka: opensKafkaPort(kafka, kafkaHost)
     kafkaCertificate: kafkaCertificate
     schemaRegistryPassword: schemaRegistryPassword
     oidc: { issuer: oidcIssuer, audience: oidcAudience, scopes: oidcScopes, readers: oidcReaders, operators: oidcOperators }
@@ -494,6 +500,7 @@ var packedSettings = {
   BATON_ENDPOINT_SUBNET_ID: endpointSubnetId
   BATON_GATEWAY_SUBNET_ID: gatewaySubnetId
   BATON_HELD_NODES: heldNodes
+  BATON_KAFKA: kafka
   BATON_KAFKA_PAIR_HOST: kafkaPairHost
   BATON_NODE_SUBNET_ID: nodeSubnetId
   BATON_OIDC_OPERATORS: oidcOperators
