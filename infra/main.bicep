@@ -20,8 +20,12 @@ param deployerId string
 @description('Id of the cluster, as it stands in the replicate configuration.')
 param clusterId string
 
+@allowed(['standard', 'trial'])
+@description('Chooses the defaults of nodes, gateways and lowLatency: sizes.json.')
+param size string
+
 @description('How many nodes, each on a machine of its own.')
-param nodes string
+param nodes string = ''
 
 @description('Journal writes a second, which the leading nodes share: 3 to 1000, or 0 for no limit. Azure bills every write.')
 param writesPerSecond string
@@ -36,9 +40,9 @@ param defaultTopicConfigs string = ''
 @description('Whether one node leads all partitions, which is faster, or all nodes lead some, which carries more.')
 param leaderPolicy string
 
-@allowed(['true', 'false'])
+@allowed(['true', 'false', ''])
 @description('Whether lightly loaded nodes write their journals to a table: faster acknowledgements, and cheaper calls.')
-param lowLatency string
+param lowLatency string = ''
 
 @description('Brokers that all Kafka clients see, 1 to 64. Empty shows several only to the producers that need them.')
 param kafkaBrokerIds string = ''
@@ -73,7 +77,7 @@ param nodePool string
 param maintenanceDay string
 
 // Only for the outputs: gateway.bicep and deploy/hooks/control-plane.sh use these three.
-param gateways string
+param gateways string = ''
 param gatewayCores string
 param functionKeyName string
 
@@ -236,6 +240,9 @@ param tlsCaKey string = ''
 @description('The certificate of the nodes, followed by its key.')
 param tlsNodeCertificate string = ''
 
+var sizeDefaults = loadJsonContent('sizes.json')[size]
+var nodeCount = empty(nodes) ? sizeDefaults.BATON_NODES : nodes
+
 var trust = { ca: '${tlsCa},${tlsOtherCa}', serverName: 'node.baton.internal' }
 
 // A private DNS zone takes 15 tags. Other resources take 50, of which this template and AKS need some.
@@ -367,7 +374,7 @@ module hosts 'hosts.bicep' = {
     location: location
     tags: tags
     clusterId: clusterId
-    nodes: int(nodes)
+    nodes: int(nodeCount)
     machineSize: machineSize
     nodePool: nodePool
     maintenanceDay: maintenanceDay != 'auto' ? maintenanceDay : empty(peerNetworkId) ? 'Thursday' : 'Tuesday'
@@ -392,7 +399,7 @@ module alerts 'alerts.bicep' = if (!empty(alertEmail) || !empty(alertActionGroup
     tags: tags
     clusterId: clusterId
     insightsId: cluster.outputs.insightsId
-    nodes: int(nodes)
+    nodes: int(nodeCount)
     emails: empty(alertEmail) ? [] : map(split(alertEmail, ','), email => trim(email))
     actionGroupId: alertActionGroupId
   }
@@ -463,17 +470,17 @@ output BATON_ACCEPT_CLIENT_SECRET string = acceptSharedLogin
 output BATON_CHANNEL_METRICS string = channelMetrics
 output BATON_CLUSTER_ID string = clusterId
 output BATON_FUNCTION_KEY_NAME string = functionKeyName
-output BATON_GATEWAYS string = gateways
+output BATON_GATEWAYS string = empty(gateways) ? sizeDefaults.BATON_GATEWAYS : gateways
 output BATON_GATEWAY_CORES string = gatewayCores
 output BATON_KAFKA_BROKER_IDS string = kafkaBrokerIds
 output BATON_KAFKA_HOST string = kafkaHost
 output BATON_LEADER_POLICY string = leaderPolicy
 output BATON_LOCK_STORAGE string = lockStorage
-output BATON_LOW_LATENCY string = lowLatency
+output BATON_LOW_LATENCY string = empty(lowLatency) ? sizeDefaults.BATON_LOW_LATENCY : lowLatency
 output BATON_MACHINE_SIZE string = machineSize
 output BATON_MAINTENANCE_DAY string = maintenanceDay
 output BATON_NETWORK string = networkNumber
-output BATON_NODES string = nodes
+output BATON_NODES string = nodeCount
 output BATON_NODE_POOL string = nodePool
 output BATON_OIDC_AUDIENCE string = oidcAudience
 output BATON_OIDC_SCOPES string = oidcScopes
@@ -512,6 +519,11 @@ var packedSettings = {
   BATON_SCHEMA_REGISTRY_USER: schemaRegistryUser
   BATON_SECRET_EXPIRY_DAYS: expiryDays
   BATON_SERVICE_CIDR: serviceCidr
+  BATON_SIZE: size
   BATON_TAGS: customTags
+
+  // No settings: SizeCheck compares the next provisioning with these.
+  BATON_PROVISIONED_POOL: '${nodeCount} ${machineSize}'
+  BATON_PROVISIONED_SIZE: size
 }
 output BATON_PACKED_SETTINGS string = base64(string({ settings: packedSettings, layout: layout }))

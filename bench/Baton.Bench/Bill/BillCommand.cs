@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Baton.Deployment.Azd;
+using Baton.Deployment.Sizes;
 
 namespace Baton.Bench.Bill;
 
@@ -18,6 +20,7 @@ internal static class BillCommand
         ("metrics and logs", b => b.Telemetry),
         ("**one cluster**", b => b.Total),
         ("one cluster in low-latency mode", b => b.Total - b.LowLatencySaving),
+        ("one [trial cluster](#a-trial-cluster)", AsTrial),
         ("Event Hubs Standard", b => EventHubsBill.Standard(b.Load)),
         ("Event Hubs Premium or Dedicated", b => EventHubsBill.PremiumOrDedicated(b.Load)),
         ("a secondary, and both ready for a promotion", b => b.Secondary),
@@ -33,6 +36,13 @@ internal static class BillCommand
         var command = new Command("bill", "Computes the monthly bill in Azure at five loads, beside Event Hubs. Starts nothing.") { days };
         command.SetAction(parsed => Print(parsed.GetValue(days)));
         return command;
+    }
+
+    private static double? AsTrial(ClusterBill standard)
+    {
+        var size = ClusterSize.Of(new AzdSettings([new("BATON_SIZE", "trial")]));
+        var trial = new ClusterBill(standard.Load, size.Nodes, size.MachineCores, size.Gateways, size.GatewayCores);
+        return trial.Total - trial.LowLatencySaving;
     }
 
     private static void Print(int days)

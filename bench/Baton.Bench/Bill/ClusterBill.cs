@@ -1,6 +1,6 @@
 using Baton.Bench.Cost;
-using Baton.Bench.Idle;
 using Baton.Core.Journals;
+using Baton.Deployment.Pricing;
 using Baton.DevHost.Clusters;
 using Baton.Node.Partitions;
 using Baton.Storage.Wal;
@@ -10,12 +10,8 @@ namespace Baton.Bench.Bill;
 /// <summary>US dollars a month for a workload on a cluster of some size. docs/operate/cost.md says where each figure comes from.</summary>
 internal sealed record ClusterBill(Workload Load, int Nodes, int NodeCores, int Gateways, double GatewayCores)
 {
-    // Counted by "idle", and by "cost" with and without --low-latency.
-    private const double ControlPlaneUsd = 42.50, ControlPlaneUsdPerNode = 0.44;
+    // Counted by "cost" with and without --low-latency.
     private const double TableJournalCalls = 77;
-
-    // What the exporter sends in a month, and an assumed volume of logs.
-    private const double NodeMetricsGib = 2, GatewayMetricsGib = 0.4, LogsGib = 2;
 
     // Assumed: the headers of batches and records, and the record of one partition's offset.
     private const double Framing = 1.1, CommitBytes = 200;
@@ -42,7 +38,7 @@ internal sealed record ClusterBill(Workload Load, int Nodes, int NodeCores, int 
         + StorageBill.SteadyFlushes(Leaders, Load.Partitions, LogBytes)
         + (LogBytes * UpkeepWritesPerByte) + (LogBytes / SegmentBytes * CleanupBudget.RunWrites);
 
-    public double Hosts => FleetBill.Hosts(Nodes * NodeCores / 2, Gateways * GatewayCores).Sum(h => h.Price.Of(h.Quantity));
+    public double Hosts => FixedCosts.Hosts(Nodes * NodeCores, Gateways * GatewayCores);
 
     /// <summary>Every byte of a client passes its proxies. One machine is spare, which also meets Azure's minimum of two.</summary>
     public double Ingress
@@ -59,7 +55,7 @@ internal sealed record ClusterBill(Workload Load, int Nodes, int NodeCores, int 
         }
     }
 
-    public double ControlPlane => ControlPlaneUsd + (Nodes * ControlPlaneUsdPerNode);
+    public double ControlPlane => FixedCosts.ControlPlane(Nodes);
 
     public double Calls => Price.BlobWrites.Of(Writes * Price.MonthSeconds);
 
@@ -74,12 +70,12 @@ internal sealed record ClusterBill(Workload Load, int Nodes, int NodeCores, int 
     /// <summary>Each byte passes the gateways' load balancer twice.</summary>
     public double ClientTraffic => Price.BalancedData.Of(2 * Load.MonthGib * Framing);
 
-    public double Telemetry => Price.Monitor.Of((Nodes * NodeMetricsGib) + (Gateways * GatewayMetricsGib) + LogsGib);
+    public double Telemetry => FixedCosts.Telemetry(Nodes, Gateways) + FixedCosts.LagSeries;
 
     public double Total => Hosts + Ingress + ControlPlane + Calls + StoredData + ClientTraffic + Telemetry;
 
     /// <summary>It has no clients. Both clusters keep two more instances ready for a promotion.</summary>
-    public double Secondary => Total - ClientTraffic + Price.ReadyBase.Of(2 * 2 * Price.InstanceGb * Price.MonthSeconds);
+    public double Secondary => Total - ClientTraffic + FixedCosts.MoreReadyInstances(2 * 2);
 
     public double Peering => Price.Peering.Of(Load.MonthGib * Framing);
 

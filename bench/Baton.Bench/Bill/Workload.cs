@@ -1,4 +1,4 @@
-using Baton.Bench.Idle;
+using Baton.Deployment.Pricing;
 
 namespace Baton.Bench.Bill;
 

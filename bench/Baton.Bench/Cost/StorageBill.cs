@@ -1,7 +1,7 @@
-using Baton.Bench.Idle;
 using Baton.Bench.Kafka;
 using Baton.Bench.Promotion;
 using Baton.Core.Cluster;
+using Baton.Deployment.Pricing;
 using Baton.Storage.Wal;
 
 namespace Baton.Bench.Cost;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Baton.Deployment.Pricing;
 using Spectre.Console;
 
 namespace Baton.Bench.Idle;

@@ -1,3 +1,5 @@
+using Baton.Deployment.Pricing;
+
 namespace Baton.Bench.Idle;
 
 /// <summary>The time that is counted, in milliseconds since 1970.</summary>

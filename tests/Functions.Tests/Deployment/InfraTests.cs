@@ -399,7 +399,7 @@ public sealed partial class InfraTests
     {
         var infra = (await AzdEnvironment.Plain.Value).Main;
         var pool = Assert.Single(infra.Resources("Microsoft.ContainerService/managedClusters"))["properties"]!["agentPoolProfiles"]![0]!;
-        var prices = await CompiledInfra.ReadAsync("bench/Baton.Bench/Idle/Price.cs");
+        var prices = await CompiledInfra.ReadAsync("src/Deployment/Pricing/Price.cs");
 
         Assert.All(
             [

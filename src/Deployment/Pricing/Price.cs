@@ -1,4 +1,4 @@
-namespace Baton.Bench.Idle;
+namespace Baton.Deployment.Pricing;
 
 /// <summary>What Azure asks for something, in US dollars, at the list prices of the region East US.</summary>
 /// <param name="Usd">For <paramref name="Unit"/> of it.</param>
@@ -53,6 +53,12 @@ internal sealed record Price(double Usd, double Unit, double Free, string Source
     public static readonly Price Peering = new(0.07, 1, 0, "Global Virtual Network Peering, egress and ingress, zone 1");
     public static readonly Price Monitor = new(2.99, 1, 0, "Log Analytics, Data Ingestion");
     public static readonly Price BalancedData = new(0.005, 1, 0, "Load Balancer, Standard Data Processed, a user's report of 2019");
+
+    // From Infracost's test data of August 2026 too.
+    public static readonly Price AlertRule = new(1.50, 1, 0, "Azure Monitor, a log alert rule that runs every 5 minutes, 1/Month");
+    public static readonly Price PremiumServiceBus = new(0.9275, 1, 0, "Service Bus, Premium Messaging Unit, 1 Hour");
+    public static readonly Price PrivateEndpoint = new(0.01, 1, 0, "Private Link, Private Endpoint, 1 Hour");
+    public static readonly Price PrivateZone = new(0.50, 1, 0, "Azure DNS, Private Zone, 1/Month");
 
     // Event Hubs, as third parties quoted it in 2026.
     public static readonly Price ThroughputUnit = new(0.03, 1, 0, "Event Hubs, Standard Throughput Unit, 1 Hour, 2026-10");
