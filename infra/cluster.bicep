@@ -12,7 +12,7 @@ param deployerId string
 param zoneRedundant bool
 param lockStorage bool
 param leaderPolicy string
-param paired bool
+param paired string
 param promotionReady bool
 param takesKafka bool
 param oidc { issuer: string, audience: string, scopes: string, readers: string, operators: string }
@@ -505,7 +505,7 @@ resource controlPlane 'Microsoft.Web/sites@2024-04-01' = {
       Oidc__Readers: oidc.readers
       Oidc__Operators: oidc.operators
       Cluster__Id: clusterId
-      Cluster__Paired: paired ? 'true' : 'false'
+      Cluster__Paired: paired
       Cluster__Secret: clusterSecretValue.outputs.reference
       Cluster__AlternateSecret: clusterSecretValue.outputs.alternateReference
       Cluster__ReplicationSecret: replicationSecretValue.outputs.reference

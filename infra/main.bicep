@@ -346,7 +346,7 @@ module cluster 'cluster.bicep' = {
     softDeleteDays: int(softDeleteDays)
     lockStorage: bool(lockStorage)
     leaderPolicy: leaderPolicy
-    paired: paired == 'true'
+    paired: paired
     promotionReady: promotionReady == 'true' || (promotionReady == 'auto' && !empty(peerNetworkId))
     clusterSecret: clusterSecret
     replicationSecret: replicationSecret

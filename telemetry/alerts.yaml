@@ -93,6 +93,26 @@ groups:
           summary: The secondary of cluster {{ $labels.baton_cluster }} is not listed in the witness, and would not promote itself.
           description: Run `baton witness`. It gives the reason.
 
+      - alert: BatonPairCheckFailing
+        # This and the next need the control plane's export by OTLP. One failed check lasts up to eleven minutes here.
+        expr: max by (baton_cluster) (last_over_time(baton_pair_unprotected[6m])) > 0
+        for: 12m
+        labels:
+          severity: critical
+        annotations:
+          summary: Cluster {{ $labels.baton_cluster }} is not attached, has lost the other cluster, or is not protected by its witness.
+          description: Run `baton status` on both clusters. It gives the reason.
+
+      - alert: BatonControlPlaneDown
+        # A stopped control plane exports nothing, so this looks back a week. It ends after that.
+        expr: time() - max by (baton_cluster, trigger) (max_over_time(baton_probe_passed_timestamp_seconds[1w])) > 600
+        for: 6m
+        labels:
+          severity: critical
+        annotations:
+          summary: The timer or the trigger {{ $labels.trigger }} of cluster {{ $labels.baton_cluster }}'s control plane does not run.
+          description: Run `baton doctor`. It names the part, and what to check.
+
       - alert: BatonCatalogueWithoutLeader
         expr: sum by (baton_cluster) (baton_metadata_is_leader) != 1
         for: 1m
@@ -147,7 +167,7 @@ groups:
           severity: warning
         annotations:
           summary: Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind on topic {{ $labels.topic }}.
-          description: Run `baton groups` with the group's name. It shows the members, and the lag of each partition.
+          description: Run `baton groups` with the group's name. If the group is abandoned, `baton groups delete` ends this alert.
 
       - alert: BatonTransactionBlocks
         # One minute, as Metadata:TransactionWarningMs. Raise both if long transactions share a topic with other producers.

@@ -8,13 +8,15 @@ using Baton.Functions.Topics;
 namespace Baton.Functions;
 
 /// <summary>
-/// The only timer. It resumes work whose queue message was lost, and deletes expired data. A missed or concurrent run is harmless.
+/// The only timer. It resumes work whose queue message was lost, runs the alerts' checks, and deletes expired data. A missed or
+/// concurrent run is harmless.
 /// </summary>
 internal sealed class Backstop(
     OperationIndexBackfill operations,
     Sweep sweep,
     TopicHandover handover,
     WitnessReconciler witness,
+    AlertChecks alerts,
     TombstoneSweep tombstones,
     DeletedLogSweep logs,
     HookDelivery hooks,
@@ -33,6 +35,7 @@ internal sealed class Backstop(
             () => sweep.RunAsync(client, cancellationToken),
             () => handover.ResumeIfAbandonedAsync(cancellationToken),
             () => witness.RunAsync(client, reportedBy: null, cancellationToken),
+            () => alerts.RunAsync(client, cancellationToken),
             () => tombstones.RunAsync(cancellationToken),
             () => hooks.RunAsync(cancellationToken),
             () => retention.RunAsync(client, cancellationToken),

@@ -75,6 +75,11 @@ internal static class Composition
         services.AddSingleton<QueueInspector>();
         services.AddSingleton<QueueHealth>();
         services.AddSingleton<ProbeStore>();
+        services.AddSingleton<ProbeStart>();
+        services.AddSingleton<PairProtection>();
+        services.AddMetrics();
+        services.AddSingleton<AlertMetrics>();
+        services.AddSingleton<AlertChecks>();
 
         // One client serves all nodes for the life of the process. Each call has its own timeout.
         services.AddTlsTrust(configuration);

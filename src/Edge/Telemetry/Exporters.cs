@@ -17,6 +17,8 @@ internal static class Exporters
 {
     private const string Own = "Baton.*";
 
+    private const int FlushTimeoutMs = 10_000;
+
     // The SDK's default is 2,000 series per metric. It allocates the limit up front, so only per-channel metrics get this one.
     private const int MaxChannelSeries = PartitionInitializer.MaxChannels * 5 / 4;
 
@@ -39,16 +41,19 @@ internal static class Exporters
         {
             telemetry.WithMetrics(metrics => metrics.AddOtlpExporter(SetProtocol));
             services.ConfigureOpenTelemetryMeterProvider((provider, metrics) => Select(metrics, provider, perChannel: true));
+            services.AddSingleton<FlushMetrics>(provider => () => provider.GetRequiredService<MeterProvider>().ForceFlush(FlushTimeoutMs));
         }
 
         if (!string.IsNullOrEmpty(azure))
         {
             // A provider of its own, since all exporters of one provider get the same series.
-            services.AddHostedService(provider => new HostedMeters(Select(Sdk.CreateMeterProviderBuilder(), provider, perChannelToAzure)
+            services.AddSingleton(provider => new HostedMeters(Select(Sdk.CreateMeterProviderBuilder(), provider, perChannelToAzure)
                 .ConfigureServices(own => own.AddSingleton(configuration))
                 .ConfigureResource(resource => Describe(resource, source))
                 .AddAzureMonitorMetricExporter(o => o.ConnectionString = azure)
                 .Build()));
+            services.AddHostedService(provider => provider.GetRequiredService<HostedMeters>());
+            services.AddSingleton<FlushMetrics>(provider => provider.GetRequiredService<HostedMeters>().Flush);
             if (source.StoredLogCategories is { } categories)
             {
                 LogExport.Add(telemetry, azure, categories);
@@ -98,6 +103,8 @@ internal static class Exporters
         public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public void Flush() => provider.ForceFlush(FlushTimeoutMs);
 
         public void Dispose() => provider.Dispose();
     }

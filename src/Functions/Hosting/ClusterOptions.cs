@@ -6,10 +6,14 @@ internal sealed record ClusterOptions(string Id, string Secret)
     /// <summary>The cluster is deployed for a pair: see <see cref="Core.Replication.ReplicateStanding.AwaitsAttach"/>.</summary>
     public bool IsPaired { get; init; }
 
+    /// <summary>The operator has said that it is not one of a pair, also if it once was. Without the setting, neither is known.</summary>
+    public bool IsSingle { get; init; }
+
     public static ClusterOptions From(IConfiguration configuration) =>
         new(configuration.RequiredId("Cluster:Id"), configuration.RequiredSecret("Cluster:Secret"))
         {
             IsPaired = configuration.Switch("Cluster:Paired", byDefault: false),
+            IsSingle = !configuration.Switch("Cluster:Paired", byDefault: true),
         };
 
     /// <summary>Omits the secret, because options are logged.</summary>

@@ -23,7 +23,12 @@ internal sealed class ProbeStart(ProbeStore probes, IMessageQueues queues, TimeP
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = MonitoringRoutes.StartProbePath)] HttpRequest request,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken) =>
+        Results.Json(await StartAsync(client, cancellationToken), BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
+
+    /// <summary>Starts a probe, and does not wait for it.</summary>
+    /// <exception cref="ApiException">Unavailable.</exception>
+    public async Task<TriggerProbeView> StartAsync(DurableTaskClient client, CancellationToken cancellationToken)
     {
         var message = new ProbeMessage(await probes.NextAsync(cancellationToken));
         var failures = await Task.WhenAll(ProbePart.All.Select(part => TrySendAsync(part, message, client, cancellationToken)));
@@ -32,8 +37,7 @@ internal sealed class ProbeStart(ProbeStore probes, IMessageQueues queues, TimeP
             throw new ApiException(ApiErrorCode.Unavailable, string.Join(' ', failures.OfType<string>())) { RetryAfterSeconds = 1 };
         }
 
-        var probe = new TriggerProbeView(message.Probe, [.. ProbePart.All.Select(part => part.View(passed: false))]);
-        return Results.Json(probe, BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
+        return new TriggerProbeView(message.Probe, [.. ProbePart.All.Select(part => part.View(passed: false))]);
     }
 
     private static async Task OrchestrateAsync(ProbeMessage message, DurableTaskClient client, CancellationToken cancellationToken)

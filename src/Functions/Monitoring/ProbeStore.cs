@@ -38,11 +38,18 @@ internal sealed class ProbeStore(ControlPlaneTables tables, ConditionalWrite con
     }
 
     /// <summary>The state of a probe, or null if it was never started.</summary>
-    public async Task<TriggerProbeView?> ReadAsync(long id, CancellationToken cancellationToken)
+    public async Task<TriggerProbeView?> ReadAsync(long id, CancellationToken cancellationToken) =>
+        View(await ReadRowAsync(cancellationToken), id);
+
+    /// <summary>The state of the probe that was started last, or null if there was none.</summary>
+    public async Task<TriggerProbeView?> ReadLatestAsync(CancellationToken cancellationToken)
     {
         var row = await ReadRowAsync(cancellationToken);
-        return id > 0 && id <= row.GetInt64(Started) ? new(id, [.. ProbePart.All.Select(p => p.View(row.GetInt64(p.Column) >= id))]) : null;
+        return View(row, row.GetInt64(Started) ?? 0);
     }
+
+    private static TriggerProbeView? View(TableEntity row, long id) =>
+        id > 0 && id <= row.GetInt64(Started) ? new(id, [.. ProbePart.All.Select(p => p.View(row.GetInt64(p.Column) >= id))]) : null;
 
     private Task<long> RaiseAsync(string column, Func<long, long> fromStarted, CancellationToken cancellationToken) =>
         conditional.RunAsync(

@@ -1,12 +1,5 @@
 using System.Net;
-using System.Runtime.CompilerServices;
 using Azure.Data.Tables;
-using Baton.DevHost.Clusters;
-using Baton.DevHost.FunctionsHost;
-using Microsoft.Azure.WebJobs;
-using Microsoft.Azure.WebJobs.Extensions.Timers;
-using Microsoft.Extensions.Logging.Abstractions;
-using Host = Baton.DevHost.FunctionsHost.FunctionsHost;
 
 namespace Baton.DevHost.Tests.FunctionsHost;
 
@@ -21,7 +14,7 @@ public sealed class RetentionTests(AzuriteFixture azurite) : IClassFixture<Azuri
     {
         var account = azurite.NewAccount();
         await using var queues = TestQueues.Start();
-        await using var host = await StartAsync(account, queues);
+        await using var host = await TimerHost.StartAsync(account, queues);
         using var http = new HttpClient { BaseAddress = host.BaseAddress };
         http.DefaultRequestHeaders.Add("x-functions-key", HostUnderTest.Keys.Master);
         var operations = new TableClient(account, "Operations");
@@ -33,7 +26,7 @@ public sealed class RetentionTests(AzuriteFixture azurite) : IClassFixture<Azuri
             "the rebalance has ended",
             async () => (await RowsAsync(instances)).Exists(row => row.GetString("RuntimeStatus") == "Completed"));
 
-        await RunTimerAsync(host);
+        await TimerHost.RunTimerAsync(host);
         Assert.NotEmpty(await RowsAsync(history));
 
         var old = DateTimeOffset.UtcNow.AddDays(-31);
@@ -43,7 +36,7 @@ public sealed class RetentionTests(AzuriteFixture azurite) : IClassFixture<Azuri
         {
             // Makes a sweep due. The timer's own schedule may run one at any moment, and postpone the next.
             await operations.DeleteEntityAsync("retention", "next");
-            await RunTimerAsync(host);
+            await TimerHost.RunTimerAsync(host);
             return (await RowsAsync(instances)).Count == 0;
         });
 
@@ -51,25 +44,6 @@ public sealed class RetentionTests(AzuriteFixture azurite) : IClassFixture<Azuri
         using var gone = await http.GetAsync(new Uri("/api/operations/rebalance", UriKind.Relative));
         Assert.Equal(HttpStatusCode.NotFound, gone.StatusCode);
     }
-
-    private static Task<Host> StartAsync(string account, TestQueues queues) => Host.StartAsync(
-        new FunctionsHostOptions
-        {
-            App = BuiltApps.FunctionApp,
-            StorageConnectionString = account,
-            ServiceBusConnectionString = queues.ConnectionString,
-            Keys = HostUnderTest.Keys,
-            AppSettings = new Dictionary<string, string>(StringComparer.Ordinal)
-            {
-                ["Cluster__Id"] = "a",
-                ["Cluster__Secret"] = "control-secret-of-the-tests",
-                ["Storage__ConnectionString"] = account,
-                ["ServiceBusConnection"] = queues.ConnectionString,
-                ["Placement__AutoRebalance"] = "false",
-            },
-        },
-        NullLoggerFactory.Instance,
-        CancellationToken.None);
 
     private static async Task<List<TableEntity>> RowsAsync(TableClient table)
     {
@@ -83,15 +57,4 @@ public sealed class RetentionTests(AzuriteFixture azurite) : IClassFixture<Azuri
     }
 
     private static async Task MergeAsync(TableClient table, TableEntity row) => await table.UpsertEntityAsync(row, TableUpdateMode.Merge);
-
-    // The host has no API to run a timer before its time.
-    private static Task RunTimerAsync(Host host) => JobsOf(host)!.CallAsync(
-        "Backstop",
-        new Dictionary<string, object>(StringComparer.Ordinal)
-        {
-            ["timer"] = new TimerInfo(new ConstantSchedule(TimeSpan.FromMinutes(5)), new ScheduleStatus()),
-        });
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_jobs")]
-    private static extern ref IJobHost? JobsOf(Host host);
 }

@@ -2,6 +2,11 @@ using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.HttpApi;
+using Baton.Core.Metadata;
+using Baton.Deployment.Pricing;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Processes;
@@ -16,7 +21,11 @@ public sealed partial class AlertTests : IDisposable
 {
     private const string Rules = "Microsoft.Insights/scheduledQueryRules";
     private const string Groups = "Microsoft.Insights/actionGroups";
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
+
+    /// <summary>A short run exports none of these. The nightly test here waits for the lag, and DevHost's tests run the timer.</summary>
+    private static readonly string[] ExportedLater =
+        ["baton_consumer_lag_seconds", "baton_pair_unprotected", "baton_probe_passed_timestamp_seconds"];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-alerts-").FullName;
 
@@ -45,10 +54,11 @@ public sealed partial class AlertTests : IDisposable
         var rules = (await AzdEnvironment.Changed.Value).Main.Resources(Rules).ToList();
         var page = await CompiledInfra.ReadAsync("docs/operate/monitor.md");
 
+        Assert.Equal(FixedCosts.AlertRules, rules.Count);
         Assert.All(rules, rule => Assert.Contains($"| `{rule["name"]}` |", page, StringComparison.Ordinal));
         Assert.All(rules, rule => Assert.Equal("PT5M", (string?)rule["properties"]!["evaluationFrequency"]));
         Assert.Contains(
-            FormattableString.Invariant($"| {rules.Count * 1.5:F2}, for {rules.Count} "),
+            FormattableString.Invariant($"| {Price.AlertRule.Of(rules.Count):F2}, for {rules.Count} "),
             await CompiledInfra.ReadAsync("docs/operate/cost.md"),
             StringComparison.Ordinal);
     }
@@ -56,7 +66,8 @@ public sealed partial class AlertTests : IDisposable
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Every_alert_queries_metrics_and_dimensions_that_Azure_Monitor_gets()
     {
-        var selectors = (await SelectorsAsync()).Select(s => (Name: s.Groups["name"].Value, Dimension: s.Groups["dimension"].Value));
+        var selectors = (await SelectorsAsync()).Select(s => (Name: s.Groups["name"].Value, Dimension: s.Groups["dimension"].Value))
+            .Where(s => !ExportedLater.Contains(s.Name, StringComparer.Ordinal));
         await using var insights = await InsightsReceiver.StartAsync();
 
         await RunPairAsync(insights, until: () => true);
@@ -65,17 +76,36 @@ public sealed partial class AlertTests : IDisposable
         Assert.All(Samples(insights, "baton_node_incarnation"), row => Assert.Matches("^[ab]-node1$", row.Instance));
     }
 
-    // It waits a minute, because Azure's exporter has a fixed interval.
+    // It waits two minutes, because Azure's exporter has a fixed interval.
     [Fact, Tier(Tier.Nightly), Needs(Tool.Shell)]
-    public async Task Both_clusters_export_a_leader_and_a_counter_arrives_as_its_increase_so_that_alerts_resolve()
+    public async Task Both_clusters_export_a_leader_and_the_lag_unscraped_and_a_counter_arrives_as_its_increase_so_that_alerts_resolve()
     {
         await using var insights = await InsightsReceiver.StartAsync();
         var leaders = Samples(insights, "baton_metadata_is_leader").Where(row => row.Value > 0).Select(row => row.Instance);
         var refusals = Samples(insights, "baton_gateway_requests_total").Where(row => row.Of("code") == "401");
+        var lagging = Samples(insights, "baton_consumer_lag_seconds").Where(row => row.Of("group") == "g").Select(row => row.Instance);
 
-        await RunPairAsync(insights, until: () => leaders.ToHashSet(StringComparer.Ordinal).Count == 2 && refusals.Any());
+        await RunPairAsync(insights, until: () => new[] { leaders, lagging }.All(nodes => nodes.Distinct().Count() == 2) && refusals.Any());
 
         Assert.Equal(1, refusals.Sum(row => row.Value));
+    }
+
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
+    public async Task Each_group_and_certificate_gets_its_own_alert_and_the_timers_rules_cover_three_of_its_runs()
+    {
+        var rules = (await AzdEnvironment.Changed.Value).Main.Resources(Rules).ToList();
+
+        Assert.Equal(
+            ["baton-certificate subject", "baton-consumer-lag subject"],
+            from rule in rules
+            from dimension in rule["properties"]!["criteria"]!["allOf"]![0]!["dimensions"]!.AsArray()
+            select $"{rule["name"]} {dimension!["name"]}");
+        Assert.Equal(
+            ["baton-control-plane PT15M", "baton-pair-unprotected PT15M"],
+            from rule in rules
+            let window = (string?)rule["properties"]!["windowSize"]
+            where window != "PT10M"
+            select $"{rule["name"]} {window}");
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
@@ -124,6 +154,14 @@ public sealed partial class AlertTests : IDisposable
         using var http = new HttpClient();
         using var unauthorized = await http.GetAsync(new Uri(cluster.Gateway, "metadata/topics"));
 
+        MetadataCommand[] commands = [new CreateTopic("t", 1, 1), new CreateConsumerGroup("g"), new CommitOffset("g", "t", 0, 1)];
+        var route = MetadataRoutes.WriteCatalogue.Sending(new MetadataCommandsRequest(commands));
+        await ClusterClient.UntilAsync(
+            "the group has committed",
+            async () => (await cluster.Client.LeaderAsync(MetadataChannel.Name, route, false, CancellationToken.None)).Body is not null,
+            Timeout,
+            CancellationToken.None);
+
         byte[] apiVersions = [0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0, 0];
         using var kafka = new TcpClient();
         await kafka.ConnectAsync(cluster.Kafka);
@@ -146,12 +184,12 @@ public sealed partial class AlertTests : IDisposable
 
     [GeneratedRegex(
         """\(name == "(?<name>\w+)"( and value >=? \d+)?"""
-            + """( and tostring\(customDimensions\["(?<dimension>\w+)"\]\) in \((?<values>[^)]+)\))?\)""",
+            + """( and tostring\(customDimensions\["(?<dimension>\w+)"\]\) (in \((?<values>[^)]+)\)|!?endswith "[\w-]+"))?\)""",
         RegexOptions.ExplicitCapture,
         60_000)]
     private static partial Regex Selector();
 
-    /// <summary>Sends the primary an HTTP and a Kafka request, and later stops its programs, which then export once more.</summary>
+    /// <summary>Sends the primary HTTP and Kafka requests, and later stops its programs, which then export once more.</summary>
     private async Task RunPairAsync(InsightsReceiver insights, Func<bool> until)
     {
         await using var machine = await LocalMachine.StartAsync(_folder, ["a", "b"], keepData: false, CancellationToken.None);

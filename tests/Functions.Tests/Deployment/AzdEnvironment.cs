@@ -145,6 +145,9 @@ internal sealed partial class AzdEnvironment
             ? "https://azure.invalid/"
         : Guid.Empty.ToString();
 
+    /// <summary>Runs <c>azd up</c> in a new environment.</summary>
+    public static Task<AzdEnvironment> NewAsync(params (string Name, string Value)[] set) => UpAsync(OfAzd, set);
+
     /// <summary>Provisions the witness's own azd project, with one variable changed.</summary>
     public static Task<CompiledInfra> WitnessAsync(string name, string value) => DeployAsync("witness/main", [], new(StringComparer.Ordinal)
     {
@@ -197,7 +200,7 @@ internal sealed partial class AzdEnvironment
         Assert.Contains(name, Main.Names("Microsoft.KeyVault/vaults/secrets"), StringComparer.Ordinal);
         return name switch
         {
-            "kafka-certificate" => Values["BATON_KAFKA_CERTIFICATE"],
+            "kafka-certificate" => Values.GetValueOrDefault("BATON_KAFKA_CERTIFICATE", "issued-by-a-hook"),
             "node-certificate" => Encoding.ASCII.GetString(Convert.FromBase64String(Values["BATON_TLS_NODE_CERTIFICATE"])),
             _ => $"{name}-of-the-vault",
         };

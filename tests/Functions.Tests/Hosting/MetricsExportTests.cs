@@ -67,7 +67,7 @@ public sealed partial class MetricsExportTests
         listener.InstrumentPublished = (instrument, _) =>
         {
             if (instrument.Meter.Name is "Baton.Failover" or "Baton.ForcedPromotion" or "Baton.Hooks" or "Baton.Reconcile"
-                or "Baton.Recovery")
+                or "Baton.Recovery" or "Baton.Alerts")
             {
                 code.Add($"{instrument.GetType().Name.Split('`')[0].ToLowerInvariant()} {instrument.Name}");
             }
@@ -77,6 +77,8 @@ public sealed partial class MetricsExportTests
         RuntimeHelpers.RunClassConstructor(typeof(HookMetrics).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(ReconcileMetrics).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(RecoveryMetrics).TypeHandle);
+        await using var services = Services();
+        services.GetRequiredService<AlertMetrics>();
         listener.Start();
         var page = await DocsPage.ReadAsync(DocsPage.Metrics);
         Assert.Equal(code, Row().Matches(page).Select(m => $"{m.Groups["type"].Value} {m.Groups["name"].Value}").Order(StringComparer.Ordinal), StringComparer.Ordinal);
@@ -92,7 +94,8 @@ public sealed partial class MetricsExportTests
                     new("Cluster:Secret", "a-secret-of-the-tests"),
                 ])
             .Build();
-        return new ServiceCollection().AddSingleton<IConfiguration>(configuration).AddMetricsExport(configuration).BuildServiceProvider();
+        return new ServiceCollection().AddSingleton<IConfiguration>(configuration).AddMetrics().AddSingleton<AlertMetrics>()
+            .AddMetricsExport(configuration).BuildServiceProvider();
     }
 
     // | type | `name` | …

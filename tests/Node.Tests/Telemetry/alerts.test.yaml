@@ -99,6 +99,21 @@ tests:
         values: 0.1x40
       - series: baton_limit_rejections_total{baton_cluster="b",limit="first"}
         values: _x30 0x10
+      - series: baton_pair_unprotected{baton_cluster="a"}
+        values: 1x40
+      # One check fails, on an instance that is stopped after the next.
+      - series: baton_pair_unprotected{baton_cluster="b",instance="b1"}
+        values: 0x13 1x9
+      - series: baton_pair_unprotected{baton_cluster="b",instance="b2"}
+        values: _x24 0x16
+      # One trigger has never passed, and the other's series ends.
+      - series: baton_probe_passed_timestamp_seconds{baton_cluster="a",trigger="durable"}
+        values: 0x40
+      - series: baton_probe_passed_timestamp_seconds{baton_cluster="a",trigger="urgent-failover"}
+        values: 30x2
+      # One probe fails.
+      - series: baton_probe_passed_timestamp_seconds{baton_cluster="b",trigger="durable"}
+        values: 1x9 300x9 0x9 900x9
     promql_expr_test:
       - expr: count by (alertname, baton_cluster) (ALERTS{alertstate="firing"})
         eval_time: 18m
@@ -112,6 +127,8 @@ tests:
           - { labels: '{alertname="BatonReplicationStopped", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonMirroringStopped", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonPairUnprotected", baton_cluster="a"}', value: 1 }
+          - { labels: '{alertname="BatonPairCheckFailing", baton_cluster="a"}', value: 1 }
+          - { labels: '{alertname="BatonControlPlaneDown", baton_cluster="a"}', value: 2 }
           - { labels: '{alertname="BatonCatalogueWithoutLeader", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonFailoverWaits", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonCertificateExpires", baton_cluster="a"}', value: 1 }
