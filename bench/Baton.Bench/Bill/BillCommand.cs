@@ -12,7 +12,7 @@ internal static class BillCommand
         ("*partitions*", b => b.Load.Partitions),
         ("*blob writes a second*", b => b.Writes),
         ("nodes with their disks, gateways, load balancers, images", b => b.Hosts),
-        ("premium ingress", b => b.Ingress),
+        ("[premium ingress](#the-ingress)", b => b.Ingress),
         ("control plane", b => b.ControlPlane),
         ("blob writes", b => b.Calls),
         ("stored data", b => b.StoredData),
