@@ -2,7 +2,8 @@
 # One deployment is one cluster. A disaster-recovery pair is two azd environments in two regions.
 name: baton
 requiredVersions:
-  azd: ">= 1.31.2"
+  # Older versions hide the output of "postdeploy" during "azd up".
+  azd: ">= 1.34.2"
 services:
   # The only project that is built on this machine. azd builds services in parallel, and two would lock each other's files in obj/.
   control-plane:
@@ -10,7 +11,7 @@ services:
     language: csharp
     host: function
     hooks:
-      postdeploy: { shell: sh, run: bash ../../deploy/hooks/control-plane.sh }
+      postdeploy: { run: ../../deploy/hooks/control-plane-postdeploy.cs }
   # A gateway is ready only when it has a route from the control plane.
   gateway:
     project: ./src/Gateway
@@ -28,42 +29,16 @@ services:
       deploymentPath: ../../deploy/aks
     uses: [control-plane, gateway]
     hooks:
-      predeploy: { shell: sh, run: bash ../../deploy/hooks/kube-config.sh }
-      postdeploy: { shell: sh, run: bash ../../deploy/hooks/nodes.sh }
+      predeploy: { run: ../../deploy/hooks/node-predeploy.cs }
+      postdeploy: { run: ../../deploy/hooks/node-postdeploy.cs }
+# src/Deployment/Hooks/Hook.cs lists the steps of each.
 hooks:
-  # Separate entries, because azd reloads its environment only between them.
-  preprovision:
-    - { shell: sh, run: bash deploy/hooks/unpack.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/values.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/release.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/kube-config.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/settings.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/existing.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/pair.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/secrets.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/certificates.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/text.sh infra/*.parameters.json deploy/aks/*.tmpl.yaml, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/providers.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/peering.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/private-network.sh --warn, interactive: true }
-  postprovision:
-    - { shell: sh, run: bash deploy/hooks/provisioned.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/unpack.sh --provisioned, interactive: true }
-  predeploy:
-    - { shell: sh, run: bash deploy/hooks/unpack.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/values.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/release.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/text.sh infra/*.parameters.json deploy/aks/*.tmpl.yaml, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/private-network.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/settings.sh, interactive: true }
-  postdeploy:
-    - { shell: sh, run: bash deploy/hooks/check.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/kafka-port.sh, interactive: true }
-  predown:
-    - { shell: sh, run: bash deploy/hooks/unpack.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/pair.sh, interactive: true }
-    - { shell: sh, run: bash deploy/hooks/down.sh, interactive: true }
-  postdown: { shell: sh, run: bash deploy/hooks/down.sh --restore, interactive: true }
+  preprovision: { run: deploy/hooks/preprovision.cs, interactive: true }
+  postprovision: { run: deploy/hooks/postprovision.cs, interactive: true }
+  predeploy: { run: deploy/hooks/predeploy.cs, interactive: true }
+  postdeploy: { run: deploy/hooks/postdeploy.cs, interactive: true }
+  predown: { run: deploy/hooks/predown.cs, interactive: true }
+  postdown: { run: deploy/hooks/postdown.cs, interactive: true }
 infra:
   provider: bicep
   path: infra

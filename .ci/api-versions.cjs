@@ -1,4 +1,4 @@
-// Fails on a version of an Azure API in infra/ or deploy/ that is a preview, or that nobody has reviewed for a year.
+// Fails on a version of an Azure API in the templates or the hooks that is a preview, or that nobody has reviewed for a year.
 // usage: node .ci/api-versions.cjs [TODAY [REPOSITORY]]
 const fs = require('fs');
 const path = require('path');
@@ -20,9 +20,9 @@ function versionsIn(file) {
   ];
 }
 
-const files = ['infra', 'deploy']
+const files = ['infra', 'src/Deployment']
   .flatMap((folder) => fs.readdirSync(path.join(root, folder), { recursive: true }).map((file) => path.join(folder, file)))
-  .filter((file) => /\.(bicep|sh)$/.test(file));
+  .filter((file) => /\.(bicep|cs)$/.test(file));
 const used = new Set(files.flatMap(versionsIn));
 const reviews = JSON.parse(read(REVIEWS));
 

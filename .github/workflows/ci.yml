@@ -167,12 +167,10 @@ jobs:
       - run: npm install --global azure-functions-core-tools@4
 
       # The pinned extension cannot connect to a local broker: Azure/azure-functions-dotnet-worker#3175.
-      # docs/operate/deploy.md names the same version.
-      - name: Publish the function app with a newer Service Bus extension
-        run: |
-          sed -i '/Worker.Extensions.ServiceBus"/s/"5.7.0"/"5.23.0"/' Directory.Packages.props
-          dotnet publish src/Functions -c Release --output "$RUNNER_TEMP/app"
-          git checkout Directory.Packages.props
+      - name: Publish the function app with the Service Bus extension that azd deploys
+        env:
+          AZURE_ENV_NAME: ci
+        run: dotnet publish src/Functions -c Release --output "$RUNNER_TEMP/app"
 
       - name: Start it, and send the probe of baton doctor
         env:
@@ -196,6 +194,8 @@ jobs:
           dotnet-version: 11.0.x
 
       - name: Publish the function app with the host's extensions
+        env:
+          AZURE_ENV_NAME: ci
         run: |
           dotnet publish src/Functions -c Release --output "$RUNNER_TEMP/app"
           cd "$RUNNER_TEMP/app"
@@ -214,17 +214,13 @@ jobs:
             [ "$code" = 2 ]
           done
 
-      - name: Check the hooks with ShellCheck
-        if: ${{ !cancelled() }}
-        run: shellcheck --external-sources --source-path deploy/hooks deploy/hooks/*.sh
-
       # The tests use a newer Bicep. This is the version of the oldest azd that azure.yaml allows.
       - name: Compile the templates with azd's Bicep
         if: ${{ !cancelled() }}
         env:
           AZURE_BICEP_USE_BINARY_FROM_PATH: 'false'
         run: |
-          az bicep install --version v0.45.15
+          az bicep install --version v0.47.16
           for template in main gateway witness/main pair-name/main; do
             az bicep build --file "infra/$template.bicep" --stdout >/dev/null
           done

@@ -4,7 +4,8 @@ name: baton-witness
 requiredVersions:
   azd: ">= 1.31.2"
 hooks:
-  preprovision: { shell: sh, run: bash ../../deploy/hooks/text.sh main.parameters.json, interactive: true }
+  # azd refuses an entry point outside this folder.
+  preprovision: { run: preprovision.cs, interactive: true }
 infra:
   provider: bicep
   path: .

@@ -12,6 +12,9 @@ public sealed record Reply(string Request, int Status, string Body)
     /// <summary>Whether the status is 2xx.</summary>
     public bool Succeeded => Status is >= 200 and < 300;
 
+    /// <summary>What went wrong; null for a success.</summary>
+    public string? Failure => Succeeded ? null : ToString();
+
     /// <summary>The body as JSON; an empty object if it is something else, such as a proxy's error page.</summary>
     public JsonObject Json => field ??= Parse(Body);
 

@@ -18,7 +18,9 @@ public sealed class Vault(DeploymentDependencies dependencies, string url)
             async () =>
             {
                 var secret = await _client.GetSecretAsync(name, cancellationToken: cancellationToken);
-                value = secret.Value.Value ?? "";
+
+                // A value that was set from a file has that file's line ends.
+                value = (secret.Value.Value ?? "").Replace("\r", "", StringComparison.Ordinal).TrimEnd('\n');
                 return secret.GetRawResponse();
             },
             cancellationToken);

@@ -66,7 +66,7 @@ public sealed partial class AlertTests : IDisposable
     }
 
     // It waits a minute, because Azure's exporter has a fixed interval.
-    [Fact, Tier(Tier.Nightly), Needs(Tool.Shell)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Both_clusters_export_a_leader_and_a_counter_arrives_as_its_increase_so_that_alerts_resolve()
     {
         await using var insights = await InsightsReceiver.StartAsync();

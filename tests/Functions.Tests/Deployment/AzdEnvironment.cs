@@ -229,11 +229,17 @@ internal sealed partial class AzdEnvironment
 
     private static async Task RunHookAsync(Dictionary<string, string> values, string hook)
     {
-        await using var host = await HookHost.StartAsync();
+        using var host = new HookHost();
         await TeamNetwork.AddToAsync(host);
         foreach (var (name, value) in values)
         {
             host.Variables.TryAdd(name, value);
+        }
+
+        // These outputs would make a new cluster look like one that exists.
+        foreach (var name in ((string[])["BATON_GATEWAY_URL", "BATON_CONTROL_PLANE_URL"]).Where(name => !values.ContainsKey(name)))
+        {
+            host.Variables.Remove(name);
         }
 
         // A network that exists stays peered. PeeringHookTests has the other cases.

@@ -13,6 +13,16 @@ internal sealed class AzdProject(string yaml, string folder = "")
     /// <summary>That of this repository.</summary>
     public static AzdProject Current { get; } = In("");
 
+    /// <summary>The folder of the file.</summary>
+    public string Root => Path.TrimEndingDirectorySeparator(Path.GetFullPath(Path.Combine(CompiledInfra.Repository, folder)));
+
+    /// <summary>Every hook, with its service if it has one.</summary>
+    public IEnumerable<(string? Service, string Name)> Hooks =>
+        from owner in (_root["services"]?.AsObject() ?? []).Select(s => (Name: (string?)s.Key, Node: s.Value!))
+            .Append((Name: null, Node: _root))
+        from hook in owner.Node["hooks"]?.AsObject() ?? []
+        select (owner.Name, hook.Key);
+
     /// <summary>The services by name.</summary>
     public JsonObject Services => _root["services"]!.AsObject();
 
@@ -49,14 +59,23 @@ internal sealed class AzdProject(string yaml, string folder = "")
     /// <summary>The folder that the service's Dockerfile can copy from.</summary>
     public static string Context(JsonNode service) => Path.GetFullPath((string?)service["docker"]?["context"] ?? ".", Folder(service));
 
-    /// <summary>The commands of a service's hook or, without a service, the project's; and the folder that azd runs them in.</summary>
-    public (List<string> Commands, string Folder) Hook(string? service, string name)
+    /// <summary>The C# file of a service's hook or else of the project's, by the rules of azd's <c>pkg/ext/models.go</c>.</summary>
+    public string EntryPoint(string? service, string name)
     {
         var hook = (service is null ? _root : Services[service]!)["hooks"]![name]!;
-        var entries = hook is JsonArray list ? list.ToList() : [hook];
-        Assert.All(entries, entry => Assert.Null(entry!["continueOnError"]));
-        var current = service is null ? Path.Combine(CompiledInfra.Repository, folder) : Folder(Services[service]!);
-        return ([.. entries.Select(entry => (string)entry!["run"]!)], current);
+        var file = Path.GetFullPath((string)hook["run"]!, service is null ? Root : Folder(Services[service]!));
+
+        Assert.All(["continueOnError", "shell", "dir"], key => Assert.Null(hook[key]));
+        Assert.StartsWith(Root + Path.DirectorySeparatorChar, file, StringComparison.Ordinal);
+        Assert.EndsWith(".cs", file, StringComparison.Ordinal);
+
+        // azd would run such a project instead of the file.
+        for (var above = Path.GetDirectoryName(file)!; above.Length >= Root.Length; above = Path.GetDirectoryName(above) ?? "")
+        {
+            Assert.Empty(Directory.GetFiles(above, "*.*proj"));
+        }
+
+        return file;
     }
 
     private static string Folder(JsonNode service) => Path.GetFullPath((string)service["project"]!, CompiledInfra.Repository);

@@ -1,4 +1,6 @@
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Baton.Deployment.Tools;
 
 namespace Baton.Functions.Tests.Deployment;
 
@@ -49,27 +51,38 @@ public sealed partial class AzdProjectTests
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Azd_has_every_variable_that_a_hook_requires()
     {
-        var hooks = Directory.EnumerateFiles(Path.Combine(CompiledInfra.Repository, "deploy/hooks")).Select(File.ReadAllText);
+        var hooks = Directory.EnumerateFiles(Path.Combine(CompiledInfra.Repository, "src/Deployment"), "*.cs", SearchOption.AllDirectories)
+            .Select(File.ReadAllText);
         var required = hooks.SelectMany(hook => RequiredVariable().Matches(hook)).Select(m => m.Groups["name"].Value).ToList();
 
         Assert.NotEmpty(required);
         Assert.Empty(required.Except((await AzdEnvironment.Plain.Value).Values.Keys, StringComparer.Ordinal));
     }
 
-    [Fact]
-    public async Task The_manual_names_the_Service_Bus_extension_that_the_workflow_tests()
+    [Theory, Tier(Tier.Gate)]
+    [InlineData("", "", "5.7.0")]
+    [InlineData("baton-a", "", "5.24.0")]
+    [InlineData("baton-a", "5.23.0", "5.23.0")]
+    public async Task Only_what_azd_publishes_gets_the_current_Service_Bus_extension(string environment, string chosen, string expected)
     {
-        var replacement = (await CompiledInfra.ReadAsync(".github/workflows/ci.yml")).Split("Extensions.ServiceBus\"/s/")[1].Split('"');
-        var (pinned, tested) = (replacement[1], replacement[3]);
-        var packages = await CompiledInfra.ReadAsync("Directory.Packages.props");
-        var manual = await CompiledInfra.ReadAsync("docs/operate/deploy.md");
+        // "dotnet publish" sets this property.
+        var evaluate = new ToolCommand("dotnet", "msbuild", "src/Functions", "-p:_IsPublishing=true", "-getItem:PackageVersion")
+        {
+            Folder = CompiledInfra.Repository,
+            Variables = new Dictionary<string, string?>(StringComparer.Ordinal)
+            {
+                ["AZURE_ENV_NAME"] = environment,
+                ["BATON_SERVICE_BUS_EXTENSION"] = chosen,
+            },
+        };
 
-        Assert.Contains($"Worker.Extensions.ServiceBus\" Version=\"{pinned}\"", packages, StringComparison.Ordinal);
-        Assert.Contains($"Worker.Extensions.ServiceBus` to {tested} ", manual, StringComparison.Ordinal);
-        Assert.DoesNotContain(".ci/run", manual, StringComparison.Ordinal);
+        var packages = JsonNode.Parse((await new InstalledTools().RunAsync(evaluate, CancellationToken.None)).Output)!["Items"]!;
+
+        var extension = packages["PackageVersion"]!.AsArray()
+            .Single(package => (string?)package!["Identity"] == "Microsoft.Azure.Functions.Worker.Extensions.ServiceBus")!;
+        Assert.Equal(expected, (string?)extension["Version"]);
     }
 
-    // Not one with a default: ${NAME:-x} or ${NAME-x}.
-    [GeneratedRegex(@"\$\{?(?<name>(BATON|AZURE|SERVICE)_[A-Z_]+)\b(?!:?-)", RegexOptions.ExplicitCapture, 60_000)]
+    [GeneratedRegex(@"\.Output\(""(?<name>\w+)""\)", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex RequiredVariable();
 }

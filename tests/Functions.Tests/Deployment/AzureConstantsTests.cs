@@ -52,14 +52,14 @@ public sealed class AzureConstantsTests
     }
 
     [Theory]
-    [InlineData("control-plane.sh", "Microsoft.Web/sites")]
-    [InlineData("peering.sh", "Microsoft.Network/virtualNetworks")]
-    [InlineData("secrets.sh", "Microsoft.KeyVault/vaults")]
-    [InlineData("group.sh", "Microsoft.Resources/resourceGroups")]
-    [InlineData("nodes.sh", "Microsoft.Authorization/roleAssignments")]
+    [InlineData("Rollout/ControlPlaneStart.cs", "Microsoft.Web/sites")]
+    [InlineData("Networks/Peerings.cs", "Microsoft.Network/virtualNetworks")]
+    [InlineData("Secrets/StoredSecrets.cs", "Microsoft.KeyVault/vaults")]
+    [InlineData("Hooks/ClusterGroup.cs", "Microsoft.Resources/resourceGroups")]
+    [InlineData("Rollout/NodeRollout.cs", "Microsoft.Authorization/roleAssignments")]
     public async Task A_hook_calls_an_API_version_that_Azure_has(string hook, string type)
     {
-        var version = Assert.Single((await CompiledInfra.ReadAsync($"deploy/hooks/{hook}")).Split("api-version=").Skip(1));
+        var version = Assert.Single((await CompiledInfra.ReadAsync($"src/Deployment/{hook}")).Split("api-version=").Skip(1));
 
         Assert.Contains($"{type}@{version.Split('\n', '"')[0]}", Index.Value.Resources.Keys, StringComparer.Ordinal);
     }

@@ -4,25 +4,20 @@ using System.Text;
 
 namespace Baton.Functions.Tests.Deployment;
 
-/// <summary><c>deploy/hooks/certificates.sh</c>, with the real openssl.</summary>
-[RealTime("child processes")]
-public sealed class CertificateHookTests : IAsyncLifetime
+/// <summary>The CA and the nodes' certificate.</summary>
+public sealed class CertificateHookTests : IDisposable
 {
     private const string Ca = "BATON_TLS_CA";
     private const string CaKey = "BATON_TLS_CA_KEY";
     private const string NodeCertificate = "BATON_TLS_NODE_CERTIFICATE";
 
-    private HookHost _host = null!;
+    private readonly HookHost _host = new();
 
-    public async Task InitializeAsync()
-    {
-        _host = await HookHost.StartAsync();
-        _host.Only = "certificates.sh";
-    }
+    public CertificateHookTests() => _host.Only = nameof(Baton.Deployment.Certificates.NodeCertificate);
 
-    public async Task DisposeAsync() => await _host.DisposeAsync();
+    public void Dispose() => _host.Dispose();
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task The_first_run_issues_the_nodes_certificate_and_the_next_changes_nothing()
     {
         await ProvisionAsync();
@@ -32,7 +27,7 @@ public sealed class CertificateHookTests : IAsyncLifetime
         Assert.Equal(first, _host.Variables);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_certificate_in_its_last_year_is_renewed_by_the_same_CA()
     {
         await ProvisionAsync();
@@ -48,7 +43,7 @@ public sealed class CertificateHookTests : IAsyncLifetime
         Assert.Equal(before, _host.Variables[Ca]);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_new_CA_gets_the_nodes_a_new_certificate()
     {
         await ProvisionAsync();
@@ -60,7 +55,7 @@ public sealed class CertificateHookTests : IAsyncLifetime
         Assert.NotEqual(before, _host.Variables[NodeCertificate], StringComparer.Ordinal);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_CA_without_its_own_key_fails_the_deployment_and_is_not_replaced()
     {
         await ProvisionAsync();
@@ -73,7 +68,7 @@ public sealed class CertificateHookTests : IAsyncLifetime
         Assert.Equal(before, _host.Variables[Ca]);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task The_second_cluster_of_a_pair_does_not_create_a_CA_that_the_first_would_not_trust()
     {
         _host.Variables["BATON_PEER_NETWORK_ID"] = AzdEnvironment.PeerNetwork;

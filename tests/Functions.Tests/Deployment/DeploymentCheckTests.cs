@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Baton.Deployment.Rollout;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.Node;
@@ -7,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Baton.Functions.Tests.Deployment;
 
-/// <summary><c>deploy/hooks/check.sh</c> against real clusters. The primary's node has only the roles of the template.</summary>
+/// <summary><see cref="DeploymentCheck"/> against real clusters. The primary's node has only the roles of the template.</summary>
 [RealTime("child processes")]
 public sealed class DeploymentCheckTests : IDisposable
 {
@@ -26,7 +27,7 @@ public sealed class DeploymentCheckTests : IDisposable
             machine.StartClusterAsync("a", Small, CancellationToken.None),
             machine.StartClusterAsync("b", Small, CancellationToken.None));
         var (a, b) = (clusters[0], clusters[1]);
-        await using var host = await HookHost.StartAsync();
+        using var host = new HookHost();
         host.Variables["BATON_NODES"] = "2";
         var roles = await NodeRoles.DeployedAsync();
         await NodeRoles.ProvisionAsync(a.StorageConnectionString);
@@ -59,11 +60,12 @@ public sealed class DeploymentCheckTests : IDisposable
         Assert.Empty(roles.Rejected);
 
         await node.StopAsync();
+        host.Variables["BATON_HOOK_TIMEOUT"] = "0";
         Assert.Contains("Failed to write and read", await host.FailsAsync(null, "postdeploy"), StringComparison.Ordinal);
         await Task.WhenAll(clusters.Select(c => c.KillEverythingAsync()));
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_check_fails_on_a_cluster_that_serves_clients_but_runs_no_failover_and_no_activity()
     {
         var disabled = new Dictionary<string, string>(StringComparer.Ordinal)
@@ -73,7 +75,7 @@ public sealed class DeploymentCheckTests : IDisposable
         };
         await using var machine = await LocalMachine.StartAsync(_folder, ["a"], keepData: false, CancellationToken.None);
         var cluster = await machine.StartClusterAsync("a", o => Small(o) with { AppSettings = disabled }, CancellationToken.None);
-        await using var host = await HookHost.StartAsync();
+        using var host = new HookHost();
         Aimed(host, cluster).Variables["BATON_NODES"] = "1";
         host.Variables["BATON_HOOK_TIMEOUT"] = "5";
         var (exitCode, output) = (0, "");
@@ -95,7 +97,7 @@ public sealed class DeploymentCheckTests : IDisposable
         await cluster.KillEverythingAsync();
     }
 
-    private static LocalClusterOptions Small(LocalClusterOptions options) => options with
+    internal static LocalClusterOptions Small(LocalClusterOptions options) => options with
     {
         Nodes = 1,
         Channels = 1,
@@ -106,8 +108,9 @@ public sealed class DeploymentCheckTests : IDisposable
         AppSettings = new Dictionary<string, string>(StringComparer.Ordinal) { ["Failover__HeartbeatTimeoutMs"] = "15000" },
     };
 
-    private static HookHost Aimed(HookHost host, LocalCluster cluster)
+    internal static HookHost Aimed(HookHost host, LocalCluster cluster)
     {
+        host.Only = nameof(DeploymentCheck);
         host.Variables["BATON_GATEWAY_URL"] = cluster.Gateway.GetLeftPart(UriPartial.Authority);
         host.Variables["BATON_HOOK_TIMEOUT"] = "120";
         host.Variables["BATON_CONTROL_PLANE_URL"] = cluster.ControlPlane.GetLeftPart(UriPartial.Authority);

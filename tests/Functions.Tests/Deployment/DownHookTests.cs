@@ -1,9 +1,9 @@
+using Baton.Deployment.Settings;
+
 namespace Baton.Functions.Tests.Deployment;
 
-/// <summary><c>deploy/hooks/down.sh</c>, around an <c>azd down</c> that deletes every output from the environment.</summary>
-[RealTime("child processes")]
-[Tier(Tier.Gate)]
-public sealed class DownHookTests : IAsyncLifetime
+/// <summary><see cref="KeptValues"/>, around an <c>azd down</c> that deletes every output from the environment.</summary>
+public sealed class DownHookTests : IDisposable
 {
     private static readonly Dictionary<string, string> Settings = new(StringComparer.Ordinal)
     {
@@ -17,11 +17,10 @@ public sealed class DownHookTests : IAsyncLifetime
 
     private static readonly string[] OfResources = ["BATON_NETWORK_ID", "BATON_PEERED_NETWORK_ID", "BATON_BLOB_URL"];
 
-    private HookHost _host = null!;
+    private readonly HookHost _host = new();
 
-    public async Task InitializeAsync()
+    public DownHookTests()
     {
-        _host = await HookHost.StartAsync();
         foreach (var name in Settings.Keys.Concat(OfResources))
         {
             _host.Variables[name] = Settings.GetValueOrDefault(name, "deleted");
@@ -31,9 +30,9 @@ public sealed class DownHookTests : IAsyncLifetime
         _host.Variables["BATON_PAIRED"] = "true";
     }
 
-    public async Task DisposeAsync() => await _host.DisposeAsync();
+    public void Dispose() => _host.Dispose();
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task The_settings_the_CA_and_the_vaults_secrets_outlive_the_cluster()
     {
         (_host.Vault["client-secret"], _host.Vault["tls-ca-key"], _host.Vault["kafka-certificate"]) = ("rotated", "key", "certificate");
@@ -49,7 +48,7 @@ public sealed class DownHookTests : IAsyncLifetime
         Assert.Equal("", _host.Variables["BATON_KEPT_VALUES"]);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_rebuilt_cluster_gets_no_outdated_certificate_key_or_alternate()
     {
         using var old = new NewCertificate("any");
@@ -66,7 +65,7 @@ public sealed class DownHookTests : IAsyncLifetime
         Assert.Equal("", _host.Variables["BATON_ALTERNATE_CLIENT_SECRET"]);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_closed_vault_does_not_prevent_the_deletion()
     {
         _host.Script("GET /vault/secrets/cluster-secret", (403, "ForbiddenByConnection"));
@@ -76,7 +75,7 @@ public sealed class DownHookTests : IAsyncLifetime
         Assert.Equal(("b", "local"), (_host.Variables["BATON_CLUSTER_ID"], _host.Variables["BATON_CURRENT_CLIENT_SECRET"]));
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_deletion_that_is_declined_has_changed_nothing_in_Azure_and_no_setting()
     {
         _host.Vault["client-secret"] = "rotated";
@@ -88,7 +87,7 @@ public sealed class DownHookTests : IAsyncLifetime
         Assert.All(_host.Requests, request => Assert.StartsWith("GET ", request, StringComparison.Ordinal));
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_locked_storage_account_stops_the_deletion_until_the_lock_is_gone()
     {
         const string Id = "/storage/providers/Microsoft.Authorization/locks/baton-data";

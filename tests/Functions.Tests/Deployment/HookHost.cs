@@ -1,38 +1,52 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
-using System.Text;
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging;
+using Azure.Core;
+using Baton.Deployment;
+using Baton.Deployment.Certificates;
+using Baton.Deployment.Clients;
+using Baton.Deployment.Hooks;
+using Baton.Deployment.Tools;
 
 namespace Baton.Functions.Tests.Deployment;
 
 /// <summary>
-/// Runs the hooks of <c>azure.yaml</c> as azd does. Every address that they get is that of one scripted server on this machine, and
-/// <c>azd</c>, <c>kubectl</c> and <c>kubelogin</c> are scripts.
+/// Runs the hooks of <c>azure.yaml</c> in this process. Azure, the cluster and the tools are scripted, and a request leaves the process
+/// only for a cluster that the test has started. In virtual time no retry waits.
 /// </summary>
-internal sealed partial class HookHost : IAsyncDisposable
+internal sealed partial class HookHost : IDisposable, ITools
 {
-    /// <summary>The path of the subscription on the scripted server.</summary>
+    /// <summary>The subscription. Scripted paths of Resource Manager begin with /arm, and those of the vault with /vault.</summary>
     public const string Subscription = "/arm/subscriptions/00000000-0000-0000-0000-000000000000";
 
-    /// <summary>That of the cluster's resource group, which does not exist at first.</summary>
+    /// <summary>The cluster's resource group, which does not exist at first.</summary>
     public const string Group = $"{Subscription}/resourceGroups/rg-baton-a";
 
-    private readonly string _tools = Directory.CreateTempSubdirectory("baton-hooks-").FullName;
-    private readonly ConcurrentDictionary<string, ConcurrentQueue<(int Status, string Body)>> _responses = new(StringComparer.Ordinal);
-    private readonly WebApplication _server;
+    /// <summary>The host of the scripted gateway and control plane.</summary>
+    public const string ClusterHost = "cluster.invalid";
 
-    private HookHost()
+    /// <summary>The scripted status of a request that fails with its body as the reason.</summary>
+    public const int NoResponse = 0;
+
+    private readonly ConcurrentDictionary<string, ConcurrentQueue<(int Status, string Body)>> _responses = new(StringComparer.Ordinal);
+    private JsonObject? _configuration;
+
+    public HookHost()
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        _server = builder.Build();
-        _server.Urls.Add("http://127.0.0.1:0");
-        _server.Run(RespondAsync);
+        Variables["BATON_RESOURCE_MANAGER_URL"] = "https://arm.invalid/";
+        Variables["BATON_KEY_VAULT_URL"] = "https://own.vault.invalid/";
+        Variables["BATON_CONTROL_PLANE_URL"] = $"https://{ClusterHost}";
+        Variables["BATON_GATEWAY_URL"] = $"https://{ClusterHost}";
+        Variables["AZURE_SUBSCRIPTION_ID"] = Guid.Empty.ToString();
+        Variables["AZURE_ENV_NAME"] = "baton-a";
+        Script($"GET {Group}/resources", (404, """{"error": {"code": "ResourceGroupNotFound"}}"""));
+        Script($"GET {Subscription}/providers/Microsoft.App", (200, """{"registrationState": "Registered"}"""));
+        Tools["azd"] = Azd;
+        Tools["kubectl"] = _ => new(0);
+        Tools["kubelogin"] = _ => new(0);
     }
 
     /// <summary>The azd environment.</summary>
@@ -44,13 +58,29 @@ internal sealed partial class HookHost : IAsyncDisposable
     /// <summary>The body of each request that wrote a secret.</summary>
     public ConcurrentQueue<JsonNode> WrittenSecrets { get; } = new();
 
-    /// <summary>Method and path of each request so far.</summary>
+    /// <summary>Method and path of each scripted request so far.</summary>
     public ConcurrentQueue<string> Requests { get; } = new();
+
+    /// <summary>The installed tools. Each gets its arguments, separated by spaces.</summary>
+    public Dictionary<string, Func<string, ToolResult>> Tools { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The configuration file of the real <c>baton</c>. Without one, that is not installed.</summary>
+    public string? BatonConfig { get; set; }
+
+    /// <summary>For a <c>HOST:PORT</c> that a hook connects to, the port of the test's listener. Any other is refused.</summary>
+    public Dictionary<string, int> Ports { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The user's folder, which is deleted with this.</summary>
+    public string Home { get; } = Directory.CreateTempSubdirectory("baton-hooks-").FullName;
+
+    public ClientFiles Files => new(Path.Combine(Home, "my project", ".azure", "baton-a"));
+
+    public TimeProvider Time { get; set; } = NewCertificate.NewClock();
 
     /// <summary>The project whose hooks run.</summary>
     public AzdProject Project { get; set; } = AzdProject.Current;
 
-    /// <summary>If set, only this script of a hook runs.</summary>
+    /// <summary>If set, only the steps of the class with this name run.</summary>
     public string? Only { get; set; }
 
     /// <summary>A page of Resource Manager's list of cluster a's resources. The id of each is <c>/NAME</c>.</summary>
@@ -64,74 +94,55 @@ internal sealed partial class HookHost : IAsyncDisposable
         })),
     };
 
-    public static async Task<HookHost> StartAsync()
-    {
-        var host = new HookHost();
-        await host._server.StartAsync();
-        var url = host._server.Urls.Single();
-        host.Variables["HOME"] = host._tools;
-        host.Variables["BATON_RESOURCE_MANAGER_URL"] = $"{url}/arm/";
-        host.Variables["BATON_KEY_VAULT_URL"] = $"{url}/vault/";
-        host.Variables["BATON_KEY_VAULT_SCOPE"] = "vault";
-        host.Variables["BATON_CONTROL_PLANE_URL"] = url;
-        host.Variables["BATON_GATEWAY_URL"] = url;
-
-        host.Variables["AZURE_SUBSCRIPTION_ID"] = Guid.Empty.ToString();
-        host.Variables["AZURE_ENV_NAME"] = "baton-a";
-        host.Script($"GET {Group}/resources", (404, """{"error": {"code": "ResourceGroupNotFound"}}"""));
-        host.Script($"GET {Subscription}/providers/Microsoft.App", (200, """{"registrationState": "Registered"}"""));
-
-        // As in cli/azd/cmd/env.go and auth_token.go of Azure/azure-dev. A token is its scope.
-        await host.ToolAsync("azd", """
-            case "$*" in
-              "env set --file "*) cat "$4" >>"$0.env" ;;
-              "env config get infra.parameters --output json") cat "$0.config" ;;
-              "auth token --output json"*) printf '{"token": "%s"}' "${6:-arm}" ;;
-              *) exit 1 ;;
-            esac
-            """);
-        await host.ToolAsync("kubectl", "exit 0");
-        await host.ToolAsync("kubelogin", "exit 0");
-        return host;
-    }
-
-    /// <summary>Puts a script on the hooks' <c>PATH</c>.</summary>
-    public async Task ToolAsync(string name, string script)
-    {
-        var file = Path.Combine(_tools, name);
-        await File.WriteAllTextAsync(file, $"#!/bin/sh\n{script}\n");
-        if (!OperatingSystem.IsWindows())
-        {
-            File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        }
-    }
-
     /// <summary>The responses to a method and path, in order. The last one is repeated.</summary>
     public void Script(string request, params (int Status, string Body)[] responses) => _responses[request] = new(responses);
 
     /// <summary>Gives the cluster's resource group these resources.</summary>
     public void HasResources(params string[] names) => Script($"GET {Group}/resources", (200, ResourceList(names).ToJsonString()));
 
-    /// <summary>Sets <c>infra.parameters</c> of the environment's configuration.</summary>
-    public Task ConfigureAsync(JsonObject parameters) =>
-        File.WriteAllTextAsync(Path.Combine(_tools, "azd.config"), parameters.ToJsonString());
+    /// <summary>The environment and the vault after a default provisioning.</summary>
+    public void HasProvisionedKafkaPort()
+    {
+        Variables["BATON_KAFKA"] = "true";
+        Variables["BATON_TLS_SERVER_NAME"] = "node.baton.internal";
+        Vault["kafka-certificate"] = "not yet deployed";
+        UseCa(PrivateCa.Create(Time.GetUtcNow()));
+    }
 
-    /// <summary>Runs a hook of a service or, without one, of the project. Each entry sees what the one before has set.</summary>
+    /// <summary>Puts a CA where a provisioning does.</summary>
+    public void UseCa((string Certificate, string Key) ca)
+    {
+        Variables["BATON_TLS_CA"] = ca.Certificate;
+        Variables["BATON_TLS_TRUSTED"] = $"{ca.Certificate},";
+        Vault["tls-ca-key"] = ca.Key;
+    }
+
+    /// <summary>Sets <c>infra.parameters</c> of the environment's configuration.</summary>
+    public void Configure(JsonObject parameters) => _configuration = parameters;
+
+    /// <summary>Runs a hook of a service or, without one, of the project. Only what it stores through azd reaches the variables.</summary>
     public async Task<(int ExitCode, string Output)> RunAsync(string? service, string hook)
     {
-        var (commands, folder) = Project.Hook(service, hook);
-        var all = new StringBuilder();
-        foreach (var command in commands.Where(c => Only is null || c.Contains(Only, StringComparison.Ordinal)))
-        {
-            var (exitCode, output) = await RunCommandAsync(command, folder);
-            all.Append(output);
-            if (exitCode != 0)
-            {
-                return (exitCode, all.ToString());
-            }
-        }
+        var entryPoint = EntryPoint().Match(File.ReadAllText(Project.EntryPoint(service, hook)));
+        var steps = Hook.StepsOf(Enum.Parse<HookEvent>(entryPoint.Groups["event"].Value))
+            .Where(step => Only is null || step.Method.DeclaringType!.Name == Only).ToList();
+        Assert.NotEmpty(steps);
+        using var output = new StringWriter { NewLine = "\n" };
+        using var http = new HttpClient(new ScriptedHandler(this));
 
-        return (0, all.ToString());
+        // A token is its scope.
+        var credential = DelegatedTokenCredential.Create((request, _) => new(request.Scopes.Single(), DateTimeOffset.MaxValue));
+        var context = new HookContext
+        {
+            Dependencies = new DeploymentDependencies(this, credential, http, Time) { ConnectAsync = ConnectAsync },
+            Settings = new(Variables),
+            ProjectFolder = Project.Root,
+            HomeFolder = Home,
+            ClientFiles = Files,
+            Output = output,
+            Error = output,
+        };
+        return (await Hook.RunAsync(steps, context), output.ToString());
     }
 
     /// <summary>Runs a hook that must succeed, and returns its output.</summary>
@@ -145,16 +156,27 @@ internal sealed partial class HookHost : IAsyncDisposable
     /// <summary>Runs a hook that must fail, without retries, and returns its output.</summary>
     public async Task<string> FailsAsync(string? service, string hook)
     {
-        Variables["BATON_HOOK_TIMEOUT"] = "0";
+        Variables.TryAdd("BATON_HOOK_TIMEOUT", "0");
         var (exitCode, output) = await RunAsync(service, hook);
         Assert.True(exitCode != 0, output);
         return output;
     }
 
-    public async ValueTask DisposeAsync()
+    public void Dispose() => Directory.Delete(Home, recursive: true);
+
+    bool ITools.IsInstalled(string tool) => tool == "baton" ? BatonConfig is not null : Tools.ContainsKey(tool);
+
+    async Task<ToolResult> ITools.RunAsync(ToolCommand command, CancellationToken cancellationToken)
     {
-        await _server.DisposeAsync();
-        Directory.Delete(_tools, recursive: true);
+        if (command.Tool == "baton")
+        {
+            var run = await BatonProgram.CallAsync([new("BATON_CONFIG", BatonConfig)], [.. command.Arguments]);
+            return new(run.ExitCode, run.Output, run.Error);
+        }
+
+        var result = Tools[command.Tool](string.Join(' ', command.Arguments));
+        command.OnLine?.Invoke(result.Text);
+        return result;
     }
 
     // As azd's parser, godotenv: in double quotes, a backslash escapes and $NAME is expanded, here to nothing.
@@ -163,67 +185,87 @@ internal sealed partial class HookHost : IAsyncDisposable
     [GeneratedRegex(@"\\(?<escaped>.)|\$[A-Z0-9_]+", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex EscapeOrVariable();
 
-    private async Task<(int ExitCode, string Output)> RunCommandAsync(string command, string folder)
+    [GeneratedRegex(@"Hook\.RunAsync\(HookEvent\.(?<event>\w+)\)", RegexOptions.ExplicitCapture, 60_000)]
+    private static partial Regex EntryPoint();
+
+    // As in cli/azd/cmd/env.go of Azure/azure-dev.
+    private ToolResult Azd(string arguments)
     {
-        var start = new ProcessStartInfo("sh", ["-c", $"exec 2>&1; {command}"])
+        const string Set = "env set --file ";
+        var command = arguments.Split($" --environment {Variables["AZURE_ENV_NAME"]} --no-prompt")[0];
+        if (command == "env config get infra.parameters --output json")
         {
-            WorkingDirectory = folder,
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-        };
-
-        // Nothing of the developer's own azd environment or proxy.
-        start.Environment.Clear();
-        start.Environment["PATH"] = $"{_tools}{Path.PathSeparator}{Environment.GetEnvironmentVariable("PATH")}";
-        foreach (var (name, value) in Variables)
-        {
-            start.Environment[name] = value;
+            return _configuration is null ? new(1) : new(0, _configuration.ToJsonString());
         }
 
-        // Without this, a hook would call Azure.
-        Assert.StartsWith(_server.Urls.Single(), Variables["BATON_RESOURCE_MANAGER_URL"], StringComparison.Ordinal);
-        using var process = Process.Start(start)!;
-        var output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        if (Path.Combine(_tools, "azd.env") is var set && File.Exists(set))
+        Assert.StartsWith(Set, command, StringComparison.Ordinal);
+        foreach (var assignment in File.ReadLines(command[Set.Length..]).Select(line => line.Split('=', 2)))
         {
-            foreach (var variable in (await File.ReadAllLinesAsync(set)).Where(line => line.Length > 0).Select(line => line.Split('=', 2)))
-            {
-                Variables[variable[0]] = Unquote(variable[1]);
-            }
-
-            File.Delete(set);
+            Variables[assignment[0]] = Unquote(assignment[1]);
         }
 
-        return (process.ExitCode, output);
+        return new(0);
     }
 
-    private async Task RespondAsync(HttpContext context)
+    private Task<Stream> ConnectAsync(DnsEndPoint address, CancellationToken cancellationToken) =>
+        Ports.TryGetValue($"{address.Host}:{address.Port}", out var port)
+            ? DeploymentDependencies.ConnectSocketAsync(new("127.0.0.1", port), cancellationToken)
+            : throw new SocketException((int)SocketError.ConnectionRefused);
+
+    private (int Status, string Body) Respond(HttpMethod method, string path, string body)
     {
-        var (request, path) = ($"{context.Request.Method} {context.Request.Path}", context.Request.Path.Value!.Split('/'));
-        Requests.Enqueue(request);
-        var (status, body) = (404, "nothing is scripted");
-        if (path[1] is "arm" or "vault" && context.Request.Headers.Authorization != $"Bearer {path[1]}")
+        Requests.Enqueue($"{method} {path}");
+        if (_responses.TryGetValue($"{method} {path}", out var next))
         {
-            (status, body) = (401, "the token has another scope");
+            return next.Count > 1 && next.TryDequeue(out var first) ? first : next.Single();
         }
-        else if (_responses.TryGetValue(request, out var next))
+
+        if (path.Split('/') is not ["", "vault", "secrets", var name])
         {
-            (status, body) = next.Count > 1 && next.TryDequeue(out var first) ? first : next.Single();
+            return (404, "nothing is scripted");
         }
-        else if (path is ["", "vault", "secrets", var name])
+
+        if (method == HttpMethod.Put)
         {
-            if (HttpMethods.IsPut(context.Request.Method))
+            var secret = JsonNode.Parse(body)!;
+            Vault[name] = (string)secret["value"]!;
+            WrittenSecrets.Enqueue(secret);
+        }
+
+        return Vault.TryGetValue(name, out var value) ? (200, new JsonObject { ["value"] = value }.ToJsonString()) : (404, "");
+    }
+
+    private sealed class ScriptedHandler(HookHost host) : DelegatingHandler(new SocketsHttpHandler { UseProxy = false })
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            var address = request.RequestUri!;
+            if (address.IsLoopback)
             {
-                var secret = await JsonNode.ParseAsync(context.Request.Body, cancellationToken: context.RequestAborted);
-                Vault[name] = (string)secret!["value"]!;
-                WrittenSecrets.Enqueue(secret);
+                return await base.SendAsync(request, cancellationToken);
             }
 
-            (status, body) = Vault.TryGetValue(name, out var text) ? (200, new JsonObject { ["value"] = text }.ToJsonString()) : (404, "");
-        }
+            var service = address.Host switch
+            {
+                "arm.invalid" => "arm",
+                "own.vault.invalid" => "vault",
+                ClusterHost => null,
+                _ => throw new InvalidOperationException($"A hook called {address}."),
+            };
 
-        context.Response.StatusCode = status;
-        await context.Response.WriteAsync(body, context.RequestAborted);
+            // Key Vault's client learns the scope from this challenge.
+            if (service is not null && request.Headers.Authorization?.Parameter != $"https://{service}.invalid/.default")
+            {
+                var challenge = $"authorization=\"https://login.invalid/{Guid.Empty}\", resource=\"https://{service}.invalid\"";
+                return new(HttpStatusCode.Unauthorized) { Headers = { WwwAuthenticate = { new("Bearer", challenge) } } };
+            }
+
+            var sent = request.Content is null ? "" : await request.Content.ReadAsStringAsync(cancellationToken);
+            var path = (service is null ? "" : $"/{service}") + address.AbsolutePath.TrimEnd('/');
+            var (status, body) = host.Respond(request.Method, path, sent);
+            return status == NoResponse
+                ? throw new HttpRequestException(body)
+                : new((HttpStatusCode)status) { Content = new StringContent(body) };
+        }
     }
 }

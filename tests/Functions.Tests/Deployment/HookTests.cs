@@ -1,22 +1,22 @@
 using System.Text.Json.Nodes;
+using Baton.Deployment.Networks;
+using Baton.Deployment.Rollout;
+using Baton.Deployment.Settings;
 
 namespace Baton.Functions.Tests.Deployment;
 
-/// <summary>The scripts of <c>deploy/hooks</c>, against scripted responses of Azure and of a broken cluster.</summary>
-[RealTime("child processes")]
-[Tier(Tier.Gate)]
-public sealed class HookTests : IAsyncLifetime
+/// <summary>The hooks, against scripted responses of Azure and of a broken cluster.</summary>
+public sealed class HookTests : IDisposable
 {
     private const string ListKeys = "POST /arm/app/host/default/listkeys";
     private const string Refresh = "POST /arm/app/config/configreferences/appsettings/refresh";
     private const string Keys = """{"masterKey": "master==", "functionKeys": {"default": "function=="}}""";
     private const string ClientSecret = """a "secret" with \ and $HOME""";
 
-    private HookHost _host = null!;
+    private readonly HookHost _host = new();
 
-    public async Task InitializeAsync()
+    public HookTests()
     {
-        _host = await HookHost.StartAsync();
         _host.Variables["BATON_CONTROL_PLANE_ID"] = "/app";
         _host.Variables["BATON_NODES"] = "1";
         _host.Variables["BATON_OBSOLETE_ROLES"] = "/roles/1 /roles/2";
@@ -28,9 +28,9 @@ public sealed class HookTests : IAsyncLifetime
         _host.Script("GET /api/probes/p", (200, """{"parts": [{"passed": true}]}"""));
     }
 
-    public async Task DisposeAsync() => await _host.DisposeAsync();
+    public void Dispose() => _host.Dispose();
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task The_keys_reach_the_vault_although_the_host_starts_late()
     {
         _host.Script("GET /api/health", (503, ""), (200, "{}"));
@@ -46,7 +46,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Equal("", output);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task The_keys_have_the_content_type_and_the_expiry_that_a_landing_zone_requires()
     {
         _host.Variables["BATON_SECRET_EXPIRY_DAYS"] = "90";
@@ -55,7 +55,7 @@ public sealed class HookTests : IAsyncLifetime
 
         await _host.PassesAsync("control-plane", "postdeploy");
 
-        var limit = TestMachine.Time.GetUtcNow().AddDays(90).ToUnixTimeSeconds();
+        var limit = _host.Time.GetUtcNow().AddDays(90).ToUnixTimeSeconds();
         Assert.Equal(["text/plain", "text/plain"], _host.WrittenSecrets.Select(secret => (string?)secret["contentType"]));
         Assert.All(_host.WrittenSecrets, secret => Assert.InRange((long)secret["attributes"]!["exp"]!, limit - 86_400, limit));
 
@@ -63,7 +63,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Contains("set BATON_SECRET_EXPIRY_DAYS", await _host.FailsAsync("control-plane", "postdeploy"), StringComparison.Ordinal);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_held_node_keeps_its_roles()
     {
         _host.Variables["BATON_HELD_NODES"] = "1";
@@ -73,7 +73,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Empty(_host.Requests);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task The_probe_has_its_own_time_after_a_slow_start()
     {
         // The backoffs of the start add up to the timeout.
@@ -87,7 +87,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Equal(2, _host.Requests.Count(request => request == "POST /api/probes"));
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_new_name_for_the_function_key_creates_that_key()
     {
         _host.Variables["BATON_FUNCTION_KEY_NAME"] = "second";
@@ -101,7 +101,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Equal("new", _host.Vault["function-key"]);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_control_plane_that_does_not_start_fails_the_deployment()
     {
         _host.Script("GET /api/health", (503, "Storage is unavailable."));
@@ -111,7 +111,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Contains("/api/health returned 503 Storage is unavailable.", output, StringComparison.Ordinal);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_host_without_a_function_key_fails_the_deployment_and_leaves_the_vault_unchanged()
     {
         _host.Script("GET /api/health", (200, "{}"));
@@ -123,7 +123,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.DoesNotContain(_host.Requests, r => r.StartsWith("PUT /vault", StringComparison.Ordinal));
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_queue_function_that_does_not_run_stops_the_deployment_before_the_nodes()
     {
         _host.Script("GET /api/health", (200, "{}"));
@@ -135,11 +135,11 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Contains("urgent-failover did not handle the probe.", output, StringComparison.Ordinal);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_new_subscription_gets_the_provider_that_the_function_apps_subnet_needs()
     {
         const string Provider = $"{HookHost.Subscription}/providers/Microsoft.App";
-        _host.Only = "providers.sh";
+        _host.Only = nameof(AppProvider);
         _host.Script($"GET {Provider}", (200, """{"registrationState": "NotRegistered"}"""));
         _host.Script($"POST {Provider}/register", (403, "AuthorizationFailed"), (200, "{}"));
 
@@ -150,13 +150,13 @@ public sealed class HookTests : IAsyncLifetime
         await _host.PassesAsync(service: null, "preprovision");
     }
 
-    [Theory, Needs(Tool.Shell)]
+    [Theory]
     [InlineData("preprovision")]
     [InlineData("predeploy")]
     public async Task Settings_from_before_another_machines_provisioning_are_not_applied(string hook)
     {
         const string Last = $"GET {HookHost.Group}/providers/Microsoft.Resources/deployments/provisioning";
-        _host.Only = "settings.sh";
+        _host.Only = nameof(LastProvisioning);
         _host.Variables["BATON_PROVISIONING"] = "baton-a-1";
         _host.Script(Last, (404, ""), (503, ""), (200, """{"properties": {"outputs": {"name": {"value": "baton-a-2"}}}}"""));
 
@@ -168,7 +168,7 @@ public sealed class HookTests : IAsyncLifetime
         await _host.PassesAsync(service: null, hook);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_resource_lock_does_not_fail_the_deployment_but_another_refusal_does()
     {
         _host.Variables["BATON_HOOK_TIMEOUT"] = "0";
@@ -179,10 +179,10 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Contains("403 AuthorizationFailed", await _host.FailsAsync("node", "postdeploy"), StringComparison.Ordinal);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task Obsolete_roles_that_exist_are_deleted_after_the_rollout()
     {
-        await _host.ToolAsync("kubectl", """echo "$@" """);
+        _host.Tools["kubectl"] = arguments => new(0, arguments);
         _host.Script("GET /arm/roles/1", (200, "{}"));
         _host.Script("DELETE /arm/roles/1", (200, "{}"));
 
@@ -192,10 +192,11 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Equal(["GET /arm/roles/1", "DELETE /arm/roles/1", "GET /arm/roles/2"], _host.Requests);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_rollout_that_does_not_finish_fails_the_deployment_and_leaves_the_old_nodes_their_roles()
     {
-        await _host.ToolAsync("kubectl", """case "$*" in *rollout*) exit 1;; *) echo "node-0 InvalidImageName";; esac""");
+        _host.Tools["kubectl"] = arguments =>
+            arguments.Contains("rollout", StringComparison.Ordinal) ? new(1) : new(0, "node-0 InvalidImageName");
 
         var output = await _host.FailsAsync("node", "postdeploy");
 
@@ -203,7 +204,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Empty(_host.Requests);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_gateway_that_returns_another_message_fails_the_deployment()
     {
         _host.Vault["client-secret"] = "client";
@@ -217,9 +218,10 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Contains("c returned another message than was written", output, StringComparison.Ordinal);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task Without_the_client_secret_the_check_writes_only_with_a_token()
     {
+        _host.Only = nameof(DeploymentCheck);
         _host.Variables["BATON_ACCEPT_CLIENT_SECRET"] = "false";
         _host.Vault.Clear();
         _host.Vault["function-key"] = "key";
@@ -231,7 +233,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Contains("403 no superuser", await _host.FailsAsync(service: null, "postdeploy"), StringComparison.Ordinal);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_secondary_that_cannot_be_read_fails_the_deployment()
     {
         _host.Vault["client-secret"] = "client";

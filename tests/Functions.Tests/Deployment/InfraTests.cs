@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Deployment.Settings;
 using Baton.DevHost.Clusters;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -451,8 +452,8 @@ public sealed partial class InfraTests
         var refreshed = azd.Values
             .Where(v => azd.Main.Outputs.ContainsKey(v.Key) || !v.Key.StartsWith("BATON_", StringComparison.Ordinal))
             .ToDictionary(StringComparer.Ordinal);
-        await using var host = await HookHost.StartAsync();
-        (host.Only, host.Variables["BATON_PACKED_SETTINGS"]) = ("unpack.sh", refreshed["BATON_PACKED_SETTINGS"]);
+        using var host = new HookHost();
+        (host.Only, host.Variables["BATON_PACKED_SETTINGS"]) = (nameof(PackedSettings), refreshed["BATON_PACKED_SETTINGS"]);
         await host.PassesAsync(service: null, "preprovision");
         refreshed = refreshed.UnionBy(host.Variables, v => v.Key, StringComparer.Ordinal).ToDictionary(StringComparer.Ordinal);
         var given = (await GivenAsync("infra/main.parameters.json")).Concat(await GivenAsync("infra/gateway.parameters.json"));

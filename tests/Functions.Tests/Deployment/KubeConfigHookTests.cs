@@ -1,26 +1,27 @@
+using Baton.Deployment.Rollout;
+
 namespace Baton.Functions.Tests.Deployment;
 
-/// <summary><c>deploy/hooks/kube-config.sh</c>. A configuration here is a list of contexts, and the first is the current one.</summary>
-[RealTime("child processes")]
-public sealed class KubeConfigHookTests : IAsyncLifetime
+/// <summary><see cref="KubeConfig"/>. A configuration here is a list of contexts, and the first is the current one.</summary>
+public sealed class KubeConfigHookTests : IDisposable
 {
-    private HookHost _host = null!;
+    private readonly HookHost _host = new();
 
-    private string Folder => Path.Combine(_host.Variables["HOME"], ".kube");
+    private string Folder => Path.Combine(_host.Home, ".kube");
 
     private string Config => Path.Combine(Folder, "config");
 
-    public async Task InitializeAsync()
+    public KubeConfigHookTests()
     {
-        _host = await HookHost.StartAsync();
         _host.Variables["AZURE_AKS_CLUSTER_NAME"] = "aks-baton-b";
         Directory.CreateDirectory(Folder);
-        await _host.ToolAsync("kubectl", """if [ $2 = current-context ]; then head -1 "$KUBECONFIG"; else cat ~/.kube/config; fi""");
+        _host.Tools["kubectl"] = arguments => !File.Exists(Config) ? new(1)
+            : new(0, arguments == "config current-context" ? File.ReadLines(Config).First() : File.ReadAllText(Config));
     }
 
-    public async Task DisposeAsync() => await _host.DisposeAsync();
+    public void Dispose() => _host.Dispose();
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task With_KUBECONFIG_only_this_clusters_context_is_deployed_to()
     {
         _host.Variables["KUBECONFIG"] = Config;
@@ -34,7 +35,7 @@ public sealed class KubeConfigHookTests : IAsyncLifetime
         Assert.Equal("", await _host.PassesAsync("node", "predeploy"));
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task With_KUBECONFIG_a_first_provisioning_does_not_start()
     {
         _host.Variables["KUBECONFIG"] = Config;
@@ -43,17 +44,15 @@ public sealed class KubeConfigHookTests : IAsyncLifetime
         Assert.Contains("Unset KUBECONFIG.", await _host.FailsAsync(service: null, "preprovision"), StringComparison.Ordinal);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task Without_kubelogin_provisioning_does_not_start()
     {
-        // bash reads this file first. It hides the tool even on a machine that has it.
-        await _host.ToolAsync("profile", """command() { [ "$2" != kubelogin ] && builtin command "$@"; }""");
-        _host.Variables["BASH_ENV"] = Path.Combine(_host.Variables["HOME"], "profile");
+        _host.Tools.Remove("kubelogin");
 
         Assert.Contains("needs kubelogin.", await _host.FailsAsync(service: null, "preprovision"), StringComparison.Ordinal);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task Without_KUBECONFIG_each_configuration_with_other_contexts_is_saved_once()
     {
         foreach (var contexts in new[] { "work", "work", "aks-baton-a", "aks-baton-b\nhome" })

@@ -1,28 +1,27 @@
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Replication;
+using Baton.Deployment.Settings;
 
 namespace Baton.Functions.Tests.Deployment;
 
-/// <summary><c>deploy/hooks/pair.sh</c>, against the role that a running cluster reports.</summary>
-[RealTime("child processes")]
-public sealed class PairHookTests : IAsyncLifetime
+/// <summary><see cref="PairedSetting"/>, against the role that a running cluster reports.</summary>
+public sealed class PairHookTests : IDisposable
 {
     private const string Paired = "BATON_PAIRED";
     private const string Configuration = "GET /api/replicate-configuration";
 
-    private HookHost _host = null!;
+    private readonly HookHost _host = new();
 
-    public async Task InitializeAsync()
+    public PairHookTests()
     {
-        _host = await HookHost.StartAsync();
-        _host.Only = "pair.sh";
+        _host.Only = nameof(PairedSetting);
         _host.Vault["function-key"] = "key";
     }
 
-    public async Task DisposeAsync() => await _host.DisposeAsync();
+    public void Dispose() => _host.Dispose();
 
-    [Theory, Needs(Tool.Shell)]
+    [Theory]
     [InlineData("preprovision", ClusterRole.Primary, false)]
     [InlineData("preprovision", ClusterRole.Secondary, false)]
     [InlineData("preprovision", ClusterRole.Standalone, true)]
@@ -35,7 +34,7 @@ public sealed class PairHookTests : IAsyncLifetime
         Assert.Equal("true", _host.Variables[Paired]);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_second_cluster_is_paired_before_it_exists()
     {
         _host.Variables.Remove("BATON_CONTROL_PLANE_URL");
@@ -46,7 +45,7 @@ public sealed class PairHookTests : IAsyncLifetime
         Assert.Equal("true", _host.Variables[Paired]);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_single_cluster_stays_single_while_it_runs_and_when_it_is_rebuilt()
     {
         Runs(ClusterRole.Standalone);
@@ -57,7 +56,7 @@ public sealed class PairHookTests : IAsyncLifetime
         Assert.DoesNotContain(Paired, _host.Variables.Keys);
     }
 
-    [Theory, Needs(Tool.Shell)]
+    [Theory]
     [InlineData("true")]
     [InlineData("false")]
     public async Task The_setting_of_the_previous_release_is_kept_although_its_cluster_is_lost(string value)
@@ -70,7 +69,7 @@ public sealed class PairHookTests : IAsyncLifetime
         Assert.Equal(value, _host.Variables[Paired]);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task The_operators_choice_is_left_alone()
     {
         Runs(ClusterRole.Secondary);
@@ -82,7 +81,7 @@ public sealed class PairHookTests : IAsyncLifetime
         Assert.Equal(before, _host.Variables);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_control_plane_that_is_down_can_be_deployed_again_and_the_operator_hears_what_to_set()
     {
         _host.Script(Configuration, (503, ""));

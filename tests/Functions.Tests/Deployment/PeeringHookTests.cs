@@ -1,10 +1,10 @@
 using System.Text.Json;
+using Baton.Deployment.Networks;
 
 namespace Baton.Functions.Tests.Deployment;
 
-/// <summary><c>deploy/hooks/peering.sh</c>, in the second cluster's environment, which has been peered before.</summary>
-[RealTime("child processes")]
-public sealed class PeeringHookTests : IAsyncLifetime
+/// <summary><see cref="Peerings"/>, in the second cluster's environment, which has been peered before.</summary>
+public sealed class PeeringHookTests : IDisposable
 {
     private const string Peer = AzdEnvironment.PeerNetwork;
     private const string Peered = "BATON_PEERED_NETWORK_ID";
@@ -12,22 +12,21 @@ public sealed class PeeringHookTests : IAsyncLifetime
     private const string ReadOwn = "GET /arm/vnet-baton-own";
     private const string ReadPeer = $"GET /arm{Peer}";
 
-    private HookHost _host = null!;
+    private readonly HookHost _host = new();
 
     private IEnumerable<string> Deletions => _host.Requests.Where(r => r.StartsWith("DELETE", StringComparison.Ordinal));
 
-    public async Task InitializeAsync()
+    public PeeringHookTests()
     {
-        _host = await HookHost.StartAsync();
-        _host.Only = "peering.sh";
+        _host.Only = nameof(Peerings);
         _host.Variables["BATON_PEER_NETWORK_ID"] = _host.Variables[Peered] = Peer;
         _host.Variables[Witness] = "witness";
         _host.Script("DELETE /arm/peering", (202, ""));
     }
 
-    public async Task DisposeAsync() => await _host.DisposeAsync();
+    public void Dispose() => _host.Dispose();
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_connected_cluster_changes_nothing_and_does_not_call_the_other_region()
     {
         _host.HasResources("vnet-baton-own");
@@ -39,7 +38,7 @@ public sealed class PeeringHookTests : IAsyncLifetime
         Assert.Equal((Peer, "witness"), (_host.Variables[Peered], _host.Variables[Witness]));
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_rebuilt_second_cluster_waits_until_its_old_peering_is_deleted_and_connects_again()
     {
         _host.Script(ReadPeer, Network("/peering", "Disconnected", $"{HookHost.Group["/arm".Length..]}/providers/network"));
@@ -53,7 +52,7 @@ public sealed class PeeringHookTests : IAsyncLifetime
         Assert.NotEqual("witness", _host.Variables[Witness], StringComparer.Ordinal);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_rebuilt_first_cluster_is_peered_again_and_its_other_peerings_stay()
     {
         _host.HasResources("vnet-baton-own");
@@ -67,7 +66,7 @@ public sealed class PeeringHookTests : IAsyncLifetime
         Assert.Equal("witness", _host.Variables[Witness]);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task Without_the_first_cluster_the_second_is_provisioned_but_not_created()
     {
         Assert.Contains("Deploy the first cluster", await _host.FailsAsync(service: null, "preprovision"), StringComparison.Ordinal);

@@ -1,25 +1,25 @@
+using Baton.Deployment.Networks;
+
 namespace Baton.Functions.Tests.Deployment;
 
-/// <summary><c>deploy/hooks/private-network.sh</c>, against the responses of public addresses and of private endpoints.</summary>
-[RealTime("child processes")]
-public sealed class PrivateNetworkHookTests : IAsyncLifetime
+/// <summary><see cref="PrivateNetwork"/>, against the responses of public addresses and of private endpoints.</summary>
+public sealed class PrivateNetworkHookTests : IDisposable
 {
     private const string ReadSecret = "GET /vault/secrets/client-secret";
     private const string Outside = "this machine is outside the cluster's network";
 
-    private HookHost _host = null!;
+    private readonly HookHost _host = new();
 
-    public async Task InitializeAsync()
+    public PrivateNetworkHookTests()
     {
-        _host = await HookHost.StartAsync();
-        _host.Only = "private-network.sh";
+        _host.Only = nameof(PrivateNetwork);
         _host.Variables["BATON_PRIVATE_NETWORK"] = "true";
         _host.Vault["client-secret"] = "never printed";
     }
 
-    public async Task DisposeAsync() => await _host.DisposeAsync();
+    public void Dispose() => _host.Dispose();
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_public_cluster_is_not_checked()
     {
         _host.Variables.Remove("BATON_PRIVATE_NETWORK");
@@ -28,7 +28,7 @@ public sealed class PrivateNetworkHookTests : IAsyncLifetime
         Assert.Empty(_host.Requests);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task Inside_the_network_a_role_that_does_not_apply_yet_and_an_empty_app_pass()
     {
         _host.Script(ReadSecret, Forbidden("ForbiddenByRbac"));
@@ -37,7 +37,7 @@ public sealed class PrivateNetworkHookTests : IAsyncLifetime
         Assert.Equal("", await _host.PassesAsync(service: null, "predeploy"));
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task The_vaults_public_address_stops_a_deployment_but_not_a_provisioning()
     {
         _host.Script(ReadSecret, Forbidden("ForbiddenByConnection"));
@@ -46,7 +46,7 @@ public sealed class PrivateNetworkHookTests : IAsyncLifetime
         Assert.Contains(Outside, await _host.PassesAsync(service: null, "preprovision"), StringComparison.Ordinal);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task The_function_apps_public_address_stops_a_deployment()
     {
         _host.Script("GET /api/health", (403, "Ip Forbidden"));
@@ -57,15 +57,15 @@ public sealed class PrivateNetworkHookTests : IAsyncLifetime
         Assert.DoesNotContain(_host.Vault["client-secret"], output, StringComparison.Ordinal);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task An_endpoint_without_a_route_stops_a_deployment()
     {
-        await _host.ToolAsync("curl", "cat >/dev/null; echo 'curl: (28) Connection timed out'; exit 28");
+        _host.Script(ReadSecret, (HookHost.NoResponse, "Connection timed out"));
 
         Assert.Contains("Connection timed out", await _host.FailsAsync(service: null, "predeploy"), StringComparison.Ordinal);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task The_first_provisioning_says_how_it_will_end()
     {
         _host.Variables.Remove("BATON_KEY_VAULT_URL");

@@ -2,30 +2,29 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
+using Baton.Deployment.Rollout;
 
 namespace Baton.Functions.Tests.Deployment;
 
-/// <summary><c>deploy/hooks/release.sh</c>, against the versions that a running cluster reports.</summary>
-[RealTime("child processes")]
-public sealed class ReleaseHookTests : IAsyncLifetime
+/// <summary><see cref="RunningRelease"/>, against the versions that a running cluster reports.</summary>
+public sealed class ReleaseHookTests : IDisposable
 {
     private const string Topology = "GET /api/topology";
     private const string Health = "GET /health";
 
     private static readonly string Previous = $"0.{Releases.Previous:D}.0";
 
-    private HookHost _host = null!;
+    private readonly HookHost _host = new();
 
-    public async Task InitializeAsync()
+    public ReleaseHookTests()
     {
-        _host = await HookHost.StartAsync();
-        _host.Only = "release.sh";
+        _host.Only = nameof(RunningRelease);
         _host.Vault["function-key"] = "never printed";
     }
 
-    public async Task DisposeAsync() => await _host.DisposeAsync();
+    public void Dispose() => _host.Dispose();
 
-    [Theory, Needs(Tool.Shell)]
+    [Theory]
     [InlineData("0.10.0", "0.9.0", "0.10.0", "but node node-0 runs 0.9.0.")]
     [InlineData("0.9.0", "0.10.0", "0.10.0", "but the control plane runs 0.9.0.")]
     [InlineData("0.11.0", "0.11.0", "0.4.0", "but the gateway runs 0.4.0.")]
@@ -46,7 +45,7 @@ public sealed class ReleaseHookTests : IAsyncLifetime
         Assert.All(_host.Requests, request => Assert.StartsWith("GET ", request, StringComparison.Ordinal));
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task The_previous_release_passes_beside_this_one_and_without_a_gateway()
     {
         Runs(ProgramVersion.Number, Previous, Previous, silence: TimeSpan.Zero);
@@ -56,7 +55,7 @@ public sealed class ReleaseHookTests : IAsyncLifetime
         Assert.Equal("", await _host.PassesAsync(service: null, "predeploy"));
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task An_old_cluster_whose_nodes_are_stopped_passes()
     {
         Runs("0.4.0", "0.4.0", "0.4.0", silence: TimeSpan.FromMinutes(2));
@@ -64,7 +63,38 @@ public sealed class ReleaseHookTests : IAsyncLifetime
         Assert.Equal("", await _host.PassesAsync(service: null, "preprovision"));
     }
 
-    [Fact, Needs(Tool.Shell)]
+    // Berlin or Sydney has daylight saving time on every day of the year. Tests in virtual time run one at a time, so no other sees TZ.
+    [Theory, Needs(Tool.Unix)]
+    [InlineData("Europe/Berlin")]
+    [InlineData("Australia/Sydney")]
+    [InlineData("America/Los_Angeles")]
+    public async Task Running_and_stopped_nodes_are_told_apart_in_every_time_zone(string zone)
+    {
+        var before = Environment.GetEnvironmentVariable("TZ");
+        try
+        {
+            UseZone(zone);
+            Assert.NotEqual(TimeSpan.Zero, TimeZoneInfo.Local.BaseUtcOffset);
+
+            Runs("0.8.0", "0.8.0", "0.8.0", silence: TimeSpan.FromSeconds(2));
+            Assert.Contains("runs 0.8.0", await _host.FailsAsync(service: null, "preprovision"), StringComparison.Ordinal);
+
+            Runs("0.8.0", "0.8.0", "0.8.0", silence: TimeSpan.FromMinutes(10));
+            Assert.Equal("", await _host.PassesAsync(service: null, "preprovision"));
+        }
+        finally
+        {
+            UseZone(before);
+        }
+
+        static void UseZone(string? name)
+        {
+            Environment.SetEnvironmentVariable("TZ", name);
+            TimeZoneInfo.ClearCachedData();
+        }
+    }
+
+    [Fact]
     public async Task A_new_cluster_passes()
     {
         _host.Vault.Clear();
@@ -74,7 +104,7 @@ public sealed class ReleaseHookTests : IAsyncLifetime
         Assert.Equal("", await _host.PassesAsync(service: null, "preprovision"));
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_control_plane_that_is_down_can_be_deployed_again()
     {
         _host.Script(Topology, (503, ""));
@@ -84,7 +114,7 @@ public sealed class ReleaseHookTests : IAsyncLifetime
 
     private void Runs(string? controlPlane, string? node, string? gateway, TimeSpan silence)
     {
-        var heartbeat = TestMachine.Time.GetUtcNow() - silence;
+        var heartbeat = _host.Time.GetUtcNow() - silence;
         var member = new NodeView("node-0", new Uri("http://node-0.test"), 1, Failed: false, null, 1, heartbeat, ProgramVersion: node);
         var topology = new TopologyView("a", 1, ClusterRole.Standalone, [member], []) { ProgramVersion = controlPlane };
         _host.Script(Topology, (200, JsonSerializer.Serialize(topology, BatonJson.Options)));

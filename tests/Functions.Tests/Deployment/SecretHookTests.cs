@@ -1,12 +1,12 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Baton.Deployment.Certificates;
+using Baton.Deployment.Secrets;
 
 namespace Baton.Functions.Tests.Deployment;
 
-/// <summary><c>deploy/hooks/secrets.sh</c> never gives a cluster that exists a new secret or CA, nor an outdated one.</summary>
-[RealTime("child processes")]
-[Tier(Tier.Gate)]
-public sealed class SecretHookTests : IAsyncLifetime
+/// <summary><see cref="ClusterSecrets"/> never gives a cluster that exists a new secret or CA, nor an outdated one.</summary>
+public sealed class SecretHookTests : IDisposable
 {
     private const string Client = "BATON_CURRENT_CLIENT_SECRET";
     private const string Alternate = "BATON_ALTERNATE_CLIENT_SECRET";
@@ -19,19 +19,15 @@ public sealed class SecretHookTests : IAsyncLifetime
 
     private static readonly string[] Kinds = ["cluster", "replication", "client", "gateway"];
 
-    private HookHost _host = null!;
+    private readonly HookHost _host = new();
 
     private IEnumerable<string?> Secrets => Kinds.Select(kind => _host.Variables.GetValueOrDefault(Variable(kind)));
 
-    public async Task InitializeAsync()
-    {
-        _host = await HookHost.StartAsync();
-        _host.Only = "secrets.sh";
-    }
+    public SecretHookTests() => _host.Only = nameof(ClusterSecrets);
 
-    public async Task DisposeAsync() => await _host.DisposeAsync();
+    public void Dispose() => _host.Dispose();
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_new_cluster_gets_four_secrets_which_a_retry_keeps_although_the_vault_is_still_closed()
     {
         await PassesAsync();
@@ -44,7 +40,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(generated, Secrets, StringComparer.Ordinal);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_first_provisioning_that_failed_elsewhere_keeps_the_secrets_that_it_wrote()
     {
         HasVault();
@@ -56,7 +52,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.All(Secrets, Assert.NotNull);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_refreshed_environment_gets_the_vaults_secrets_and_issues_a_certificate_from_the_same_CA()
     {
         var (ca, key) = await NewCaAsync();
@@ -70,7 +66,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.NotEmpty(_host.Variables["BATON_TLS_NODE_CERTIFICATE"]);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task An_environment_that_lacks_the_clusters_settings_or_id_is_stopped()
     {
         HasCluster();
@@ -81,7 +77,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         await StopsAsync("Run: azd env refresh");
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_failed_check_for_existence_generates_nothing()
     {
         foreach (var response in new[] { (403, "AuthorizationFailed"), (404, "SubscriptionNotFound"), (503, "") })
@@ -96,7 +92,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         await StopsAsync("azd env set AZURE_SUBSCRIPTION_ID");
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_cluster_on_the_second_page_of_the_resources_is_found()
     {
         HasCluster();
@@ -110,7 +106,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(Old, _host.Variables[Client]);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_secret_that_cannot_be_read_or_is_gone_is_not_generated()
     {
         HasCluster();
@@ -124,7 +120,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         await StopsAsync("Recover");
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task The_gateways_secret_is_generated_only_for_a_cluster_that_never_had_one()
     {
         HasCluster();
@@ -142,13 +138,13 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.NotEmpty(_host.Variables[Variable("gateway")]);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task Secrets_in_azds_configuration_carry_over_unchecked_only_from_outside_a_private_network()
     {
         HasCluster();
         _host.Variables.Remove("BATON_NODE_POOL");
         _host.Script("GET /vault/secrets/cluster-secret", (403, "ForbiddenByConnection"));
-        await _host.ConfigureAsync(new(Kinds.Select(kind => KeyValuePair.Create($"{kind}Secret", (JsonNode?)Stored(kind)))));
+        _host.Configure(new(Kinds.Select(kind => KeyValuePair.Create($"{kind}Secret", (JsonNode?)Stored(kind)))));
         await StopsAsync("may be outdated");
 
         _host.Variables["BATON_PRIVATE_NETWORK"] = "true";
@@ -157,10 +153,10 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(Kinds.Select(Stored), Secrets, StringComparer.Ordinal);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task The_configuration_still_shares_and_rotates_a_secret_but_never_overrides_the_vault_otherwise()
     {
-        await _host.ConfigureAsync(new() { ["clientSecret"] = New });
+        _host.Configure(new() { ["clientSecret"] = New });
         await PassesAsync();
         Assert.Equal(New, _host.Variables[Client]);
 
@@ -174,7 +170,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(New, _host.Variables[Client]);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task Each_step_of_a_rotation_passes()
     {
         HasCluster();
@@ -189,7 +185,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         }
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_copy_from_before_a_rotation_neither_ends_nor_reverts_it()
     {
         HasCluster();
@@ -204,7 +200,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(New, _host.Variables[Client]);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_secret_that_the_template_cannot_take_is_refused()
     {
         foreach (var value in new[] { "short-value", "a \"quoted\" secret-value" })
@@ -214,7 +210,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         }
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_clusters_CA_is_replaced_only_while_it_stays_trusted()
     {
         var (old, next) = (await NewCaAsync(), await NewCaAsync());
@@ -230,7 +226,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         await PassesAsync();
     }
 
-    [Theory, Needs(Tool.Shell)]
+    [Theory]
     [InlineData(Old, New, New, "")]
     [InlineData(New, Old, New, "")]
     [InlineData(Old, "", Old, New)]
@@ -249,7 +245,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal((current, alternate), (_host.Variables[Client], _host.Variables[Alternate]));
     }
 
-    [Theory, Needs(Tool.Shell)]
+    [Theory]
     [InlineData(-5, 1)]
     [InlineData(-5, 9)]
     [InlineData(-1, 1)]
@@ -268,7 +264,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(own.Pem, _host.Variables[Kafka]);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_renewed_Kafka_certificate_is_provisioned_once_and_then_yields_to_the_vault()
     {
         using var stored = new NewCertificate("kafka", fromDay: -3);
@@ -284,7 +280,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal("", _host.Variables[Kafka]);
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_Kafka_certificate_is_not_provisioned_unchecked_from_outside_a_private_network()
     {
         HasCluster();
@@ -295,7 +291,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         await StopsAsync($"{Kafka} may be outdated");
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task The_nodes_keep_a_certificate_that_another_machine_has_renewed()
     {
         using var own = new NewCertificate("node");
@@ -316,8 +312,8 @@ public sealed class SecretHookTests : IAsyncLifetime
 
     private static async Task<(string Certificate, string Key)> NewCaAsync()
     {
-        await using var other = await HookHost.StartAsync();
-        other.Only = "certificates.sh";
+        using var other = new HookHost();
+        other.Only = nameof(NodeCertificate);
         await other.PassesAsync(service: null, "preprovision");
         return (other.Variables[Ca], other.Variables[CaKey]);
     }
@@ -352,7 +348,7 @@ public sealed class SecretHookTests : IAsyncLifetime
     {
         _host.Only = null;
         await _host.PassesAsync(service: null, "postprovision");
-        _host.Only = "secrets.sh";
+        _host.Only = nameof(ClusterSecrets);
     }
 
     private async Task StopsAsync(string advice)

@@ -1,21 +1,21 @@
 using System.Text.Json;
+using Baton.Deployment.Networks;
+using Baton.Deployment.Settings;
 
 namespace Baton.Functions.Tests.Deployment;
 
-/// <summary><c>unpack.sh</c>, <c>values.sh</c> and <c>existing.sh</c> of <c>deploy/hooks</c>.</summary>
-[RealTime("child processes")]
-[Tier(Tier.Gate)]
+/// <summary><see cref="PackedSettings"/>, <see cref="SettingValues"/> and <see cref="TeamResources"/>.</summary>
 public sealed class SettingsHookTests
 {
-    [Theory, Needs(Tool.Shell)]
+    [Theory]
     [InlineData("preprovision")]
     [InlineData("predeploy")]
     [InlineData("predown")]
     public async Task A_node_that_another_machine_holds_back_is_released_only_on_purpose(string hook)
     {
-        await using var host = await HookHost.StartAsync();
+        using var host = new HookHost();
         var variables = host.Variables;
-        (host.Only, variables["BATON_PACKED_SETTINGS"], variables["BATON_TAGS"]) = ("unpack.sh", Packed("0"), "owner=me");
+        (host.Only, variables["BATON_PACKED_SETTINGS"], variables["BATON_TAGS"]) = (nameof(PackedSettings), Packed("0"), "owner=me");
         await host.PassesAsync(service: null, hook);
 
         variables["BATON_PACKED_SETTINGS"] = Packed("1");
@@ -30,7 +30,7 @@ public sealed class SettingsHookTests
             JsonSerializer.SerializeToUtf8Bytes(new { settings = new { BATON_HELD_NODES = held, BATON_TAGS = "" } }));
     }
 
-    [Theory, Needs(Tool.Shell)]
+    [Theory]
     [InlineData("BATON_TAGS", """{"owner": "Kim"}""", "name=value")]
     [InlineData("BATON_ALERT_EMAIL", "a@example.com;b@example.com", "separated by commas")]
     [InlineData("BATON_ALERT_ACTION_GROUP_ID", "on-call", "resource id")]
@@ -60,7 +60,12 @@ public sealed class SettingsHookTests
     [InlineData("BATON_GATEWAY_SUBNET_ID", $"{TeamNetwork.Id}/subnets/shared", "which Container Apps reserves")]
     [InlineData("BATON_CONTROL_PLANE_SUBNET_ID", $"{TeamNetwork.Id}/subnets/with_underscore", "an underscore in its name")]
     [InlineData("BATON_KAFKA_HOST", "a.example.com:9092", "without scheme or port")]
-    [InlineData("BATON_KAFKA_HOST", "", "BATON_KAFKA_PAIR_HOST is pair.example.com, but")]
+    [InlineData("BATON_KAFKA_HOST", "a..example.com", "Give a DNS name")]
+    [InlineData("BATON_KAFKA", "yes", "Give true to open")]
+    [InlineData("BATON_KAFKA", "false", "BATON_KAFKA_HOST is a.example.com, but")]
+    [InlineData("BATON_SIZE", "small", "standard or trial")]
+    [InlineData("BATON_SERVICE_BUS_EXTENSION", "latest", "a package's version")]
+    [InlineData("BATON_HOOK_TIMEOUT", "10m", "Give seconds")]
     [InlineData("BATON_KAFKA_PAIR_HOST", "https://pair.example.com", "without scheme or port")]
     [InlineData("BATON_KAFKA_PAIR_HOST", "A.example.com", "Give the pair another name")]
     [InlineData("BATON_PAIRED", "yes", "Give true if this cluster")]
@@ -69,7 +74,7 @@ public sealed class SettingsHookTests
     [InlineData("AZURE_LOCATION", "westus2", "eastus")]
     public async Task A_bad_value_is_named_before_anything_is_changed(string setting, string value, string advice)
     {
-        await using var host = await InTeamNetworkAsync();
+        using var host = await InTeamNetworkAsync();
         (host.Variables["AZURE_AKS_CLUSTER_NAME"], host.Variables["BATON_HELD_NODES"]) = ("aks", "1");
         (host.Variables["BATON_KAFKA_HOST"], host.Variables["BATON_KAFKA_PAIR_HOST"]) = ("a.example.com", "pair.example.com");
         host.Variables[setting] = value;
@@ -80,19 +85,20 @@ public sealed class SettingsHookTests
         Assert.All(host.Requests, request => Assert.StartsWith("GET ", request, StringComparison.Ordinal));
     }
 
-    [Theory, Needs(Tool.Shell)]
+    [Theory]
     [InlineData("BATON_SERVICE_CIDR", "172.28.0.0/15")]
     [InlineData("BATON_SERVICE_CIDR", "192.0.3.0/24")]
+    [InlineData("BATON_SERVICE_CIDR", "192.168.9.0/16")]
     [InlineData("BATON_GATEWAY_SUBNET_ID", $"{TeamNetwork.Id}/subnets/with_underscore")]
     public async Task A_value_that_only_resembles_a_bad_one_passes(string setting, string value)
     {
-        await using var host = await InTeamNetworkAsync();
-        (host.Only, host.Variables[setting]) = ("existing.sh", value);
+        using var host = await InTeamNetworkAsync();
+        (host.Only, host.Variables[setting]) = (nameof(TeamResources), value);
 
         await host.PassesAsync(service: null, "preprovision");
     }
 
-    [Theory, Needs(Tool.Shell)]
+    [Theory]
     [InlineData("BATON_PEER_NETWORK_ID")]
     [InlineData("BATON_WITNESS_ID")]
     [InlineData("BATON_ALERT_ACTION_GROUP_ID")]
@@ -103,7 +109,7 @@ public sealed class SettingsHookTests
     [InlineData("BATON_ENDPOINT_SUBNET_ID")]
     public async Task An_id_that_Git_Bash_has_turned_into_a_path_is_refused_with_the_remedy(string setting)
     {
-        await using var host = await HookHost.StartAsync();
+        using var host = new HookHost();
         host.Variables[setting] = $"C:/Program Files/Git{TeamNetwork.Id}";
 
         var output = await host.FailsAsync(service: null, "preprovision");
@@ -113,28 +119,9 @@ public sealed class SettingsHookTests
         Assert.Empty(host.Requests);
     }
 
-    [Theory, Needs(Tool.Shell)]
-    [InlineData("settings.sh", "curl", "files: converted, variables: *")]
-    [InlineData("certificates.sh", "openssl", "files: converted")]
-    public async Task Under_Git_Bash_a_hooks_tools_get_Windows_paths_of_files_but_unchanged_ids(string hook, string tool, string expected)
-    {
-        await using var host = await HookHost.StartAsync();
-        host.Only = hook;
-        host.Variables["MSYS_NO_PATHCONV"] = "1";
-        host.Variables["MSYS2_ARG_CONV_EXCL"] = "*";
-        await host.ToolAsync(tool, """
-            echo "files: ${MSYS_NO_PATHCONV-}${MSYS2_ARG_CONV_EXCL-converted}, variables: ${MSYS2_ENV_CONV_EXCL-}" >&2
-            exit 1
-            """);
-
-        var output = await host.FailsAsync(service: null, "preprovision");
-
-        Assert.Contains(expected, output, StringComparison.Ordinal);
-    }
-
     private static async Task<HookHost> InTeamNetworkAsync()
     {
-        var host = await HookHost.StartAsync();
+        var host = new HookHost();
         await TeamNetwork.AddToAsync(host);
         foreach (var (name, value) in TeamNetwork.Settings)
         {

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Baton.Deployment.Settings;
 
 namespace Baton.Functions.Tests.Deployment;
 
@@ -28,11 +29,11 @@ public sealed partial class TextHookTests
         return hooks;
     }
 
-    [Theory, Needs(Tool.Shell), MemberData(nameof(Hooks))]
+    [Theory, MemberData(nameof(Hooks))]
     public async Task Every_variable_that_azd_substitutes_is_checked(string project, string hook, string text)
     {
-        await using var host = await HookHost.StartAsync();
-        (host.Project, host.Only) = (AzdProject.In(project), "text.sh");
+        using var host = new HookHost();
+        (host.Project, host.Only) = (AzdProject.In(project), nameof(TemplateText));
         var files = project.Length > 0 ? Files(project, "*.parameters.json")
             : Files("infra", "*.parameters.json").Concat(Files("deploy/aks", "*.tmpl.yaml"));
         var names = files.SelectMany(file => Variable().Matches(File.ReadAllText(file))).Select(match => match.Groups["name"].Value)
@@ -45,12 +46,12 @@ public sealed partial class TextHookTests
         Assert.All(names, name => Assert.Contains($"{name} is ", output, StringComparison.Ordinal));
     }
 
-    [Fact, Needs(Tool.Shell, Tool.Bicep)]
+    [Fact, Needs(Tool.Bicep)]
     public async Task A_refusal_shows_the_value_unless_it_is_a_secure_parameter()
     {
         var declared = (await AzdEnvironment.Plain.Value).Main.Parameters;
-        await using var host = await HookHost.StartAsync();
-        (host.Only, host.Variables["BATON_OIDC_SCOPES"]) = ("text.sh", "\"Kafka\"");
+        using var host = new HookHost();
+        (host.Only, host.Variables["BATON_OIDC_SCOPES"]) = (nameof(TemplateText), "\"Kafka\"");
         foreach (var (_, given) in (await ParametersAsync()).Where(p => (string?)declared[p.Key]!["type"] == "securestring"))
         {
             host.Variables[Variable().Match((string)given!["value"]!).Groups["name"].Value] = "confidential\n";
@@ -63,13 +64,13 @@ public sealed partial class TextHookTests
         Assert.DoesNotContain("confidential", output, StringComparison.Ordinal);
     }
 
-    [Theory, Needs(Tool.Shell)]
+    [Theory]
     [InlineData("""a"b\n\u0041 $HOME & 'ü' \""")]
     [InlineData("akvs://subscription/vault/secret")]
     [InlineData("")]
     public async Task The_registrys_password_reaches_the_template_as_it_is(string password)
     {
-        await using var host = await HookHost.StartAsync();
+        using var host = new HookHost();
         host.Variables[Password] = "earlier";
         await host.PassesAsync(service: null, "preprovision");
         (host.Variables[Password], host.Variables["BATON_TAGS"]) = (password, "owner=Müller & Söhne's");
@@ -80,10 +81,10 @@ public sealed partial class TextHookTests
         Assert.Equal(password, (string?)JsonNode.Parse($"\"{AzdEnvironment.Fill(text, host.Variables)}\""));
     }
 
-    [Fact, Needs(Tool.Shell)]
+    [Fact]
     public async Task A_password_with_a_line_break_is_refused()
     {
-        await using var host = await HookHost.StartAsync();
+        using var host = new HookHost();
         host.Variables[Password] = "confidential\n";
 
         var output = await host.FailsAsync(service: null, "preprovision");

@@ -2,6 +2,7 @@ using System.Text;
 using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Queues;
+using Baton.Deployment.Rollout;
 using Baton.Functions.Hosting;
 using Baton.Functions.Monitoring;
 using Baton.Functions.Tests.Deployment;
@@ -108,11 +109,11 @@ public sealed class ProbeTests(ModelAccounts storage) : IClassFixture<ModelAccou
         Assert.DoesNotContain("durable", response.Problem.Detail, StringComparison.Ordinal);
     }
 
-    [Fact, Needs(Tool.Shell)]
-    [RealTime("The check is a shell script")]
+    [Fact]
     public async Task The_deployment_check_fails_with_exactly_the_part_that_does_not_run()
     {
-        await using var host = await HookHost.StartAsync();
+        using var host = new HookHost();
+        host.Only = nameof(DeploymentCheck);
         host.Variables["BATON_NODES"] = "1";
         (host.Vault["client-secret"], host.Vault["function-key"]) = ("client", "function");
         host.Script("POST /metadata/commands", (409, """{"code": "ReplicateViolation"}"""));

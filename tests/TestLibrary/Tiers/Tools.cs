@@ -17,7 +17,6 @@ public enum Tool
     NewPicture,
     Promtool,
     PublishedApp,
-    Shell,
     Tmpfs,
     Unix,
 }
@@ -35,7 +34,6 @@ internal static class Tools
     public const string Kcat = "/usr/bin/kcat", Python = "/usr/bin/python3";
 
     private static readonly string[] ChromiumPrograms = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
-    private static readonly string[] ShellPrograms = ["bash", "curl", "jq", "openssl"];
     private static readonly string[] KubernetesPrograms =
         ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"];
 
@@ -74,8 +72,6 @@ internal static class Tools
         Tool.NewPicture when Variable("BATON_PICTURE") is null => "BATON_PICTURE=new replaces the manual's picture.",
         Tool.Promtool when Promtool is null => "There is no promtool on the PATH. Install Prometheus, or give its path in BATON_PROMTOOL.",
         Tool.PublishedApp when PublishedApp is null => "Install Core Tools, and give the published function app in BATON_PUBLISHED_APP.",
-        Tool.Shell when OperatingSystem.IsWindows() => "The hooks' tests replace azd and kubectl by Unix scripts.",
-        Tool.Shell when ShellPrograms.Any(program => OnPath(program) is null) => $"The hooks need {string.Join(", ", ShellPrograms)}.",
         Tool.Tmpfs => SmallFileSystem.SkipReason,
         Tool.Unix when OperatingSystem.IsWindows() => "It needs Unix for signals, sh, file modes, symbolic links or moving open files.",
         _ => null,

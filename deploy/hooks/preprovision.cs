@@ -1,0 +1,6 @@
+#:project ../../src/Deployment/Deployment.csproj
+#:property PublishAot=false
+
+using Baton.Deployment.Hooks;
+
+return await Hook.RunAsync(HookEvent.Preprovision);

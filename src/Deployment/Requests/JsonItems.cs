@@ -1,0 +1,9 @@
+using System.Text.Json.Nodes;
+
+namespace Baton.Deployment.Requests;
+
+internal static class JsonItems
+{
+    /// <summary>The items of an array. Azure omits empty ones.</summary>
+    public static IEnumerable<JsonNode> Items(this JsonNode? node) => (node as JsonArray ?? []).OfType<JsonNode>();
+}
