@@ -545,14 +545,13 @@ public sealed partial class InfraTests
         Assert.Equal("25", (await DeployedProgram.GatewayAsync(await AzdEnvironment.Changed.Value)).Environment["Kafka__BrokerIds"]);
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
-    public async Task Without_a_name_for_Kafka_clients_there_is_no_port_and_no_secret_for_them()
+    public async Task A_new_cluster_has_a_Kafka_port_and_only_a_users_certificate_is_provisioned()
     {
         var gateway = Gateway(await (await AzdEnvironment.Plain.Value).GatewayAsync());
         var secret = (await MainAsync()).Resources("Microsoft.KeyVault/vaults/secrets")
             .Single(s => ((string)s["name"]!).EndsWith("/kafka-certificate", StringComparison.Ordinal));
 
-        Assert.DoesNotContain("kafka", gateway.ToJsonString(), StringComparison.OrdinalIgnoreCase);
-        Assert.Null(gateway["properties"]!["configuration"]!["ingress"]!["additionalPortMappings"]);
+        Assert.NotNull(gateway["properties"]!["configuration"]!["ingress"]!["additionalPortMappings"]);
         Assert.Equal("[not(empty(parameters('kafkaCertificate')))]", (string?)secret["condition"]);
     }
 
