@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Deployment.Settings;
 using Baton.DevHost.Clusters;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -451,8 +452,8 @@ public sealed partial class InfraTests
         var refreshed = azd.Values
             .Where(v => azd.Main.Outputs.ContainsKey(v.Key) || !v.Key.StartsWith("BATON_", StringComparison.Ordinal))
             .ToDictionary(StringComparer.Ordinal);
-        await using var host = await HookHost.StartAsync();
-        (host.Only, host.Variables["BATON_PACKED_SETTINGS"]) = ("unpack.sh", refreshed["BATON_PACKED_SETTINGS"]);
+        using var host = new HookHost();
+        (host.Only, host.Variables["BATON_PACKED_SETTINGS"]) = (nameof(PackedSettings), refreshed["BATON_PACKED_SETTINGS"]);
         await host.PassesAsync(service: null, "preprovision");
         refreshed = refreshed.UnionBy(host.Variables, v => v.Key, StringComparer.Ordinal).ToDictionary(StringComparer.Ordinal);
         var given = (await GivenAsync("infra/main.parameters.json")).Concat(await GivenAsync("infra/gateway.parameters.json"));
@@ -544,14 +545,13 @@ public sealed partial class InfraTests
         Assert.Equal("25", (await DeployedProgram.GatewayAsync(await AzdEnvironment.Changed.Value)).Environment["Kafka__BrokerIds"]);
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
-    public async Task Without_a_name_for_Kafka_clients_there_is_no_port_and_no_secret_for_them()
+    public async Task A_new_cluster_has_a_Kafka_port_and_only_a_users_certificate_is_provisioned()
     {
         var gateway = Gateway(await (await AzdEnvironment.Plain.Value).GatewayAsync());
         var secret = (await MainAsync()).Resources("Microsoft.KeyVault/vaults/secrets")
             .Single(s => ((string)s["name"]!).EndsWith("/kafka-certificate", StringComparison.Ordinal));
 
-        Assert.DoesNotContain("kafka", gateway.ToJsonString(), StringComparison.OrdinalIgnoreCase);
-        Assert.Null(gateway["properties"]!["configuration"]!["ingress"]!["additionalPortMappings"]);
+        Assert.NotNull(gateway["properties"]!["configuration"]!["ingress"]!["additionalPortMappings"]);
         Assert.Equal("[not(empty(parameters('kafkaCertificate')))]", (string?)secret["condition"]);
     }
 
