@@ -546,7 +546,7 @@ func assignmentId(scope string, identityId string, role string) string =>
 var functionKeyId = '${keyVault.id}/secrets/function-key'
 var secretsUserId = subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roles['Key Vault Secrets User'])
 
-// What earlier templates assigned, and is no longer needed. deploy/hooks/nodes.sh deletes it.
+// What earlier templates assigned, and is no longer needed. The hooks' NodeRollout deletes it.
 output obsoleteRoles string[] = [
   assignmentId(storage.id, programIdentities[0].id, roles['Storage Blob Data Contributor'])
   assignmentId(storage.id, programIdentities[0].id, roles['Storage Table Data Contributor'])

@@ -76,7 +76,7 @@ param nodePool string
 @description('When AKS upgrades the machines. With auto it is Thursday, and Tuesday for the second cluster of a pair.')
 param maintenanceDay string
 
-// Only for the outputs: gateway.bicep and deploy/hooks/control-plane.sh use these three.
+// Only for the outputs: gateway.bicep and the hooks' ControlPlaneStart use these three.
 param gateways string = ''
 param gatewayCores string
 param functionKeyName string
@@ -146,7 +146,7 @@ param purgeProtection string
 @description('Days after which the vault marks a secret as expired, or 0 for never. An expired secret can still be read.')
 param expiryDays string
 
-@description('This and the next three are subnets of an existing network, which deploy/hooks/existing.sh checks. Empty creates a network.')
+@description('This and the next three are subnets of an existing network, which the hooks' TeamSubnets checks. Empty creates a network.')
 param nodeSubnetId string = ''
 param gatewaySubnetId string = ''
 param controlPlaneSubnetId string = ''
@@ -192,7 +192,7 @@ param schemaRegistryUser string = ''
 @description('The password of that user. Empty keeps the one in the Key Vault.')
 param schemaRegistryPassword string = ''
 
-// From deploy/hooks/secrets.sh. The defaults keep azd from prompting before that hook has run; secret-pair.bicep refuses them.
+// From the preprovision hook. The defaults keep azd from prompting before that hook has run; secret-pair.bicep refuses them.
 @secure()
 @description('What the control plane and the nodes show each other. Kept in Key Vault.')
 param clusterSecret string = ''
@@ -226,7 +226,7 @@ param alternateGatewaySecret string = ''
 @description('Whether nodes serve TLS. False only while programs that do not know the CA are still running.')
 param tls string
 
-// PEM files in base64, from deploy/hooks/certificates.sh. The defaults keep azd from prompting before that hook has run.
+// PEM files in base64, from the preprovision hook. The defaults keep azd from prompting before that hook has run.
 @description('The private CA that issues the certificate of the nodes.')
 param tlsCa string = ''
 
@@ -285,7 +285,7 @@ var isPrivate = !empty(provisionedControlPlaneUrl) && wasPrivate != bool(private
       : bool(privateNetwork)
 
 // Both need another region. They are done once, so that this cluster can be provisioned while that region is down.
-// deploy/hooks/peering.sh has them repeated after a cluster was rebuilt. A team that brings its network also connects it.
+// The hooks' Peerings has them repeated after a cluster was rebuilt. A team that brings its network also connects it.
 var newPeerId = !createsNetwork || peerNetworkId == peeredNetworkId ? '' : peerNetworkId
 var newWitnessId = empty(witnessId) || witnessId == connectedWitnessId
   ? ''
@@ -465,7 +465,7 @@ output BATON_TABLE_URL string = cluster.outputs.tableUrl
 output BATON_TLS_SERVER_NAME string = trust.serverName
 output BATON_TLS_TRUSTED string = trust.ca
 
-// Every setting but the secrets, so that "azd env refresh" restores it. deploy/hooks/down.sh keeps these through "azd down".
+// Every setting but the secrets, so that "azd env refresh" restores it. The hooks' KeptValues keeps these through "azd down".
 output BATON_ACCEPT_CLIENT_SECRET string = acceptSharedLogin
 output BATON_CHANNEL_METRICS string = channelMetrics
 output BATON_CLUSTER_ID string = clusterId
@@ -498,7 +498,7 @@ output BATON_WITNESS_ID string = witnessId
 output BATON_WRITES_PER_SECOND string = writesPerSecond
 output BATON_ZONE_REDUNDANT string = zoneRedundant
 
-// A template may have only 64 outputs, and this is the last. Add further settings here: deploy/hooks/unpack.sh restores them.
+// A template may have only 64 outputs, and this is the last. Add further settings here: the hooks' PackedSettings restores them.
 var packedSettings = {
   BATON_ALERT_ACTION_GROUP_ID: alertActionGroupId
   BATON_ALERT_EMAIL: alertEmail

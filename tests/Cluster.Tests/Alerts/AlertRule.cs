@@ -49,7 +49,8 @@ internal sealed partial class AlertRule
         """(windowMinutes: (?<window>\d+)\s+)?samples: \['name == "(?<metric>\w+)" and value > (?<above>\d+)"""
             + """( and tostring\(customDimensions\["(?<of>\w+)"\]\) (?<not>!)?endswith "(?<suffix>[\w-]+)")?'\]\s+condition: """
             + """(inMinutes(\(|By\('(?<by>\w+)', )(?<minutes>\d+)\)"""
-            + """|'summarize triggers = dcount\(tostring\(customDimensions\["(?<distinct>\w+)"\]\)\) \| where triggers < (?<fewer>\d+)')$""",
+            + """|'summarize triggers = dcount\(tostring\(customDimensions\["(?<distinct>\w+)"\]\)\)"""
+            + """ \| where triggers < (?<fewer>\d+)')$""",
         RegexOptions.ExplicitCapture,
         60_000)]
     private static partial Regex Definition();

@@ -75,7 +75,7 @@ public sealed class PairAlertTests
             Assert.Empty(monitor.Firing(cluster.B));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cluster_that_has_promoted_itself_is_an_alert_until_the_failback() =>
         AzureMonitor.RunAsync(Pair.Plan, async (cluster, monitor) =>
         {
@@ -89,7 +89,7 @@ public sealed class PairAlertTests
             Assert.All(cluster.Regions, region => Assert.Empty(monitor.Firing(region)));
         });
 
-    [Fact, Tier(Tier.Nightly)]
+    [Fact]
     public Task A_former_primary_that_is_not_attached_again_is_an_alert() => AzureMonitor.RunAsync(Pair.Plan, async (cluster, monitor) =>
     {
         await cluster.Pair.AttachAsync();

@@ -85,7 +85,8 @@ public sealed partial class AlertTests : IDisposable
         var refusals = Samples(insights, "baton_gateway_requests_total").Where(row => row.Of("code") == "401");
         var lagging = Samples(insights, "baton_consumer_lag_seconds").Where(row => row.Of("group") == "g").Select(row => row.Instance);
 
-        await RunPairAsync(insights, until: () => new[] { leaders, lagging }.All(nodes => nodes.Distinct().Count() == 2) && refusals.Any());
+        await RunPairAsync(
+            insights, until: () => leaders.Distinct().Count() == 2 && lagging.Distinct().Count() == 2 && refusals.Any(), withGroup: true);
 
         Assert.Equal(1, refusals.Sum(row => row.Value));
     }
@@ -154,19 +155,27 @@ public sealed partial class AlertTests : IDisposable
         using var http = new HttpClient();
         using var unauthorized = await http.GetAsync(new Uri(cluster.Gateway, "metadata/topics"));
 
-        MetadataCommand[] commands = [new CreateTopic("t", 1, 1), new CreateConsumerGroup("g"), new CommitOffset("g", "t", 0, 1)];
-        var route = MetadataRoutes.WriteCatalogue.Sending(new MetadataCommandsRequest(commands));
-        await ClusterClient.UntilAsync(
-            "the group has committed",
-            async () => (await cluster.Client.LeaderAsync(MetadataChannel.Name, route, false, CancellationToken.None)).Body is not null,
-            Timeout,
-            CancellationToken.None);
-
         byte[] apiVersions = [0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0, 0];
         using var kafka = new TcpClient();
         await kafka.ConnectAsync(cluster.Kafka);
         await kafka.GetStream().WriteAsync(apiVersions);
         await kafka.GetStream().ReadExactlyAsync(new byte[4]);
+    }
+
+    private static async Task CommitAsync(LocalCluster cluster)
+    {
+        await SendAsync(new CreateTopic("t", 1, 1), new CreateConsumerGroup("g"));
+        await SendAsync(new CommitOffset("g", "t", 0, 1));
+
+        Task SendAsync(params MetadataCommand[] commands)
+        {
+            var route = MetadataRoutes.WriteCatalogue.Sending(new MetadataCommandsRequest(commands));
+            return ClusterClient.UntilAsync(
+                "the metadata leader accepts the commands",
+                async () => (await cluster.Client.LeaderAsync(MetadataChannel.Name, route, false, CancellationToken.None)).Body is not null,
+                Timeout,
+                CancellationToken.None);
+        }
     }
 
     private static Task UntilAsync(string what, Func<bool> holds) =>
@@ -189,8 +198,8 @@ public sealed partial class AlertTests : IDisposable
         60_000)]
     private static partial Regex Selector();
 
-    /// <summary>Sends the primary HTTP and Kafka requests, and later stops its programs, which then export once more.</summary>
-    private async Task RunPairAsync(InsightsReceiver insights, Func<bool> until)
+    /// <summary>Sends the primary an HTTP and a Kafka request, and later stops its programs, which then export once more.</summary>
+    private async Task RunPairAsync(InsightsReceiver insights, Func<bool> until, bool withGroup = false)
     {
         await using var machine = await LocalMachine.StartAsync(_folder, ["a", "b"], keepData: false, CancellationToken.None);
         var clusters = await Task.WhenAll(
@@ -199,6 +208,11 @@ public sealed partial class AlertTests : IDisposable
         var (primary, gateway) = (clusters[0], clusters[0].GatewayProcessId);
         await Mirroring.AttachAsync(primary, clusters[1], CancellationToken.None);
         await SendRequestsAsync(primary);
+        if (withGroup)
+        {
+            await CommitAsync(primary);
+        }
+
         await UntilAsync("the programs have exported", until);
 
         await using var signal = ChildProcess.Start(new ChildProcessStart("signal", "sh", ["-c", $"kill -TERM {gateway}"]));

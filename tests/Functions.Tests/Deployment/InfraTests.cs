@@ -106,7 +106,10 @@ public sealed partial class InfraTests
             "nodes: Storage Table Data Reader on Operations",
             "nodes: Storage Table Data Reader on ReplicateConfig",
         ];
-        var given = (await MainAsync()).Assignments.Select(a => $"{a.Who}: {a.Role} on {a.Scope}");
+
+        // A snapshot does not evaluate a secure parameter, so it has both alternatives for the Kafka certificate, with one id.
+        var given = (await MainAsync()).Assignments.DistinctBy(a => a.Id, StringComparer.Ordinal)
+            .Select(a => $"{a.Who}: {a.Role} on {a.Scope}");
 
         Assert.Equal(needed, given.Order(StringComparer.Ordinal));
     }
@@ -545,14 +548,17 @@ public sealed partial class InfraTests
         Assert.Equal("25", (await DeployedProgram.GatewayAsync(await AzdEnvironment.Changed.Value)).Environment["Kafka__BrokerIds"]);
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
-    public async Task A_new_cluster_has_a_Kafka_port_and_only_a_users_certificate_is_provisioned()
+    public async Task A_new_cluster_has_a_Kafka_port_and_the_vault_gets_the_users_certificate_or_a_placeholder()
     {
         var gateway = Gateway(await (await AzdEnvironment.Plain.Value).GatewayAsync());
-        var secret = (await MainAsync()).Resources("Microsoft.KeyVault/vaults/secrets")
-            .Single(s => ((string)s["name"]!).EndsWith("/kafka-certificate", StringComparison.Ordinal));
+        var conditions = (await MainAsync()).Resources("Microsoft.KeyVault/vaults/secrets")
+            .Where(s => ((string)s["name"]!).EndsWith("/kafka-certificate", StringComparison.Ordinal)).Select(s => (string)s["condition"]!);
 
         Assert.NotNull(gateway["properties"]!["configuration"]!["ingress"]!["additionalPortMappings"]);
-        Assert.Equal("[not(empty(parameters('kafkaCertificate')))]", (string?)secret["condition"]);
+        Assert.Collection(
+            conditions.OrderByDescending(condition => condition.StartsWith("[not(", StringComparison.Ordinal)),
+            own => Assert.Equal("[not(empty(parameters('kafkaCertificate')))]", own),
+            placeholder => Assert.Matches(@"(?<!not\()empty\(parameters\('kafkaCertificate'\)\)", placeholder));
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
@@ -566,7 +572,7 @@ public sealed partial class InfraTests
 
         Assert.Equal(
             referred.Distinct().Order(StringComparer.Ordinal),
-            (await MainAsync()).Names("Microsoft.KeyVault/vaults/secrets").Order(StringComparer.Ordinal));
+            (await MainAsync()).Names("Microsoft.KeyVault/vaults/secrets").Distinct().Order(StringComparer.Ordinal));
     }
 
     private static JsonNode Scale(CompiledInfra infra) =>
