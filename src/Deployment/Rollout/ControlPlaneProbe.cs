@@ -27,7 +27,7 @@ internal sealed class ControlPlaneProbe(HookContext hook, JsonApi controlPlane)
                 return sent.Failure;
             }
 
-            _firstProbe ??= (string?)sent.Json["id"];
+            _firstProbe ??= sent.Json["id"]?.ToString();
             _nextProbeAt = hook.Now + Interval;
         }
 

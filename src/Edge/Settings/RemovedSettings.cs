@@ -19,7 +19,7 @@ public enum ServerKind
 
 /// <summary>
 /// The settings that Baton no longer has. Ignoring one would silently change behaviour, so the program that read it refuses to start.
-/// Other programs ignore it, since they may share their variables. <c>deploy/hooks/values.sh</c> does the same for azd's settings.
+/// Other programs ignore it, since they may share their variables. The hooks' <c>SettingValues</c> does the same for azd's settings.
 /// </summary>
 public static class RemovedSettings
 {

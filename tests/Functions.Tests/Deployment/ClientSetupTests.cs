@@ -39,10 +39,10 @@ public sealed class ClientSetupTests : IDisposable
         Assert.Equal("https://other.invalid/", (string?)Profiles()["clusters"]!["a"]!["controlPlane"]);
         Assert.Equal("baton-a", (string?)Profiles()["current"]);
         await WritesAsync(output, cluster);
-        Assert.Contains("orders", (await BatonAsync("topics", "list")).Output, StringComparison.Ordinal);
+        Assert.Contains("orders", (await _host.BatonAsync("topics", "list")).Text, StringComparison.Ordinal);
 
         // An upgrade keeps the profile and the default.
-        await BatonAsync("clusters", "--use", "a");
+        await _host.BatonAsync("clusters", "--use", "a");
         _host.Only = "ClientSetup";
         Assert.Contains("Connected baton-a ", await _host.PassesAsync(service: null, "postdeploy"), StringComparison.Ordinal);
         Assert.Equal("a", (string?)Profiles()["current"]);
@@ -63,7 +63,7 @@ public sealed class ClientSetupTests : IDisposable
         }
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("""{"clusters": {"a": {"controlPlane": "https://x.invalid"}, "baton-a": {"controlPlane": "https://y.invalid"}}}""")]
     [InlineData("damaged")]
     public async Task A_CLI_that_cannot_be_connected_keeps_its_profiles_and_does_not_fail_the_deployment(string profiles)
@@ -142,6 +142,4 @@ public sealed class ClientSetupTests : IDisposable
     }
 
     private JsonNode Profiles() => JsonNode.Parse(File.ReadAllText(Config))!;
-
-    private Task<BatonRun> BatonAsync(params string[] arguments) => BatonProgram.CallAsync([new("BATON_CONFIG", Config)], arguments);
 }

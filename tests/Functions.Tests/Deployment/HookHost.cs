@@ -162,6 +162,17 @@ internal sealed partial class HookHost : IDisposable, ITools
         return output;
     }
 
+    /// <summary>Runs the real <c>baton</c> with <see cref="BatonConfig"/>, and with no cluster of the developer's.</summary>
+    public async Task<ToolResult> BatonAsync(params IEnumerable<string> arguments)
+    {
+        using var baton = BatonProgram.StartFor(
+            [new("BATON_CONFIG", BatonConfig), new("BATON_URL", null), new("BATON_CLUSTER", null)], arguments);
+        var output = baton.StandardOutput.ReadToEndAsync();
+        var error = baton.StandardError.ReadToEndAsync();
+        await BatonProgram.EndAsync(baton);
+        return new(baton.ExitCode, await output, await error);
+    }
+
     public void Dispose() => Directory.Delete(Home, recursive: true);
 
     bool ITools.IsInstalled(string tool) => tool == "baton" ? BatonConfig is not null : Tools.ContainsKey(tool);
@@ -170,8 +181,7 @@ internal sealed partial class HookHost : IDisposable, ITools
     {
         if (command.Tool == "baton")
         {
-            var run = await BatonProgram.CallAsync([new("BATON_CONFIG", BatonConfig)], [.. command.Arguments]);
-            return new(run.ExitCode, run.Output, run.Error);
+            return await BatonAsync(command.Arguments);
         }
 
         var result = Tools[command.Tool](string.Join(' ', command.Arguments));
