@@ -12,8 +12,9 @@ param deployerId string
 param zoneRedundant bool
 param lockStorage bool
 param leaderPolicy string
-param paired bool
+param paired string
 param promotionReady bool
+param takesKafka bool
 param oidc { issuer: string, audience: string, scopes: string, readers: string, operators: string }
 param trust { ca: string, serverName: string }
 
@@ -250,11 +251,13 @@ resource deployerKubernetesRole 'Microsoft.Authorization/roleAssignments@2022-04
   }
 }
 
+// The Functions host creates the nodes' key, and a hook stores it here before the nodes start.
 module functionKey 'keys.bicep' = {
   name: 'function-key'
   params: {
     keyVaultName: keyVault.name
     expiryDays: expiryDays
+    name: 'function-key'
     readers: [programIdentities[0].name]
   }
 }
@@ -317,6 +320,12 @@ module kafkaCertificateValue 'secret.bicep' = if (!empty(kafkaCertificate)) {
     value: kafkaCertificate
     readers: [programIdentities[1].name]
   }
+}
+
+// Only provisioning tells the gateways' host name, so a hook issues their certificate afterwards.
+module issuedKafkaCertificate 'keys.bicep' = if (takesKafka && empty(kafkaCertificate)) {
+  name: 'issued-kafka-certificate'
+  params: { keyVaultName: keyVault.name, expiryDays: expiryDays, name: 'kafka-certificate', readers: [programIdentities[1].name] }
 }
 
 module schemaRegistryPasswordValue 'secret.bicep' = if (!empty(schemaRegistryPassword)) {
@@ -496,7 +505,7 @@ resource controlPlane 'Microsoft.Web/sites@2024-04-01' = {
       Oidc__Readers: oidc.readers
       Oidc__Operators: oidc.operators
       Cluster__Id: clusterId
-      Cluster__Paired: paired ? 'true' : 'false'
+      Cluster__Paired: paired
       Cluster__Secret: clusterSecretValue.outputs.reference
       Cluster__AlternateSecret: clusterSecretValue.outputs.alternateReference
       Cluster__ReplicationSecret: replicationSecretValue.outputs.reference
@@ -537,7 +546,7 @@ func assignmentId(scope string, identityId string, role string) string =>
 var functionKeyId = '${keyVault.id}/secrets/function-key'
 var secretsUserId = subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roles['Key Vault Secrets User'])
 
-// What earlier templates assigned, and is no longer needed. deploy/hooks/nodes.sh deletes it.
+// What earlier templates assigned, and is no longer needed. The hooks' NodeRollout deletes it.
 output obsoleteRoles string[] = [
   assignmentId(storage.id, programIdentities[0].id, roles['Storage Blob Data Contributor'])
   assignmentId(storage.id, programIdentities[0].id, roles['Storage Table Data Contributor'])

@@ -1,6 +1,7 @@
 // One Baton cluster, whole: control plane, storage, nodes and gateways. azd builds the images and starts them: azure.yaml.
 targetScope = 'subscription'
 
+import { opensKafkaPort } from 'kafka-port.bicep'
 import { parseTags } from 'tags.bicep'
 
 @minLength(1)
@@ -19,8 +20,12 @@ param deployerId string
 @description('Id of the cluster, as it stands in the replicate configuration.')
 param clusterId string
 
+@allowed(['standard', 'trial'])
+@description('Chooses the defaults of nodes, gateways and lowLatency: sizes.json.')
+param size string
+
 @description('How many nodes, each on a machine of its own.')
-param nodes string
+param nodes string = ''
 
 @description('Journal writes a second, which the leading nodes share: 3 to 1000, or 0 for no limit. Azure bills every write.')
 param writesPerSecond string
@@ -35,9 +40,9 @@ param defaultTopicConfigs string = ''
 @description('Whether one node leads all partitions, which is faster, or all nodes lead some, which carries more.')
 param leaderPolicy string
 
-@allowed(['true', 'false'])
+@allowed(['true', 'false', ''])
 @description('Whether lightly loaded nodes write their journals to a table: faster acknowledgements, and cheaper calls.')
-param lowLatency string
+param lowLatency string = ''
 
 @description('Brokers that all Kafka clients see, 1 to 64. Empty shows several only to the producers that need them.')
 param kafkaBrokerIds string = ''
@@ -71,8 +76,8 @@ param nodePool string
 @description('When AKS upgrades the machines. With auto it is Thursday, and Tuesday for the second cluster of a pair.')
 param maintenanceDay string
 
-// Only for the outputs: gateway.bicep and deploy/hooks/control-plane.sh use these three.
-param gateways string
+// Only for the outputs: gateway.bicep and the hooks' ControlPlaneStart use these three.
+param gateways string = ''
 param gatewayCores string
 param functionKeyName string
 
@@ -141,7 +146,7 @@ param purgeProtection string
 @description('Days after which the vault marks a secret as expired, or 0 for never. An expired secret can still be read.')
 param expiryDays string
 
-@description('This and the next three are subnets of an existing network, which deploy/hooks/existing.sh checks. Empty creates a network.')
+@description('This and the next three are subnets of an existing network, which the hooks' TeamSubnets checks. Empty creates a network.')
 param nodeSubnetId string = ''
 param gatewaySubnetId string = ''
 param controlPlaneSubnetId string = ''
@@ -160,7 +165,11 @@ param serviceCidr string
 @description('The output BATON_PACKED_SETTINGS of the last provisioning.')
 param provisionedSettings string = ''
 
-@description('The name that Kafka clients connect to. Without it there is no port for them.')
+@allowed(['true', 'false', ''])
+@description('Whether the gateways have a port for Kafka clients. Empty opens it only if kafkaHost is set.')
+param kafka string = ''
+
+@description('The name that Kafka clients connect to. Empty is the host name of the gateways.')
 param kafkaHost string = ''
 
 @description('The name that follows the primary of a pair: pair-name/main.bicep. Only gateway.bicep applies it.')
@@ -170,7 +179,7 @@ param kafkaPairHost string = ''
 param paired string = ''
 
 @secure()
-@description('Certificate of both names with its key: a PEM or PFX file in base64. Kept in Key Vault, and left there where none is given.')
+@description('Certificate of both names with its key: a PEM or PFX file in base64. Empty keeps the one in the vault, or a hook issues one.')
 param kafkaCertificate string = ''
 
 @description('The schema registry that decodes messages for the status page and the CLI. Only gateway.bicep applies it.')
@@ -183,7 +192,7 @@ param schemaRegistryUser string = ''
 @description('The password of that user. Empty keeps the one in the Key Vault.')
 param schemaRegistryPassword string = ''
 
-// From deploy/hooks/secrets.sh. The defaults keep azd from prompting before that hook has run; secret-pair.bicep refuses them.
+// From the preprovision hook. The defaults keep azd from prompting before that hook has run; secret-pair.bicep refuses them.
 @secure()
 @description('What the control plane and the nodes show each other. Kept in Key Vault.')
 param clusterSecret string = ''
@@ -217,7 +226,7 @@ param alternateGatewaySecret string = ''
 @description('Whether nodes serve TLS. False only while programs that do not know the CA are still running.')
 param tls string
 
-// PEM files in base64, from deploy/hooks/certificates.sh. The defaults keep azd from prompting before that hook has run.
+// PEM files in base64, from the preprovision hook. The defaults keep azd from prompting before that hook has run.
 @description('The private CA that issues the certificate of the nodes.')
 param tlsCa string = ''
 
@@ -230,6 +239,9 @@ param tlsCaKey string = ''
 @secure()
 @description('The certificate of the nodes, followed by its key.')
 param tlsNodeCertificate string = ''
+
+var sizeDefaults = loadJsonContent('sizes.json')[size]
+var nodeCount = empty(nodes) ? sizeDefaults.BATON_NODES : nodes
 
 var trust = { ca: '${tlsCa},${tlsOtherCa}', serverName: 'node.baton.internal' }
 
@@ -273,7 +285,7 @@ var isPrivate = !empty(provisionedControlPlaneUrl) && wasPrivate != bool(private
       : bool(privateNetwork)
 
 // Both need another region. They are done once, so that this cluster can be provisioned while that region is down.
-// deploy/hooks/peering.sh has them repeated after a cluster was rebuilt. A team that brings its network also connects it.
+// The hooks' Peerings has them repeated after a cluster was rebuilt. A team that brings its network also connects it.
 var newPeerId = !createsNetwork || peerNetworkId == peeredNetworkId ? '' : peerNetworkId
 var newWitnessId = empty(witnessId) || witnessId == connectedWitnessId
   ? ''
@@ -334,7 +346,7 @@ module cluster 'cluster.bicep' = {
     softDeleteDays: int(softDeleteDays)
     lockStorage: bool(lockStorage)
     leaderPolicy: leaderPolicy
-    paired: paired == 'true'
+    paired: paired
     promotionReady: promotionReady == 'true' || (promotionReady == 'auto' && !empty(peerNetworkId))
     clusterSecret: clusterSecret
     replicationSecret: replicationSecret
@@ -344,6 +356,7 @@ module cluster 'cluster.bicep' = {
     alternateReplicationSecret: alternateReplicationSecret
     alternateClientSecret: alternateClientSecret
     alternateGatewaySecret: alternateGatewaySecret
+    takesKafka: opensKafkaPort(kafka, kafkaHost)
     kafkaCertificate: kafkaCertificate
     schemaRegistryPassword: schemaRegistryPassword
     oidc: { issuer: oidcIssuer, audience: oidcAudience, scopes: oidcScopes, readers: oidcReaders, operators: oidcOperators }
@@ -361,7 +374,7 @@ module hosts 'hosts.bicep' = {
     location: location
     tags: tags
     clusterId: clusterId
-    nodes: int(nodes)
+    nodes: int(nodeCount)
     machineSize: machineSize
     nodePool: nodePool
     maintenanceDay: maintenanceDay != 'auto' ? maintenanceDay : empty(peerNetworkId) ? 'Thursday' : 'Tuesday'
@@ -386,7 +399,7 @@ module alerts 'alerts.bicep' = if (!empty(alertEmail) || !empty(alertActionGroup
     tags: tags
     clusterId: clusterId
     insightsId: cluster.outputs.insightsId
-    nodes: int(nodes)
+    nodes: int(nodeCount)
     emails: empty(alertEmail) ? [] : map(split(alertEmail, ','), email => trim(email))
     actionGroupId: alertActionGroupId
   }
@@ -452,22 +465,22 @@ output BATON_TABLE_URL string = cluster.outputs.tableUrl
 output BATON_TLS_SERVER_NAME string = trust.serverName
 output BATON_TLS_TRUSTED string = trust.ca
 
-// Every setting but the secrets, so that "azd env refresh" restores it. deploy/hooks/down.sh keeps these through "azd down".
+// Every setting but the secrets, so that "azd env refresh" restores it. The hooks' KeptValues keeps these through "azd down".
 output BATON_ACCEPT_CLIENT_SECRET string = acceptSharedLogin
 output BATON_CHANNEL_METRICS string = channelMetrics
 output BATON_CLUSTER_ID string = clusterId
 output BATON_FUNCTION_KEY_NAME string = functionKeyName
-output BATON_GATEWAYS string = gateways
+output BATON_GATEWAYS string = empty(gateways) ? sizeDefaults.BATON_GATEWAYS : gateways
 output BATON_GATEWAY_CORES string = gatewayCores
 output BATON_KAFKA_BROKER_IDS string = kafkaBrokerIds
 output BATON_KAFKA_HOST string = kafkaHost
 output BATON_LEADER_POLICY string = leaderPolicy
 output BATON_LOCK_STORAGE string = lockStorage
-output BATON_LOW_LATENCY string = lowLatency
+output BATON_LOW_LATENCY string = empty(lowLatency) ? sizeDefaults.BATON_LOW_LATENCY : lowLatency
 output BATON_MACHINE_SIZE string = machineSize
 output BATON_MAINTENANCE_DAY string = maintenanceDay
 output BATON_NETWORK string = networkNumber
-output BATON_NODES string = nodes
+output BATON_NODES string = nodeCount
 output BATON_NODE_POOL string = nodePool
 output BATON_OIDC_AUDIENCE string = oidcAudience
 output BATON_OIDC_SCOPES string = oidcScopes
@@ -485,7 +498,7 @@ output BATON_WITNESS_ID string = witnessId
 output BATON_WRITES_PER_SECOND string = writesPerSecond
 output BATON_ZONE_REDUNDANT string = zoneRedundant
 
-// A template may have only 64 outputs, and this is the last. Add further settings here: deploy/hooks/unpack.sh restores them.
+// A template may have only 64 outputs, and this is the last. Add further settings here: the hooks' PackedSettings restores them.
 var packedSettings = {
   BATON_ALERT_ACTION_GROUP_ID: alertActionGroupId
   BATON_ALERT_EMAIL: alertEmail
@@ -494,6 +507,7 @@ var packedSettings = {
   BATON_ENDPOINT_SUBNET_ID: endpointSubnetId
   BATON_GATEWAY_SUBNET_ID: gatewaySubnetId
   BATON_HELD_NODES: heldNodes
+  BATON_KAFKA: kafka
   BATON_KAFKA_PAIR_HOST: kafkaPairHost
   BATON_NODE_SUBNET_ID: nodeSubnetId
   BATON_OIDC_OPERATORS: oidcOperators
@@ -505,6 +519,11 @@ var packedSettings = {
   BATON_SCHEMA_REGISTRY_USER: schemaRegistryUser
   BATON_SECRET_EXPIRY_DAYS: expiryDays
   BATON_SERVICE_CIDR: serviceCidr
+  BATON_SIZE: size
   BATON_TAGS: customTags
+
+  // No settings: SizeCheck compares the next provisioning with these.
+  BATON_PROVISIONED_POOL: '${nodeCount} ${machineSize}'
+  BATON_PROVISIONED_SIZE: size
 }
 output BATON_PACKED_SETTINGS string = base64(string({ settings: packedSettings, layout: layout }))

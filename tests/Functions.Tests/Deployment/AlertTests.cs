@@ -2,6 +2,11 @@ using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.HttpApi;
+using Baton.Core.Metadata;
+using Baton.Deployment.Pricing;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Processes;
@@ -16,7 +21,11 @@ public sealed partial class AlertTests : IDisposable
 {
     private const string Rules = "Microsoft.Insights/scheduledQueryRules";
     private const string Groups = "Microsoft.Insights/actionGroups";
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
+
+    /// <summary>A short run exports none of these. The nightly test here waits for the lag, and DevHost's tests run the timer.</summary>
+    private static readonly string[] ExportedLater =
+        ["baton_consumer_lag_seconds", "baton_pair_unprotected", "baton_probe_passed_timestamp_seconds"];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-alerts-").FullName;
 
@@ -45,10 +54,11 @@ public sealed partial class AlertTests : IDisposable
         var rules = (await AzdEnvironment.Changed.Value).Main.Resources(Rules).ToList();
         var page = await CompiledInfra.ReadAsync("docs/operate/monitor.md");
 
+        Assert.Equal(FixedCosts.AlertRules, rules.Count);
         Assert.All(rules, rule => Assert.Contains($"| `{rule["name"]}` |", page, StringComparison.Ordinal));
         Assert.All(rules, rule => Assert.Equal("PT5M", (string?)rule["properties"]!["evaluationFrequency"]));
         Assert.Contains(
-            FormattableString.Invariant($"| {rules.Count * 1.5:F2}, for {rules.Count} "),
+            FormattableString.Invariant($"| {Price.AlertRule.Of(rules.Count):F2}, for {rules.Count} "),
             await CompiledInfra.ReadAsync("docs/operate/cost.md"),
             StringComparison.Ordinal);
     }
@@ -56,7 +66,8 @@ public sealed partial class AlertTests : IDisposable
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Every_alert_queries_metrics_and_dimensions_that_Azure_Monitor_gets()
     {
-        var selectors = (await SelectorsAsync()).Select(s => (Name: s.Groups["name"].Value, Dimension: s.Groups["dimension"].Value));
+        var selectors = (await SelectorsAsync()).Select(s => (Name: s.Groups["name"].Value, Dimension: s.Groups["dimension"].Value))
+            .Where(s => !ExportedLater.Contains(s.Name, StringComparer.Ordinal));
         await using var insights = await InsightsReceiver.StartAsync();
 
         await RunPairAsync(insights, until: () => true);
@@ -65,17 +76,37 @@ public sealed partial class AlertTests : IDisposable
         Assert.All(Samples(insights, "baton_node_incarnation"), row => Assert.Matches("^[ab]-node1$", row.Instance));
     }
 
-    // It waits a minute, because Azure's exporter has a fixed interval.
-    [Fact, Tier(Tier.Nightly), Needs(Tool.Shell)]
-    public async Task Both_clusters_export_a_leader_and_a_counter_arrives_as_its_increase_so_that_alerts_resolve()
+    // It waits two minutes, because Azure's exporter has a fixed interval.
+    [Fact, Tier(Tier.Nightly)]
+    public async Task Both_clusters_export_a_leader_and_the_lag_unscraped_and_a_counter_arrives_as_its_increase_so_that_alerts_resolve()
     {
         await using var insights = await InsightsReceiver.StartAsync();
         var leaders = Samples(insights, "baton_metadata_is_leader").Where(row => row.Value > 0).Select(row => row.Instance);
         var refusals = Samples(insights, "baton_gateway_requests_total").Where(row => row.Of("code") == "401");
+        var lagging = Samples(insights, "baton_consumer_lag_seconds").Where(row => row.Of("group") == "g").Select(row => row.Instance);
 
-        await RunPairAsync(insights, until: () => leaders.ToHashSet(StringComparer.Ordinal).Count == 2 && refusals.Any());
+        await RunPairAsync(
+            insights, until: () => leaders.Distinct().Count() == 2 && lagging.Distinct().Count() == 2 && refusals.Any(), withGroup: true);
 
         Assert.Equal(1, refusals.Sum(row => row.Value));
+    }
+
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
+    public async Task Each_group_and_certificate_gets_its_own_alert_and_the_timers_rules_cover_three_of_its_runs()
+    {
+        var rules = (await AzdEnvironment.Changed.Value).Main.Resources(Rules).ToList();
+
+        Assert.Equal(
+            ["baton-certificate subject", "baton-consumer-lag subject"],
+            from rule in rules
+            from dimension in rule["properties"]!["criteria"]!["allOf"]![0]!["dimensions"]!.AsArray()
+            select $"{rule["name"]} {dimension!["name"]}");
+        Assert.Equal(
+            ["baton-control-plane PT15M", "baton-pair-unprotected PT15M"],
+            from rule in rules
+            let window = (string?)rule["properties"]!["windowSize"]
+            where window != "PT10M"
+            select $"{rule["name"]} {window}");
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
@@ -131,6 +162,22 @@ public sealed partial class AlertTests : IDisposable
         await kafka.GetStream().ReadExactlyAsync(new byte[4]);
     }
 
+    private static async Task CommitAsync(LocalCluster cluster)
+    {
+        await SendAsync(new CreateTopic("t", 1, 1), new CreateConsumerGroup("g"));
+        await SendAsync(new CommitOffset("g", "t", 0, 1));
+
+        Task SendAsync(params MetadataCommand[] commands)
+        {
+            var route = MetadataRoutes.WriteCatalogue.Sending(new MetadataCommandsRequest(commands));
+            return ClusterClient.UntilAsync(
+                "the metadata leader accepts the commands",
+                async () => (await cluster.Client.LeaderAsync(MetadataChannel.Name, route, false, CancellationToken.None)).Body is not null,
+                Timeout,
+                CancellationToken.None);
+        }
+    }
+
     private static Task UntilAsync(string what, Func<bool> holds) =>
         ClusterClient.UntilAsync(what, () => Task.FromResult(holds()), Timeout, CancellationToken.None);
 
@@ -146,13 +193,13 @@ public sealed partial class AlertTests : IDisposable
 
     [GeneratedRegex(
         """\(name == "(?<name>\w+)"( and value >=? \d+)?"""
-            + """( and tostring\(customDimensions\["(?<dimension>\w+)"\]\) in \((?<values>[^)]+)\))?\)""",
+            + """( and tostring\(customDimensions\["(?<dimension>\w+)"\]\) (in \((?<values>[^)]+)\)|!?endswith "[\w-]+"))?\)""",
         RegexOptions.ExplicitCapture,
         60_000)]
     private static partial Regex Selector();
 
     /// <summary>Sends the primary an HTTP and a Kafka request, and later stops its programs, which then export once more.</summary>
-    private async Task RunPairAsync(InsightsReceiver insights, Func<bool> until)
+    private async Task RunPairAsync(InsightsReceiver insights, Func<bool> until, bool withGroup = false)
     {
         await using var machine = await LocalMachine.StartAsync(_folder, ["a", "b"], keepData: false, CancellationToken.None);
         var clusters = await Task.WhenAll(
@@ -161,6 +208,11 @@ public sealed partial class AlertTests : IDisposable
         var (primary, gateway) = (clusters[0], clusters[0].GatewayProcessId);
         await Mirroring.AttachAsync(primary, clusters[1], CancellationToken.None);
         await SendRequestsAsync(primary);
+        if (withGroup)
+        {
+            await CommitAsync(primary);
+        }
+
         await UntilAsync("the programs have exported", until);
 
         await using var signal = ChildProcess.Start(new ChildProcessStart("signal", "sh", ["-c", $"kill -TERM {gateway}"]));

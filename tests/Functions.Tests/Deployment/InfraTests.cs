@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Deployment.Settings;
 using Baton.DevHost.Clusters;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -105,7 +106,10 @@ public sealed partial class InfraTests
             "nodes: Storage Table Data Reader on Operations",
             "nodes: Storage Table Data Reader on ReplicateConfig",
         ];
-        var given = (await MainAsync()).Assignments.Select(a => $"{a.Who}: {a.Role} on {a.Scope}");
+
+        // A snapshot does not evaluate a secure parameter, so it has both alternatives for the Kafka certificate, with one id.
+        var given = (await MainAsync()).Assignments.DistinctBy(a => a.Id, StringComparer.Ordinal)
+            .Select(a => $"{a.Who}: {a.Role} on {a.Scope}");
 
         Assert.Equal(needed, given.Order(StringComparer.Ordinal));
     }
@@ -399,7 +403,7 @@ public sealed partial class InfraTests
     {
         var infra = (await AzdEnvironment.Plain.Value).Main;
         var pool = Assert.Single(infra.Resources("Microsoft.ContainerService/managedClusters"))["properties"]!["agentPoolProfiles"]![0]!;
-        var prices = await CompiledInfra.ReadAsync("bench/Baton.Bench/Idle/Price.cs");
+        var prices = await CompiledInfra.ReadAsync("src/Deployment/Pricing/Price.cs");
 
         Assert.All(
             [
@@ -451,8 +455,8 @@ public sealed partial class InfraTests
         var refreshed = azd.Values
             .Where(v => azd.Main.Outputs.ContainsKey(v.Key) || !v.Key.StartsWith("BATON_", StringComparison.Ordinal))
             .ToDictionary(StringComparer.Ordinal);
-        await using var host = await HookHost.StartAsync();
-        (host.Only, host.Variables["BATON_PACKED_SETTINGS"]) = ("unpack.sh", refreshed["BATON_PACKED_SETTINGS"]);
+        using var host = new HookHost();
+        (host.Only, host.Variables["BATON_PACKED_SETTINGS"]) = (nameof(PackedSettings), refreshed["BATON_PACKED_SETTINGS"]);
         await host.PassesAsync(service: null, "preprovision");
         refreshed = refreshed.UnionBy(host.Variables, v => v.Key, StringComparer.Ordinal).ToDictionary(StringComparer.Ordinal);
         var given = (await GivenAsync("infra/main.parameters.json")).Concat(await GivenAsync("infra/gateway.parameters.json"));
@@ -544,15 +548,17 @@ public sealed partial class InfraTests
         Assert.Equal("25", (await DeployedProgram.GatewayAsync(await AzdEnvironment.Changed.Value)).Environment["Kafka__BrokerIds"]);
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
-    public async Task Without_a_name_for_Kafka_clients_there_is_no_port_and_no_secret_for_them()
+    public async Task A_new_cluster_has_a_Kafka_port_and_the_vault_gets_the_users_certificate_or_a_placeholder()
     {
         var gateway = Gateway(await (await AzdEnvironment.Plain.Value).GatewayAsync());
-        var secret = (await MainAsync()).Resources("Microsoft.KeyVault/vaults/secrets")
-            .Single(s => ((string)s["name"]!).EndsWith("/kafka-certificate", StringComparison.Ordinal));
+        var conditions = (await MainAsync()).Resources("Microsoft.KeyVault/vaults/secrets")
+            .Where(s => ((string)s["name"]!).EndsWith("/kafka-certificate", StringComparison.Ordinal)).Select(s => (string)s["condition"]!);
 
-        Assert.DoesNotContain("kafka", gateway.ToJsonString(), StringComparison.OrdinalIgnoreCase);
-        Assert.Null(gateway["properties"]!["configuration"]!["ingress"]!["additionalPortMappings"]);
-        Assert.Equal("[not(empty(parameters('kafkaCertificate')))]", (string?)secret["condition"]);
+        Assert.NotNull(gateway["properties"]!["configuration"]!["ingress"]!["additionalPortMappings"]);
+        Assert.Collection(
+            conditions.OrderByDescending(condition => condition.StartsWith("[not(", StringComparison.Ordinal)),
+            own => Assert.Equal("[not(empty(parameters('kafkaCertificate')))]", own),
+            placeholder => Assert.Matches(@"(?<!not\()empty\(parameters\('kafkaCertificate'\)\)", placeholder));
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
@@ -566,7 +572,7 @@ public sealed partial class InfraTests
 
         Assert.Equal(
             referred.Distinct().Order(StringComparer.Ordinal),
-            (await MainAsync()).Names("Microsoft.KeyVault/vaults/secrets").Order(StringComparer.Ordinal));
+            (await MainAsync()).Names("Microsoft.KeyVault/vaults/secrets").Distinct().Order(StringComparer.Ordinal));
     }
 
     private static JsonNode Scale(CompiledInfra infra) =>
