@@ -28,11 +28,13 @@ func gatewayHost(setting string, url string) string =>
     ? hostOf(url)
     : fail('${setting} is ${url}, which is not the address of a cluster\'s gateways. Set it to that cluster\'s BATON_GATEWAY_URL.')
 
-var firstHost = gatewayHost('BATON_FIRST_GATEWAY_URL', firstGatewayUrl)
-var secondHost = gatewayHost('BATON_SECOND_GATEWAY_URL', secondGatewayUrl)
-var hosts = firstHost == secondHost
-  ? fail('BATON_FIRST_GATEWAY_URL and BATON_SECOND_GATEWAY_URL are both ${firstGatewayUrl}. Take one from each cluster\'s environment.')
-  : [firstHost, secondHost]
+func gatewayHosts(first string, second string) string[] =>
+  hostOf(first) == hostOf(second)
+    ? fail('BATON_FIRST_GATEWAY_URL and BATON_SECOND_GATEWAY_URL are both ${first}. Take one from each cluster\'s environment.')
+    : [gatewayHost('BATON_FIRST_GATEWAY_URL', first), gatewayHost('BATON_SECOND_GATEWAY_URL', second)]
+
+// With "none" for both, the profile has no endpoints. That reserves the name for the certificates of clusters that do not exist yet.
+var hosts = firstGatewayUrl == 'none' && secondGatewayUrl == 'none' ? [] : gatewayHosts(firstGatewayUrl, secondGatewayUrl)
 
 var tags = { ...parseTags(customTags), 'azd-env-name': environmentName }
 

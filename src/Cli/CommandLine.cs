@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using Baton.Cli.Broadcasts;
 using Baton.Cli.Clusters;
+using Baton.Cli.Deploy;
 using Baton.Cli.Doctor;
 using Baton.Cli.Drill;
 using Baton.Cli.Groups;
@@ -51,6 +52,7 @@ internal static class CommandLine
         LoginCommand.Logout(),
         ConnectCommand.Create(),
         ClustersCommand.Create(),
+        DeployCommand.Create(),
         StatusCommand.Create(),
         TimelineCommand.Create(),
         PromoteCommand.Create(),

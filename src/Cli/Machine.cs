@@ -2,6 +2,7 @@ using Azure.Core;
 using Baton.Cli.Login;
 using Baton.Cli.Text;
 using Baton.Core.Ids;
+using Baton.Deployment;
 using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
 
@@ -28,6 +29,12 @@ internal sealed record MachinePorts(
 
     /// <summary>Who is signed in to Entra ID. The default is nobody, and never the user of this machine.</summary>
     public TokenCredential? Credential { get; init; }
+
+    /// <summary>The current directory.</summary>
+    public string? Folder { get; init; }
+
+    /// <summary>azd and Azure. The default is none, and never those of this machine.</summary>
+    public DeploymentDependencies? Deployment { get; init; }
 }
 
 /// <summary>What the running command takes from its machine. Commands are static, so it flows with their calls.</summary>
@@ -64,6 +71,13 @@ internal static class Machine
 
     /// <summary>One cache for all of a command's calls, to either cluster.</summary>
     public static EntraTokens Tokens => Entra.Value!.Value;
+
+    public static string Folder => Ports.Value?.Folder ?? Environment.CurrentDirectory;
+
+    /// <summary>azd and Azure, with azd's login in that tenant.</summary>
+    public static DeploymentDependencies Deployment(string? tenantId) => Ports.Value is { } ports
+        ? ports.Deployment ?? throw new InvalidOperationException("No deployment dependencies are set.")
+        : DeploymentDependencies.OfThisMachine(tenantId);
 
     public static string? Variable(string name) =>
         Ports.Value is { } ports ? ports.Variable(name) : Environment.GetEnvironmentVariable(name);

@@ -30,13 +30,18 @@ internal sealed record ClusterSecrets(string? FunctionKey, string? AdminKey, str
     /// <exception cref="CannotLookException">Its file cannot be used.</exception>
     public static ClusterSecrets Of(string? file) => file is null
         ? new ClusterSecrets(Variable(FunctionKeyVariable), Variable(AdminKeyVariable), Variable(ClientSecretVariable))
-        : Parse(PrivateFile.Read(file), file) with { Origin = file };
+        : Parse(PrivateFile.Read(file), file);
 
-    private static ClusterSecrets Parse(string text, string file)
+    /// <summary>Those of a secrets file's text.</summary>
+    /// <exception cref="CannotLookException">It is invalid.</exception>
+    public static ClusterSecrets Parse(string text, string file)
     {
         if (JsonFile.TryParse<ClusterSecrets>(text, out var read, out var problem) && (read.FunctionKey ?? read.AdminKey) is not null)
         {
-            return new(Clean(read.FunctionKey), Clean(read.AdminKey), Clean(read.ClientSecret), Clean(read.ReplicationSecret));
+            return new(Clean(read.FunctionKey), Clean(read.AdminKey), Clean(read.ClientSecret), Clean(read.ReplicationSecret))
+            {
+                Origin = file,
+            };
         }
 
         throw new CannotLookException(

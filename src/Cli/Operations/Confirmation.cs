@@ -24,6 +24,12 @@ internal static class Confirmation
         }
 
         asked.Output.Flush();
+        return await AskAsync(name, what, cancellationToken);
+    }
+
+    /// <summary>The same for a command that is about no connected cluster, and has not got <see cref="Yes"/>.</summary>
+    public static async Task<bool> AskAsync(string name, string what, CancellationToken cancellationToken)
+    {
         await Machine.Error.WriteAsync(Printable.Plain($"{what} Type {name} to go on: "), cancellationToken);
         var typed = await Task.Run(() => Machine.Answers.Read().FirstOrDefault(), cancellationToken).WaitAsync(cancellationToken);
         if (typed is not null && string.Equals(Encoding.UTF8.GetString(typed).Trim(), name, StringComparison.Ordinal))

@@ -52,6 +52,9 @@ internal sealed class Operator(TestCluster cluster, string host = "operator") : 
     /// <summary>Who is signed in to Entra ID.</summary>
     public TokenCredential? Credential { get; set; }
 
+    /// <summary>Its azd, in whose checkout the commands run.</summary>
+    public AzdStandIn? Azd { get; set; }
+
     public string ProfilesFile => PathOf("config.json");
 
     /// <summary>The path of a file in the operator's folder.</summary>
@@ -154,6 +157,8 @@ internal sealed class Operator(TestCluster cluster, string host = "operator") : 
             Input = new MemoryStream(Typed is null ? Input : Encoding.UTF8.GetBytes(Typed)),
             IsTerminal = Typed is not null,
             Credential = Credential,
+            Folder = Azd?.Folder,
+            Deployment = Azd?.DependenciesOf(process),
             Random = cluster.Streams.Of($"commands of {process.Host}"),
             Ids = cluster.Streams.IdsOf(process.Host),
         };

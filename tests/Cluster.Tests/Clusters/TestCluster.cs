@@ -27,6 +27,9 @@ internal sealed record ClusterPlan
     /// <summary>A <see cref="TrafficManager"/> gives the regions one name, for which the gateways listen.</summary>
     public bool HasPairName { get; init; }
 
+    /// <summary>No program runs, and the operator knows no cluster, until the test deploys one.</summary>
+    public bool IsUndeployed { get; init; }
+
     /// <summary>Replaces <see cref="ModelReplicaDisk"/>, which copies a file with each write. Each process gets new ones.</summary>
     public Func<IReplicaDisk>? NewDisk { get; init; }
 
@@ -185,6 +188,21 @@ internal sealed class TestCluster
     /// <summary>The region that a connection has reached.</summary>
     public Region RegionOf(KafkaConnection connection) => _regions.First(region => region.Id == connection.Gateway.Region);
 
+    /// <summary>Deletes a region with its storage and queues. An empty one, which is not started, takes its place and its addresses.</summary>
+    public async Task DeleteAsync(Region region)
+    {
+        region.LoseUntilReleased();
+        foreach (var process in Network.Processes.Where(process => process.Region == region.Id).ToList())
+        {
+            process.Kill();
+        }
+
+        await UntilAsync($"{region} is gone", () => Network.Processes.All(process => process.Region != region.Id));
+        var index = _regions.IndexOf(region);
+        _regions[index] = new Region(this, region.Id);
+        _accounts[index] = _regions[index].Storage;
+    }
+
     private async Task StartAsync()
     {
         foreach (var id in "abc"[..Plan.Regions])
@@ -198,6 +216,11 @@ internal sealed class TestCluster
         {
             _accounts.Add(new StorageService(Network, "w"));
             await WitnessContainer().CreateAsync();
+        }
+
+        if (Plan.IsUndeployed)
+        {
+            return;
         }
 
         if (Plan.ImageOfB is { } imageOfB)

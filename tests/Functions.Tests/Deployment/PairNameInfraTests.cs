@@ -52,7 +52,16 @@ public sealed class PairNameInfraTests
         Assert.InRange((failures * interval) + timeout + (int)profile["dnsConfig"]!["ttl"]!, 0, 30);
     }
 
+    [Fact, Needs(Tool.Bicep)]
+    public async Task The_name_can_be_reserved_before_the_clusters_exist()
+    {
+        var infra = await ProvisionAsync("BATON_SECOND_GATEWAY_URL", "none", firstUrl: "none");
+
+        Assert.Empty(Assert.Single(infra.Resources("Microsoft.Network/trafficmanagerprofiles"))["properties"]!["endpoints"]!.AsArray());
+    }
+
     [Theory, Needs(Tool.Bicep)]
+    [InlineData("BATON_SECOND_GATEWAY_URL", "none", "BATON_SECOND_GATEWAY_URL is none,")]
     [InlineData("BATON_FIRST_GATEWAY_URL", "kafka-a.example.com", "BATON_FIRST_GATEWAY_URL is kafka-a.example.com,")]
     [InlineData("BATON_SECOND_GATEWAY_URL", $"{Second}:9093", $"BATON_SECOND_GATEWAY_URL is {Second}:9093,")]
     [InlineData("BATON_SECOND_GATEWAY_URL", First, $"are both https://{First}")]
@@ -65,12 +74,12 @@ public sealed class PairNameInfraTests
     private static async Task<JsonNode> ProfileAsync() =>
         Assert.Single((await Provisioned.Value).Resources("Microsoft.Network/trafficmanagerprofiles"))["properties"]!;
 
-    private static Task<CompiledInfra> ProvisionAsync(string name, string value) =>
+    private static Task<CompiledInfra> ProvisionAsync(string name, string value, string firstUrl = $"https://{First}") =>
         AzdEnvironment.DeployAsync("pair-name/main", [], new(StringComparer.Ordinal)
         {
             ["AZURE_ENV_NAME"] = "baton-pair",
             ["AZURE_LOCATION"] = "centralus",
-            ["BATON_FIRST_GATEWAY_URL"] = $"https://{First}",
+            ["BATON_FIRST_GATEWAY_URL"] = firstUrl,
             ["BATON_SECOND_GATEWAY_URL"] = $"https://{Second}/",
             [name] = value,
         });

@@ -22,7 +22,7 @@ public sealed class CommandTableTests
 
     /// <summary>They use no login.</summary>
     private static readonly string[] Local =
-        ["login", "logout", "connect", "clusters", "completion", "wal", "local", "local demo", "local chaos", "local witness"];
+        ["login", "logout", "connect", "clusters", "deploy", "completion", "wal", "local", "local demo", "local chaos", "local witness"];
 
     /// <summary>Outcomes of no rights, a reader, cluster-wide Describe and a superuser. A row may need the changes above it.</summary>
     private static readonly (string Line, string Outcomes)[] Table =

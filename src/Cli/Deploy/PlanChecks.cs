@@ -1,0 +1,116 @@
+using Baton.Cli.Clusters;
+using Baton.Core.Settings;
+
+namespace Baton.Cli.Deploy;
+
+/// <summary>Where a plan would undo what an operator has set up, and what it leaves to the operator.</summary>
+internal static class PlanChecks
+{
+    /// <exception cref="RefusedException">The file must say more, or the operator must act first.</exception>
+    public static void Refuse(DeployPlan plan, PairFile file, PairFacts facts)
+    {
+        var problems = OfPair(plan, file, facts).Concat(facts.Clusters.SelectMany(cluster => OfCluster(cluster, plan, facts))).ToList();
+        if (problems.Count > 0)
+        {
+            throw new RefusedException(string.Join(' ', problems));
+        }
+    }
+
+    public static IEnumerable<string> Notes(DeployPlan plan, PairFile file, PairFacts facts)
+    {
+        if (file.PairName is not null && !plan.UsesTrafficManager)
+        {
+            yield return "Traffic Manager cannot probe a private cluster, so no name follows a promotion by itself. "
+                + "Give clients both clusters' addresses."
+                + (plan.PairHost is { } own ? $" You must point {own} at the primary after every switchover or promotion." : "");
+        }
+
+        if (plan.Settings.Values.Any(settings => settings["BATON_PRIVATE_NETWORK"] == "true") && facts.Clusters.All(c => c.Running is null))
+        {
+            yield return "Outside a private cluster's network, its first `azd up` fails after the provisioning. "
+                + "Then copy this folder, with .azure, to a machine in that network, and run the command there.";
+        }
+
+        if (plan is { UsesTrafficManager: true, PairHost: { } host } && host != facts.PairName?.DnsName)
+        {
+            yield return $"{host} must be a CNAME of {facts.PairName?.DnsName ?? "the reserved name"}.";
+        }
+
+        if (facts.PairName is { Disabled: [var endpoint, ..] } && plan.Steps.All(step => step.Id != "name"))
+        {
+            yield return $"The endpoint {endpoint} of the pair's name is disabled, so the name cannot lead there. "
+                + "Enable it as docs/operate/runbook.md describes.";
+        }
+
+        if (plan.Roles is { IsAttached: false, Primary.Running.View.Configuration: { MaxLagMs: not null, Witness: null } })
+        {
+            yield return $"Writes wait until the secondary has caught up. `baton rpo off --cluster {plan.Roles.Primary.Name}` lets them "
+                + "go on, and this command sets the RPO again.";
+        }
+
+        foreach (var cluster in facts.Clusters)
+        {
+            foreach (var warning in cluster.Certificates.Warnings)
+            {
+                yield return $"{cluster.Environment}: {warning}";
+            }
+        }
+    }
+
+    private static IEnumerable<string> OfPair(DeployPlan plan, PairFile file, PairFacts facts)
+    {
+        var view = plan.Roles.Primary.Running?.View;
+        if (!file.HasRpo && (view?.Configuration?.MaxLagMs ?? view?.Suspended?.MaxLagMs) is { } limit and > 0)
+        {
+            yield return $"The pair has a lag limit. Add \"rpo\": \"{DurationText.Format(limit)}\" to the file to keep it, or \"rpo\": 0.";
+        }
+
+        if ((view?.Configuration?.Witness ?? view?.Suspended?.Witness)?.Uri is { } witness
+            && facts.Witness is { } found && witness != found.Url.Split('?')[0])
+        {
+            yield return $"The pair's witness is {witness}, which is not that of {file.Witness}. Name its environment in "
+                + $"witness.environment, or replace it after `baton witness remove --cluster {plan.Roles.Primary.Name}`.";
+        }
+
+        if (facts.PairName is { } profile && plan.PairHost is { } host
+            && host.EndsWith(".trafficmanager.net", StringComparison.OrdinalIgnoreCase)
+            && !host.Equals(profile.DnsName, StringComparison.OrdinalIgnoreCase))
+        {
+            yield return $"The pair's name is {host}, which is not that of {file.PairName}. Name its environment in pairName.environment.";
+        }
+
+        var first = plan.Settings[facts.First.Environment];
+        var second = plan.Settings[facts.Second.Environment];
+        string[] distinct = first.Has("BATON_NODE_SUBNET_ID") ? ["BATON_CLUSTER_ID"] : ["BATON_CLUSTER_ID", "BATON_NETWORK"];
+        foreach (var name in distinct.Where(name => first[name] == second[name]))
+        {
+            yield return $"Both clusters have {name} {first[name]}. Each needs its own, and an existing cluster cannot change it.";
+        }
+    }
+
+    private static IEnumerable<string> OfCluster(ClusterFacts cluster, DeployPlan plan, PairFacts facts)
+    {
+        var peer = facts.PeerOf(cluster);
+        if (cluster.Provisioned is { } own && peer.Provisioned is { } theirs
+            && theirs["BATON_TLS_CA"] != own["BATON_TLS_CA"] && theirs["BATON_TLS_CA"] != own["BATON_TLS_OTHER_CA"])
+        {
+            yield return $"{cluster.Environment} does not trust the CA of {peer.Environment}. docs/reference/deployment.md replaces a CA.";
+        }
+
+        // The hooks open the port of a new cluster, and keep that of an existing one closed.
+        var settings = plan.Settings[cluster.Environment];
+        var isOpenByDefault = cluster.Provisioned is null || settings.Has("BATON_KAFKA_HOST");
+        var isOpen = settings.Has("BATON_KAFKA") ? settings["BATON_KAFKA"] == "true" : isOpenByDefault;
+        if (!isOpen && (plan.UsesTrafficManager || plan.PairHost is not null))
+        {
+            yield return $"The Kafka port of {cluster.Environment} is closed, and the pair's name needs it. "
+                + "Add \"BATON_KAFKA\": true to the file's settings, or \"pairName\": { \"enabled\": false } to the file.";
+        }
+
+        if (plan.PairHost is { } host && cluster.Certificates.OwnCovers?.Invoke(host) == false)
+        {
+            yield return $"Your Kafka certificate of {cluster.Environment} does not cover the pair's name, {host}. "
+                + $"Set BATON_KAFKA_CERTIFICATE to one that does, with `azd env set --environment {cluster.Environment}`.";
+        }
+    }
+}

@@ -1,0 +1,92 @@
+using Baton.Cli.Clusters;
+using Baton.Cli.Promotion;
+using Baton.Cli.Status;
+using Baton.Core.HttpApi;
+using Baton.Core.Mirror;
+
+namespace Baton.Cli.Deploy;
+
+/// <summary>Asks a deployed cluster for its role, its versions and its data.</summary>
+internal static class RunningReader
+{
+    /// <summary>The node that <c>BATON_HELD_NODES</c> keeps on its version.</summary>
+    private const string HeldNode = "node-0";
+
+    /// <summary>For a cold start of the control plane, and for a former primary to count its records.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>Adds <see cref="ClusterFacts.Running"/> or <see cref="ClusterFacts.Failure"/>.</summary>
+    public static async Task<ClusterFacts> ReadAsync(ClusterFacts cluster, CancellationToken ct)
+    {
+        using var api = cluster.Access!.Open();
+        var holdsNode = cluster.Settings["BATON_HELD_NODES"] == "1";
+        try
+        {
+            return cluster with { Running = await new CallRetries(Timeout).RunAsync(token => ReadAsync(api, holdsNode, token), ct) };
+        }
+        catch (Exception e) when (e is CannotLookException or RefusedException)
+        {
+            return cluster with { Failure = e.Message };
+        }
+    }
+
+    private static async Task<RunningFacts> ReadAsync(ClusterApi api, bool holdsNode, CancellationToken ct)
+    {
+        var view = await api.CallAsync(PairRoutes.ReadReplicateConfiguration, ct);
+        var topology = await api.CallAsync(TopologyRoutes.ReadTopology, ct);
+        var gateway = await GatewayHealth.ReadAsync(api, api.Cluster.Profile.Gateway!, ct);
+        var mirror = view.Configuration?.Topics is null ? null : await ReadMirrorAsync(api, ct);
+
+        // The last node to stop is not marked as failed.
+        var nodes = topology.Nodes.Where(node => !node.Failed && api.Now - node.LastHeartbeat < Timeout).ToList();
+
+        // A node that has just joined has not reported its version yet.
+        string?[] versions =
+        [
+            topology.ProgramVersion ?? "0.3.0",
+            gateway?.ProgramVersion,
+            .. nodes.Where(node => !holdsNode || node.NodeId != HeldNode).Select(node => node.ProgramVersion),
+        ];
+        var facts = new RunningFacts(view, [.. versions.OfType<string>().Distinct(StringComparer.Ordinal)])
+        {
+            HasHadNodes = topology.Nodes.Count > 0 || topology.Channels.Count > 0,
+            HasServers = gateway is not null && nodes.Count > 0,
+            HasData = topology.Channels.Any(channel => channel.TopicId is not null) || mirror is not { Epoch: 0 },
+            Kafka = await AttachedCluster.KafkaOfAsync(api, ct),
+            Mirror = mirror,
+            HasNothingToSalvage = view.Superseded is not null && await HasNothingToSalvageAsync(api, ct),
+        };
+        var secondaries = await Task.WhenAll(facts.Secondaries.Select(entry => OtherCluster.LookAsync(api, entry, ct)));
+        return facts with { HasLiveSecondary = secondaries.Any(secondary => secondary.Role is not null) };
+    }
+
+    private static async Task<MirrorStatus?> ReadMirrorAsync(ClusterApi api, CancellationToken ct)
+    {
+        try
+        {
+            return await api.CallAsync(PairRoutes.ReadMirror, ct);
+        }
+        catch (NoAnswerException)
+        {
+            // It needs a node. The plan takes the cluster for one that has data and is not attached.
+            return null;
+        }
+    }
+
+    private static async Task<bool> HasNothingToSalvageAsync(ClusterApi api, CancellationToken ct)
+    {
+        var began = Machine.Time.GetTimestamp();
+        while (true)
+        {
+            var channels = (await api.CallAsync(PairRoutes.ReadSalvage, ct)).Channels;
+            if (channels.All(channel => channel.Salvage is not null) || Machine.Time.GetElapsedTime(began) >= Timeout)
+            {
+                return channels.All(channel => channel.Salvage is { Count: 0 });
+            }
+
+            await Task.Delay(PollInterval, Machine.Time, ct);
+        }
+    }
+}
