@@ -39,13 +39,13 @@ internal sealed class AzureReader(Subscription subscription)
     {
         var group = await FindGroupAsync(environment, ct);
         var deployment = group is null ? null : await FindDeploymentAsync(subscription.PathOf(environment), "storage", ct);
-        var account = deployment is null ? null : await FindResourceAsync(environment, "Microsoft.Storage/storageAccounts", "2023-05-01", ct);
-        if (account is null)
+        var account = await FindResourceAsync(environment, "Microsoft.Storage/storageAccounts", "api-version=2023-05-01", ct);
+        if (deployment is null || account is null)
         {
             return null;
         }
 
-        var principals = deployment!["provisioningState"].Is("Succeeded") ? deployment["parameters"]?["principalIds"]?["value"] : null;
+        var principals = deployment["provisioningState"].Is("Succeeded") ? deployment["parameters"]?["principalIds"]?["value"] : null;
         var url = $"{deployment["outputs"]?["blobUrl"]?["value"]}";
         return new($"{account["id"]}", url, [.. principals.Texts()])
         {
@@ -57,8 +57,8 @@ internal sealed class AzureReader(Subscription subscription)
     public async Task<NameFacts?> ReadNameAsync(AzdEnvironment environment, CancellationToken ct)
     {
         var group = await FindGroupAsync(environment, ct);
-        var found = group is null ? null : await FindResourceAsync(environment, "Microsoft.Network/trafficManagerProfiles", "2022-04-01", ct);
-        if (found?["properties"] is not { } profile)
+        var found = await FindResourceAsync(environment, "Microsoft.Network/trafficManagerProfiles", "api-version=2022-04-01", ct);
+        if (group is null || found?["properties"] is not { } profile)
         {
             return null;
         }
@@ -67,7 +67,7 @@ internal sealed class AzureReader(Subscription subscription)
         return new($"{profile["dnsConfig"]!["fqdn"]}", [.. endpoints.Select(endpoint => $"{endpoint["properties"]!["target"]}")])
         {
             Disabled = [.. endpoints.Where(e => e["properties"]!["endpointStatus"].Is("Disabled")).Select(e => $"{e["name"]}")],
-            Tags = TagsOf(group!),
+            Tags = TagsOf(group),
         };
     }
 
@@ -93,7 +93,7 @@ internal sealed class AzureReader(Subscription subscription)
     {
         var resources = await subscription.ListAsync($"{subscription.PathOf(environment)}/resources?{Resources}", ct);
         return resources.Find(resource => resource["type"].Is(type)) is { } found
-            ? await subscription.FindAsync($"{found["id"]}?api-version={version}", ct)
+            ? await subscription.FindAsync($"{found["id"]}?{version}", ct)
             : null;
     }
 

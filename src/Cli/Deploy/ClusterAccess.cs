@@ -34,17 +34,21 @@ internal sealed class ClusterAccess
 
     public ClientFiles Files { get; }
 
+    private string ServerName => _profile.TlsServerName!;
+
     public ClusterApi Open() => new(new NamedCluster(Name, _profile, ClusterSecrets.Parse(_secrets, "the Key Vault's secret operator")));
 
-    /// <summary>Writes the files, which a machine lacks until it runs <c>azd up</c>, and returns the command that connects them.</summary>
-    public string[] Save()
+    /// <summary>Writes the files, which a machine lacks until it runs <c>azd up</c>.</summary>
+    /// <returns>The command that saves the profile; null if it is saved, since that command also changes the default cluster.</returns>
+    public string[]? Save()
     {
         PrivateFile.Write(Files.Secrets, Encoding.UTF8.GetBytes(_secrets));
         File.WriteAllText(Files.Ca, _profile.Ca);
-        return
+        var profile = _profile.Trusting(new(ClusterProfile.CaOption, Files.Ca), new(ClusterProfile.ServerNameOption, ServerName));
+        return ClusterProfiles.Read().Find(Name) == profile ? null :
         [
             "connect", Files.Secrets, "--url", $"{_profile.ControlPlane}", "--gateway", $"{_profile.Gateway}", "--name", Name,
-            ClusterProfile.CaOption, Files.Ca, ClusterProfile.ServerNameOption, _profile.TlsServerName!,
+            ClusterProfile.CaOption, Files.Ca, ClusterProfile.ServerNameOption, ServerName,
         ];
     }
 

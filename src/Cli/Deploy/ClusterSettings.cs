@@ -45,7 +45,7 @@ internal static class ClusterSettings
         _ when IsCredential(name) => "is a secret or a certificate, which the file must not hold. Set it with `azd env set`.",
         _ when Derived.Contains(name) => "is set by this command. Remove it.",
         _ when isShared && Distinct.Contains(name) => "differs between the clusters. Move it to first.settings or second.settings.",
-        _ when name != HookTimeout && !checkout.Defaults.ContainsKey(name) => "is unknown. docs/reference/deployment.md lists the settings.",
+        _ when name != HookTimeout && !checkout.Defaults.ContainsKey(name) => "is unknown. See docs/reference/deployment.md.",
         _ => null,
     };
 

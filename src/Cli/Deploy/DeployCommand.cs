@@ -17,7 +17,7 @@ internal static class DeployCommand
 
     private static readonly Argument<string> File = new("file") { Description = "The pair's description, in JSON with comments." };
 
-    private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only run the checks, and show the plan and its price." };
+    private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only show the checks, the plan and its price." };
 
     public static Command Create()
     {
@@ -27,7 +27,8 @@ internal static class DeployCommand
         command.Arguments.Add(File);
         command.Options.Add(DryRun);
         command.Options.Add(Confirmation.Yes);
-        command.SetAction((parsed, ct) => ExitCode.OfAsync(() => Output.ToAsync(output => RunAsync(parsed, output, ct), () => ExitCode.CannotLook)));
+        command.SetAction((parsed, ct) =>
+            ExitCode.OfAsync(() => Output.ToAsync(output => RunAsync(parsed, output, ct), () => ExitCode.CannotLook)));
         return command.WithNotes(Notes);
     }
 
@@ -42,7 +43,8 @@ internal static class DeployCommand
         }
         catch (DeploymentException e)
         {
-            await ExitCode.SayAsync(string.Join(Environment.NewLine, e.Message.Split('\n').Select(line => Printable.Plain(line.TrimEnd()))));
+            var lines = e.Message.Split('\n').Select(line => Printable.Plain(line.TrimEnd()));
+            await ExitCode.SayAsync(string.Join(Environment.NewLine, lines));
             return ExitCode.CannotLook;
         }
 

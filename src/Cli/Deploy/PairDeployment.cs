@@ -88,7 +88,8 @@ internal sealed class PairDeployment
         return await FinishAsync(plan, facts, plan.Notes.Except(shown.Notes, StringComparer.Ordinal), ct);
     }
 
-    private async Task<(DeployPlan Plan, PairFacts Facts)> PlanNextAsync(HashSet<string> pending, AzdEnvironment primary, CancellationToken ct)
+    private async Task<(DeployPlan Plan, PairFacts Facts)> PlanNextAsync(
+        HashSet<string> pending, AzdEnvironment primary, CancellationToken ct)
     {
         var began = Machine.Time.GetTimestamp();
         while (true)
@@ -97,7 +98,7 @@ internal sealed class PairDeployment
             var plan = await PlanOrConnectAsync(facts, ct);
             if (plan.Roles.Primary.Environment != primary)
             {
-                throw new RefusedException($"{plan.Roles.Primary.Environment} has become the primary. Run the command again for a new plan.");
+                throw new RefusedException($"{plan.Roles.Primary.Environment} has become the primary. Run the command again.");
             }
 
             if (plan.Steps is not [var next, ..] || pending.Contains(next.Id))

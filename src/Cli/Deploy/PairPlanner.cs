@@ -173,7 +173,8 @@ internal sealed class PairPlanner
             return null;
         }
 
-        var isConnected = provisioned.Has("BATON_NODE_SUBNET_ID") || owner.PeeredNetworks.Contains(network, StringComparer.OrdinalIgnoreCase);
+        var isConnected = provisioned.Has("BATON_NODE_SUBNET_ID")
+            || owner.PeeredNetworks.Contains(network, StringComparer.OrdinalIgnoreCase);
         return isConnected && network.Equals(provisioned[ClusterSettings.PeerNetwork], StringComparison.OrdinalIgnoreCase)
             ? null
             : Provision("peer", $"Peer the networks, from {owner.Environment}", owner.Environment, (ClusterSettings.PeerNetwork, network));
@@ -290,7 +291,8 @@ internal sealed class PairPlanner
 
     private bool HasTags(string found) => _file.Tags is null || Entries(_file.Tags).SetEquals(Entries(found));
 
-    private static HashSet<string> Entries(string tags) => tags.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+    private static HashSet<string> Entries(string tags) => tags
+        .Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
         .Select(tag => string.Join('=', tag.Split('=', 2, StringSplitOptions.TrimEntries)))
         .ToHashSet(StringComparer.Ordinal);
 }

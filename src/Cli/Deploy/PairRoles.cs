@@ -66,7 +66,8 @@ internal sealed record PairRoles(ClusterFacts Primary, ClusterFacts Secondary)
         {
             throw new RefusedException(
                 $"The secondary of {primary.Name} is {stranger.ClusterId} at {stranger.Uri}, which is not {other.Environment}. Name its "
-                + $"environment in the file. If it is lost for good, run `baton detach {stranger.ClusterId} --gone --cluster {primary.Name}`.");
+                + $"environment in the file. If it is lost for good, run "
+                + $"`baton detach {stranger.ClusterId} --gone --cluster {primary.Name}`.");
         }
 
         if (other.IsNew)
@@ -110,7 +111,8 @@ internal sealed record PairRoles(ClusterFacts Primary, ClusterFacts Secondary)
             _ => $"`baton detach --cluster {survivor.Name}`",
         };
         throw new RefusedException(
-            $"{empty.Environment} is lost or empty, and {survivor.Name}, which has the data, is not the primary. To make it so, run {command}.");
+            $"{empty.Environment} is lost or empty, and {survivor.Name}, which has the data, is not the primary. "
+            + $"Check that the file names the right environments. To make {survivor.Name} the primary, run {command}.");
     }
 
     private static RefusedException Unresponsive(ClusterFacts silent, ClusterFacts other) => new(
@@ -123,7 +125,8 @@ internal sealed record PairRoles(ClusterFacts Primary, ClusterFacts Secondary)
         $"{one.Name} and {other.Name} do not agree on their roles. If a switchover or promotion is running, wait for it. "
         + $"Otherwise do what `baton status --cluster {one.Name}` and `baton status --cluster {other.Name}` say.");
 
-    private static string Attach(ClusterFacts secondary, ClusterFacts primary) => $"`baton attach {secondary.Name} --cluster {primary.Name}`";
+    private static string Attach(ClusterFacts secondary, ClusterFacts primary) =>
+        $"`baton attach {secondary.Name} --cluster {primary.Name}`";
 
     private static string TakeBack(ClusterFacts cluster) => $"`baton promote --take-back --cluster {cluster.Name}"
         + $"{(cluster.Running!.View.Configuration?.Witness is null ? "" : " --ignore-witness")}`";

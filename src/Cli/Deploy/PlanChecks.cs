@@ -50,6 +50,12 @@ internal static class PlanChecks
 
         foreach (var cluster in facts.Clusters)
         {
+            if (cluster.Certificates.OwnCovers is null && facts.PeerOf(cluster).Certificates.OwnCovers is not null)
+            {
+                yield return $"{cluster.Environment} does not have your Kafka certificate, so clients must also trust the deployment's CA. "
+                    + "To give it yours, set BATON_KAFKA_CERTIFICATE in its environment, and run this command again.";
+            }
+
             foreach (var warning in cluster.Certificates.Warnings)
             {
                 yield return $"{cluster.Environment}: {warning}";

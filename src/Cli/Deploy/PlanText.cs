@@ -27,7 +27,8 @@ internal static class PlanText
             yield return $"{role,-9}  {environment.Name.PadRight(width)}  {environment.Region,-18}  {Dollars(price),6}";
         }
 
-        yield return $"About {Dollars(parts.Sum(part => part.Price))} US dollars a month while idle, at list prices. Writes and data are extra.";
+        var total = parts.Sum(part => part.Price);
+        yield return $"About {Dollars(total)} US dollars a month while idle, at list prices. Writes and data are extra.";
         yield return "";
         foreach (var (index, step) in plan.Steps.Index())
         {
@@ -65,7 +66,7 @@ internal static class PlanText
             primary.Access!.Files,
             hasPrivateCa: facts.Clusters.All(cluster => cluster.Certificates.OwnCovers is null),
             acceptsClientSecret: primary.Settings["BATON_ACCEPT_CLIENT_SECRET"] != "false");
-        return ["Kafka clients connect with these settings. docs/use/pair-clients.md has their timeouts.", "", .. configuration.Split('\n')];
+        return ["Give Kafka clients this, and the timeouts of docs/use/pair-clients.md:", "", .. configuration.Split('\n')];
     }
 
     private static string Dollars(decimal price) => price.ToString("N0", CultureInfo.InvariantCulture);

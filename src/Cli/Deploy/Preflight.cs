@@ -65,7 +65,8 @@ internal sealed class Preflight(ITools tools, Subscription subscription)
 
     private async Task<IEnumerable<string>> OfRightsAsync(bool needsWitness, CancellationToken ct)
     {
-        var roles = await subscription.ListAsync($"{subscription.Path}/providers/Microsoft.Authorization/permissions?api-version=2022-04-01", ct);
+        var path = $"{subscription.Path}/providers/Microsoft.Authorization/permissions?api-version=2022-04-01";
+        var roles = await subscription.ListAsync(path, ct);
         string[] actions =
         [
             "Microsoft.Resources/deployments/write",
@@ -74,7 +75,9 @@ internal sealed class Preflight(ITools tools, Subscription subscription)
             .. needsWitness ? ["Microsoft.Authorization/roleDefinitions/write"] : Array.Empty<string>(),
         ];
         var missing = string.Join(", ", actions.Where(action => !roles.Exists(role => Allows(role, action))));
-        return missing.Length == 0 ? [] : [$"You lack {missing} on the subscription. Get Owner, or Contributor with User Access Administrator."];
+        return missing.Length == 0
+            ? []
+            : [$"You lack {missing} on the subscription. Get Owner, or Contributor with User Access Administrator."];
     }
 
     // Traffic Manager is global. Everything else has zone-redundant storage.
@@ -86,7 +89,8 @@ internal sealed class Preflight(ITools tools, Subscription subscription)
         string? ProblemOf(AzdEnvironment environment) => regions.Find(region => region["name"].Is(environment.Region)) switch
         {
             null => $"The subscription has no region {environment.Region}. Correct the file.",
-            var region when environment.Project != Checkout.NameProject && region["availabilityZoneMappings"].Items().Count() < Zones.Length =>
+            _ when environment.Project == Checkout.NameProject => null,
+            var region when region["availabilityZoneMappings"].Items().Count() < Zones.Length =>
                 $"{environment} needs three availability zones, which {environment.Region} lacks. Choose another region.",
             _ => null,
         };
@@ -103,7 +107,7 @@ internal sealed class Preflight(ITools tools, Subscription subscription)
             .Except(restrictions.SelectMany(restriction => (restriction["restrictionInfo"]?["zones"]).Texts()), StringComparer.Ordinal);
         if (Zones.Except(zones, StringComparer.Ordinal).Any() || restrictions.Exists(restriction => restriction["type"].Is("Location")))
         {
-            return [$"The subscription does not get {size.MachineSize} in three zones of {region}. Set BATON_MACHINE_SIZE, or change the region."];
+            return [$"You cannot get {size.MachineSize} in three zones of {region}. Change BATON_MACHINE_SIZE or the region."];
         }
 
         var usages = await subscription.ListAsync($"{compute}/locations/{region}/usages?api-version=2024-07-01", ct);

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Baton.Cli.Clusters;
-using Baton.Cli.Text;
 using Baton.Core.HttpApi;
 using Baton.Core.Mirror;
 using Baton.Deployment.Requests;
@@ -17,12 +16,12 @@ internal sealed class StepRunner(Environments environments, FactsReader reader, 
     public static Task<int> RunCommandAsync(IReadOnlyList<string> arguments, CancellationToken ct) => CommandLine.Root.Parse(arguments)
         .InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null }, ct);
 
-    /// <summary>Saves the profiles of the clusters that respond. The last one becomes the default.</summary>
+    /// <summary>Saves the profiles of the clusters that respond. The last one that was unknown becomes the default.</summary>
     public static async Task ConnectAsync(IEnumerable<ClusterFacts> clusters, CancellationToken ct)
     {
         foreach (var cluster in clusters.Where(cluster => cluster.Running is not null))
         {
-            if (await RunCommandAsync(cluster.Access!.Save(), ct) != ExitCode.Clean)
+            if (cluster.Access!.Save() is { } connect && await RunCommandAsync(connect, ct) != ExitCode.Clean)
             {
                 throw new RefusedException($"{cluster.Environment} could not be connected. Run this command again.");
             }
@@ -109,7 +108,7 @@ internal sealed class StepRunner(Environments environments, FactsReader reader, 
                 }
 
                 var behind = status.Links.Sum(link => link.PartitionsBehind);
-                Indent($"Waiting for {roles.Secondary.Name} to catch up: {behind} of {Lines.Count(status.PartitionCount, "partition")} behind.");
+                Indent($"Waiting for {roles.Secondary.Name}: {behind} of {status.PartitionCount} partitions are behind.");
                 return $"it goes on copying. Run this command again when `baton status --cluster {roles.Primary.Name}` shows no lag.";
             },
             ct);

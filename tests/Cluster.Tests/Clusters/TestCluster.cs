@@ -188,7 +188,7 @@ internal sealed class TestCluster
     /// <summary>The region that a connection has reached.</summary>
     public Region RegionOf(KafkaConnection connection) => _regions.First(region => region.Id == connection.Gateway.Region);
 
-    /// <summary>Deletes a region with its storage and queues. An empty one, which is not started, takes its place and its addresses.</summary>
+    /// <summary>Deletes a region with its storage and queues. An empty one, which is not started, gets its addresses.</summary>
     public async Task DeleteAsync(Region region)
     {
         region.LoseUntilReleased();

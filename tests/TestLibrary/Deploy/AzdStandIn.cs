@@ -6,7 +6,7 @@ using Baton.Deployment.Tools;
 
 namespace Baton.TestLibrary;
 
-/// <summary>azd on one machine, with a checkout that has only the files which <c>baton deploy</c> reads. It fails on other commands.</summary>
+/// <summary>azd on one machine, with a checkout that has only the files which <c>baton deploy</c> reads.</summary>
 internal sealed class AzdStandIn : ITools, IDisposable
 {
     private readonly DirectoryInfo _checkout = Directory.CreateTempSubdirectory("baton-checkout-");
@@ -67,7 +67,8 @@ internal sealed class AzdStandIn : ITools, IDisposable
             case ["env", "new", var name, "--no-prompt"] when !_environments.ContainsKey((project, name)):
                 await StepAsync($"new {name}", () => Environment(name, project));
                 return new(0);
-            case [.. var arguments, "--environment", var name, "--no-prompt"] when _environments.TryGetValue((project, name), out var values):
+            case [.. var arguments, "--environment", var name, "--no-prompt"]
+                when _environments.TryGetValue((project, name), out var values):
                 try
                 {
                     return await RunAsync(arguments, project, values);

@@ -99,12 +99,17 @@ internal sealed class AzureStandIn : HttpMessageHandler
         }
 
         // The list has no properties, and no deployments.
-        var listed = Resources.Where(r => r.Key.StartsWith(path[..^"resources".Length], StringComparison.Ordinal) && r.Value["type"] is not null)
+        var group = path[..^"resources".Length];
+        var listed = Resources.Where(r => r.Key.StartsWith(group, StringComparison.Ordinal) && r.Value["type"] is not null)
             .Select(r => new JsonObject { ["id"] = r.Key, ["type"] = $"{r.Value["type"]}" });
         return new() { ["value"] = new JsonArray([.. listed]) };
     }
 
-    private JsonObject? SecretAt(Uri uri) => Vaults.GetValueOrDefault(uri.Host)?.GetValueOrDefault(uri.Segments[2].TrimEnd('/')) is { } value
-        ? new() { ["id"] = $"https://{uri.Host}/secrets/{uri.Segments[2].TrimEnd('/')}/1", ["value"] = value }
-        : null;
+    private JsonObject? SecretAt(Uri uri)
+    {
+        var name = uri.Segments[2].TrimEnd('/');
+        return Vaults.GetValueOrDefault(uri.Host)?.GetValueOrDefault(name) is { } value
+            ? new() { ["id"] = $"https://{uri.Host}/secrets/{name}/1", ["value"] = value }
+            : null;
+    }
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -56,7 +57,8 @@ internal sealed partial class TemplatesStandIn(AzureStandIn azure, IClusterHosts
                 break;
         }
 
-        var tags = settings["BATON_TAGS"].Split(';', StringSplitOptions.RemoveEmptyEntries).Append($"azd-env-name={settings["AZURE_ENV_NAME"]}")
+        var tags = settings["BATON_TAGS"].Split(';', StringSplitOptions.RemoveEmptyEntries)
+            .Append($"azd-env-name={settings["AZURE_ENV_NAME"]}")
             .ToDictionary(tag => tag.Split('=')[0], tag => tag.Split('=')[1], StringComparer.Ordinal);
         Put(group, new { location = settings.Output("AZURE_LOCATION"), tags, properties = new { provisioningState = "Succeeded" } });
     }
@@ -143,9 +145,20 @@ internal sealed partial class TemplatesStandIn(AzureStandIn azure, IClusterHosts
             : ["node.baton.internal"];
         using var ca = X509Certificate2.CreateFromPem(Decode(settings["BATON_TLS_CA"]), Decode(settings["BATON_TLS_CA_KEY"]));
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=Baton", key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(isKafka ? "CN=Baton gateway issued by azd" : "CN=Baton node", key, HashAlgorithmName.SHA256);
         var alternatives = new SubjectAlternativeNameBuilder();
-        Array.ForEach(Array.FindAll(names, name => name.Length > 0), alternatives.AddDnsName);
+        foreach (var name in names.Where(name => name.Length > 0))
+        {
+            if (IPAddress.TryParse(name, out var address))
+            {
+                alternatives.AddIpAddress(address);
+            }
+            else
+            {
+                alternatives.AddDnsName(name);
+            }
+        }
+
         request.CertificateExtensions.Add(alternatives.Build());
         var end = time.GetUtcNow().AddDays(daysLeft);
         using var certificate = request.Create(ca, end.AddDays(-731), end, [1]);
@@ -158,7 +171,7 @@ internal sealed partial class TemplatesStandIn(AzureStandIn azure, IClusterHosts
         var name = settings["AZURE_ENV_NAME"];
         var network = $"{group}/providers/Microsoft.Network/virtualNetworks/vnet-baton";
         var peer = settings["BATON_PEER_NETWORK_ID"];
-        Require(peer == "" || azure.Resources.ContainsKey(peer) || azure.Resources.ContainsKey(network), "Failed to read the peer's network.");
+        Require(peer == "" || azure.Resources.ContainsKey(peer) || azure.Resources.ContainsKey(network), "The peer is missing.");
         if (!azure.Resources.ContainsKey(network))
         {
             PutNetwork(network, null);
@@ -170,7 +183,8 @@ internal sealed partial class TemplatesStandIn(AzureStandIn azure, IClusterHosts
             PutNetwork(peer, network);
         }
 
-        Put($"{group}/providers/Microsoft.ContainerService/managedClusters/aks", new { type = "Microsoft.ContainerService/managedClusters" });
+        const string type = "Microsoft.ContainerService/managedClusters";
+        Put($"{group}/providers/{type}/aks", new { type });
         azure.Vaults.TryAdd(AzureStandIn.VaultOf(name), new(StringComparer.Ordinal));
         var vault = VaultOf(name);
         vault["client-secret"] = settings["BATON_CURRENT_CLIENT_SECRET"];
@@ -221,7 +235,8 @@ internal sealed partial class TemplatesStandIn(AzureStandIn azure, IClusterHosts
         Put(
             $"{group}/providers/Microsoft.Storage/storageAccounts/witness",
             new { type = "Microsoft.Storage/storageAccounts", properties = new { publicNetworkAccess } });
-        PutDeployment(group, "storage", new { blobUrl = new { value = hosts.WitnessUrl } }, new { principalIds = new { value = principals } });
+        var parameters = new { principalIds = new { value = principals } };
+        PutDeployment(group, "storage", new { blobUrl = new { value = hosts.WitnessUrl } }, parameters);
     }
 
     private void ProvisionName(string group, AzdSettings settings)

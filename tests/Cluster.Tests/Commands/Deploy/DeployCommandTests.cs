@@ -1,4 +1,5 @@
 using System.Net;
+using Baton.Cluster.Tests.Configurations;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
@@ -16,7 +17,9 @@ public sealed class DeployCommandTests
 
         var output = await s.DeployAsync(options: "");
 
-        Assert.Equal([$"provision {Name}", $"up {A}", $"up {B}", $"provision {Witness}", $"provision {Name}"], s.Azd.Changes);
+        Assert.Equal(
+            [$"provision {NameEnvironment}", $"up {A}", $"up {B}", $"provision {WitnessEnvironment}", $"provision {NameEnvironment}"],
+            s.Azd.Changes);
         Assert.Single(output.Split(" to go on: ")[1..]);
         Assert.Contains("US dollars a month", output, StringComparison.Ordinal);
         Assert.Contains($"bootstrap.servers={TemplatesStandIn.PairName}:9093", output, StringComparison.Ordinal);
@@ -43,13 +46,13 @@ public sealed class DeployCommandTests
         await s.AssertStopsAsync("westus2 needs 8 vCPUs, but the quota standardDADSv5Family has 7 left");
 
         s.Azure.OfferMachines("""[{ "type": "Zone", "restrictionInfo": { "zones": ["2"] } }]""");
-        await s.AssertStopsAsync("does not get Standard_D2ads_v5 in three zones of eastus");
+        await s.AssertStopsAsync("cannot get Standard_D2ads_v5 in three zones of eastus");
 
         s.Keys = """ "thirdRegion": "West Central US" """;
         await s.AssertStopsAsync("three availability zones, which westcentralus lacks");
 
         s.Azure.Put(AzureStandIn.Permissions, """{ "value": [{ "actions": ["*"], "notActions": ["Microsoft.Authorization/*/Write"] }] }""");
-        await s.AssertStopsAsync("You lack Microsoft.Authorization/roleAssignments/write, Microsoft.Authorization/roleDefinitions/write on");
+        await s.AssertStopsAsync("You lack Microsoft.Authorization/roleAssignments/write, Microsoft.Authorization/roleDefinitions/write");
 
         s.Azd.MissingTools.Add("kubelogin");
         await s.AssertStopsAsync("kubelogin is not on the PATH");
@@ -150,9 +153,9 @@ public sealed class DeployCommandTests
 
         var output = await s.DeployAsync(0, "bootstrap.servers=kafka.a.test:9092,kafka.b.test:9092");
 
-        Assert.Equal([$"up {A}", $"up {B}", $"provision {Witness}", $"provision {A}", $"provision {B}"], s.Azd.Changes);
+        Assert.Equal([$"up {A}", $"up {B}", $"provision {WitnessEnvironment}", $"provision {A}", $"provision {B}"], s.Azd.Changes);
         Assert.Contains("Traffic Manager cannot probe a private cluster", output, StringComparison.Ordinal);
-        Assert.Contains("\"Disabled\"", s.ResourcesOf(Witness), StringComparison.Ordinal);
+        Assert.Contains("\"Disabled\"", s.ResourcesOf(WitnessEnvironment), StringComparison.Ordinal);
         await s.DeployAsync(0, "There is nothing to change.");
     });
 
@@ -186,7 +189,8 @@ public sealed class DeployCommandTests
 
         await s.DeployAsync(0, $"Attach {A} as the secondary of {B}");
 
-        Assert.Equal("b 1 Spread", string.Join(' ', ((string[])["CLUSTER_ID", "NETWORK", "LEADER_POLICY"]).Select(n => s.Templates.Deployed[A][$"BATON_{n}"])));
+        var added = s.Templates.Deployed[A];
+        Assert.Equal("b 1 Spread", $"{added["BATON_CLUSTER_ID"]} {added["BATON_NETWORK"]} {added["BATON_LEADER_POLICY"]}");
         await s.AssertProtectedAsync("a");
     });
 
@@ -204,7 +208,8 @@ public sealed class DeployCommandTests
     {
         var taps = s.Cluster.Regions.ToDictionary(
             region => region,
-            region => Tap.Rewrite<TopologyView>(region.ControlPlane, "GET /api/topology", (_, view) => view with { ProgramVersion = "0.10.0" }));
+            region => Tap.Rewrite<TopologyView>(
+                region.ControlPlane, "GET /api/topology", (_, view) => view with { ProgramVersion = "0.10.0" }));
         s.OnDeploy = region => taps[region].Remove();
     }
 
@@ -212,13 +217,16 @@ public sealed class DeployCommandTests
     private static async Task DeployByHandAsync(DeployScene s)
     {
         const string host = "BATON_KAFKA_PAIR_HOST=kafka.example.com";
-        var a = await s.ByHandAsync(
-            A, "eastus", host, "BATON_ALERT_EMAIL=you@example.com", "BATON_PAIRED=true", "BATON_LEADER_POLICY=Spread", "BATON_TAGS=owner=data");
+        string[] own = ["BATON_ALERT_EMAIL=you@example.com", "BATON_LEADER_POLICY=Spread", "BATON_TAGS=owner=data"];
+        var a = await s.ByHandAsync(A, "eastus", [host, "BATON_PAIRED=true", .. own]);
         var b = await s.ByHandAsync(B, "westus2", [host, "BATON_PAIRED=true", .. SecondOf(a)]);
         await s.ByHandAsync(
-            Name, "centralus", $"BATON_FIRST_GATEWAY_URL={a["BATON_GATEWAY_URL"]}", $"BATON_SECOND_GATEWAY_URL={b["BATON_GATEWAY_URL"]}");
+            NameEnvironment,
+            "centralus",
+            $"BATON_FIRST_GATEWAY_URL={a["BATON_GATEWAY_URL"]}",
+            $"BATON_SECOND_GATEWAY_URL={b["BATON_GATEWAY_URL"]}");
         await s.ByHandAsync(
-            Witness,
+            WitnessEnvironment,
             "centralus",
             "BATON_FIRST_LOCATION=eastus",
             "BATON_SECOND_LOCATION=westus2",

@@ -11,7 +11,7 @@ namespace Baton.Cluster.Tests.Commands.Deploy;
 /// <summary>An empty subscription, whose clusters are the test cluster's regions, and an operator with a checkout.</summary>
 internal sealed class DeployScene : IClusterHosts, IDisposable
 {
-    public const string A = "baton-a", B = "baton-b", Witness = "baton-witness", Name = "baton-pair";
+    public const string A = "baton-a", B = "baton-b", WitnessEnvironment = "baton-witness", NameEnvironment = "baton-pair";
 
     private const string Topic = "orders";
 
@@ -125,14 +125,15 @@ internal sealed class DeployScene : IClusterHosts, IDisposable
     /// <summary>Deploys one environment with azd alone, after setting each <c>NAME=value</c>, and returns its values.</summary>
     public async Task<AzdSettings> ByHandAsync(string environment, string region, params string[] settings)
     {
-        var project = environment switch { Witness => "infra/witness", Name => "infra/pair-name", _ => "." };
+        var project = environment switch { WitnessEnvironment => "infra/witness", NameEnvironment => "infra/pair-name", _ => "." };
         var values = Azd.Environment(environment, project);
         foreach (var setting in settings.Concat([$"AZURE_LOCATION={region}", $"AZURE_SUBSCRIPTION_ID={AzureStandIn.SubscriptionId}"]))
         {
             values[setting.Split('=')[0]] = setting.Split('=', 2)[1];
         }
 
-        var command = new AzdCli(Azd, Path.Combine(Azd.Folder, project), environment).Command(project == "." ? ["up"] : ["provision", "--no-state"]);
+        var command = new AzdCli(Azd, Path.Combine(Azd.Folder, project), environment)
+            .Command(project == "." ? ["up"] : ["provision", "--no-state"]);
         var result = await Azd.RunAsync(command, CancellationToken.None);
         Assert.True(result.Succeeded, result.Text);
         return new(values);
@@ -184,11 +185,13 @@ internal sealed class DeployScene : IClusterHosts, IDisposable
         foreach (var environment in (string[])[A, B])
         {
             var deployed = Templates.Deployed[environment];
-            Assert.Equal("you@example.com true true", $"{deployed["BATON_ALERT_EMAIL"]} {deployed["BATON_PAIRED"]} {deployed["BATON_PROMOTION_READY"]}");
+            Assert.Equal("you@example.com", deployed["BATON_ALERT_EMAIL"]);
+            Assert.Equal("true true", $"{deployed["BATON_PAIRED"]} {deployed["BATON_PROMOTION_READY"]}");
             Assert.Equal(Templates.Deployed[A]["BATON_TLS_CA"], deployed["BATON_TLS_CA"]);
             Assert.Contains("\"Connected\"", ResourcesOf(environment), StringComparison.Ordinal);
-            Assert.Contains($"\"{deployed["BATON_CONTROL_PLANE_PRINCIPAL_ID"]}\"", ResourcesOf(Witness), StringComparison.Ordinal);
-            Assert.Contains(new Uri(deployed["BATON_GATEWAY_URL"]).Host, ResourcesOf(Name), StringComparison.Ordinal);
+            Assert.Contains(
+                $"\"{deployed["BATON_CONTROL_PLANE_PRINCIPAL_ID"]}\"", ResourcesOf(WitnessEnvironment), StringComparison.Ordinal);
+            Assert.Contains(new Uri(deployed["BATON_GATEWAY_URL"]).Host, ResourcesOf(NameEnvironment), StringComparison.Ordinal);
             if (hasMessage)
             {
                 var tail = await Operator.InsistAsync($"topics tail {Topic} -c {deployed["BATON_CLUSTER_ID"]}");
@@ -203,7 +206,8 @@ internal sealed class DeployScene : IClusterHosts, IDisposable
     }
 
     public string ResourcesOf(string environment) => string.Concat(
-        Azure.Resources.Where(r => r.Key.StartsWith(AzureStandIn.GroupOf(environment), StringComparison.Ordinal)).Select(r => r.Value.ToJsonString()));
+        Azure.Resources.Where(r => r.Key.StartsWith(AzureStandIn.GroupOf(environment), StringComparison.Ordinal))
+            .Select(r => r.Value.ToJsonString()));
 
     public void Dispose() => _owned.ForEach(owned => owned.Dispose());
 }

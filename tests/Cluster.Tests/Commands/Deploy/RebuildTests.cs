@@ -3,7 +3,7 @@ using static Baton.Cluster.Tests.Commands.Deploy.DeployScene;
 
 namespace Baton.Cluster.Tests.Commands.Deploy;
 
-/// <summary><c>baton deploy</c> after the loss of a region: it rebuilds what is deleted, and leaves decisions about data to people.</summary>
+/// <summary><c>baton deploy</c> rebuilds what is deleted, and leaves decisions about data to the operator.</summary>
 public sealed class RebuildTests
 {
     private const string WithoutWitness = """ "witness": { "enabled": false } """;
@@ -21,7 +21,7 @@ public sealed class RebuildTests
 
         await s.DeployAsync(0, $"Rebuild {B} in westus2");
 
-        Assert.Equal([$"up {B}", $"provision {Witness}"], s.Azd.Changes);
+        Assert.Equal([$"up {B}", $"provision {WitnessEnvironment}"], s.Azd.Changes);
         await s.AssertProtectedAsync("a");
     });
 
@@ -40,7 +40,7 @@ public sealed class RebuildTests
 
             await s.DeployAsync(0, $"Attach {A} as the secondary of {B}");
 
-            Assert.Equal([$"up {A}", $"provision {B}", $"provision {Witness}"], s.Azd.Changes);
+            Assert.Equal([$"up {A}", $"provision {B}", $"provision {WitnessEnvironment}"], s.Azd.Changes);
             await s.AssertProtectedAsync("b");
         });
 
@@ -111,8 +111,8 @@ public sealed class RebuildTests
     [Fact]
     public Task A_deleted_witness_and_name_are_rebuilt() => DeployedAsync(async s =>
     {
-        s.Azure.DeleteGroup(Witness);
-        s.Azure.DeleteGroup(Name);
+        s.Azure.DeleteGroup(WitnessEnvironment);
+        s.Azure.DeleteGroup(NameEnvironment);
         await s.Cluster.WitnessContainer().DeleteBlobAsync("pair");
 
         await s.DeployAsync();
