@@ -2,6 +2,8 @@ using System.Text.Json.Nodes;
 using Baton.Cli.Clusters;
 using Baton.Deployment;
 using Baton.Deployment.Azd;
+using Baton.Deployment.Requests;
+using Baton.Deployment.Settings;
 
 namespace Baton.Cli.Deploy;
 
@@ -118,9 +120,9 @@ internal sealed class AzureReader(Subscription subscription)
         var values = outputs.ToDictionary(o => o.Key.ToUpperInvariant(), o => $"{o.Value?["value"]}", StringComparer.Ordinal);
         if (values.GetValueOrDefault("BATON_PACKED_SETTINGS") is { Length: > 0 } packed)
         {
-            foreach (var (setting, value) in JsonNode.Parse(Convert.FromBase64String(packed))!["settings"]!.AsObject())
+            foreach (var (setting, value) in PackedSettings.Decode(packed))
             {
-                values[setting] = $"{value}";
+                values[setting] = value;
             }
         }
 

@@ -2,6 +2,7 @@ using System.Text;
 using Baton.Cli.Clusters;
 using Baton.Core.Replication;
 using Baton.Deployment.Azd;
+using Baton.Deployment.Certificates;
 using Baton.Deployment.Clients;
 
 namespace Baton.Cli.Deploy;
@@ -20,10 +21,10 @@ internal sealed class ClusterAccess
     {
         _secrets = secrets;
         Files = files;
-        var authorities = outputs["BATON_TLS_TRUSTED"].Split(',', StringSplitOptions.RemoveEmptyEntries);
+        var authorities = outputs["BATON_TLS_TRUSTED"].Split(',').SelectMany(EncodedFile.PemCertificates);
         _profile = new(new Uri(outputs.Output("BATON_CONTROL_PLANE_URL")), new Uri(outputs.Output("BATON_GATEWAY_URL")), files.Secrets)
         {
-            Ca = string.Join('\n', authorities.Select(ca => Encoding.UTF8.GetString(Convert.FromBase64String(ca)))),
+            Ca = string.Concat(authorities.Select(ca => $"{ca.ExportCertificatePem()}\n")),
             TlsServerName = outputs.Output("BATON_TLS_SERVER_NAME"),
         };
         Name = ChooseName(outputs["BATON_CLUSTER_ID"], environment.Name);

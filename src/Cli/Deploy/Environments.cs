@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Baton.Cli.Clusters;
 using Baton.Deployment;
 using Baton.Deployment.Azd;
+using Baton.Deployment.Requests;
 using Baton.Deployment.Tools;
 
 namespace Baton.Cli.Deploy;

@@ -128,7 +128,7 @@ internal sealed class PairPlanner
 
     private bool IsPrivate(ClusterFacts cluster) => SettingsOf(cluster)["BATON_PRIVATE_NETWORK"] == "true";
 
-    private string OutputOf(ClusterFacts cluster, string name) => cluster.Provisioned?[name] ?? "";
+    private static string OutputOf(ClusterFacts cluster, string name) => cluster.Provisioned?[name] ?? "";
 
     private AzdStep? Up(ClusterFacts cluster)
     {
@@ -256,13 +256,16 @@ internal sealed class PairPlanner
         if (_file.MaxLagMs is not { } maxLagMs)
         {
             return view is { Configuration.MaxLagMs: not null } or { Suspended: not null }
-                ? new("rpo", $"Set {RpoCommand.InWords(null)}", "rpo", "off")
+                ? new("rpo", $"Set the RPO to off ({RpoCommand.InWords(null)})", "rpo", "off")
                 : null;
         }
 
         return view?.Configuration?.MaxLagMs == maxLagMs
             ? null
-            : new("rpo", $"Set the RPO ({RpoCommand.InWords(maxLagMs)})", "rpo", DurationText.Format(maxLagMs)) { AwaitsCopy = true };
+            : new("rpo", $"Set {(maxLagMs == 0 ? "" : "a lag limit: ")}{RpoCommand.InWords(maxLagMs)}", "rpo", DurationText.Format(maxLagMs))
+            {
+                AwaitsCopy = true,
+            };
     }
 
     private CommandStep? SetWitness() =>

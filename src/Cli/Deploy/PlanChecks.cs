@@ -1,5 +1,6 @@
 using Baton.Cli.Clusters;
 using Baton.Core.Settings;
+using Baton.Deployment.Settings;
 
 namespace Baton.Cli.Deploy;
 
@@ -31,7 +32,7 @@ internal static class PlanChecks
                 + "Then copy this folder, with .azure, to a machine in that network, and run the command there.";
         }
 
-        if (plan is { UsesTrafficManager: true, PairHost: { } host } && host != facts.PairName?.DnsName)
+        if (plan is { UsesTrafficManager: true, PairHost: { } host } && !IsTrafficManagers(host))
         {
             yield return $"{host} must be a CNAME of {facts.PairName?.DnsName ?? "the reserved name"}.";
         }
@@ -63,6 +64,8 @@ internal static class PlanChecks
         }
     }
 
+    private static bool IsTrafficManagers(string host) => host.EndsWith(".trafficmanager.net", StringComparison.OrdinalIgnoreCase);
+
     private static IEnumerable<string> OfPair(DeployPlan plan, PairFile file, PairFacts facts)
     {
         var view = plan.Roles.Primary.Running?.View;
@@ -71,15 +74,15 @@ internal static class PlanChecks
             yield return $"The pair has a lag limit. Add \"rpo\": \"{DurationText.Format(limit)}\" to the file to keep it, or \"rpo\": 0.";
         }
 
-        if ((view?.Configuration?.Witness ?? view?.Suspended?.Witness)?.Uri is { } witness
-            && facts.Witness is { } found && witness != found.Url.Split('?')[0])
+        // The URL is empty while the last provisioning of the account has failed.
+        if (file.Witness is not null && (view?.Configuration?.Witness ?? view?.Suspended?.Witness)?.Uri is { } witness
+            && facts.Witness?.Url != "" && witness != facts.Witness?.Url.Split('?')[0])
         {
-            yield return $"The pair's witness is {witness}, which is not that of {file.Witness}. Name its environment in "
-                + $"witness.environment, or replace it after `baton witness remove --cluster {plan.Roles.Primary.Name}`.";
+            yield return $"The pair's witness is {witness}, which is not in {file.Witness}. Name its environment in witness.environment. "
+                + $"To replace it, run `baton witness remove --cluster {plan.Roles.Primary.Name}`, with --ignore-witness if it is deleted.";
         }
 
-        if (facts.PairName is { } profile && plan.PairHost is { } host
-            && host.EndsWith(".trafficmanager.net", StringComparison.OrdinalIgnoreCase)
+        if (facts.PairName is { } profile && plan.PairHost is { } host && IsTrafficManagers(host)
             && !host.Equals(profile.DnsName, StringComparison.OrdinalIgnoreCase))
         {
             yield return $"The pair's name is {host}, which is not that of {file.PairName}. Name its environment in pairName.environment.";
@@ -105,8 +108,7 @@ internal static class PlanChecks
 
         // The hooks open the port of a new cluster, and keep that of an existing one closed.
         var settings = plan.Settings[cluster.Environment];
-        var isOpenByDefault = cluster.Provisioned is null || settings.Has("BATON_KAFKA_HOST");
-        var isOpen = settings.Has("BATON_KAFKA") ? settings["BATON_KAFKA"] == "true" : isOpenByDefault;
+        var isOpen = KafkaSetting.IsOpen(settings) || (cluster.Provisioned is null && !settings.Has("BATON_KAFKA"));
         if (!isOpen && (plan.UsesTrafficManager || plan.PairHost is not null))
         {
             yield return $"The Kafka port of {cluster.Environment} is closed, and the pair's name needs it. "

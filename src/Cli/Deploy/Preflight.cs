@@ -2,6 +2,7 @@ using System.Globalization;
 using System.IO.Enumeration;
 using System.Text.Json.Nodes;
 using Baton.Deployment;
+using Baton.Deployment.Requests;
 using Baton.Deployment.Sizes;
 using Baton.Deployment.Tools;
 

@@ -53,7 +53,8 @@ internal static class RunningReader
         {
             HasHadNodes = topology.Nodes.Count > 0 || topology.Channels.Count > 0,
             HasServers = gateway is not null && nodes.Count > 0,
-            HasData = topology.Channels.Any(channel => channel.TopicId is not null) || mirror is not { Epoch: 0 },
+            HasData = topology.Channels.Any(channel => channel.TopicId is not null)
+                || mirror is not { Epoch: 0, Cut: null or { At: null } },
             Kafka = await AttachedCluster.KafkaOfAsync(api, ct),
             Mirror = mirror,
             HasNothingToSalvage = view.Superseded is not null && await HasNothingToSalvageAsync(api, ct),

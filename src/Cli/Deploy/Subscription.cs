@@ -61,11 +61,9 @@ internal sealed class Subscription(DeploymentDependencies dependencies, string i
     }
 }
 
-/// <summary>Reads Resource Manager's JSON, which leaves out what is empty.</summary>
+/// <summary>Reads the texts in Resource Manager's JSON.</summary>
 internal static class ArmJson
 {
-    public static IEnumerable<JsonNode> Items(this JsonNode? array) => array?.AsArray().OfType<JsonNode>() ?? [];
-
     public static IEnumerable<string> Texts(this JsonNode? array) => array.Items().Select(item => $"{item}");
 
     /// <summary>Azure's names and ids ignore case.</summary>

@@ -4,7 +4,7 @@ using Baton.Deployment.Hooks;
 namespace Baton.Deployment.Settings;
 
 /// <summary><c>BATON_KAFKA</c>: a new cluster gets a Kafka port, and no upgrade or rebuild opens a port that was closed.</summary>
-internal static class KafkaSetting
+public static class KafkaSetting
 {
     private const string Name = "BATON_KAFKA";
     private const string Host = "BATON_KAFKA_HOST";
@@ -15,7 +15,7 @@ internal static class KafkaSetting
     /// <summary>The rule of <c>infra/kafka-port.bicep</c>.</summary>
     public static bool IsOpen(AzdSettings settings) => settings.Has(Name) ? settings.IsTrue(Name) : settings.Has(Host);
 
-    public static async Task SettleAsync(HookContext hook)
+    internal static async Task SettleAsync(HookContext hook)
     {
         var settings = hook.Settings;
 

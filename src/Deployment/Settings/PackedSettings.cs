@@ -7,13 +7,18 @@ namespace Baton.Deployment.Settings;
 /// <c>azd env refresh</c> restores only outputs, and a template may have only 64. So further settings share the output
 /// <c>BATON_PACKED_SETTINGS</c>. <c>BATON_UNPACKED_SETTINGS</c> is the last value of it that this environment has applied.
 /// </summary>
-internal static class PackedSettings
+public static class PackedSettings
 {
     private const string Packed = "BATON_PACKED_SETTINGS";
     private const string Unpacked = "BATON_UNPACKED_SETTINGS";
 
+    /// <summary>The settings in a value of that output.</summary>
+    public static Dictionary<string, string> Decode(string packed) =>
+        JsonNode.Parse(Convert.FromBase64String(packed))!["settings"]!.AsObject()
+            .ToDictionary(setting => setting.Key, setting => $"{setting.Value}", StringComparer.Ordinal);
+
     /// <summary>Takes the settings that the environment lacks, and those that another machine has changed.</summary>
-    public static async Task UnpackAsync(HookContext hook)
+    internal static async Task UnpackAsync(HookContext hook)
     {
         var settings = hook.Settings;
         if (!IsNew(hook))
@@ -47,7 +52,7 @@ internal static class PackedSettings
     }
 
     /// <summary>Takes all settings of the provisioning that this environment has just made.</summary>
-    public static async Task TakeProvisionedAsync(HookContext hook)
+    internal static async Task TakeProvisionedAsync(HookContext hook)
     {
         if (IsNew(hook))
         {
@@ -58,8 +63,4 @@ internal static class PackedSettings
     }
 
     private static bool IsNew(HookContext hook) => hook.Settings.Has(Packed) && hook.Settings[Packed] != hook.Settings[Unpacked];
-
-    private static Dictionary<string, string> Decode(string packed) =>
-        JsonNode.Parse(Convert.FromBase64String(packed))!["settings"]!.AsObject()
-            .ToDictionary(setting => setting.Key, setting => $"{setting.Value}", StringComparer.Ordinal);
 }

@@ -74,7 +74,10 @@ internal sealed class AzureStandIn : HttpMessageHandler
         Vaults.Remove(VaultOf(environment));
         foreach (var peering in Resources.Values.SelectMany(resource => resource["properties"]?["virtualNetworkPeerings"]?.AsArray() ?? []))
         {
-            peering!["properties"]!["peeringState"] = "Disconnected";
+            if ($"{peering!["properties"]!["remoteVirtualNetwork"]!["id"]}".StartsWith($"{group}/", StringComparison.Ordinal))
+            {
+                peering["properties"]!["peeringState"] = "Disconnected";
+            }
         }
     }
 

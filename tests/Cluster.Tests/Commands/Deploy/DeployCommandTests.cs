@@ -1,8 +1,11 @@
 using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Baton.Cluster.Tests.Configurations;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
+using Baton.Deployment.Certificates;
 using static Baton.Cluster.Tests.Commands.Deploy.DeployScene;
 
 namespace Baton.Cluster.Tests.Commands.Deploy;
@@ -20,7 +23,7 @@ public sealed class DeployCommandTests
         Assert.Equal(
             [$"provision {NameEnvironment}", $"up {A}", $"up {B}", $"provision {WitnessEnvironment}", $"provision {NameEnvironment}"],
             s.Azd.Changes);
-        Assert.Single(output.Split(" to go on: ")[1..]);
+        Assert.Single(output.Split(" to go on:")[1..]);
         Assert.Contains("US dollars a month", output, StringComparison.Ordinal);
         Assert.Contains($"bootstrap.servers={TemplatesStandIn.PairName}:9093", output, StringComparison.Ordinal);
         Assert.All(s.Templates.Deployed.Values, settings => Assert.Equal(TemplatesStandIn.PairName, settings["BATON_KAFKA_PAIR_HOST"]));
@@ -113,6 +116,29 @@ public sealed class DeployCommandTests
         Assert.Contains($"Update {A}: renew the nodes' certificate\n", output, StringComparison.Ordinal);
         Assert.Contains($"Update {B}: renew the Kafka certificate\n", output, StringComparison.Ordinal);
         await s.AssertProtectedAsync("a");
+    });
+
+    [Fact]
+    public Task The_users_own_certificate_is_installed_if_it_covers_the_name_and_is_never_renewed() => DeployedAsync(async s =>
+    {
+        s.Azd.Environment(B)["BATON_KAFKA_CERTIFICATE"] = CertificateFor("kafka.b.test");
+        await s.AssertStopsAsync($"certificate of {B} does not cover the pair's name");
+
+        s.Azd.Environment(B)["BATON_KAFKA_CERTIFICATE"] = CertificateFor(TemplatesStandIn.PairName);
+        await s.DeployAsync(0, $"{A} does not have your Kafka certificate");
+        Assert.Equal([$"up {B}"], s.Azd.Changes);
+
+        await s.DeployAsync(0, $"{B}: your Kafka certificate expires on");
+        Assert.Empty(s.Azd.Changes);
+
+        string CertificateFor(string host)
+        {
+            using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+            var now = s.Cluster.Test.GetUtcNow();
+            using var certificate = new CertificateRequest($"CN={host}", key, HashAlgorithmName.SHA256)
+                .CreateSelfSigned(now, now.AddDays(9));
+            return EncodedFile.Encode(certificate.ExportCertificatePem());
+        }
     });
 
     [Fact]

@@ -25,7 +25,7 @@ public sealed class KilledDeployTests
         }
 
         Assert.InRange(killedAt.Count, 15, 200);
-        Assert.Equal(job != Update, killedAt.Any(point => point.StartsWith("after PUT", StringComparison.Ordinal)));
+        Assert.Contains(killedAt, point => point.StartsWith("after PUT", StringComparison.Ordinal));
         await AssertDoneAsync(s, job);
     });
 

@@ -78,7 +78,7 @@ public sealed class RebuildTests
         s.Cluster.CutOff(s.Cluster.A, TimeSpan.FromSeconds(20));
         if (hasLostRecord)
         {
-            await s.Cluster.ExpectAsync("topics produce orders lost -c a");
+            await s.Cluster.A.Client.AppendAsync("orders-0", "lost");
         }
 
         await s.Cluster.Pair.PromoteAsync();
@@ -109,11 +109,13 @@ public sealed class RebuildTests
     });
 
     [Fact]
-    public Task A_deleted_witness_and_name_are_rebuilt() => DeployedAsync(async s =>
+    public Task A_deleted_name_is_rebuilt_and_a_deleted_witness_once_the_operator_has_overridden_it() => DeployedAsync(async s =>
     {
         s.Azure.DeleteGroup(WitnessEnvironment);
         s.Azure.DeleteGroup(NameEnvironment);
         await s.Cluster.WitnessContainer().DeleteBlobAsync("pair");
+        await s.AssertStopsAsync("`baton witness remove --cluster a`, with --ignore-witness");
+        await s.Cluster.ExpectAsync("witness remove --ignore-witness --yes -c a");
 
         await s.DeployAsync();
 
