@@ -110,7 +110,7 @@ internal sealed partial class PairFileReader(string path, Checkout checkout)
     private Dictionary<string, string> Settings(string key, Dictionary<string, JsonElement>? json, bool isShared)
     {
         var settings = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (name, value) in json ?? [])
+        foreach (var (name, value) in json ?? new(StringComparer.Ordinal))
         {
             // The value may be a secret.
             if (ClusterSettings.WhyNotInFile(name, isShared, checkout) is { } why)

@@ -186,8 +186,8 @@ public sealed class DeployCommandTests
     });
 
     [Theory]
-    [InlineData(false)]
     [InlineData(true)]
+    [ExtraData(false)]
     public Task A_pair_of_the_manual_is_taken_over_and_keeps_its_settings(bool fromAnotherMachine) => RunAsync(async s =>
     {
         await DeployByHandAsync(s);

@@ -13,7 +13,10 @@ public sealed class KilledDeployTests
     public static TheoryData<string> Jobs { get; } = [Create, Update, RebuildA, RebuildB];
 
     [Theory]
-    [MemberData(nameof(Jobs))]
+    [InlineData(Create)]
+    [InlineData(Update)]
+    [InlineData(RebuildA)]
+    [ExtraData(RebuildB)]
     public Task A_job_ends_well_although_each_run_is_killed_at_the_next_point(string job) => RunAsync(async s =>
     {
         await PrepareAsync(s, job);

@@ -9,8 +9,8 @@ public sealed class RebuildTests
     private const string WithoutWitness = """ "witness": { "enabled": false } """;
 
     [Theory]
-    [InlineData(false)]
     [InlineData(true)]
+    [ExtraData(false)]
     public Task A_deleted_secondary_is_rebuilt_without_touching_the_primary(bool fromAnotherMachine) => DeployedAsync(async s =>
     {
         await s.Templates.DeleteAsync(B);
@@ -26,8 +26,8 @@ public sealed class RebuildTests
     });
 
     [Theory]
-    [InlineData(false)]
     [InlineData(true)]
+    [ExtraData(false)]
     public Task A_deleted_primary_is_rebuilt_as_the_secondary_of_the_cluster_that_promoted_itself(bool fromAnotherMachine) =>
         DeployedAsync(async s =>
         {
