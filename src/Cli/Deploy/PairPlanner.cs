@@ -260,12 +260,10 @@ internal sealed class PairPlanner
                 : null;
         }
 
+        var text = $"Set {(maxLagMs == 0 ? "" : "a lag limit: ")}{RpoCommand.InWords(maxLagMs)}";
         return view?.Configuration?.MaxLagMs == maxLagMs
             ? null
-            : new("rpo", $"Set {(maxLagMs == 0 ? "" : "a lag limit: ")}{RpoCommand.InWords(maxLagMs)}", "rpo", DurationText.Format(maxLagMs))
-            {
-                AwaitsCopy = true,
-            };
+            : new("rpo", text, "rpo", DurationText.Format(maxLagMs)) { AwaitsCopy = true };
     }
 
     private CommandStep? SetWitness() =>

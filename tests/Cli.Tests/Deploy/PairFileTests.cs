@@ -20,7 +20,8 @@ public sealed class PairFileTests
 
         Assert.Equal(0, file.MaxLagMs);
         Assert.Equal(
-            "baton-a baton-b baton-witness baton-pair", $"{file.First.Environment} {file.Second.Environment} {file.Witness} {file.PairName}");
+            "baton-a baton-b baton-witness baton-pair",
+            $"{file.First.Environment} {file.Second.Environment} {file.Witness} {file.PairName}");
         Assert.Equal("you@example.com", file.Second.Settings["BATON_ALERT_EMAIL"]);
     }
 
