@@ -104,7 +104,7 @@ param promotionReady string
 param networkNumber string
 
 @allowed(['true', 'false'])
-@description('Whether the cluster is reachable only from its network. Fixed at the first provisioning: docs/operate/deploy.md.')
+@description('Whether the cluster is reachable only from its network. Fixed at the first provisioning: docs/operate/networks.md.')
 param privateNetwork string
 
 // azd asks for a value where there is neither one nor a default here, and takes an empty text for none.

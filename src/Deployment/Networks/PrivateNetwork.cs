@@ -28,7 +28,7 @@ internal static class PrivateNetwork
     private static async Task<string?> AdviceAsync(HookContext hook) =>
         hook.Settings.IsTrue("BATON_PRIVATE_NETWORK") && await WhyOutsideAsync(hook) is { } reason
             ? $"BATON_PRIVATE_NETWORK is true, and this machine is outside the cluster's network or does not use its DNS zones: {reason}.\n"
-                + "Run azd up from a machine in that network, as docs/operate/deploy.md describes."
+                + "Run azd up from a machine in that network, as docs/operate/networks.md describes."
             : null;
 
     private static async Task<string?> WhyOutsideAsync(HookContext hook)
