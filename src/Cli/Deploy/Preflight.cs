@@ -12,7 +12,7 @@ namespace Baton.Cli.Deploy;
 internal sealed class Preflight(ITools tools, Subscription subscription)
 {
     /// <summary>As in <c>azure.yaml</c>.</summary>
-    private static readonly Version OldestAzd = new(1, 31, 2);
+    private static readonly Version OldestAzd = new(1, 34, 2);
 
     /// <summary>As in <c>infra/hosts.bicep</c>.</summary>
     private static readonly string[] Zones = ["1", "2", "3"];

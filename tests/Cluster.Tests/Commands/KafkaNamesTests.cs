@@ -25,6 +25,7 @@ public sealed partial class KafkaNamesTests
     /// <summary>Commands that are not run here, with their subcommands, and why.</summary>
     private static readonly Dictionary<string, string> Exempt = new(StringComparer.Ordinal)
     {
+        ["deploy"] = "It names no topic or group.",
         ["local"] = "It starts real processes.",
         ["login"] = "It names no topic or group. CommandTableTests has such names under a login.",
         ["logout"] = "It names only clusters.",

@@ -27,7 +27,7 @@ internal sealed class AzdStandIn : ITools, IDisposable
 
     public string Folder => _checkout.FullName;
 
-    public string Version { get; set; } = "1.31.2";
+    public string Version { get; set; } = "1.34.2";
 
     public HashSet<string> MissingTools { get; } = new(StringComparer.Ordinal);
 

@@ -64,7 +64,7 @@ public sealed class DeployCommandTests
         await s.AssertStopsAsync("BATON_NODES is 1", exitCode: 2);
 
         s.Azd.Version = "1.30.0";
-        await s.AssertStopsAsync("needs azd 1.31.2 or later, and found 1.30.0", exitCode: 2);
+        await s.AssertStopsAsync("needs azd 1.34.2 or later, and found 1.30.0", exitCode: 2);
         Assert.Equal(0, s.Azd.EnvironmentCount);
     });
 
