@@ -146,7 +146,7 @@ param purgeProtection string
 @description('Days after which the vault marks a secret as expired, or 0 for never. An expired secret can still be read.')
 param expiryDays string
 
-@description('This and the next three are subnets of an existing network, which the hooks' TeamSubnets checks. Empty creates a network.')
+@description('This and the next three are subnets of an existing network, which a hook checks. Empty creates a network.')
 param nodeSubnetId string = ''
 param gatewaySubnetId string = ''
 param controlPlaneSubnetId string = ''

@@ -13,7 +13,7 @@ public static class PackedSettings
     private const string Unpacked = "BATON_UNPACKED_SETTINGS";
 
     /// <summary>The settings in a value of that output.</summary>
-    public static Dictionary<string, string> Decode(string packed) =>
+    public static IReadOnlyDictionary<string, string> Decode(string packed) =>
         JsonNode.Parse(Convert.FromBase64String(packed))!["settings"]!.AsObject()
             .ToDictionary(setting => setting.Key, setting => $"{setting.Value}", StringComparer.Ordinal);
 

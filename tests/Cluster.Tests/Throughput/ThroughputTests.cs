@@ -21,7 +21,7 @@ public sealed class ThroughputTests
     }
 
     [Theory]
-    [InlineData(false)]
+    [ExtraData(false)]
     [InlineData(true)]
     public async Task A_pair_writes_nearly_as_fast_as_one_cluster_and_a_promotion_loses_only_what_its_RPO_allows(bool hasRpoZero)
     {
