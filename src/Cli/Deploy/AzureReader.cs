@@ -33,6 +33,12 @@ internal sealed class AzureReader(Subscription subscription)
             Provisioned = provisioned,
             HasMachines = resources.Exists(resource => resource["type"].Is("Microsoft.ContainerService/managedClusters")),
             PeeredNetworks = [.. peerings.Where(p => p["peeringState"].Is("Connected")).Select(p => $"{p["remoteVirtualNetwork"]?["id"]}")],
+            PeeredRanges =
+            [
+                .. from peering in peerings
+                   from range in (peering["remoteAddressSpace"]?["addressPrefixes"]).Texts()
+                   select ($"{peering["remoteVirtualNetwork"]?["id"]}", range),
+            ],
         };
     }
 

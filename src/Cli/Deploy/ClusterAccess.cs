@@ -4,6 +4,7 @@ using Baton.Core.Replication;
 using Baton.Deployment.Azd;
 using Baton.Deployment.Certificates;
 using Baton.Deployment.Clients;
+using Baton.Deployment.Secrets;
 
 namespace Baton.Cli.Deploy;
 
@@ -43,7 +44,7 @@ internal sealed class ClusterAccess
     /// <returns>The command that saves the profile; null if it is saved, since that command also changes the default cluster.</returns>
     public string[]? Save()
     {
-        PrivateFile.Write(Files.Secrets, Encoding.UTF8.GetBytes(_secrets));
+        OwnerOnlyFile.Write(Files.Secrets, Encoding.UTF8.GetBytes(_secrets));
         File.WriteAllText(Files.Ca, _profile.Ca);
         var profile = _profile.Trusting(new(ClusterProfile.CaOption, Files.Ca), new(ClusterProfile.ServerNameOption, ServerName));
         return ClusterProfiles.Read().Find(Name) == profile ? null :

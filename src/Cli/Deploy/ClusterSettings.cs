@@ -99,7 +99,13 @@ internal static class ClusterSettings
         var theirs = peer.Settings.With(peer.Entry.Settings);
         var predecessor = peer.Running?.View.FormerPrimary ?? peer.Running?.Secondaries.FirstOrDefault();
         settings[Id] = predecessor?.ClusterId ?? Free(Id, "a", "b");
-        settings[Network] = Free(Network, "0", "1");
+
+        // Azure refuses two peers with the same addresses. A hook deletes only the peering with this environment's former network.
+        var taken = peer.PeeredRanges
+            .Where(other => !other.Id.Contains($"/{cluster.Environment.Group}/", StringComparison.OrdinalIgnoreCase))
+            .Select(other => other.Range);
+        settings[Network] = Enumerable.Range(2, 254).Select(number => $"{number}").Prepend(Free(Network, "0", "1"))
+            .First(number => number != theirs[Network] && !taken.Contains($"10.{number}.0.0/16", StringComparer.Ordinal));
         return settings;
 
         string Free(string name, string ofFirst, string ofSecond) =>

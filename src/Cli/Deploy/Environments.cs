@@ -19,8 +19,7 @@ internal sealed class Environments(ITools tools, Checkout checkout, string subsc
     /// <exception cref="RefusedException">It belongs to another subscription.</exception>
     public async Task<AzdSettings?> ReadAsync(AzdEnvironment environment, CancellationToken ct)
     {
-        var list = await RunAsync(new("azd", "env", "list", "--output", "json", "--no-prompt") { Folder = FolderOf(environment) }, ct);
-        if (!JsonNode.Parse(list).Items().Any(item => (string?)item["Name"] == environment.Name))
+        if (!(await ListAsync(environment, ct)).Any(item => (string?)item["Name"] == environment.Name))
         {
             return null;
         }
@@ -37,7 +36,7 @@ internal sealed class Environments(ITools tools, Checkout checkout, string subsc
     {
         if (await ReadAsync(environment, ct) is not { } values)
         {
-            await RunAsync(new("azd", "env", "new", environment.Name, "--no-prompt") { Folder = FolderOf(environment) }, ct);
+            await CreateAsync(environment, ct);
             values = new([]);
         }
 
@@ -59,6 +58,23 @@ internal sealed class Environments(ITools tools, Checkout checkout, string subsc
         {
             throw new RefusedException($"`{command}` has failed. Fix what it reports, and run this command again.");
         }
+    }
+
+    // azd makes a new environment its default. A later `azd down` must still mean the one that the user has selected.
+    private async Task CreateAsync(AzdEnvironment environment, CancellationToken ct)
+    {
+        var selected = (await ListAsync(environment, ct)).FirstOrDefault(item => (bool?)item["IsDefault"] == true);
+        await RunAsync(new("azd", "env", "new", environment.Name, "--no-prompt") { Folder = FolderOf(environment) }, ct);
+        if (selected is not null)
+        {
+            await RunAsync(new("azd", "env", "select", $"{selected["Name"]}", "--no-prompt") { Folder = FolderOf(environment) }, ct);
+        }
+    }
+
+    private async Task<IEnumerable<JsonNode>> ListAsync(AzdEnvironment environment, CancellationToken ct)
+    {
+        var list = await RunAsync(new("azd", "env", "list", "--output", "json", "--no-prompt") { Folder = FolderOf(environment) }, ct);
+        return JsonNode.Parse(list).Items();
     }
 
     private string FolderOf(AzdEnvironment environment) => Path.Combine(checkout.Folder, environment.Project);

@@ -33,6 +33,9 @@ internal sealed record ClusterFacts(ClusterEntry Entry)
     /// <summary>The ids of the networks to which the templates' network has a working peering.</summary>
     public IReadOnlyList<string> PeeredNetworks { get; init; } = [];
 
+    /// <summary>The addresses of the other networks in its peerings, also of disconnected ones, by their ids.</summary>
+    public IReadOnlyList<(string Id, string Range)> PeeredRanges { get; init; } = [];
+
     public CertificateFacts Certificates { get; init; } = new();
 
     /// <summary>Null until its control plane has been deployed.</summary>
@@ -64,6 +67,11 @@ internal sealed record RunningFacts(ReplicateConfigurationView View, IReadOnlyLi
 
     /// <summary>Whether a node and a gateway run.</summary>
     public bool HasServers { get; init; } = true;
+
+    public bool HasTopics { get; init; } = true;
+
+    /// <summary>Whether <c>baton pause</c> holds its failovers and automatic promotions back.</summary>
+    public bool IsPaused { get; init; }
 
     /// <summary>Whether it has topics, or may have metadata of a primary.</summary>
     public bool HasData { get; init; }

@@ -52,6 +52,10 @@ internal sealed class PairPlanner
 
     private bool IsWitnessPrivate => _facts.Witness?.IsPrivate ?? _facts.Clusters.All(IsPrivate);
 
+    // A pause suspends the protection, and setting the witness again would not end it.
+    private bool IsWitnessSet => _roles.IsAttached && _roles.Primary.Running!.Mirror?.Witness is { } witness
+        && (witness.IsProtected || _facts.Clusters.Any(cluster => cluster.Running?.IsPaused == true));
+
     /// <summary>The cluster whose template peers the networks.</summary>
     private ClusterFacts PeeringOwner =>
         _roles.Primary.Provisioned?.Has(ClusterSettings.PeerNetwork) == true ? _roles.Primary : _roles.Secondary;
@@ -267,7 +271,7 @@ internal sealed class PairPlanner
     }
 
     private CommandStep? SetWitness() =>
-        _file.Witness is null || (_roles.IsAttached && _roles.Primary.Running!.Mirror?.Witness is { IsProtected: true })
+        _file.Witness is null || IsWitnessSet
             ? null
             : new("protect", "Set the witness, and wait until the pair is protected", "witness", "set", _facts.Witness?.Url ?? "")
             {
@@ -290,7 +294,8 @@ internal sealed class PairPlanner
     private static bool Has(IEnumerable<string> found, IEnumerable<string> wanted) =>
         !wanted.Except(found, StringComparer.OrdinalIgnoreCase).Any();
 
-    private bool HasTags(string found) => _file.Tags is null || Entries(_file.Tags).SetEquals(Entries(found));
+    // Azure Policy may add tags of its own.
+    private bool HasTags(string found) => _file.Tags is null || Entries(_file.Tags).IsSubsetOf(Entries(found));
 
     private static HashSet<string> Entries(string tags) => tags
         .Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)

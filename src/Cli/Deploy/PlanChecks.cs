@@ -51,10 +51,10 @@ internal static class PlanChecks
 
         foreach (var cluster in facts.Clusters)
         {
-            if (cluster.Certificates.OwnCovers is null && facts.PeerOf(cluster).Certificates.OwnCovers is not null)
+            if (cluster.Running?.IsPaused == true && file.Witness is not null)
             {
-                yield return $"{cluster.Environment} does not have your Kafka certificate, so clients must also trust the deployment's CA. "
-                    + "To give it yours, set BATON_KAFKA_CERTIFICATE in its environment, and run this command again.";
+                yield return $"{cluster.Environment} is paused, so the witness may not protect the pair. "
+                    + $"`baton resume --cluster {cluster.Name}` ends that.";
             }
 
             foreach (var warning in cluster.Certificates.Warnings)
@@ -68,6 +68,14 @@ internal static class PlanChecks
 
     private static IEnumerable<string> OfPair(DeployPlan plan, PairFile file, PairFacts facts)
     {
+        // BATON_PAIRED makes a cluster without topics wait for an attach, like a new one. Then only the file's order is left to decide.
+        if (facts is { First.IsNew: true, Second.Running: { View.Version: 0, HasTopics: false } }
+            && (facts.First.Provisioned is null || !facts.Second.IsNew))
+        {
+            yield return $"{facts.Second.Environment} runs and has no topic, so it would become the secondary, and lose its users and "
+                + "channels. Swap first and second in the file.";
+        }
+
         var view = plan.Roles.Primary.Running?.View;
         if (!file.HasRpo && (view?.Configuration?.MaxLagMs ?? view?.Suspended?.MaxLagMs) is { } limit and > 0)
         {
@@ -115,10 +123,27 @@ internal static class PlanChecks
                 + "Add \"BATON_KAFKA\": true to the file's settings, or \"pairName\": { \"enabled\": false } to the file.";
         }
 
+        if (HasOwnCertificate(peer) && !HasOwnCertificate(cluster))
+        {
+            yield return $"{cluster.Environment} does not have your Kafka certificate, so clients would reject it after a promotion. "
+                + $"Set BATON_KAFKA_CERTIFICATE with `azd env set --environment {cluster.Environment}`"
+                + (cluster.Local is null ? $", after `azd env new {cluster.Environment}`." : ".");
+        }
+
+        const string OtherName = "Give your own name as pairName.host, or add \"pairName\": { \"enabled\": false } to the file.";
+        if (plan is { UsesTrafficManager: true, PairHost: null } && HasOwnCertificate(cluster))
+        {
+            yield return $"Your Kafka certificate of {cluster.Environment} cannot cover a name that is not reserved yet. {OtherName}";
+        }
+
         if (plan.PairHost is { } host && cluster.Certificates.OwnCovers?.Invoke(host) == false)
         {
             yield return $"Your Kafka certificate of {cluster.Environment} does not cover the pair's name, {host}. "
-                + $"Set BATON_KAFKA_CERTIFICATE to one that does, with `azd env set --environment {cluster.Environment}`.";
+                + $"Set BATON_KAFKA_CERTIFICATE to one that does, with `azd env set --environment {cluster.Environment}`."
+                + (IsTrafficManagers(host) ? $" No public CA certifies that name. {OtherName}" : "");
         }
     }
+
+    private static bool HasOwnCertificate(ClusterFacts cluster) =>
+        cluster.Provisioned is null ? cluster.Settings.Has("BATON_KAFKA_CERTIFICATE") : cluster.Certificates.OwnCovers is not null;
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.IO.Enumeration;
 using System.Text.Json.Nodes;
 using Baton.Deployment;
+using Baton.Deployment.Azd;
 using Baton.Deployment.Requests;
 using Baton.Deployment.Sizes;
 using Baton.Deployment.Tools;
@@ -46,16 +47,29 @@ internal sealed class Preflight(ITools tools, Subscription subscription)
             .. needed.Where(tool => !tools.IsInstalled(tool)).Select(tool => $"{tool} is not on the PATH. See docs/operate/deploy.md."),
             .. await OfRightsAsync(needsWitness, ct),
             .. await OfRegionsAsync(changed, ct),
+            .. await OfDeletedVaultsAsync(clusters.FindAll(cluster => cluster.Provisioned is null), ct),
         ];
 
         // The hooks would refuse the second cluster's size only after the first cluster is deployed. They repeat its warnings.
-        clusters.ForEach(cluster => SizeCheck.Run(plan.Settings[cluster.Environment]));
+        clusters.ForEach(cluster => CheckSize(plan.Settings[cluster.Environment]));
         foreach (var cluster in problems.Count == 0 ? clusters.FindAll(cluster => !cluster.HasMachines) : [])
         {
             problems.AddRange(await OfMachinesAsync(cluster.Environment.Region, ClusterSize.Of(plan.Settings[cluster.Environment]), ct));
         }
 
         return problems;
+    }
+
+    private static void CheckSize(AzdSettings settings)
+    {
+        try
+        {
+            SizeCheck.Run(settings);
+        }
+        catch (DeploymentException e)
+        {
+            throw new DeploymentException($"{e.Message}\nFor this command, put such values into the file's settings instead of azd's.");
+        }
     }
 
     // One role must allow the action, and not take it back.
@@ -79,6 +93,20 @@ internal sealed class Preflight(ITools tools, Subscription subscription)
         return missing.Length == 0
             ? []
             : [$"You lack {missing} on the subscription. Get Owner, or Contributor with User Access Administrator."];
+    }
+
+    // A vault that was deleted without `azd down --purge` keeps its name.
+    private async Task<IEnumerable<string>> OfDeletedVaultsAsync(List<ClusterFacts> missing, CancellationToken ct)
+    {
+        var path = $"{subscription.Path}/providers/Microsoft.KeyVault/deletedVaults?api-version=2026-02-01";
+        var vaults = missing.Count == 0 ? [] : await subscription.ListAsync(path, ct);
+        return
+            from cluster in missing
+            from vault in vaults
+            let prefix = $"{subscription.PathOf(cluster.Environment)}/providers/Microsoft.KeyVault/vaults/kv-baton-"
+            where $"{vault["properties"]?["vaultId"]}".StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
+            select $"The deleted vault of {cluster.Environment} blocks its name. Run `az keyvault purge --name {vault["name"]}`, "
+                + "or name another environment.";
     }
 
     // Traffic Manager is global. Everything else has zone-redundant storage.

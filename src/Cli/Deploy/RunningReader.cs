@@ -36,11 +36,14 @@ internal static class RunningReader
     {
         var view = await api.CallAsync(PairRoutes.ReadReplicateConfiguration, ct);
         var topology = await api.CallAsync(TopologyRoutes.ReadTopology, ct);
-        var gateway = await GatewayHealth.ReadAsync(api, api.Cluster.Profile.Gateway!, ct);
         var mirror = view.Configuration?.Topics is null ? null : await ReadMirrorAsync(api, ct);
 
         // The last node to stop is not marked as failed.
         var nodes = topology.Nodes.Where(node => !node.Failed && api.Now - node.LastHeartbeat < Timeout).ToList();
+
+        // Gateways are deployed before nodes. Beside a node, one slow response must not cause an `azd up`.
+        var gateway = await ReadGatewayAsync(api, nodes.Count > 0 ? Timeout : TimeSpan.Zero, ct);
+        var hasTopics = topology.Channels.Any(channel => channel.TopicId is not null);
 
         // A node that has just joined has not reported its version yet.
         string?[] versions =
@@ -53,14 +56,30 @@ internal static class RunningReader
         {
             HasHadNodes = topology.Nodes.Count > 0 || topology.Channels.Count > 0,
             HasServers = gateway is not null && nodes.Count > 0,
-            HasData = topology.Channels.Any(channel => channel.TopicId is not null)
-                || mirror is not { Epoch: 0, Cut: null or { At: null } },
+            HasTopics = hasTopics,
+            IsPaused = topology.Pause is not null,
+            HasData = hasTopics || mirror is not { Epoch: 0, Cut: null or { At: null } },
             Kafka = await AttachedCluster.KafkaOfAsync(api, ct),
             Mirror = mirror,
             HasNothingToSalvage = view.Superseded is not null && await HasNothingToSalvageAsync(api, ct),
         };
         var secondaries = await Task.WhenAll(facts.Secondaries.Select(entry => OtherCluster.LookAsync(api, entry, ct)));
         return facts with { HasLiveSecondary = secondaries.Any(secondary => secondary.Role is not null) };
+    }
+
+    private static async Task<GatewayHealth?> ReadGatewayAsync(ClusterApi api, TimeSpan timeout, CancellationToken ct)
+    {
+        var began = Machine.Time.GetTimestamp();
+        while (true)
+        {
+            var health = await GatewayHealth.ReadAsync(api, api.Cluster.Profile.Gateway!, ct);
+            if (health is not null || Machine.Time.GetElapsedTime(began) >= timeout)
+            {
+                return health;
+            }
+
+            await Task.Delay(PollInterval, Machine.Time, ct);
+        }
     }
 
     private static async Task<MirrorStatus?> ReadMirrorAsync(ClusterApi api, CancellationToken ct)

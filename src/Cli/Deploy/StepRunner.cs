@@ -3,6 +3,7 @@ using Baton.Cli.Clusters;
 using Baton.Core.HttpApi;
 using Baton.Core.Mirror;
 using Baton.Deployment.Requests;
+using Baton.Deployment.Settings;
 
 namespace Baton.Cli.Deploy;
 
@@ -42,8 +43,8 @@ internal sealed class StepRunner(Environments environments, FactsReader reader, 
         var cluster = facts.Clusters.FirstOrDefault(cluster => cluster.Environment == step.Environment);
         if (cluster?.Provisioned is { } provisioned && local["BATON_PROVISIONING"] != provisioned["BATON_PROVISIONING"])
         {
-            // Without it, this machine would undo the settings of another.
-            await environments.RunAsync(step.Environment, ["env", "refresh"], Indent, ct);
+            // Without them, this machine would undo the settings of another. `azd env refresh` finds none after a failed provisioning.
+            await azd.SetValuesAsync(PackedSettings.AsUnpacked(provisioned), ct);
         }
 
         var values = new Dictionary<string, string>(step.Values, StringComparer.Ordinal);

@@ -4,8 +4,9 @@ using System.Security.Principal;
 namespace Baton.Deployment.Secrets;
 
 /// <summary>Writes a file that other users cannot read, not for a moment, and that is never there by half.</summary>
-internal static class OwnerOnlyFile
+public static class OwnerOnlyFile
 {
+    /// <summary>Creates or replaces the file, and its folder.</summary>
     public static void Write(string path, ReadOnlySpan<byte> content)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Baton.Deployment.Azd;
 using Baton.Deployment.Hooks;
 
 namespace Baton.Deployment.Settings;
@@ -16,6 +17,10 @@ public static class PackedSettings
     public static IReadOnlyDictionary<string, string> Decode(string packed) =>
         JsonNode.Parse(Convert.FromBase64String(packed))!["settings"]!.AsObject()
             .ToDictionary(setting => setting.Key, setting => $"{setting.Value}", StringComparer.Ordinal);
+
+    /// <summary>The outputs of a provisioning, whose packed settings are among them already, with the mark that says so.</summary>
+    public static IReadOnlyDictionary<string, string> AsUnpacked(AzdSettings outputs) =>
+        new Dictionary<string, string>(outputs.Values, StringComparer.Ordinal) { [Unpacked] = outputs[Packed] };
 
     /// <summary>Takes the settings that the environment lacks, and those that another machine has changed.</summary>
     internal static async Task UnpackAsync(HookContext hook)

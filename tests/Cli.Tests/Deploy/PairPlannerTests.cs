@@ -56,6 +56,7 @@ public sealed class PairPlannerTests
     [InlineData("primary", "secondary newer", "Check out that release")]
     [InlineData("primary BATON_KAFKA=", "secondary", "The Kafka port of baton-a is closed")]
     [InlineData("primary uncovered", "secondary", "does not cover the pair's name")]
+    [InlineData("primary uncovered", "absent", "baton-b does not have your Kafka certificate")]
     [InlineData("primary BATON_TLS_CA=other", "secondary", "does not trust the CA")]
     [InlineData("single", "new BATON_NETWORK=0", "Both clusters have BATON_NETWORK 0")]
     [InlineData("primary BATON_KAFKA_PAIR_HOST=other.trafficmanager.net", "secondary", "pairName.environment")]
@@ -83,6 +84,31 @@ public sealed class PairPlannerTests
         Assert.False(values.Has("BATON_KAFKA_HOST") || values.Has("BATON_PEER_NETWORK_ID"));
     }
 
+    [Theory]
+    [InlineData("rg-baton-a", "0")]
+    [InlineData("rg-baton-lost", "2")]
+    public void A_rebuilt_cluster_avoids_the_addresses_of_another_groups_lost_network(string lostGroup, string expected)
+    {
+        var file = PairFileTests.Parse("");
+        var survivor = Cluster(file.Second, "b", "a", ["promoted"]) with { PeeredRanges = [($"/s/{lostGroup}/vnet", "10.0.0.0/16")] };
+        var facts = new PairFacts(new(file.First), survivor);
+
+        Assert.Equal(expected, ClusterSettings.Wanted(facts.First, facts, PairFileTests.Checkout)["BATON_NETWORK"]);
+    }
+
+    [Fact]
+    public void Tags_that_a_policy_adds_need_no_step()
+    {
+        var file = PairFileTests.Parse(""" "settings": { "BATON_TAGS": "owner=data" } """);
+        var facts = new PairFacts(
+            Cluster(file.First, "a", "b", ["primary", "BATON_TAGS=owner=data"]),
+            Cluster(file.Second, "b", "a", ["secondary", "BATON_TAGS=owner=data"]),
+            new("id", WitnessUrl, ["principal-a", "principal-b"]) { Tags = "costCenter=42;owner=data" },
+            new(Name, ["gateway.a.test", "gateway.b.test"]) { Tags = "costCenter=42;owner=data" });
+
+        Assert.Empty(PairPlanner.Plan(file, facts, PairFileTests.Checkout).Steps);
+    }
+
     private static DeployPlan Plan(string a, string b, string keys = "")
     {
         var file = PairFileTests.Parse(keys);
@@ -107,7 +133,7 @@ public sealed class PairPlannerTests
             BATON_CONTROL_PLANE_PRINCIPAL_ID=principal-{id} BATON_KAFKA_PAIR_HOST={Name} BATON_ALERT_EMAIL=you@example.com
             BATON_PAIRED=true BATON_PROMOTION_READY=true BATON_PEER_NETWORK_ID={(id == "b" ? "net-a" : "")}
             """.Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
-        var values = state.Concat(settings).Select(word => word.Split('=')).Where(parts => parts.Length == 2)
+        var values = state.Concat(settings).Select(word => word.Split('=', 2)).Where(parts => parts.Length == 2)
             .DistinctBy(parts => parts[0], StringComparer.Ordinal).Select(parts => KeyValuePair.Create(parts[0], parts[1]));
         return new(entry)
         {

@@ -40,6 +40,9 @@ internal sealed class AzdStandIn : ITools, IDisposable
     /// <summary>Awaited before, in the middle of and after each effect. It kills the caller by never completing.</summary>
     public Func<string, Task> Checkpoint { get; set; } = _ => Task.CompletedTask;
 
+    /// <summary>The selected environment of each project.</summary>
+    public Dictionary<string, string> Defaults { get; } = new(StringComparer.Ordinal);
+
     public int EnvironmentCount => _environments.Count;
 
     public DeploymentDependencies DependenciesOf(TimeProvider time) => new(
@@ -63,9 +66,14 @@ internal sealed class AzdStandIn : ITools, IDisposable
             case ["version", "--output", "json"]:
                 return Json(new { azd = new { version = Version, commit = "0" } });
             case ["env", "list", "--output", "json", "--no-prompt"]:
-                return Json(_environments.Keys.Where(key => key.Project == project).Select(key => new { key.Name, HasLocal = true }));
+                var names = _environments.Keys.Where(key => key.Project == project).Select(key => key.Name);
+                return Json(names.Select(name => new { Name = name, IsDefault = name == Defaults.GetValueOrDefault(project) }));
+            case ["env", "select", var name, "--no-prompt"] when _environments.ContainsKey((project, name)):
+                Defaults[project] = name;
+                return new(0);
             case ["env", "new", var name, "--no-prompt"] when !_environments.ContainsKey((project, name)):
                 await StepAsync($"new {name}", () => Environment(name, project));
+                Defaults[project] = name;
                 return new(0);
             case [.. var arguments, "--environment", var name, "--no-prompt"]
                 when _environments.TryGetValue((project, name), out var values):
@@ -102,9 +110,6 @@ internal sealed class AzdStandIn : ITools, IDisposable
             case ["env", "set", "--file", var file]:
                 var given = DotEnv.Parse(File.ReadAllText(file));
                 await StepAsync($"set {name} {string.Join(' ', given.Keys.Order(StringComparer.Ordinal))}", () => Set(values, given));
-                break;
-            case ["env", "refresh"] when project == ".":
-                await StepAsync($"refresh {name}", () => Set(values, _templates.OutputsOf(name)));
                 break;
             case ["provision", "--no-state"] or ["up"]:
                 var point = $"{arguments[0]} {name} {values.GetValueOrDefault("BATON_FIRST_GATEWAY_URL")}";

@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Baton.Cluster.Tests.Configurations;
 using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Deployment.Certificates;
 using static Baton.Cluster.Tests.Commands.Deploy.DeployScene;
@@ -17,12 +16,15 @@ public sealed class DeployCommandTests
     public Task The_example_file_gives_a_protected_pair_with_one_azd_up_for_each_cluster() => RunAsync(async s =>
     {
         s.Operator.Typed = "deploy\n";
+        s.Azd.Environment("staging");
+        s.Azd.Defaults["."] = "staging";
 
         var output = await s.DeployAsync(options: "");
 
         Assert.Equal(
             [$"provision {NameEnvironment}", $"up {A}", $"up {B}", $"provision {WitnessEnvironment}", $"provision {NameEnvironment}"],
             s.Azd.Changes);
+        Assert.Equal("staging", s.Azd.Defaults["."]);
         Assert.Single(output.Split(" to go on:")[1..]);
         Assert.Contains("US dollars a month", output, StringComparison.Ordinal);
         Assert.Contains($"bootstrap.servers={TemplatesStandIn.PairName}:9093", output, StringComparison.Ordinal);
@@ -47,6 +49,13 @@ public sealed class DeployCommandTests
     {
         s.Azure.SetQuota("westus2", 9);
         await s.AssertStopsAsync("westus2 needs 8 vCPUs, but the quota standardDADSv5Family has 7 left");
+
+        var vault = $"{AzureStandIn.GroupOf(B)}/providers/Microsoft.KeyVault/vaults/kv-baton-x";
+        var deleted = s.Azure.Put(
+            $"{AzureStandIn.Subscription}/providers/Microsoft.KeyVault/deletedVaults",
+            $$"""{ "value": [{ "name": "kv-baton-x", "properties": { "vaultId": "{{vault}}" } }] }""");
+        await s.AssertStopsAsync("az keyvault purge --name kv-baton-x");
+        deleted["value"]!.AsArray().Clear();
 
         s.Azure.OfferMachines("""[{ "type": "Zone", "restrictionInfo": { "zones": ["2"] } }]""");
         await s.AssertStopsAsync("cannot get Standard_D2ads_v5 in three zones of eastus");
@@ -125,8 +134,11 @@ public sealed class DeployCommandTests
         await s.AssertStopsAsync($"certificate of {B} does not cover the pair's name");
 
         s.Azd.Environment(B)["BATON_KAFKA_CERTIFICATE"] = CertificateFor(TemplatesStandIn.PairName);
-        await s.DeployAsync(0, $"{A} does not have your Kafka certificate");
-        Assert.Equal([$"up {B}"], s.Azd.Changes);
+        await s.AssertStopsAsync($"{A} does not have your Kafka certificate");
+
+        s.Azd.Environment(A)["BATON_KAFKA_CERTIFICATE"] = CertificateFor(TemplatesStandIn.PairName);
+        await s.DeployAsync();
+        Assert.Equal([$"up {B}", $"up {A}"], s.Azd.Changes);
 
         await s.DeployAsync(0, $"{B}: your Kafka certificate expires on");
         Assert.Empty(s.Azd.Changes);
@@ -218,6 +230,36 @@ public sealed class DeployCommandTests
         var added = s.Templates.Deployed[A];
         Assert.Equal("b 1 Spread", $"{added["BATON_CLUSTER_ID"]} {added["BATON_NETWORK"]} {added["BATON_LEADER_POLICY"]}");
         await s.AssertProtectedAsync("a");
+    });
+
+    [Fact]
+    public Task A_single_cluster_with_users_and_no_topic_never_becomes_the_secondary() => RunAsync(async s =>
+    {
+        await s.ByHandAsync(B, "westus2");
+        await s.Operator.ConnectAsync(s.Cluster.A);
+        await s.Operator.InsistAsync("users add app -c a");
+        await s.AssertStopsAsync("Swap first and second");
+
+        s.Keys = $$"""
+            "first": { "region": "westus2", "environment": "{{B}}" }, "second": { "region": "eastus", "environment": "{{A}}" }
+            """;
+        await s.DeployAsync(0, $"Attach {A} as the secondary of {B}");
+
+        await s.Operator.InsistAsync("users show app -c a");
+    });
+
+    [Fact]
+    public Task A_slow_gateway_and_a_pause_cause_no_step() => DeployedAsync(async s =>
+    {
+        await s.Operator.InsistAsync("pause --for 2h --reason test -c a");
+        await s.Cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+        var failures = 2;
+        Tap.Intercept(s.Cluster.A.Gateways[0], "GET ^/health", (http, next) =>
+            failures-- > 0 ? Task.Delay(TimeSpan.FromSeconds(10), s.Cluster.Test, http.RequestAborted) : next(http));
+
+        var output = await s.DeployAsync(0, "There is nothing to change.", "--dry-run");
+
+        Assert.Contains("`baton resume --cluster a`", output, StringComparison.Ordinal);
     });
 
     [Fact]
