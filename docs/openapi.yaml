@@ -9533,6 +9533,9 @@ components:
         isLive:
           type: boolean
           description: 'With `live=true`: false if no coordinator served the read, so this is what was stored.'
+        hidesOffsets:
+          type: boolean
+          description: It also has offsets in topics that the caller may not describe.
       description: A consumer group.
     GroupsReport:
       required:
@@ -12428,6 +12431,9 @@ components:
         mirroredFrom:
           type: string
           description: 'The primary, if this cluster was a secondary then. The offsets are those that had arrived.'
+        hidesOffsets:
+          type: boolean
+          description: Topics that the caller may not describe are left out.
       description: Its 200.
     PastPartition:
       required:

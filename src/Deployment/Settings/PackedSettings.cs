@@ -61,7 +61,7 @@ public static class PackedSettings
     {
         if (IsNew(hook))
         {
-            var values = Decode(hook.Settings[Packed]);
+            var values = Decode(hook.Settings[Packed]).ToDictionary(StringComparer.Ordinal);
             values[Unpacked] = hook.Settings[Packed];
             await hook.SetAsync(values);
         }

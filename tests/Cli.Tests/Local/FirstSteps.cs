@@ -48,14 +48,16 @@ internal static class FirstSteps
 
     private static bool Reads(string command) => command.Split(' ').Any(word => word is "tail" or "-C");
 
-    // These build, or take minutes. Here they only have to name what exists; one that does not is run, and fails.
+    // These build, take minutes or deploy. Here they only have to name what exists; one that does not is run, and fails.
     private static bool HasItsOwnTest(string command) => command.Split(' ') switch
     {
         ["dotnet", "test"] => true,
         ["./install.sh"] => Exists(command),
         ["dotnet", "test", var project] => Exists(project),
         ["dotnet", "run", "--project", var sample] => sample.StartsWith("samples/", StringComparison.Ordinal) && Exists(sample),
-        ["baton", "local", "demo" or "chaos", ..] words => TypedLine.Parse(CommandLine.Root, words[1..]).Errors.Count == 0,
+        ["azd", "up"] => Exists("azure.yaml"),
+        ["baton", "local", "demo" or "chaos", ..] or ["baton", "deploy", ..] =>
+            TypedLine.Parse(CommandLine.Root, command.Split(' ')[1..]).Errors.Count == 0,
         _ => false,
     };
 

@@ -240,7 +240,8 @@ internal sealed partial class AzdEnvironment
         }
 
         // These outputs would make a new cluster look like one that exists.
-        foreach (var name in ((string[])["BATON_GATEWAY_URL", "BATON_CONTROL_PLANE_URL"]).Where(name => !values.ContainsKey(name)))
+        string[] outputs = ["BATON_GATEWAY_URL", "BATON_CONTROL_PLANE_URL", "BATON_KEY_VAULT_URL"];
+        foreach (var name in outputs.Where(name => !values.ContainsKey(name)))
         {
             host.Variables.Remove(name);
         }

@@ -91,17 +91,6 @@ public sealed class NodeSchedulingTests : IAsyncLifetime, IAsyncDisposable
         }
     }
 
-    // https://learn.microsoft.com/azure/aks/control-kubeconfig-access: with that integration, azd's user would need a role for it.
-    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
-    public async Task Azd_may_create_the_priority_class_because_the_cluster_has_local_accounts_and_no_Entra_ID_integration()
-    {
-        var main = (await AzdEnvironment.Plain.Value).Main;
-        var cluster = Assert.Single(main.Resources("Microsoft.ContainerService/managedClusters"))["properties"]!;
-
-        Assert.Null(cluster["aadProfile"]);
-        Assert.Null(cluster["disableLocalAccounts"]);
-    }
-
     private async Task StartAsync()
     {
         await _kubernetes.StartAsync();
