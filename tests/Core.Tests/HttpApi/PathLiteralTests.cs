@@ -4,6 +4,7 @@ using Baton.Core.HttpApi;
 namespace Baton.Core.Tests.HttpApi;
 
 /// <summary>Only its definition spells out an operation's path. Tests do too, since they pin the released routes.</summary>
+/// <remarks>So do azd's hooks. They cannot reference Core, which azd builds for the control plane at the same time.</remarks>
 public sealed partial class PathLiteralTests
 {
     private static readonly HashSet<string> Paths =
@@ -33,7 +34,7 @@ public sealed partial class PathLiteralTests
         var found =
             from file in Directory.EnumerateFiles(Path.Combine(DocsPage.Root, "src"), "*.cs", SearchOption.AllDirectories)
             let name = Path.GetRelativePath(DocsPage.Root, file)
-            where !name.Split(Path.DirectorySeparatorChar).Any(folder => folder is "HttpApi" or "obj" or "bin")
+            where !name.Split(Path.DirectorySeparatorChar).Any(folder => folder is "HttpApi" or "Deployment" or "obj" or "bin")
             from line in File.ReadLines(file)
             where !line.TrimStart().StartsWith("//", StringComparison.Ordinal) && HasPath(line)
             select $"{name}: {line.Trim()}";
