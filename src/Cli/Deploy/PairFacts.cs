@@ -70,6 +70,9 @@ internal sealed record RunningFacts(ReplicateConfigurationView View, IReadOnlyLi
 
     public bool HasTopics { get; init; } = true;
 
+    /// <summary>Whether it has users or ACLs. That is read only while it waits for its first attach, and with a login.</summary>
+    public bool HasUsers { get; init; }
+
     /// <summary>Whether <c>baton pause</c> holds its failovers and automatic promotions back.</summary>
     public bool IsPaused { get; init; }
 

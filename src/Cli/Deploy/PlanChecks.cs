@@ -70,7 +70,7 @@ internal static class PlanChecks
     {
         // BATON_PAIRED makes a cluster without topics wait for an attach, like a new one. Then only the file's order is left to decide.
         if (facts is { First.IsNew: true, Second.Running: { View.Version: 0, HasTopics: false } }
-            && (facts.First.Provisioned is null || !facts.Second.IsNew))
+            && (facts.First.Provisioned is null || !facts.Second.IsNew || facts.Second.Running.HasUsers))
         {
             yield return $"{facts.Second.Environment} runs and has no topic, so it would become the secondary, and lose its users and "
                 + "channels. Swap first and second in the file.";

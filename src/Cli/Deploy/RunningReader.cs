@@ -22,9 +22,11 @@ internal static class RunningReader
     {
         using var api = cluster.Access!.Open();
         var holdsNode = cluster.Settings["BATON_HELD_NODES"] == "1";
+        var hasLogin = cluster.Settings["BATON_ACCEPT_CLIENT_SECRET"] != "false" || ClusterSecrets.Token is not null;
         try
         {
-            return cluster with { Running = await new CallRetries(Timeout).RunAsync(token => ReadAsync(api, holdsNode, token), ct) };
+            var running = await new CallRetries(Timeout).RunAsync(token => ReadAsync(api, holdsNode, hasLogin, token), ct);
+            return cluster with { Running = running };
         }
         catch (Exception e) when (e is CannotLookException or RefusedException)
         {
@@ -32,7 +34,7 @@ internal static class RunningReader
         }
     }
 
-    private static async Task<RunningFacts> ReadAsync(ClusterApi api, bool holdsNode, CancellationToken ct)
+    private static async Task<RunningFacts> ReadAsync(ClusterApi api, bool holdsNode, bool hasLogin, CancellationToken ct)
     {
         var view = await api.CallAsync(PairRoutes.ReadReplicateConfiguration, ct);
         var topology = await api.CallAsync(TopologyRoutes.ReadTopology, ct);
@@ -57,6 +59,7 @@ internal static class RunningReader
             HasHadNodes = topology.Nodes.Count > 0 || topology.Channels.Count > 0,
             HasServers = gateway is not null && nodes.Count > 0,
             HasTopics = hasTopics,
+            HasUsers = hasLogin && view.AwaitsAttach && gateway is not null && nodes.Count > 0 && await HasUsersAsync(api, ct),
             IsPaused = topology.Pause is not null,
             HasData = hasTopics || mirror is not { Epoch: 0, Cut: null or { At: null } },
             Kafka = await AttachedCluster.KafkaOfAsync(api, ct),
@@ -65,6 +68,12 @@ internal static class RunningReader
         };
         var secondaries = await Task.WhenAll(facts.Secondaries.Select(entry => OtherCluster.LookAsync(api, entry, ct)));
         return facts with { HasLiveSecondary = secondaries.Any(secondary => secondary.Role is not null) };
+    }
+
+    private static async Task<bool> HasUsersAsync(ClusterApi api, CancellationToken ct)
+    {
+        var view = await api.GatewayAsync(MetadataRoutes.ReadUsers, ct);
+        return view.Users.Count > 0 || view.Acls.Count > 0;
     }
 
     private static async Task<GatewayHealth?> ReadGatewayAsync(ClusterApi api, TimeSpan timeout, CancellationToken ct)

@@ -49,6 +49,7 @@ public sealed class PairPlannerTests
     [InlineData("superseded", "promoted", "`baton salvage --cluster baton-a`")]
     [InlineData("primary", "promoted", "`baton salvage --cluster baton-a`")]
     [InlineData("single", "single", "Both baton-a and baton-b take writes")]
+    [InlineData("new", "new users", "Swap first and second")]
     [InlineData("single", "secondary", "do not agree on their roles")]
     [InlineData("secondary", "secondary", "do not agree on their roles")]
     [InlineData("primary", "new BATON_CONTROL_PLANE_URL=https://c.test", "`baton detach b --gone --cluster baton-a`")]
@@ -161,6 +162,8 @@ public sealed class PairPlannerTests
         return new(View(id, other, state[0]), [version])
         {
             HasData = !state.Contains("empty"),
+            HasTopics = !state.Contains("users"),
+            HasUsers = state.Contains("users"),
             HasServers = !state.Contains("stopped"),
             HasNothingToSalvage = state.Contains("salvaged"),
             Mirror = mirror,
