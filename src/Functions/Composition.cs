@@ -94,6 +94,7 @@ internal static class Composition
         services.AddSingleton<TargetStatuses>();
         services.AddSingleton<MirrorNodes>();
         services.AddSingleton<AttachGuard>();
+        services.AddSingleton<PlannedChange>();
         services.AddSingleton<TopicHandover>();
         services.AddSingleton<RpoWithdrawal>();
         services.AddSingleton<WitnessStore>();
@@ -160,7 +161,10 @@ internal static class Composition
         services.AddSingleton<LockAndDecide>();
         services.AddSingleton<IExclusiveBroadcaster, LockAndDecide>();
         services.AddSingleton<AppendForcedConfig>();
+        services.AddSingleton<ForcedChange>();
+        services.AddSingleton<ChangeResponder>();
         services.AddSingleton<PersistForcedConfig>();
+        services.AddSingleton<AwaitPromotedTopics>();
         services.AddSingleton<PlanSupplement>();
         services.AddSingleton<SupplementBroadcasts>();
         services.AddSingleton<ReportPromotion>();

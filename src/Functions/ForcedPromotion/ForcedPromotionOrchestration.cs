@@ -1,12 +1,25 @@
+using Baton.Core.Mirror;
 using Baton.Functions.Operations;
 using Baton.Functions.Replication;
 
 namespace Baton.Functions.ForcedPromotion;
 
 /// <summary>
-/// Promotes a secondary at once, without its primary. <see cref="ReplicateConfigurationUpdate"/> validates the request, and the five steps
-/// follow in this file. They share two activities, since each costs a round trip through the task hub. An activity runs one bounded round,
-/// and the orchestrator waits between rounds. All progress is in table rows, so any later round or attempt continues from there.
+/// Promotes a secondary at once, without its primary. <see cref="ForcedChange"/> or the witness starts it, and its steps follow below.
+/// <list type="number">
+/// <item>Take the cluster lock, validate again, and win the witness.</item>
+/// <item>Promote the channels without a topic, which rolls back their open transactions.</item>
+/// <item>
+/// Promote Kafka's topics, by storing the configuration with the role of primary. The metadata leader then applies
+/// <see cref="EpochChange"/>: it returns to the cut and ends the open transactions, and each partition's leader writes the gap.
+/// </item>
+/// <item>Complete the broadcasts that the old primary left half delivered.</item>
+/// <item>Wait until the topics accept writes, report what was lost, and release the lock.</item>
+/// </list>
+/// </summary>
+/// <remarks>
+/// The steps share two activities, since each costs a round trip through the task hub. An activity runs one bounded round, and the
+/// orchestrator waits between rounds. All progress is in table rows, so any later round or attempt continues from there.
 /// <code>
 /// step        writes, in this order                           a crash before, during or after it leaves
 /// PromoteChannels
@@ -28,7 +41,7 @@ namespace Baton.Functions.ForcedPromotion;
 /// </code>
 /// The result is stored before the lock is released, so a run that finds no result still holds the lock. A run after the operation's end
 /// does nothing. If the instance is lost, <see cref="OperationSweep"/> starts the next attempt from the stored input.
-/// </summary>
+/// </remarks>
 internal static class ForcedPromotionOrchestration
 {
     /// <summary>The orchestration's name, and its operations' kind.</summary>
@@ -39,7 +52,8 @@ internal static class ForcedPromotionOrchestration
     {
         var promotion = context.GetInput<PromotionInput>()!;
         var attempt = promotion with { InstanceId = context.InstanceId };
-        var (activity, waits) = (nameof(PromoteChannels), 0);
+        var activity = nameof(PromoteChannels);
+        var waits = 0;
         for (var round = 0; round < Backoff.RoundsPerExecution; round++)
         {
             switch (await context.CallActivityAsync<PromotionRound>(activity, attempt, Backoff.Storage))
@@ -47,7 +61,8 @@ internal static class ForcedPromotionOrchestration
                 case PromotionRound.Ended:
                     return;
                 case PromotionRound.Promoted:
-                    (activity, waits) = (nameof(CompletePromotion), 0);
+                    activity = nameof(CompletePromotion);
+                    waits = 0;
                     break;
                 case PromotionRound.Advanced:
                     waits = 0;
@@ -65,30 +80,32 @@ internal static class ForcedPromotionOrchestration
     }
 }
 
-/// <summary>Activity: steps 1 and 2, after which every channel accepts writes.</summary>
+/// <summary>Activity: steps 1 and 2, after which every channel without a topic accepts writes.</summary>
 internal sealed class PromoteChannels(
     OperationStore operations, LockAndDecide lockAndDecide, AppendForcedConfig append, FinishOperation finish)
 {
     [Function(nameof(PromoteChannels))]
     public async Task<PromotionRound> RunAsync([ActivityTrigger] PromotionInput promotion, CancellationToken cancellationToken)
     {
-        var (id, instanceId) = (promotion.OperationId, promotion.InstanceId!);
-        var isRunning = operations.IsAtWorkAsync(id, instanceId, cancellationToken);
-        var result = operations.ReadResultAsync<UpdateResult>(id, cancellationToken);
-        await Task.WhenAll(isRunning, result);
-        if (!await isRunning)
+        var id = promotion.OperationId;
+        var instanceId = promotion.InstanceId!;
+        var readingHead = operations.IsAtWorkAsync(id, instanceId, cancellationToken);
+        var readingResult = operations.ReadResultAsync<UpdateResult>(id, cancellationToken);
+        await Task.WhenAll(readingHead, readingResult);
+        if (!await readingHead)
         {
             return PromotionRound.Ended;
         }
 
         // An earlier run has reported, and may have released the lock. Only the end is missing.
-        if (await result is { Promotion: not null })
+        var result = await readingResult;
+        if (result is { Promotion: not null })
         {
             return PromotionRound.Promoted;
         }
 
-        // 1. Take the cluster lock, and validate again under it.
-        var outcome = await result is null ? await lockAndDecide.RunAsync(promotion, cancellationToken) : new LockOutcome();
+        // 1. Take the cluster lock, validate again, and win the witness.
+        var outcome = result is null ? await lockAndDecide.RunAsync(promotion, cancellationToken) : new LockOutcome();
         if (outcome.IsBlocked)
         {
             return PromotionRound.LockHeld;
@@ -100,54 +117,60 @@ internal sealed class PromoteChannels(
             return PromotionRound.Ended;
         }
 
-        // 2. Append the forced configuration to every channel, which rolls back its open transactions.
+        // 2. Promote the channels without a topic, by appending the forced configuration.
         return await append.RunAsync(id, decision, state, cancellationToken);
     }
 }
 
-/// <summary>Activity: steps 3 to 5, and the operation's end.</summary>
+/// <summary>Activity: steps 3 to 5, after which Kafka's topics accept writes too.</summary>
 internal sealed class CompletePromotion(
     OperationStore operations,
     PersistForcedConfig persist,
-    PlanSupplement plan,
+    PlanSupplement planSupplement,
     SupplementBroadcasts supplement,
-    ReportPromotion report,
+    AwaitPromotedTopics awaitTopics,
+    ReportPromotion reports,
     FinishOperation finish)
 {
     [Function(nameof(CompletePromotion))]
     public async Task<PromotionRound> RunAsync([ActivityTrigger] PromotionInput promotion, CancellationToken cancellationToken)
     {
-        var (id, instanceId) = (promotion.OperationId, promotion.InstanceId!);
-        var isRunning = operations.IsAtWorkAsync(id, instanceId, cancellationToken);
-        var result = operations.ReadResultAsync<UpdateResult>(id, cancellationToken);
-        var noted = LockAndDecide.ReadAsync(operations, id, cancellationToken);
-        var planned = PlanSupplement.ReadAsync(operations, id, cancellationToken);
-        await Task.WhenAll(isRunning, result, noted, planned);
-        if (!await isRunning)
+        var id = promotion.OperationId;
+        var instanceId = promotion.InstanceId!;
+        var readingHead = operations.IsAtWorkAsync(id, instanceId, cancellationToken);
+        var readingResult = operations.ReadResultAsync<UpdateResult>(id, cancellationToken);
+        var readingDecision = LockAndDecide.ReadAsync(operations, id, cancellationToken);
+        var readingPlan = PlanSupplement.ReadAsync(operations, id, cancellationToken);
+        await Task.WhenAll(readingHead, readingResult, readingDecision, readingPlan);
+        if (!await readingHead)
         {
             return PromotionRound.Ended;
         }
 
-        var decision = await noted;
-        var storedReport = (await result)?.Promotion;
-        if (storedReport is null)
+        var decision = await readingDecision;
+        var plan = await readingPlan;
+        var report = (await readingResult)?.Promotion;
+        if (report is null)
         {
-            // 3. Persist the configuration. A stored plan proves that this is done.
-            if (await planned is null)
+            // 3. Promote Kafka's topics, by storing the configuration and the role. A stored plan proves that this is done.
+            if (plan is null)
             {
                 await persist.RunAsync(promotion, decision, cancellationToken);
             }
 
-            // 4. Supplement the broadcasts that the old primary left half delivered.
-            var incomplete = await planned ?? await plan.RunAsync(id, decision.BroadcastId, cancellationToken);
-            if (await supplement.RunAsync(id, incomplete, cancellationToken) is { } unfinished)
+            // 4. Complete the half-delivered broadcasts, while the nodes begin the topics' new epoch.
+            plan ??= await planSupplement.RunAsync(id, decision.BroadcastId, cancellationToken);
+            if (await supplement.RunAsync(id, plan, cancellationToken) is { } unfinished)
             {
                 return unfinished;
             }
+
+            // 5. Wait until the topics accept writes, report what was lost, and release the lock.
+            var topics = await awaitTopics.RunAsync(id, decision, cancellationToken);
+            report = await reports.StoreAsync(promotion, decision, plan, topics, cancellationToken);
         }
 
-        // 5. Report, and release the lock.
-        await report.RunAsync(promotion, decision, storedReport, cancellationToken);
+        await reports.PublishAsync(promotion, decision, report, cancellationToken);
         await finish.RunAsync(new OperationEnd(id, instanceId), cancellationToken);
         return PromotionRound.Ended;
     }

@@ -13,8 +13,8 @@ using Baton.Functions.Topology;
 namespace Baton.Functions.ForcedPromotion;
 
 /// <summary>
-/// Step 3: stores the channels' acks, then the forced configuration in one conditional write. A configuration that has arrived by
-/// replication since the validation is overwritten, because the channels have left their source.
+/// Step 3: stores the channels' acks, and then the forced configuration with the role of primary. That one conditional write promotes all
+/// topics. A configuration that has arrived by replication since the validation is overwritten: the channels have left their source.
 /// </summary>
 internal sealed class PersistForcedConfig(
     OperationStore operations,

@@ -12,7 +12,7 @@ using Baton.Functions.Replication;
 namespace Baton.Functions.ForcedPromotion;
 
 /// <summary>
-/// Step 5: stores the report as the operation's result, adds it to the timeline, and ends the promotion's own task.
+/// Step 5, second part: stores the report as the operation's result, and publishes it.
 /// <para>
 /// The loss window starts at the oldest of the partitions', the cut's and the channels' times, so it is absent if one is unknown. If the
 /// transactions are not done yet, <c>GET /api/mirror</c> has their result later.
@@ -22,40 +22,17 @@ internal sealed class ReportPromotion(
     OperationStore operations,
     BroadcastStore broadcasts,
     TimelineStore timeline,
-    MirrorNodes mirror,
     TimeProvider time,
     ILogger<ReportPromotion> logger)
 {
-    /// <summary>For the nodes to accept writes to the topics. Beyond it, the report says what it does not know.</summary>
-    private static readonly TimeSpan TopicsWithin = TimeSpan.FromSeconds(10);
-
-    /// <summary>The first stored report stays: <paramref name="stored"/>, if an earlier run has stored one.</summary>
-    public async Task RunAsync(
-        PromotionInput promotion, PromotionDecision decision, PromotionReport? stored, CancellationToken cancellationToken)
+    /// <summary>Returns the first report that any attempt has stored.</summary>
+    public async Task<PromotionReport> StoreAsync(
+        PromotionInput promotion, PromotionDecision decision, SupplementPlan plan, TopicLoss? topics, CancellationToken cancellationToken)
     {
         var id = promotion.OperationId;
-        var report = stored ?? await StoreAsync(promotion, decision, cancellationToken);
-        var end = promotion.RequestedAt.AddMilliseconds(report.ElapsedMs);
-        var summary = Summary(report, decision);
-        await Task.WhenAll(
-            timeline.AddAsync(
-                new TimelineEntry($"{id}-finished", TimelineKinds.PromotionFinished, end, summary, id, Timings(report.Steps, end))
-                    .RequestedBy(promotion.Order),
-                cancellationToken),
-            EndBroadcastAsync(decision.BroadcastId, cancellationToken));
-    }
-
-    private async Task<PromotionReport> StoreAsync(
-        PromotionInput promotion, PromotionDecision decision, CancellationToken cancellationToken)
-    {
-        var id = promotion.OperationId;
-        await operations.RecordAsync(id, PromotionStep.Report, null, cancellationToken);
-        var planned = PlanSupplement.ReadAsync(operations, id, cancellationToken);
         var appended = AppendForcedConfig.ReadAsync(operations, id, cancellationToken);
         var steps = operations.ReadStepsAsync(id, cancellationToken);
-        await Task.WhenAll(planned, appended, steps);
-        var plan = await planned ?? throw new InvalidOperationException($"Promotion {id} has no plan to report.");
-        var topics = decision.MirrorsTopics ? await mirror.LossAsync(decision.MaxLagMs, TopicsWithin, cancellationToken) : null;
+        await Task.WhenAll(appended, steps);
         if (UnmirroredTopics.Describe(topics?.Patterns) is { } unmirrored)
         {
             await operations.RecordAsync(id, PromotionStep.Report, unmirrored, cancellationToken);
@@ -71,6 +48,19 @@ internal sealed class ReportPromotion(
         PromotionMetrics.Finished(report, plan);
         logger.LogInformation("Promotion {OperationId}: {Summary} (forceUpdate=true)", id, Summary(report, decision));
         return report;
+    }
+
+    /// <summary>Adds the stored report to the timeline, and ends the promotion's own task. Both are idempotent.</summary>
+    public async Task PublishAsync(
+        PromotionInput promotion, PromotionDecision decision, PromotionReport report, CancellationToken cancellationToken)
+    {
+        var id = promotion.OperationId;
+        var end = promotion.RequestedAt.AddMilliseconds(report.ElapsedMs);
+        var summary = Summary(report, decision);
+        var entry = new TimelineEntry($"{id}-finished", TimelineKinds.PromotionFinished, end, summary, id, Timings(report.Steps, end));
+        await Task.WhenAll(
+            timeline.AddAsync(entry.RequestedBy(promotion.Order), cancellationToken),
+            EndBroadcastAsync(decision.BroadcastId, cancellationToken));
     }
 
     // An operation that crashed just before its end may resume after its tombstone was collected.
