@@ -108,25 +108,32 @@ internal sealed class NodeFailover(
     private async Task<FailoverDone> OnceAsync(
         FailureEvidence evidence, Round round, FailoverPlan? inDoubt, CancellationToken cancellationToken)
     {
-        var began = time.GetTimestamp();
+        // 1. Read the cluster state.
+        var reading = time.GetTimestamp();
         var read = await states.ReadOnceAsync(cancellationToken);
+
+        // 2. Elect the new leaders.
         var planning = time.GetTimestamp();
         var plan = FailoverPlanner.Plan(read.State, evidence, options.SuspicionCooldown, time.GetUtcNow(), placement.LeaderPolicy);
         var writing = time.GetTimestamp();
-        if (plan.Outcome == FailoverOutcome.Planned)
+        var readMs = time.GetElapsedTime(reading, planning).TotalMilliseconds;
+        var planMs = time.GetElapsedTime(planning, writing).TotalMilliseconds;
+        if (plan.Outcome != FailoverOutcome.Planned)
         {
-            plan = hooks.SendsFailovers ? plan with { State = FailoverNote.AddTo(plan, evidence, time.GetUtcNow()) } : plan;
-            round.Written = plan;
-            await states.WriteOnceAsync(read, plan.State, cancellationToken);
+            var inForce = inDoubt is null ? plan : InForce(plan, inDoubt);
+            return new FailoverDone(inForce, readMs, planMs, WriteMs: 0, round.BeganMs);
         }
 
-        var done = time.GetTimestamp();
-        return new FailoverDone(
-            plan.Outcome == FailoverOutcome.Planned || inDoubt is null ? plan : InForce(plan, inDoubt),
-            time.GetElapsedTime(began, planning).TotalMilliseconds,
-            time.GetElapsedTime(planning, writing).TotalMilliseconds,
-            plan.Outcome == FailoverOutcome.Planned ? time.GetElapsedTime(writing, done).TotalMilliseconds : 0,
-            round.BeganMs);
+        // 3. Write the state, unless it has changed since step 1.
+        if (hooks.SendsFailovers)
+        {
+            plan = plan with { State = FailoverNote.AddTo(plan, evidence, time.GetUtcNow()) };
+        }
+
+        round.Written = plan;
+        await states.WriteOnceAsync(read, plan.State, cancellationToken);
+        var writeMs = time.GetElapsedTime(writing).TotalMilliseconds;
+        return new FailoverDone(plan, readMs, planMs, writeMs, round.BeganMs);
     }
 
     // A write whose response was lost may have been applied. If the state shows its moves, their leaders must still be notified.
