@@ -17,8 +17,12 @@ internal sealed record RecoverySlice(RecoveryPairInput Input, string InstanceId)
 internal sealed record RecoverySliceEnd(long? Requests, TimeSpan? Wait = null, DateTimeOffset? LoggedUntil = null);
 
 /// <summary>
-/// Runs slices until a pair has no session left. The sessions' progress is in table <c>Recovery</c> (<see cref="SessionRunner"/>), so the
-/// orchestration's input and history do not grow with their number.
+/// Runs the recovery sessions between two nodes, in slices of a few seconds, until none is left. Each session connects, shakes hands, pins
+/// the log, truncates, catches up or rebuilds, verifies, unpins and releases the replica: <see cref="SessionSteps"/>.
+/// <para>
+/// The sessions' progress is in table <c>Recovery</c> (<see cref="SessionRunner"/>), so the orchestration's input and history do not grow
+/// with their number.
+/// </para>
 /// </summary>
 internal static class RecoveryPairOrchestration
 {

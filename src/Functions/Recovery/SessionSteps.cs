@@ -40,28 +40,29 @@ internal sealed class SessionSteps(ClusterStateStore states, WalStore logs, Reco
 
     private int StepWaitMs => Math.Min((int)options.StepWait.TotalMilliseconds, MaxStepWaitMs);
 
-    /// <summary>Runs the next step.</summary>
+    /// <summary>Runs the next step, after renewing the pin if that is due.</summary>
     public async Task<StepOutcome> RunAsync(RecoveryRun run, bool renewPin, StepContext context, CancellationToken ct)
     {
         try
         {
-            return renewPin && await RenewPinAsync(run, ct) is { Result: not RecoveryResult.Done } failed ? failed : await NextAsync();
+            var renewal = renewPin ? await RenewPinAsync(run, ct) : StepOutcome.Done;
+            return renewal.Result == RecoveryResult.Done ? await NextAsync(run, context, ct) : renewal;
         }
         catch (NodeCallException e)
         {
-            // A node that does not follow or lead the channel yet may do so after its next heartbeat.
-            var isRetriable = e.Failure != NodeCallFailure.Refused || e.Is(ApiErrorCode.Unavailable) || e.Is(ApiErrorCode.NotFound)
-                || e.Is(ApiErrorCode.NotLeader) || e.Is(ApiErrorCode.Overloaded);
-            return new StepOutcome(isRetriable ? RecoveryResult.NoAnswer : RecoveryResult.Refused, e.Message);
+            return new StepOutcome(IsRetriable(e) ? RecoveryResult.NoAnswer : RecoveryResult.Refused, e.Message);
         }
         catch (WalFaultedException e)
         {
             return new StepOutcome(RecoveryResult.NoAnswer, e.Message);
         }
+    }
 
-        Task<StepOutcome> NextAsync() => run.Next.Kind switch
+    private Task<StepOutcome> NextAsync(RecoveryRun run, StepContext context, CancellationToken ct)
+    {
+        return run.Next.Kind switch
         {
-            RecoveryActionKind.Connect => ConnectAsync(Client(), ct),
+            RecoveryActionKind.Connect => ConnectAsync(SessionClient.For(run, context), ct),
             RecoveryActionKind.Handshake => ConnectedAsync(client => HandshakeAsync(run, client, context.CommittedAtStart, ct)),
             RecoveryActionKind.FindCommon => ConnectedAsync(client => FindCommonAsync(run, client, ct)),
             RecoveryActionKind.Pin => PinAsync(run, ct),
@@ -73,10 +74,17 @@ internal sealed class SessionSteps(ClusterStateStore states, WalStore logs, Reco
             var other => throw new InvalidOperationException($"{other} is not a step of a recovery session."),
         };
 
-        Task<StepOutcome> ConnectedAsync(Func<SessionClient, Task<StepOutcome>> step) => Client().WithReconnectAsync(step, ct);
-
-        SessionClient Client() => SessionClient.For(run, context);
+        Task<StepOutcome> ConnectedAsync(Func<SessionClient, Task<StepOutcome>> step) =>
+            SessionClient.For(run, context).WithReconnectAsync(step, ct);
     }
+
+    // A node that does not follow or lead the channel yet may do so after its next heartbeat.
+    private static bool IsRetriable(NodeCallException e) =>
+        e.Failure != NodeCallFailure.Refused
+        || e.Is(ApiErrorCode.Unavailable)
+        || e.Is(ApiErrorCode.NotFound)
+        || e.Is(ApiErrorCode.NotLeader)
+        || e.Is(ApiErrorCode.Overloaded);
 
     private static async Task<StepOutcome> ConnectAsync(SessionClient client, CancellationToken ct)
     {
