@@ -4,6 +4,7 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
+using Baton.Core.Replication;
 
 namespace Baton.Cluster.Tests.Configurations;
 
@@ -46,6 +47,24 @@ public sealed class AttachGuardTests
             Assert.Contains("deployed anew", response.Problem!.Detail, StringComparison.Ordinal);
             Assert.Empty(await a.BroadcastRecordsAsync());
         });
+
+    [Fact]
+    public Task A_third_cluster_does_not_take_over_the_secondary_of_a_pair() => Pair.RunAsync(Pair.Plan with { Regions = 3 }, async pair =>
+    {
+        var third = pair.Cluster.Regions[2];
+        await third.Client.CreateChannelAsync("c-ch0", 1);
+        await pair.Primary.RunAsync(new CreateTopic("orders", 1));
+        await pair.Primary.AppendAsync("orders-0", "one");
+        await pair.UntilEqualAsync();
+        var secondary = (await pair.Cluster.B.ConfigurationAsync()).Find("b")!;
+        var own = secondary with { ClusterId = "c", Uri = "http://c-functions", PChannels = ["c-ch0"], Kafka = null };
+        var takeover = new ReplicateConfiguration([own, secondary], new([new("c", "b")])) { Topics = TopicFilter.All };
+
+        var response = await third.UpdateAsync(new(takeover));
+
+        Assert.True(response.Status == 409, $"{response}");
+        Assert.Contains("orders", response.Problem!.Detail, StringComparison.Ordinal);
+    });
 
     [Fact]
     public Task ReadOnly_is_rejected_where_it_would_have_no_effect() => Pair.RunAsync(Pair.Plan, async pair =>
