@@ -99,7 +99,7 @@ internal static partial class KeyStores
             return [.. store.Aliases.Select(alias => X509CertificateLoader.LoadCertificate(store.GetCertificate(alias).GetEncoded()))];
         }
 
-        if (PropertiesFile.Decode(bytes) is var text && text.Contains(PemBegin, StringComparison.Ordinal))
+        if (PemText(bytes) is var text && text.Contains(PemBegin, StringComparison.Ordinal))
         {
             return FromPem(text);
         }
@@ -113,7 +113,7 @@ internal static partial class KeyStores
     {
         if (!bytes.AsSpan().StartsWith(JksMagic))
         {
-            var text = PropertiesFile.Decode(bytes);
+            var text = PemText(bytes);
             return text.Contains(PemBegin, StringComparison.Ordinal)
                 ? IdentityFromPem(text, keyPassword)
                 : LoadPkcs12(bytes, password ?? keyPassword);
@@ -177,7 +177,14 @@ internal static partial class KeyStores
     private static string PemOf(Property? property) =>
         property?.Name.EndsWith(".location", StringComparison.Ordinal) == true ? TextOf(property.ExistingPath()) : property?.Value ?? "";
 
-    private static string TextOf(string path) => PropertiesFile.Decode(PropertiesFile.ReadBytes(path));
+    private static string TextOf(string path) => PemText(PropertiesFile.ReadBytes(path));
+
+    // PEM blocks are ASCII, so the bytes that the reader replaces are in comments, or in a store that is not PEM.
+    private static string PemText(byte[] bytes)
+    {
+        using var reader = new StreamReader(new MemoryStream(bytes));
+        return reader.ReadToEnd();
+    }
 
     // Continuation lines join a PEM block into one line, which .NET does not read.
     private static string Normalized(string pem) => Boundary().Replace(pem, "\n$0\n");

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using System.Text.Unicode;
 using Baton.Cli.Text;
+using Baton.Edge.Bodies;
 
 namespace Baton.Cli.KafkaClient;
 
@@ -36,10 +36,12 @@ internal sealed class Property(string file, int line, string name, string raw)
     }
 }
 
-/// <summary>Reads the syntax of <c>java.util.Properties</c>, in the encodings that editors and shells write.</summary>
+/// <summary>Reads the syntax of <c>java.util.Properties</c>, in UTF-8 or the encoding of a byte order mark.</summary>
 internal static class PropertiesFile
 {
     private const int MaxBytes = 16 * 1024 * 1024, MaxShownLength = 300;
+
+    private const string EncodingAdvice = "Give a file with lines such as name=value, saved as UTF-8.";
 
     private static readonly char[] Blanks = [' ', '\t', '\f', '\u00A0', '\uFEFF'];
 
@@ -47,10 +49,11 @@ internal static class PropertiesFile
     /// <exception cref="CannotLookException">The file cannot be read, or is no text.</exception>
     public static Dictionary<string, Property> Read(string path)
     {
-        var text = Decode(ReadBytes(path));
+        var text = ReadText(path);
         if (text.Contains('\0', StringComparison.Ordinal))
         {
-            throw new CannotLookException($"{Printable.Plain(path)} is not a text file.", "Give a file with lines such as name=value.");
+            throw new CannotLookException(
+                $"{Printable.Plain(path)} is not a text file, or is UTF-16 without a byte order mark.", EncodingAdvice);
         }
 
         var properties = new Dictionary<string, Property>(StringComparer.Ordinal);
@@ -99,18 +102,6 @@ internal static class PropertiesFile
         CannotLookException Unreadable(string why) => new($"Cannot read {Shown(path)}: {why}.", "Check the path and its permissions.");
     }
 
-    /// <summary>The text of a file that begins with ASCII or a byte order mark. What is not Unicode is Latin-1, as in Java.</summary>
-    public static string Decode(ReadOnlySpan<byte> bytes)
-    {
-        var encoding = bytes switch
-        {
-            [0xFF, 0xFE, ..] or [not 0, 0, ..] => Encoding.Unicode,
-            [0xFE, 0xFF, ..] or [0, not 0, ..] => Encoding.BigEndianUnicode,
-            _ => Utf8.IsValid(bytes) ? Encoding.UTF8 : Encoding.Latin1,
-        };
-        return encoding.GetString(bytes.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes);
-    }
-
     /// <summary>A value for an error, unless a stray backslash or a paste may have put a secret into it.</summary>
     public static string Shown(string value) =>
         value.Length > MaxShownLength || value.AsSpan().ContainsAny("=;@\n")
@@ -141,6 +132,21 @@ internal static class PropertiesFile
         }
 
         return text.ToString();
+    }
+
+    private static string ReadText(string path)
+    {
+        var bytes = ReadBytes(path);
+        var encoding = EncodedText.EncodingOf(bytes, Encoding.UTF8);
+        try
+        {
+            return EncodedText.Decode(bytes, encoding);
+        }
+        catch (DecoderFallbackException)
+        {
+            // Its message would show bytes of a password.
+            throw new CannotLookException($"{Printable.Plain(path)} is not valid {encoding.WebName}.", EncodingAdvice);
+        }
     }
 
     private static string JoinContinued(string[] lines, ref int next)

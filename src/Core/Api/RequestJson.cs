@@ -61,8 +61,19 @@ public static class RequestJson
     }
 
     private static string WhatIsWrong<T>(ReadOnlySpan<byte> body, JsonException? e)
-        where T : IRequestBody =>
-        body is [0x1F, 0x8B, ..] ? "The body is gzip-compressed: set the header Content-Encoding to gzip."
-        : !Utf8.IsValid(body) ? "The body is not UTF-8: send UTF-8, or name the charset in the header Content-Type."
-        : Misfit.Find<T>(body)?.Sentence ?? $"The JSON body does not match this path's schema: check {e?.Path ?? "$"}.";
+        where T : IRequestBody
+    {
+        if (body is [0x1F, 0x8B, ..])
+        {
+            return "The body is gzip-compressed: set the header Content-Encoding to gzip.";
+        }
+
+        // JSON has no zero bytes, but ASCII in UTF-16 has them, and is valid UTF-8.
+        if (!Utf8.IsValid(body) || body.Contains((byte)0))
+        {
+            return "The body is not UTF-8: send UTF-8, or name its charset in the header Content-Type: utf-16, utf-16BE or iso-8859-1.";
+        }
+
+        return Misfit.Find<T>(body)?.Sentence ?? $"The JSON body does not match this path's schema: check {e?.Path ?? "$"}.";
+    }
 }

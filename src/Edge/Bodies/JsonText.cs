@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using System.Text;
-using System.Text.Unicode;
 using Baton.Core.Api;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
@@ -40,57 +39,40 @@ public static class JsonText
         new(ApiErrorCode.InvalidArgument, "The header Content-Encoding says gzip, but the body is not valid gzip.");
 
     /// <summary>
-    /// A body as UTF-8 without a byte order mark, whatever it is. What it looks like counts before its content type: many clients name a
-    /// charset that they do not send. Bytes that are no text in any way are left for the parser to refuse.
+    /// A body as UTF-8 without a byte order mark. Its encoding is that of its mark, or else the charset of its content type, or else UTF-8.
+    /// UTF-8 is not copied, and the parser rejects its invalid bytes.
     /// </summary>
-    /// <exception cref="ApiException">
-    /// <see cref="ApiErrorCode.InvalidArgument"/>: its charset is not known here, or it is not what its charset says.
-    /// </exception>
+    /// <exception cref="ApiException"><see cref="ApiErrorCode.InvalidArgument"/>: the body is not valid in another encoding.</exception>
     public static ReadOnlyMemory<byte> ToUtf8(ReadOnlyMemory<byte> body, string? contentType)
     {
-        // JSON begins with ASCII, so a zero beside it is half of a UTF-16 character.
-        var (encoding, mark) = body.Span switch
+        var encoding = EncodedText.EncodingOf(body.Span, CharsetOf(contentType) ?? Encoding.UTF8);
+        if (encoding.CodePage == Encoding.UTF8.CodePage)
         {
-            [0xEF, 0xBB, 0xBF, ..] => (Encoding.UTF8, 3),
-            [0xFF, 0xFE, ..] => (Encoding.Unicode, 2),
-            [0xFE, 0xFF, ..] => (Encoding.BigEndianUnicode, 2),
-            [not 0, 0, ..] => (Encoding.Unicode, 0),
-            [0, not 0, ..] => (Encoding.BigEndianUnicode, 0),
-            var text => (Utf8.IsValid(text) ? Encoding.UTF8 : CharsetOf(contentType), 0),
-        };
-        return encoding.CodePage == Encoding.UTF8.CodePage ? body[mark..] : Converted(body.Span[mark..], encoding);
-    }
+            return body[EncodedText.MarkLength(body.Span, encoding)..];
+        }
 
-    private static byte[] Converted(ReadOnlySpan<byte> text, Encoding encoding)
-    {
         try
         {
-            var strict = Encoding.GetEncoding(encoding.CodePage, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
-            return Encoding.UTF8.GetBytes(strict.GetString(text));
+            return Encoding.UTF8.GetBytes(EncodedText.Decode(body.Span, encoding));
         }
         catch (DecoderFallbackException)
         {
-            throw new ApiException(ApiErrorCode.InvalidArgument, $"The body is not valid {encoding.WebName}: send it as UTF-8.");
+            throw new ApiException(
+                ApiErrorCode.InvalidArgument, $"The body is not valid {encoding.WebName}: send it as UTF-8, with charset=utf-8.");
         }
     }
 
-    private static Encoding CharsetOf(string? contentType)
+    // Null also for a name that .NET does not know: clients send UTF-8 as "utf8", and ASCII as "windows-1252".
+    private static Encoding? CharsetOf(string? contentType)
     {
-        if (!MediaTypeHeaderValue.TryParse(contentType, out var type) || type.Charset.Length == 0)
-        {
-            return Encoding.UTF8;
-        }
-
         try
         {
-            return type.Encoding ?? throw Unknown();
+            var charset = MediaTypeHeaderValue.TryParse(contentType, out var type) ? HeaderUtilities.RemoveQuotes(type.Charset) : default;
+            return charset.Length == 0 ? null : Encoding.GetEncoding(charset.ToString());
         }
-        catch (NotSupportedException)
+        catch (Exception e) when (e is ArgumentException or NotSupportedException)
         {
-            // UTF-7, which no program should read any more.
-            throw Unknown();
+            return null;
         }
-
-        static ApiException Unknown() => new(ApiErrorCode.InvalidArgument, "The body's charset is not supported: send it as UTF-8.");
     }
 }

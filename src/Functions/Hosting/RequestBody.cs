@@ -10,7 +10,7 @@ public static class RequestBody
     /// <summary>Parses the body. <paramref name="maxBytes"/> applies both before and after decompression.</summary>
     /// <exception cref="ApiException">
     /// <see cref="ApiErrorCode.PayloadTooLarge"/> above the limit; <see cref="ApiErrorCode.InvalidArgument"/> for unexpected JSON
-    /// (<see cref="RequestJson"/>) or an unknown encoding (<see cref="JsonText"/>).
+    /// (<see cref="RequestJson"/>) or a wrong encoding (<see cref="JsonText"/>).
     /// </exception>
     public static async Task<T> ReadAsync<T>(HttpRequest request, int maxBytes, CancellationToken cancellationToken = default)
         where T : IRequestBody => Parse<T>(request, await ReadBytesAsync(request, maxBytes, cancellationToken));

@@ -38,11 +38,9 @@ public sealed class ClientPropertiesTests : IDisposable
     [Theory]
     [InlineData("utf-8", false)]
     [InlineData("utf-8", true)]
-    [InlineData("utf-16", false)]
     [InlineData("utf-16", true)]
     [InlineData("utf-16BE", true)]
-    [InlineData("latin1", false)]
-    public void Any_encoding_is_read(string name, bool hasMark)
+    public void UTF8_and_the_encoding_of_a_byte_order_mark_are_read(string name, bool hasMark)
     {
         var encoding = Encoding.GetEncoding(name);
         var text = encoding.GetBytes($"{Sasl}sasl.username=app\nsasl.password=pä\nbootstrap.servers=a\\:1");
@@ -50,6 +48,19 @@ public sealed class ClientPropertiesTests : IDisposable
         using var properties = Load([.. hasMark ? encoding.Preamble : [], .. text]);
 
         Assert.Equal((true, "a:1"), (properties.Login!.Uses("app", "pä"), properties.BootstrapServers));
+    }
+
+    [Theory]
+    [InlineData(new byte[] { 0x61, 0x3D, 0xE4 }, "is not valid utf-8")]
+    [InlineData(new byte[] { 0xEF, 0xBB, 0xBF, 0x61, 0x3D, 0xE4 }, "is not valid utf-8")]
+    [InlineData(new byte[] { 0xFF, 0xFE, 0x61, 0, 0x3D, 0, 0, 0xD8 }, "is not valid utf-16")]
+    [InlineData(new byte[] { 0x61, 0, 0x3D, 0 }, "UTF-16 without a byte order mark")]
+    public void Other_bytes_are_neither_guessed_nor_replaced(byte[] bytes, string expected)
+    {
+        var failure = Assert.Throws<CannotLookException>(() => Load(bytes));
+
+        Assert.Contains(expected, failure.Message, StringComparison.Ordinal);
+        Assert.Contains("saved as UTF-8", failure.Advice, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -26,9 +26,11 @@ public sealed class RequestBodyTests
     [InlineData("text/json", "utf-8", false, false)]
     [InlineData("application/vnd.app+json", "utf-8", false, true)]
     [InlineData("application/json", "utf-16", true, false)]
-    [InlineData("application/json", "utf-16", false, false)]
+    [InlineData("application/json; charset=utf-8", "utf-16", true, false)]
+    [InlineData("application/json; charset=iso-8859-1", "utf-8", true, false)]
     [InlineData("application/json", "utf-16BE", true, true)]
-    [InlineData("application/json", "utf-16BE", false, false)]
+    [InlineData("application/json; charset=utf-16", "utf-16BE", true, false)]
+    [InlineData("application/json; charset=\"utf-16BE\"", "utf-16BE", false, false)]
     [InlineData("application/json; charset=utf-16", "utf-16", false, true)]
     public async Task JSON_is_taken_in_every_form_and_passed_on_in_one(string type, string encoding, bool mark, bool packed)
     {
@@ -50,9 +52,35 @@ public sealed class RequestBodyTests
         Assert.Equal("""{"key":"é"}""", Encoding.UTF8.GetString((await RequestBody.ReadAsync(request)).Span));
     }
 
+    // Windows PowerShell 5.1 sends a string as Latin-1, and names no charset.
     [Theory]
-    [InlineData("application/json; charset=no-such", null, "charset is not supported")]
-    [InlineData("application/json; charset=utf-7", null, "charset is not supported")]
+    [InlineData("application/json", "latin1", "é")]
+    [InlineData("application/json; charset=no-such", "latin1", "é")]
+    [InlineData("application/json; charset=utf-7", "latin1", "é")]
+    [InlineData("application/json", "utf-16", "e")]
+    [InlineData("application/json", "utf-16BE", "e")]
+    public async Task An_encoding_that_is_not_named_is_not_guessed(string type, string encoding, string key)
+    {
+        var request = Request(type, Encoding.GetEncoding(encoding).GetBytes(Json.Replace("é€", key, StringComparison.Ordinal)));
+        var read = await RequestBody.ReadAsync(request);
+
+        var refused = Assert.Throws<ApiException>(() => AppendBody.Parse(request, read));
+
+        Assert.StartsWith("The body is not UTF-8", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Invalid_bytes_after_a_byte_order_mark_are_not_replaced()
+    {
+        byte[] halfOfAPair = [0xFF, 0xFE, (byte)'"', 0, 0, 0xD8, (byte)'"', 0];
+
+        var refused = await Assert.ThrowsAsync<ApiException>(() => RequestBody.ReadAsync(Request("application/json", halfOfAPair)));
+
+        Assert.Contains("not valid utf-16", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("application/json; charset=us-ascii", null, "not valid us-ascii")]
     [InlineData("application/json; charset=utf-16", null, "not valid utf-16")]
     [InlineData("application/json", "br", "Content-Encoding is not supported")]
     [InlineData("application/json", "gzip", "not valid gzip")]
