@@ -1,5 +1,5 @@
 using System.ComponentModel;
-using System.Reflection;
+using System.Numerics;
 using Baton.Core.Settings;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -8,8 +8,9 @@ using Microsoft.Extensions.Options;
 namespace Baton.Edge.Settings;
 
 /// <summary>
-/// Reads a section of settings into an object, one value a property. The framework's own binder stops at the first text that does not fit,
-/// and says the name of a type; here each gets its line. An empty text counts as none: the default holds.
+/// Reads the settings of every server: a section into an object, one value a property, or a single setting. The framework's own binder
+/// stops at the first text that does not fit, and says the name of a type; here each gets its line. An empty text counts as none: the
+/// default holds.
 /// </summary>
 public static class SettingsSection
 {
@@ -47,6 +48,53 @@ public static class SettingsSection
         return settings;
     }
 
+    /// <summary>A single setting, or <paramref name="byDefault"/> if it is absent.</summary>
+    /// <exception cref="InvalidSettingException">Its text does not fit.</exception>
+    public static T Setting<T>(this IConfiguration configuration, string name, T byDefault)
+        where T : struct =>
+        Read(configuration, name, byDefault, _ => true, Fix(typeof(T), byDefault));
+
+    /// <summary>A whole number within inclusive bounds, or <paramref name="byDefault"/> if it is absent.</summary>
+    /// <exception cref="InvalidSettingException">It is no such number.</exception>
+    public static T Whole<T>(this IConfiguration configuration, string name, T byDefault, T min, T max)
+        where T : struct, IBinaryInteger<T> =>
+        Read(configuration, name, byDefault, value => value >= min && value <= max, $"give a whole number from {min} to {max}.");
+
+    /// <summary>The same for a duration in milliseconds.</summary>
+    public static TimeSpan Milliseconds(this IConfiguration configuration, string name, int byDefault, int min, int max)
+    {
+        var fix = $"give whole milliseconds from {min} to {max}.";
+        return TimeSpan.FromMilliseconds(Read(configuration, name, byDefault, value => value >= min && value <= max, fix));
+    }
+
+    /// <summary>A secret that programs send to each other, or null if it is absent.</summary>
+    /// <exception cref="OptionsValidationException">It is too short, or not valid in a header. The message does not show it.</exception>
+    public static string? OptionalSecret(this IConfiguration configuration, string name)
+    {
+        ArgumentNullException.ThrowIfNull(configuration);
+        if (configuration[name] is not { Length: > 0 } secret)
+        {
+            return null;
+        }
+
+        var problems = new SettingProblems();
+        problems.CheckOptionalSecret(name, secret);
+        return problems.Result().Failures is { } failures ? throw new OptionsValidationException(name, typeof(string), failures) : secret;
+    }
+
+    private static T Read<T>(IConfiguration configuration, string name, T byDefault, Func<T, bool> isValid, string fix)
+        where T : struct
+    {
+        if (configuration[name] is not { Length: > 0 } text)
+        {
+            return byDefault;
+        }
+
+        return TryConvert(text, typeof(T), out var converted) && converted is T value && isValid(value)
+            ? value
+            : throw new InvalidSettingException(name, text, fix);
+    }
+
     private static void Fill<T>(T settings, IConfiguration configuration, string section)
         where T : class
     {
@@ -78,7 +126,7 @@ public static class SettingsSection
             }
             else
             {
-                problems.Add(SettingText.Line(name, text, Fix(property, settings)));
+                problems.Add(SettingText.Line(name, text, Fix(property.PropertyType, property.GetValue(settings))));
             }
         }
 
@@ -101,12 +149,12 @@ public static class SettingsSection
         }
     }
 
-    private static string Fix(PropertyInfo property, object settings)
+    private static string Fix(Type declared, object? byDefault) => (Nullable.GetUnderlyingType(declared) ?? declared) switch
     {
-        var type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
-        return type == typeof(bool) ? "give true or false."
-            : type == typeof(Uri) ? "give an absolute address such as https://host."
-            : type.IsEnum ? $"give {string.Join(" or ", Enum.GetNames(type))}."
-            : $"give a whole number without a unit{(property.GetValue(settings) is { } byDefault ? $", such as {byDefault}" : "")}.";
-    }
+        var type when type == typeof(bool) => "give true or false.",
+        var type when type == typeof(Uri) => "give an absolute address such as https://host.",
+        { IsEnum: true } type => $"give {string.Join(" or ", Enum.GetNames(type))}.",
+        _ when byDefault is null => "give a whole number without a unit.",
+        _ => $"give a whole number without a unit, such as {byDefault}.",
+    };
 }

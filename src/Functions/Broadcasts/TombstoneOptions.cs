@@ -1,5 +1,3 @@
-using Baton.Functions.Hosting;
-
 namespace Baton.Functions.Broadcasts;
 
 /// <summary>How long ended broadcasts are kept.</summary>

@@ -1,5 +1,3 @@
-using Baton.Functions.Hosting;
-
 namespace Baton.Functions.ForcedPromotion;
 
 /// <summary>What a force update may do.</summary>
@@ -7,6 +5,7 @@ namespace Baton.Functions.ForcedPromotion;
 /// <param name="Supplement">Whether a promotion completes half-delivered broadcasts. If not, it ends sooner and reports them.</param>
 internal sealed record ForceUpdateOptions(bool Enabled = true, bool Supplement = true)
 {
-    public static ForceUpdateOptions From(IConfiguration configuration) =>
-        new(configuration.Switch("ForceUpdate:Enabled", byDefault: true), configuration.Switch("ForceUpdate:Supplement", byDefault: true));
+    public static ForceUpdateOptions From(IConfiguration configuration) => new(
+        configuration.Setting("ForceUpdate:Enabled", byDefault: true),
+        configuration.Setting("ForceUpdate:Supplement", byDefault: true));
 }

@@ -15,7 +15,7 @@ internal sealed class ClusterAccess
     private readonly BearerSecret _gateway;
 
     /// <summary>Reads and checks the settings.</summary>
-    /// <exception cref="InvalidSettingException">A secret is invalid, or two different secrets share a value.</exception>
+    /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">A secret is invalid, or equals another.</exception>
     public ClusterAccess(IConfiguration configuration)
     {
         var owners = new Dictionary<string, string>(StringComparer.Ordinal);

@@ -1,6 +1,5 @@
 using System.Net;
 using Baton.Core.Hooks;
-using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Messaging;
 
@@ -22,7 +21,7 @@ internal sealed record HookOptions(Uri? Url, Uri? VetoUrl, HookKeys? Keys, TimeS
             Address(configuration, "Hooks:VetoUrl"),
             Secrets(configuration),
             configuration.Milliseconds("Hooks:TimeoutMs", byDefault: 10_000, min: 100, max: 15_000),
-            configuration.Switch("Hooks:Failovers", byDefault: true));
+            configuration.Setting("Hooks:Failovers", byDefault: true));
         return (options.Url ?? options.VetoUrl) is null || options.Keys is not null
             ? options
             : throw new InvalidSettingException("Hooks:Secret", null, SecretFix);

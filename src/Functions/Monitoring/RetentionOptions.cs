@@ -1,5 +1,3 @@
-using Baton.Functions.Hosting;
-
 namespace Baton.Functions.Monitoring;
 
 /// <summary>How long the control plane keeps its history.</summary>

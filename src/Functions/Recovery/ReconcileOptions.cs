@@ -1,5 +1,3 @@
-using Baton.Functions.Hosting;
-
 namespace Baton.Functions.Recovery;
 
 /// <summary>What a pass may spend on one node. A pass lasts about as long as its slowest node.</summary>

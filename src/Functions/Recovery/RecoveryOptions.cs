@@ -1,5 +1,4 @@
 using Baton.Core.Recovery;
-using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Recovery;
 

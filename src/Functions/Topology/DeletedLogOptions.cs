@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Topology;
 

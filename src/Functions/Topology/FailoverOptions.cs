@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Detection;
-using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Topology;
 

@@ -1,5 +1,4 @@
 using Baton.Core.Cluster;
-using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Topology;
 
@@ -12,7 +11,7 @@ namespace Baton.Functions.Topology;
 internal sealed record PlacementOptions(LeaderPolicy LeaderPolicy, bool AutoRebalance, TimeSpan RebalanceDelay)
 {
     public static PlacementOptions From(IConfiguration configuration) => new(
-        configuration.Choice("Placement:LeaderPolicy", byDefault: LeaderPolicy.PreferCoordinator),
-        configuration.Switch("Placement:AutoRebalance", byDefault: true),
+        configuration.Setting("Placement:LeaderPolicy", byDefault: LeaderPolicy.PreferCoordinator),
+        configuration.Setting("Placement:AutoRebalance", byDefault: true),
         configuration.Milliseconds("Placement:RebalanceDelayMs", byDefault: 60_000, min: 0, max: 86_400_000));
 }

@@ -4,6 +4,7 @@ using Baton.Functions.ForcedPromotion;
 using Baton.Functions.Hosting;
 using Baton.Functions.Topology;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Options;
 
 namespace Baton.Functions.Tests.Hosting;
 
@@ -16,7 +17,7 @@ public sealed class SettingTests
     [InlineData("Cluster:Paired", "no")]
     [InlineData("Failover:HeartbeatTimeoutMs", "3s")]
     [InlineData("Placement:LeaderPolicy", "Any")]
-    [InlineData("Placement:LeaderPolicy", "1")]
+    [InlineData("Placement:LeaderPolicy", "7")]
     [InlineData("Placement:AutoRebalance", "yes")]
     [InlineData("Placement:RebalanceDelayMs", "-1")]
     [InlineData("Failover:OpenTimeoutMs", "-1")]
@@ -29,7 +30,7 @@ public sealed class SettingTests
 
         Assert.Contains(name, error.Message, StringComparison.Ordinal);
         Assert.Contains(value ?? "missing", error.Message, StringComparison.Ordinal);
-        Assert.Contains("use ", error.Message, StringComparison.Ordinal);
+        Assert.Contains("give ", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -39,8 +40,9 @@ public sealed class SettingTests
     [InlineData("Cluster:AlternateSecret")]
     public void A_secret_is_never_part_of_a_message(string name)
     {
-        var error = Assert.Throws<InvalidSettingException>(() => Read(name, "shortsecret"));
+        var error = Assert.Throws<OptionsValidationException>(() => Read(name, "shortsecret"));
 
+        Assert.StartsWith($"{name} has 11 characters: give", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("shortsecret", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("a-secret-long-enough", ClusterOptions.From(Settings()).ToString(), StringComparison.Ordinal);
     }
