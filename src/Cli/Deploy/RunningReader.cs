@@ -76,20 +76,8 @@ internal static class RunningReader
         return view.Users.Count > 0 || view.Acls.Count > 0;
     }
 
-    private static async Task<GatewayHealth?> ReadGatewayAsync(ClusterApi api, TimeSpan timeout, CancellationToken ct)
-    {
-        var began = Machine.Time.GetTimestamp();
-        while (true)
-        {
-            var health = await GatewayHealth.ReadAsync(api, api.Cluster.Profile.Gateway!, ct);
-            if (health is not null || Machine.Time.GetElapsedTime(began) >= timeout)
-            {
-                return health;
-            }
-
-            await Task.Delay(PollInterval, Machine.Time, ct);
-        }
-    }
+    private static Task<GatewayHealth?> ReadGatewayAsync(ClusterApi api, TimeSpan timeout, CancellationToken ct) =>
+        PollAsync(() => GatewayHealth.ReadAsync(api, api.Cluster.Profile.Gateway!, ct), health => health is not null, timeout, ct);
 
     private static async Task<MirrorStatus?> ReadMirrorAsync(ClusterApi api, CancellationToken ct)
     {
@@ -106,13 +94,24 @@ internal static class RunningReader
 
     private static async Task<bool> HasNothingToSalvageAsync(ClusterApi api, CancellationToken ct)
     {
+        var report = await PollAsync(
+            () => api.CallAsync(PairRoutes.ReadSalvage, ct),
+            read => read.Channels.All(channel => channel.Salvage is not null),
+            Timeout,
+            ct);
+        return report.Channels.All(channel => channel.Salvage is { Count: 0 });
+    }
+
+    /// <summary>Returns the first complete result, or the last one at the timeout.</summary>
+    private static async Task<T> PollAsync<T>(Func<Task<T>> read, Func<T, bool> isComplete, TimeSpan timeout, CancellationToken ct)
+    {
         var began = Machine.Time.GetTimestamp();
         while (true)
         {
-            var channels = (await api.CallAsync(PairRoutes.ReadSalvage, ct)).Channels;
-            if (channels.All(channel => channel.Salvage is not null) || Machine.Time.GetElapsedTime(began) >= Timeout)
+            var result = await read();
+            if (isComplete(result) || Machine.Time.GetElapsedTime(began) >= timeout)
             {
-                return channels.All(channel => channel.Salvage is { Count: 0 });
+                return result;
             }
 
             await Task.Delay(PollInterval, Machine.Time, ct);
