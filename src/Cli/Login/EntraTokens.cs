@@ -49,7 +49,8 @@ internal sealed class EntraTokens(TokenCredential credential)
         try
         {
             var token = await credential.GetTokenAsync(new TokenRequestContext([$"api://{clientId}/.default"]), limit.Token);
-            var (due, retry) = (token.RefreshOn ?? token.ExpiresOn - RenewBeforeExpiry, Machine.Time.GetUtcNow() + RetryInterval);
+            var due = token.RefreshOn ?? token.ExpiresOn - RenewBeforeExpiry;
+            var retry = Machine.Time.GetUtcNow() + RetryInterval;
             return new(token, due > retry ? due : retry, null);
         }
         catch (Exception e) when (e is AuthenticationFailedException or OperationCanceledException)

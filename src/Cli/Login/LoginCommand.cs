@@ -60,7 +60,8 @@ internal static class LoginCommand
     private static async Task<int> LogInAsync(ParseResult parsed, CancellationToken ct)
     {
         var login = LoginOf(parsed);
-        var (given, saved) = (ClustersOf(parsed, login), ClusterProfiles.Read());
+        var given = ClustersOf(parsed, login);
+        var saved = ClusterProfiles.Read();
         var typed = login.User is { } user && SavedPasswords.FromEnvironment is null ? await PasswordPrompt.ReadAsync(user, ct) : null;
         var secrets = ClusterSecrets.Of(null) with { Password = typed ?? SavedPasswords.Of(login) };
         var accepted = await CheckAllAsync(given.ConvertAll(cluster => cluster with { Secrets = secrets }), ct);
@@ -118,7 +119,8 @@ internal static class LoginCommand
     private static List<NamedCluster> ClustersOf(ParseResult parsed, PersonalLogin login)
     {
         var gateways = parsed.GetRequiredValue(Gateways);
-        var (urls, names) = (OnePerGateway(Urls), OnePerGateway(Names));
+        var urls = OnePerGateway(Urls);
+        var names = OnePerGateway(Names);
         return [.. gateways.Select((gateway, i) => new NamedCluster(names[i] ?? "", ProfileOf(gateway, urls[i]), ClusterSecrets.Of(null)))];
 
         string?[] OnePerGateway(Option<string[]> option) => parsed.GetValue(option) switch
@@ -133,7 +135,8 @@ internal static class LoginCommand
         ClusterProfile ProfileOf(string gateway, string? url)
         {
             var controlPlane = url is null ? null : TypedAddress.WithoutApi(AddressOf(Urls.Name, url));
-            var (caFile, serverName) = (ConnectCommand.CaFile, ConnectCommand.ServerName);
+            var caFile = ConnectCommand.CaFile;
+            var serverName = ConnectCommand.ServerName;
             return new ClusterProfile(controlPlane, AddressOf(Gateways.Name, gateway)) { Login = login }
                 .Trusting(new(caFile.Name, parsed.GetValue(caFile) ?? ""), new(serverName.Name, parsed.GetValue(serverName) ?? ""));
         }
