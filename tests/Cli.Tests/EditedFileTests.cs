@@ -1,7 +1,5 @@
-extern alias cli;
-
 using System.Text;
-using cli::Baton.Cli.Clusters;
+using Baton.Deployment.Secrets;
 
 namespace Baton.Cli.Tests;
 
@@ -25,7 +23,7 @@ public sealed class EditedFileTests : IDisposable
     [InlineData("\n{'controlPlane'}", "line 2, column 2 is not valid JSON")]
     public async Task In_the_list_of_clusters(string profile, string expected)
     {
-        PrivateFile.Write(_operator.Configuration, Encoding.UTF8.GetBytes("""{"current":"a","clusters":{"a":""" + profile + "}}"));
+        OwnerOnlyFile.Write(_operator.Configuration, Encoding.UTF8.GetBytes("""{"current":"a","clusters":{"a":""" + profile + "}}"));
 
         var run = await _operator.RunAsync("status");
         var completed = await _operator.RunAsync("[suggest:16]", "baton status -c ");
@@ -41,7 +39,7 @@ public sealed class EditedFileTests : IDisposable
     public async Task In_a_secrets_file(string text, string expected)
     {
         var file = Path.Combine(_folder, "secrets.json");
-        PrivateFile.Write(file, Encoding.UTF8.GetBytes(text));
+        OwnerOnlyFile.Write(file, Encoding.UTF8.GetBytes(text));
 
         var run = await _operator.RunAsync("connect", file, "--url", "http://never-called.invalid");
 

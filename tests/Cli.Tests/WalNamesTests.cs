@@ -1,11 +1,9 @@
-extern alias cli;
-
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
+using Baton.Deployment.Secrets;
 using Baton.DevHost.Clusters;
-using PrivateFile = cli::Baton.Cli.Clusters.PrivateFile;
 
 namespace Baton.Cli.Tests;
 
@@ -94,7 +92,7 @@ public sealed class WalNamesTests(ModelAccounts storage) : IClassFixture<ModelAc
     }
 
     private static void Write<T>(string file, T content) =>
-        PrivateFile.Write(file, JsonSerializer.SerializeToUtf8Bytes(content, BatonJson.Options));
+        OwnerOnlyFile.Write(file, JsonSerializer.SerializeToUtf8Bytes(content, BatonJson.Options));
 
     private async Task<WrittenLog> RecreateOrdersAsync()
     {

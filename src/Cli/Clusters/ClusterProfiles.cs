@@ -4,6 +4,8 @@ using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.Core.Settings;
+using Baton.Deployment.Secrets;
+using Baton.DevHost.Files;
 using Baton.Edge.Settings;
 using Baton.Edge.Tls;
 
@@ -135,7 +137,8 @@ internal sealed record ClusterProfiles(string? Current, IReadOnlyDictionary<stri
     {
         try
         {
-            PrivateFile.Write(Path, JsonSerializer.SerializeToUtf8Bytes(this, Indented));
+            var json = JsonSerializer.SerializeToUtf8Bytes(this, Indented);
+            FileInUse.Retry(() => OwnerOnlyFile.Write(Path, json));
             SavedPasswords.KeepOnly(Clusters.Values);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

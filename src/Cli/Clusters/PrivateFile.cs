@@ -1,32 +1,10 @@
-using Baton.DevHost.Files;
-
 namespace Baton.Cli.Clusters;
 
-/// <summary>Files that only their owner may read.</summary>
+/// <summary>Reads files that only their owner may read.</summary>
 internal static class PrivateFile
 {
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const UnixFileMode Others =
         UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
-
-    /// <summary>Writes a file that others cannot read, not for a moment, and that is never there by half.</summary>
-    public static void Write(string path, ReadOnlySpan<byte> content)
-    {
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        var draft = $"{path}.{Environment.ProcessId}.new";
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = OwnerOnly;
-        }
-
-        using (var stream = new FileStream(draft, options))
-        {
-            stream.Write(content);
-        }
-
-        FileInUse.Retry(() => File.Move(draft, path, overwrite: true));
-    }
 
     /// <summary>Reads a file of secrets.</summary>
     /// <exception cref="CannotLookException">Others may read it, or it cannot be read.</exception>

@@ -1,5 +1,7 @@
 using System.Text;
 using Baton.Cli.Clusters;
+using Baton.Deployment.Secrets;
+using Baton.DevHost.Files;
 
 namespace Baton.Cli.Login;
 
@@ -27,7 +29,7 @@ internal static class SavedPasswords
         var name = $"{Machine.Ids.NewGuid():N}";
         try
         {
-            PrivateFile.Write(Path.Combine(Folder, name), Encoding.UTF8.GetBytes(password));
+            FileInUse.Retry(() => OwnerOnlyFile.Write(Path.Combine(Folder, name), Encoding.UTF8.GetBytes(password)));
             return name;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -11,15 +11,26 @@ public static class OwnerOnlyFile
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
 
-        // Only a new file gets these rights.
-        var draft = $"{path}.new";
-        File.Delete(draft);
-        using (var stream = Create(draft))
-        {
-            stream.Write(content);
-        }
+        // Two commands may write the file at once, so each has its own draft.
+        var draft = $"{path}.{Environment.ProcessId}.new";
 
-        File.Move(draft, path, overwrite: true);
+        // Only a new file gets the rights.
+        File.Delete(draft);
+        try
+        {
+            using (var stream = Create(draft))
+            {
+                stream.Write(content);
+            }
+
+            File.Move(draft, path, overwrite: true);
+        }
+        catch
+        {
+            // The draft holds secrets, and no later process would replace it.
+            File.Delete(draft);
+            throw;
+        }
     }
 
     private static FileStream Create(string path)

@@ -7,6 +7,7 @@ using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Runtime;
 using Baton.Core.Api;
 using Baton.Core.HttpApi;
+using Baton.Deployment.Secrets;
 
 namespace Baton.Cluster.Tests.Clusters;
 
@@ -112,7 +113,7 @@ internal sealed class Operator(TestCluster cluster, string host = "operator") : 
     {
         var file = PathOf($"{region.Id}.json");
         var secrets = new ClusterSecrets(FunctionsHost.FunctionKey, FunctionsHost.AdminKey, Region.ClientSecret, region.ReplicationSecret);
-        PrivateFile.Write(file, JsonSerializer.SerializeToUtf8Bytes(change?.Invoke(secrets) ?? secrets, BatonJson.Options));
+        OwnerOnlyFile.Write(file, JsonSerializer.SerializeToUtf8Bytes(change?.Invoke(secrets) ?? secrets, BatonJson.Options));
         return file;
     }
 

@@ -1,10 +1,10 @@
 using System.Text;
-using Baton.Cli.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Witness;
+using Baton.Deployment.Secrets;
 
 namespace Baton.Cluster.Tests.Commands;
 
@@ -21,7 +21,7 @@ public sealed class WitnessCommandTests
     {
         var (cluster, url, file) = (pair.Cluster, pair.Cluster.WitnessUrl, pair.Cluster.Operator.PathOf("witness.url"));
         var expected = new WitnessConfiguration(url.Split('?')[0]) { Token = url.Split('?')[1], DelayMs = 90_000 };
-        PrivateFile.Write(file, Encoding.UTF8.GetBytes($"{url}\n"));
+        OwnerOnlyFile.Write(file, Encoding.UTF8.GetBytes($"{url}\n"));
         await cluster.ExpectAsync("rpo 0 --yes -c a");
         var updates = Tap.Watch(cluster.A.ControlPlane, Update);
 
