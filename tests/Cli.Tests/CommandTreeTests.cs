@@ -65,7 +65,7 @@ public sealed class CommandTreeTests
 
         Assert.Contains(lines, line => line.Name == "--to-offset");
         Assert.Contains(lines, line => line.Name == "--nodes");
-        Assert.All(lines, line =>
+        Every.Item(lines, line =>
         {
             var errors = TypedLine.Parse(CommandLine.Root, line.Words).Errors;
             Assert.Contains(errors, error => error.StartsWith($"{line.Name} is \"{value}\": give ", StringComparison.Ordinal));

@@ -87,7 +87,7 @@ public sealed class WalNamesTests(ModelAccounts storage) : IClassFixture<ModelAc
         var running = await user.RunAsync("wal", "verify");
 
         Assert.Equal((2, 2, 0), (stopped.ExitCode, killed.ExitCode, running.ExitCode));
-        Assert.All([stopped, killed], run => Assert.Contains($"baton local --data {_folder}", run.Error, StringComparison.Ordinal));
+        Every.Item([stopped, killed], run => Assert.Contains($"baton local --data {_folder}", run.Error, StringComparison.Ordinal));
         Assert.Contains("a-ch0", running.Output, StringComparison.Ordinal);
     }
 

@@ -12,11 +12,11 @@ public sealed class PlantedFaultTests
     public void Every_planted_fault_applies_exactly_once_behind_its_own_switch()
     {
         Assert.NotEmpty(Faults);
-        Assert.All(Faults.Order(StringComparer.Ordinal), Apply);
+        Every.Item(Faults.Order(StringComparer.Ordinal), Apply);
     }
 
     [Fact]
-    public void Every_planted_fault_names_one_test_that_exists() => Assert.All(Faults, fault =>
+    public void Every_planted_fault_names_one_test_that_exists() => Every.Item(Faults, fault =>
     {
         var name = Path.GetFileNameWithoutExtension(fault);
         var lines = File.ReadLines(fault).Where(line => line.StartsWith("test: ", StringComparison.Ordinal)).ToList();
@@ -37,7 +37,7 @@ public sealed class PlantedFaultTests
         Assert.NotEmpty(files[1..]);
         foreach (var edits in files[1..].Select(file => file.Split("\nfind: ")))
         {
-            Assert.All(edits[1..], edit => Edit(name, edits[0].Trim(), edit.Split('\n')));
+            Every.Item(edits[1..], edit => Edit(name, edits[0].Trim(), edit.Split('\n')));
         }
     }
 

@@ -38,7 +38,7 @@ public sealed partial class SimulationTests(ITestOutputHelper output)
 
         output.WriteLine(text);
         Assert.Equal(Enum.GetValues<PlantedFault>().Skip(1), Plant.All.Select(p => p.Fault));
-        Assert.All(Plant.All, p => Assert.Contains($"{p.Fault} breaks {p.Invariant}", text, StringComparison.Ordinal));
+        Every.Item(Plant.All, p => Assert.Contains($"{p.Fault} breaks {p.Invariant}", text, StringComparison.Ordinal));
     }
 
     [Fact, Tier(Tier.Gate)]
@@ -52,7 +52,7 @@ public sealed partial class SimulationTests(ITestOutputHelper output)
     }
 
     private static void AssertEvents(string[] kinds, string text) =>
-        Assert.All(kinds, kind => Assert.Contains($"{kind}=", text, StringComparison.Ordinal));
+        Every.Item(kinds, kind => Assert.Contains($"{kind}=", text, StringComparison.Ordinal));
 
     private async Task<string> RunSeedsAsync(int count)
     {

@@ -96,7 +96,7 @@ public sealed class InstallScriptTests : IAsyncLifetime
         var archives = Directory.GetFiles(Path.Combine(DocsPage.Root, "tests", "ReleasedPrograms"), "*.tar.gz");
 
         Assert.NotEmpty(archives);
-        Assert.All(archives, file => Assert.Contains($"={Path.GetFileName(file).Split('.')[0]}", help, StringComparison.Ordinal));
+        Every.Item(archives, file => Assert.Contains($"={Path.GetFileName(file).Split('.')[0]}", help, StringComparison.Ordinal));
     }
 
     [Fact]

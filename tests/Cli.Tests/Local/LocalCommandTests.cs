@@ -53,7 +53,7 @@ public sealed class LocalCommandTests(InstalledTool tool)
     {
         var output = await new Newcomer(tool.NewFolder(), tool.Programs).DoAsync("baton", "local", "--help");
 
-        Assert.All(
+        Every.Item(
             ["baton local", "--data", "--gateway-port", "demo", "chaos"], o => Assert.Contains(o, output, StringComparison.Ordinal));
     }
 

@@ -102,7 +102,7 @@ public sealed class LossTextTests
     {
         var report = new PromotionReport(2, 0, 0, [], [new("b-ch0", 5, Now), new("orders-0", 0, null)], estimateMs, 1, []);
 
-        Assert.All([Before(report), After(report)], rows =>
+        Every.Item([Before(report), After(report)], rows =>
         {
             Assert.Matches(
                 @"loss is unknown.*no record.* on orders-0\.",
@@ -121,7 +121,7 @@ public sealed class LossTextTests
         var rows = Both(report, report, isWitnessed, UnmirroredTopics.Describe(new TopicFilter(["orders*"], [])));
 
         var claims = Array.FindAll(rows, r => Says([r], "lossless") || r.Contains("no write", StringComparison.OrdinalIgnoreCase));
-        Assert.All(claims, claim => Assert.Contains("mirrored topics", claim, StringComparison.Ordinal));
+        Every.Item(claims, claim => Assert.Contains("mirrored topics", claim, StringComparison.Ordinal));
         Assert.Contains("(orders*)", claims[^1], StringComparison.Ordinal);
         Assert.Equal(!isWitnessed, claims[^1].Contains("unless `baton rpo off`", StringComparison.Ordinal));
     }

@@ -63,7 +63,7 @@ public sealed class AuthorizationTests
 
         Assert.Equal([Mine, Mine], all.Topics.Concat(allInV0.Topics).Select(t => t.Name));
         Assert.Equal([(null, id), (Secret, Guid.Empty), ("missing", Guid.Empty)], named.Topics.Select(t => (t.Name, t.TopicId)));
-        Assert.All(named.Topics, t => Assert.Equal((Denied, 0), (t.Error, t.Partitions.Count)));
+        Every.Item(named.Topics, t => Assert.Equal((Denied, 0), (t.Error, t.Partitions.Count)));
     });
 
     [Fact]

@@ -204,7 +204,7 @@ public sealed partial class ControlPlaneTokenTests
             var response = await SendAsync(region, issuer.Token("app", roles: Reader), route, "?name=t&partitions=true");
 
             Assert.Equal(route.TokenRight != TokenRight.Read, response.Status == StatusCodes.Status403Forbidden);
-            Assert.All(secrets, secret => Assert.False(response.Text.Contains(secret, StringComparison.Ordinal), $"{route}: {secret}"));
+            Every.Item(secrets, secret => Assert.False(response.Text.Contains(secret, StringComparison.Ordinal), $"{route}: {secret}"));
         }
     }
 

@@ -21,7 +21,7 @@ public sealed class HiddenTopicTests
         {
             await s.AddUserAsync("intern");
             var whileAbsent = await ResponsesAsync(s);
-            Assert.All(whileAbsent, response => Assert.Matches(": 40[03] ", response));
+            Every.Item(whileAbsent, response => Assert.Matches(": 40[03] ", response));
             Func<string, string>[] changes =
             [
                 topic => $"topics create {topic} --partitions 12",

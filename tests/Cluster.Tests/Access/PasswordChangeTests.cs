@@ -53,7 +53,7 @@ public sealed class PasswordChangeTests
 
         var errors = await Task.WhenAll(s.Client.ErrorsAsync(Set("one", "a")), other.ErrorsAsync(Set("two", "b")));
 
-        Assert.All(errors, Assert.Empty);
+        Every.Item(errors, Assert.Empty);
         Assert.Empty(await session.ErrorsAsync(new MetadataRequest(null)));
     });
 

@@ -81,7 +81,7 @@ internal sealed class AgedTopic(TestCluster cluster, KafkaClient client, Produce
         for (var end = EndOffset + messages; EndOffset < end; EndOffset++)
         {
             var deliveries = await Task.WhenAll(all.Select(p => producer.SendAsync(Name, p.Index, MessageAt(EndOffset))));
-            Assert.All(deliveries, delivery => Assert.Equal(EndOffset, delivery.Offset));
+            Every.Item(deliveries, delivery => Assert.Equal(EndOffset, delivery.Offset));
         }
     }
 

@@ -30,7 +30,7 @@ public sealed class PairAlertTests
             await monitor.UntilAsync(10.5);
             await producer.SendAsync("orders", 0, new Message(-1, "key", "with one node in each region"));
             Assert.Equal([1, 0], monitor.Samples(cluster.A, AzureMonitor.Unprotected).Select(row => row.Value));
-            Assert.All(cluster.Regions, region => Assert.Empty(monitor.Firing(region)));
+            Every.Item(cluster.Regions, region => Assert.Empty(monitor.Firing(region)));
         });
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class PairAlertTests
         cluster.Network.Cut((_, to) => to.Host == cluster.WitnessAccount.Host, TimeSpan.FromHours(1));
 
         await monitor.UntilAsync(12);
-        Assert.All(cluster.Regions, region => Assert.Equal(Unprotected, monitor.Firing(region)));
+        Every.Item(cluster.Regions, region => Assert.Equal(Unprotected, monitor.Firing(region)));
     });
 
     [Theory]
@@ -86,7 +86,7 @@ public sealed class PairAlertTests
 
             restart();
             await monitor.UntilAsync(20.5);
-            Assert.All(cluster.Regions, region => Assert.Empty(monitor.Firing(region)));
+            Every.Item(cluster.Regions, region => Assert.Empty(monitor.Firing(region)));
         });
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class PairAlertTests
         await cluster.Pair.SupersedeAsync();
 
         await monitor.UntilAsync(10.5);
-        Assert.All(cluster.Regions, region => Assert.Equal(Unprotected, monitor.Firing(region)));
+        Every.Item(cluster.Regions, region => Assert.Equal(Unprotected, monitor.Firing(region)));
     });
 
     [Fact]

@@ -79,7 +79,7 @@ internal sealed class Operator(TestCluster cluster, string host = "operator") : 
         cluster.Log.Write(_process.Host, line.Replace(_folder.FullName, "~", StringComparison.Ordinal));
         string[] secrets =
             [FunctionsHost.FunctionKey, FunctionsHost.AdminKey, Region.ClientSecret, .. cluster.Regions.Select(r => r.ReplicationSecret)];
-        Assert.All(secrets, secret => Assert.DoesNotContain(secret, result.Output, StringComparison.Ordinal));
+        Every.Item(secrets, secret => Assert.DoesNotContain(secret, result.Output, StringComparison.Ordinal));
         Assert.DoesNotContain(result.Output.ReplaceLineEndings(""), char.IsControl);
         return result;
 

@@ -129,7 +129,7 @@ public sealed class AttachTests
         Assert.Equal((0, ""), (run.ExitCode, run.Error));
         Assert.Contains("--rpo-was-off", run.Output, StringComparison.Ordinal);
         Assert.StartsWith("a: no lag limit", run.Output.Split('\n')[^1], StringComparison.Ordinal);
-        Assert.All(atB, tap => Assert.Empty(tap.Requests));
+        Every.Item(atB, tap => Assert.Empty(tap.Requests));
     });
 
     private static string Listed(ReplicateConfiguration configuration) =>
@@ -157,7 +157,7 @@ public sealed class AttachTests
 
         Assert.True(run.ExitCode == 1, run.Output);
         Assert.Contains(named, run.Error, StringComparison.Ordinal);
-        Assert.All(changes, tap => Assert.Empty(tap.Requests));
+        Every.Item(changes, tap => Assert.Empty(tap.Requests));
         return run.Error;
     }
 

@@ -24,7 +24,7 @@ public sealed class GroupLagTests
 
         await StartAsync(cluster, Latest);
         Assert.Equal("Orders 0", await LagAsync(cluster));
-        Assert.All(await member.FetchCommitsAsync([0, 1]), o => Assert.Equal((-1, ""), (o.Offset, o.Metadata)));
+        Every.Item(await member.FetchCommitsAsync([0, 1]), o => Assert.Equal((-1, ""), (o.Offset, o.Metadata)));
 
         await member.LeaveAsync();
         await cluster.ExpectAsync("topics produce Orders wake -p 1");

@@ -106,7 +106,7 @@ public sealed partial class KafkaNamesTests
     private async Task ReadAsync()
     {
         var status = await RunAsync("status --all");
-        Assert.All(Topics, topic => Assert.Contains(" 2 of 2 ", status.Row($"{topic}-0 "), StringComparison.Ordinal));
+        Every.Item(Topics, topic => Assert.Contains(" 2 of 2 ", status.Row($"{topic}-0 "), StringComparison.Ordinal));
         await RunAsync("topics", shows: LongTopic);
         await RunAsync("topics list", shows: LongTopic);
         await RunAsync($"topics describe {LongTopic}", shows: LongTopic);

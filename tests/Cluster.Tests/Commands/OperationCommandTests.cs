@@ -22,6 +22,6 @@ public sealed class OperationCommandTests
 
             var steps = (await a.GetAsync<Operation>($"api/operations/{id}")).Steps;
             Assert.NotEmpty(steps);
-            Assert.All(steps, step => Assert.Contains($"{step.Name,-12}  {step.Detail}".TrimEnd(), output, StringComparison.Ordinal));
+            Every.Item(steps, step => Assert.Contains($"{step.Name,-12}  {step.Detail}".TrimEnd(), output, StringComparison.Ordinal));
         });
 }

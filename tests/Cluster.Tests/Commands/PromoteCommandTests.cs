@@ -49,7 +49,7 @@ public sealed class PromoteCommandTests
 
             string[] outputs = [await cluster.ExpectAsync("promote --dry-run -c b"), await cluster.ExpectAsync("promote --yes -c b")];
 
-            Assert.All(outputs, output =>
+            Every.Item(outputs, output =>
             {
                 var lines = output.TrimEnd().Split('\n');
                 Assert.True(lines.Length <= 24, output);
@@ -70,7 +70,7 @@ public sealed class PromoteCommandTests
         var status = await cluster.ExpectAsync("status -c b");
         var doctor = await cluster.Operator.RunAsync("doctor -c b");
 
-        Assert.All([promotion, status, doctor.Output], output => Assert.Matches($"(?s){Warning}.*{Fix}", output));
+        Every.Item([promotion, status, doctor.Output], output => Assert.Matches($"(?s){Warning}.*{Fix}", output));
         Assert.Contains($"note protection: {Warning}", string.Join('\n', doctor.Rows), StringComparison.Ordinal);
         await cluster.A.StartAsync();
         await cluster.Operator.InsistAsync("attach a --yes -c b");

@@ -31,7 +31,7 @@ public sealed class StatusCommandTests
 
             await cluster.ExpectAsync("status", 0, $"Versions: control plane {version}; nodes {version} (1); gateway {version}\n");
             var json = JsonNode.Parse(await cluster.ExpectAsync("status --json"))!;
-            Assert.All(
+            Every.Item(
                 [json["topology"], json["topology"]!["nodes"]![0], json["gateway"]],
                 program => Assert.Equal(version, (string?)program!["programVersion"]));
 

@@ -52,7 +52,7 @@ public sealed class TopicCommandTests
             var doctor = (await cluster.Operator.RunAsync("doctor")).Output;
 
             Assert.Empty(quiet.Error);
-            Assert.All([created.Error, altered.Error, doctor], t => Assert.Contains($"{config} {reason}", t, StringComparison.Ordinal));
+            Every.Item([created.Error, altered.Error, doctor], t => Assert.Contains($"{config} {reason}", t, StringComparison.Ordinal));
             await a.UntilTimelineSaysAsync($"{config} {reason}");
             Assert.Contains($"`baton topics alter t u {fix}`", doctor, StringComparison.Ordinal);
             await cluster.ExpectAsync($"topics alter t u {fix}");
@@ -207,7 +207,7 @@ public sealed class TopicCommandTests
             await cluster.ExpectAsync($"topics restore {name}"),
         ];
 
-        Assert.All(texts, text => Assert.DoesNotContain(topic.Name, text, StringComparison.Ordinal));
+        Every.Item(texts, text => Assert.DoesNotContain(topic.Name, text, StringComparison.Ordinal));
         shown.Row("0 a-node1 1 of 1 0 2 ");
         Assert.Equal(("604800000", "1000000000"), (topic.Config["retention.ms"], topic.Config["retention.bytes"]));
         Assert.Equal($"{topic.Name} {name} 2", $"{json["name"]} {json["kafkaName"]} {json["partitions"]![0]!["endOffset"]}");

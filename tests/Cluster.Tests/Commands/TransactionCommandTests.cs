@@ -32,7 +32,7 @@ public sealed class TransactionCommandTests
         var status = await s.Cluster.ExpectAsync("status", 1, "Up to 201 messages of Orders-0 are held");
         var groups = await s.Cluster.ExpectAsync("groups", 0, "held: 201 messages of Orders for group Billing");
 
-        Assert.All([status, groups], text => Assert.Contains($"of '{Job}'", text, StringComparison.Ordinal));
+        Every.Item([status, groups], text => Assert.Contains($"of '{Job}'", text, StringComparison.Ordinal));
         Assert.DoesNotContain("for group Uncommitted", groups, StringComparison.Ordinal);
         (await s.Cluster.Operator.RunAsync("groups Billing")).Row("Orders 0 3 204 201 6");
         (await s.Cluster.Operator.RunAsync("groups Uncommitted")).Row("Orders 0 200 204 4 ");

@@ -36,7 +36,7 @@ public sealed class UnusedChannelTests
         var preview = await cluster.ExpectAsync($"promote --dry-run -c {secondary}");
         var report = JsonNode.Parse(await cluster.ExpectAsync($"promote --yes --json -c {secondary}"))!["promotion"]!;
 
-        Assert.All([status, verify, preview], output => Assert.True(isUsed == output.Contains("-ch0", StringComparison.Ordinal), output));
+        Every.Item([status, verify, preview], output => Assert.True(isUsed == output.Contains("-ch0", StringComparison.Ordinal), output));
         Assert.Equal(isUsed, (long)report["estimatedLossWindowMs"]! > Idle.TotalMilliseconds / 2);
         Assert.Single(report["lastReplicated"]!.AsArray());
     });

@@ -32,7 +32,7 @@ public sealed class UserCommandTests
         var password = added.Rows[^1].Split(' ')[^1];
         Assert.Matches("^[a-zA-Z0-9]{32}$", password);
         Assert.Equal((0, 2), (added.ExitCode, Accepting(password)));
-        Assert.All(writes.Requests, write => Assert.DoesNotContain(password, write.Body, StringComparison.Ordinal));
+        Every.Item(writes.Requests, write => Assert.DoesNotContain(password, write.Body, StringComparison.Ordinal));
         Assert.Equal((1, ""), (again.ExitCode, again.Printed));
     });
 
@@ -160,7 +160,7 @@ public sealed class UserCommandTests
         Assert.Equal(
             ["name", "mechanisms", "isRotating", "acls", "quotas"],
             JsonSerializer.Deserialize<JsonElement>(json.Output)[1].EnumerateObject().Select(p => p.Name));
-        Assert.All(
+        Every.Item(
             [verifier.Salt, verifier.Current.StoredKey, verifier.Current.ServerKey],
             part => Assert.DoesNotContain(part, list.Output + show.Output + json.Output, StringComparison.Ordinal));
     });

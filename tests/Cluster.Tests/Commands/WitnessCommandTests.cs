@@ -117,7 +117,11 @@ public sealed class WitnessCommandTests
         {
             var run = await cluster.Operator.RunAsync("promote --force --yes -c b");
 
-            Assert.All(updates.Requests, request => Assert.True(request.BodyAs<UpdateReplicateConfigurationRequest>().DryRun));
+            foreach (var request in updates.Requests)
+            {
+                Assert.True(request.BodyAs<UpdateReplicateConfigurationRequest>().DryRun);
+            }
+
             var refusal = await pair.Secondary.ControlAsync<object>(
                 HttpMethod.Put, "api/replicate-configuration", Sent(updates) with { IgnoreWitness = false });
             Assert.Equal((1, status), (run.ExitCode, refusal.Status));

@@ -15,7 +15,7 @@ public sealed class ConfigurationUpdateTests
         Assert.Equal((UpdateOutcome.Applied, ClusterRole.Secondary, 1L), (response.Outcome, response.Meta.Role, response.Meta.Version));
         var (id, records) = ((await a.StoredAsync()).OwnBroadcastId!.Value, await a.BroadcastRecordsAsync());
         Assert.Equal(("ch1_vcontrol ch2", 2), (records.VChannelsOf(id), records.Count));
-        Assert.All(records, record => Assert.False(record.Change().Forced));
+        Every.Item(records, record => Assert.False(record.Change().Forced));
         Assert.Equal(BroadcastState.Tombstone, (await a.BroadcastRowAsync(id))!.State);
         Assert.Empty(await a.LocksAsync());
     });

@@ -73,7 +73,7 @@ public sealed partial class FailoverTests
 
             AssertLogged($"Node {leaves} is leaving: {led.Count} channels handed over, 0 not handed over");
             var after = (await a.TopologyAsync()).Channels.ToDictionary(c => c.Name, StringComparer.Ordinal);
-            Assert.All(led, c => Assert.Equal((stays.Host, c.Term + 1), (after[c.Name].Leader, after[c.Name].Term)));
+            Every.Item(led, c => Assert.Equal((stays.Host, c.Term + 1), (after[c.Name].Leader, after[c.Name].Term)));
             await a.UntilTimelineSaysAsync($"Node {leaves} is leaving (it is stopping): ");
         }
 
@@ -95,7 +95,7 @@ public sealed partial class FailoverTests
         Assert.Equal(new OutageRequest(4_000), Assert.Single(outages.Requests).BodyAs<OutageRequest>());
         var entries = (await a.GetAsync<List<Functions.Hosting.TimelineEntry>>("api/timeline?last=100")).FindAll(e => e.Kind == "drill");
         Assert.Equal(2, entries.Count);
-        Assert.All(
+        Every.Item(
             entries, e => Assert.EndsWith($" (client: {Environment.UserName}@{Environment.MachineName})", e.By, StringComparison.Ordinal));
     });
 }

@@ -71,7 +71,7 @@ public sealed class LargeFailoverTests
         {
             await load.Cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
             var replicas = region.Nodes.Where(node => node != killed).SelectMany(node => node.Service<ReplicaTable>().Followed());
-            Assert.All(replicas, replica => Assert.True(replica.KnownTerm > 1));
+            Every.Item(replicas, replica => Assert.True(replica.KnownTerm > 1));
         }
 
         region.Storage.Faults = (_, _) => StorageFault.None;
@@ -103,7 +103,7 @@ public sealed class LargeFailoverTests
             Assert.InRange(callsBySecond.Max(), 1, 300);
             Assert.InRange(callsBySecond.Average(), 1, 110);
             var replicas = (await region.StateAsync()).PChannels.SelectMany(c => c.Value.Replicas);
-            Assert.All(replicas, replica => Assert.Equal(ReplicaProgress.InSync, replica.State));
+            Every.Item(replicas, replica => Assert.Equal(ReplicaProgress.InSync, replica.State));
         });
 
     // The seed decides which two nodes a gateway polls for the route.
@@ -141,7 +141,7 @@ public sealed class LargeFailoverTests
         public async Task WriteToAllAsync()
         {
             var sent = Enumerable.Range(0, Count).Select(p => Producer.SendAsync(Topic, p, new Message(-1, "key", $"{_rounds}")));
-            Assert.All(await Task.WhenAll(sent), delivery => Assert.Equal(_rounds, delivery.Offset));
+            Every.Item(await Task.WhenAll(sent), delivery => Assert.Equal(_rounds, delivery.Offset));
             _rounds++;
         }
 

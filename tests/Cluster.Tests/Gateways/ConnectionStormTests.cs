@@ -95,7 +95,7 @@ public sealed class ConnectionStormTests
 
         var errors = await Task.WhenAll(clients.Select(client => client.ErrorsAsync(new MetadataRequest([new("x"), new("y")]))));
 
-        Assert.All(errors, Assert.Empty);
+        Every.Item(errors, Assert.Empty);
         Assert.Equal(2, commands.Count);
     });
 

@@ -38,10 +38,10 @@ public sealed class FailureReportTests
             _queue.Delivers = _ => true;
             await Task.WhenAll(appends);
 
-            Assert.All(Reports, r => Assert.Equal((_leader.Host, incarnation), (r.NodeId, r.Incarnation)));
-            Assert.All(Reports, r => Assert.StartsWith($"no connection to node {_leader}", r.Reason, StringComparison.Ordinal));
+            Every.Item(Reports, r => Assert.Equal((_leader.Host, incarnation), (r.NodeId, r.Incarnation)));
+            Every.Item(Reports, r => Assert.StartsWith($"no connection to node {_leader}", r.Reason, StringComparison.Ordinal));
             var gaps = Reports.Zip(Reports.Skip(1), (report, next) => (next.ObservedAt - report.ObservedAt).TotalSeconds);
-            Assert.All(gaps, gap => Assert.InRange(gap, 0.99, 3));
+            Every.Item(gaps, gap => Assert.InRange(gap, 0.99, 3));
         });
 
     [Fact]

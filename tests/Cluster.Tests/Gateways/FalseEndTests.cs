@@ -51,7 +51,7 @@ public sealed class FalseEndTests
             Assert.Equal([B, A], await atB.LeadersAsync(Topic));
             await cluster.Pair.PromoteAsync();
             Assert.Equal([B, B], await atB.LeadersAsync(Topic));
-            Assert.All(await atB.FetchAsync(Topic, partitions: 2), p => Assert.True(p is { Error: KafkaError.None, HighWatermark: >= 0 }));
+            Every.Item(await atB.FetchAsync(Topic, partitions: 2), p => Assert.True(p is { Error: KafkaError.None, HighWatermark: >= 0 }));
         });
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class FalseEndTests
         var fetched = (await atB.CallAsync<FetchResponse>(request, version: 12)).Topics.Select(topic => topic.Partitions[0]).ToList();
 
         Assert.Single(fetched, partition => partition.Records.IsEmpty);
-        Assert.All(fetched, partition => Assert.Equal(ServedWithoutEnd, EndsOf(partition)));
+        Every.Item(fetched, partition => Assert.Equal(ServedWithoutEnd, EndsOf(partition)));
     });
 
     [Fact]

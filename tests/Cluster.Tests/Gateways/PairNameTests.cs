@@ -24,7 +24,7 @@ public sealed class PairNameTests
         var metadata = await named.MetadataAsync(Topic);
 
         Assert.Equal(new Broker(A, TrafficManager.Name, Server.PairPort, Rack: null), metadata.Brokers.Single());
-        Assert.All(metadata.Topics[0].Partitions[0].Replicas, replica => Assert.Equal(A, replica));
+        Every.Item(metadata.Topics[0].Partitions[0].Replicas, replica => Assert.Equal(A, replica));
         var coordinator = await named.CallAsync<FindCoordinatorResponse>(new FindCoordinatorRequest("", KafkaClient.GroupKey, ["app"]));
         Assert.Equal((TrafficManager.Name, Server.PairPort), (coordinator.Coordinators[0].Host, coordinator.Coordinators[0].Port));
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
@@ -43,7 +43,7 @@ public sealed class PairNameTests
 
         Assert.Equal((B, B), (metadata.ControllerId, metadata.Topics[0].Partitions[0].LeaderId));
         Assert.Contains(metadata.Brokers, broker => broker.NodeId == A);
-        Assert.All(metadata.Brokers, broker => Assert.Equal(TrafficManager.Name, broker.Host));
+        Every.Item(metadata.Brokers, broker => Assert.Equal(TrafficManager.Name, broker.Host));
         Assert.Equal(metadata.Brokers, (await client.CallAsync<MetadataResponse>(new MetadataRequest([]))).Brokers);
         client.ClientId = "admin";
         Assert.Equal(B, (await client.CallAsync<MetadataResponse>(new MetadataRequest([]))).Brokers.Single().NodeId);

@@ -153,7 +153,7 @@ public sealed class RouteFollowerTests
         Assert.False(Demand.Wanted.IsCompleted);
         await _cluster.UntilAsync("nobody looks any more", () => looks == 0);
         Assert.InRange(mostLooks, 1, 3);
-        Assert.All(
+        Every.Item(
             polls.Requests.Where(poll => poll.Query.Contains("look", StringComparison.Ordinal)),
             poll => Assert.EndsWith("&waitMs=250&look=true", poll.Query, StringComparison.Ordinal));
     });

@@ -60,8 +60,11 @@ internal sealed record ImportedTopic(RegionClient Http, long TopicId, string Cha
             var (listed, records) = await ReadAsync(isolation);
             Assert.Equal(new ImportPosition(start, end), listed);
             Assert.Equal(offsets, records.Select(record => record.Offset));
-            Assert.All(records, record => Assert.Equal(ValueOf(record.Offset), record.Value!.Value.ToArray()));
-            Assert.All(records, record => Assert.Equal(TimestampOf(record.Offset), record.Timestamp));
+            foreach (var record in records)
+            {
+                Assert.Equal(ValueOf(record.Offset), record.Value!.Value.ToArray());
+                Assert.Equal(TimestampOf(record.Offset), record.Timestamp);
+            }
         }
     }
 

@@ -29,7 +29,7 @@ public sealed class BusyCoordinatorTests
         var clients = await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => s.ConnectAsync()));
         var began = s.Cluster.Now;
 
-        Assert.All(await Task.WhenAll(clients.Select((client, i) => client.ErrorsAsync(Join with { MemberId = $"m{i}" }))), Assert.Empty);
+        Every.Item(await Task.WhenAll(clients.Select((client, i) => client.ErrorsAsync(Join with { MemberId = $"m{i}" }))), Assert.Empty);
         Assert.InRange((s.Cluster.Now - began).TotalSeconds, 0, 0.3);
         await s.Cluster.AdvanceAsync(TimeSpan.FromMilliseconds(400));
         var last = await s.Client.CallAsync<ConsumerGroupHeartbeatResponse>(Join with { SubscribedTopicNames = ["late"] });

@@ -99,7 +99,7 @@ public sealed class ConfigAdminTests
         {
             var configs = await DescribeAsync(s, Broker, "1");
 
-            Assert.All(changed, c => Assert.Equal((c.Value, 4), (configs[c.Config].Value, configs[c.Config].Source)));
+            Every.Item(changed, c => Assert.Equal((c.Value, 4), (configs[c.Config].Value, configs[c.Config].Source)));
             Assert.True(configs["log.retention.hours"] is { Value: "1", Source: 4 });
             Assert.True(configs["log.cleanup.policy"] is { Value: "delete", Source: 5, Type: 7 });
             Assert.Equal(others, others.Select(c => (c.Config, configs[c.Config].Value)));

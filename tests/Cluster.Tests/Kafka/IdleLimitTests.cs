@@ -125,7 +125,7 @@ public sealed class IdleLimitTests
                 first, AtLimitAsync<ProduceResponse>(s, second, produce), AtLimitAsync<ProduceResponse>(s, third, produce));
 
             release.SetResult();
-            Assert.All(responses, response => Assert.Equal(KafkaError.RequestTimedOut, response.Topics[0].Partitions[0].Error));
+            Every.Item(responses, response => Assert.Equal(KafkaError.RequestTimedOut, response.Topics[0].Partitions[0].Error));
         });
 
     [Fact]

@@ -52,7 +52,7 @@ public sealed class RequestOrderTests
 
         await ReleaseAsync();
 
-        Assert.All(await responses, response => Assert.Single(response.Topics));
+        Every.Item(await responses, response => Assert.Single(response.Topics));
         Assert.Equal([1, 4, long.MaxValue], _commits.Select(commit => commit.Request.Topics.Single().Partitions[0].Offset));
     });
 
@@ -137,7 +137,7 @@ public sealed class RequestOrderTests
 
         await ReleaseAsync();
 
-        Assert.All(await written, (result, number) => Assert.Equal((KafkaError.None, number), (result.Error, result.BaseOffset)));
+        Every.Item(await written, (result, number) => Assert.Equal((KafkaError.None, number), (result.Error, result.BaseOffset)));
         Assert.Equal(Batches, (await fetched)[0].HighWatermark);
         Assert.Equal(KafkaError.UnknownTopicOrPartition, (await metadata).Topics[0].Error);
     });

@@ -66,7 +66,7 @@ public sealed class TopicAdminTests
             var created = (await CreateAsync(s.Client, Long, topic))[0];
 
             Assert.Equal((KafkaError.None, 7), (created.Error, (int)created.ReplicationFactor));
-            Assert.All(topic.Configs, given => Assert.Equal(given.Value, created.Configs!.Single(c => c.Name == given.Name).Value));
+            Every.Item(topic.Configs, given => Assert.Equal(given.Value, created.Configs!.Single(c => c.Name == given.Name).Value));
             Assert.DoesNotContain(created.Configs!, c => c.Name == "internal.segment.bytes");
         });
 
@@ -88,7 +88,7 @@ public sealed class TopicAdminTests
         // Less than an attempt may take, so no retry counts.
         var created = await CreateAsync(s.Client, 10_000, [.. Enumerable.Range(0, 100).Select(i => Topic($"t{i}"))]);
 
-        Assert.All(created, t => Assert.Equal(KafkaError.None, t.Error));
+        Every.Item(created, t => Assert.Equal(KafkaError.None, t.Error));
     });
 
     [Fact]

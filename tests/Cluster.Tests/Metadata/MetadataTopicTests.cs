@@ -23,8 +23,8 @@ public sealed class MetadataTopicTests
 
             var topic = Assert.Single(created.Topics!);
             Assert.Equal((name, created.FirstLsn, 2), (topic.Name, topic.TopicId, topic.Partitions.Count));
-            Assert.All(topic.Partitions, p => Assert.True(p is { Leader: not null, Term: > 0, Replicas.Count: 3 }, $"{p}"));
-            Assert.All(await EverywhereAsync(a, name, created.LastLsn), t => Assert.Equal(topic.TopicId, t.TopicId));
+            Every.Item(topic.Partitions, p => Assert.True(p is { Leader: not null, Term: > 0, Replicas.Count: 3 }, $"{p}"));
+            Every.Item(await EverywhereAsync(a, name, created.LastLsn), t => Assert.Equal(topic.TopicId, t.TopicId));
             Assert.Equal(200, (await a.AppendOnceAsync(topic.Partitions[1].Channel, "m", hosts[(node + 1) % 3])).Status);
         }
     });
@@ -51,14 +51,14 @@ public sealed class MetadataTopicTests
         var creations = Task.WhenAll(callers.Select(c => CommandAsync(a, c.Host, new CreateTopic("together", 1, 3))));
         var appends = await Task.WhenAll(callers.Select(c => a.AppendOnceAsync("together-0", c.Text, c.Host)));
 
-        Assert.All(appends, append => Assert.Equal(200, append.Status));
-        Assert.All(await creations, creation => Assert.True(creation.Status is 200 or 409, $"{creation}"));
+        Every.Item(appends, append => Assert.Equal(200, append.Status));
+        Every.Item(await creations, creation => Assert.True(creation.Status is 200 or 409, $"{creation}"));
         Assert.InRange((await creations).Count(creation => creation.IsSuccess), 0, 1);
         Assert.Equal(callers.Select(c => c.Text), (await a.ReadAsync("together-0")).Select(e => e.Text).Order(StringComparer.Ordinal));
         var log = await ReadLogAsync(a);
         var (lsn, _) = Assert.Single(log, e => e.Command is CreateTopic);
         Assert.Single(log, e => e.Command is AssignPartition);
-        Assert.All(
+        Every.Item(
             await EverywhereAsync(a, "together", log[^1].Lsn),
             t => Assert.Equal((lsn, "together-0"), (t.TopicId, Assert.Single(t.Partitions).Channel)));
     });
@@ -90,7 +90,7 @@ public sealed class MetadataTopicTests
         Assert.True(topic.TopicId > first.FirstLsn);
         Assert.Equal(["again-0-g2", "again-1-g2", "again-2-g2"], topic.Partitions.Select(p => p.Channel));
         var everywhere = await EverywhereAsync(a, "again", second.LastLsn);
-        Assert.All(everywhere, t => Assert.Equal((topic.TopicId, 3), (t.TopicId, t.Partitions.Count)));
+        Every.Item(everywhere, t => Assert.Equal((topic.TopicId, 3), (t.TopicId, t.Partitions.Count)));
         foreach (var partition in topic.Partitions)
         {
             Assert.Equal(200, (await a.AppendOnceAsync(partition.Channel, "new")).Status);

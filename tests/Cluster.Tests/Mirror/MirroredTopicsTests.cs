@@ -70,7 +70,7 @@ public sealed class MirroredTopicsTests
                 (await b.TryAsync(new CreateTopic("own"))).Problem,
                 (await b.TryAsync(new CommitOffset("group", "kept", 0, 0))).Problem,
             ];
-            Assert.All(rejected, problem => Assert.Equal((409, a.Id), (problem?.Status, problem?.Primary)));
+            Every.Item(rejected, problem => Assert.Equal((409, a.Id), (problem?.Status, problem?.Primary)));
         });
 
     [Fact]

@@ -33,7 +33,7 @@ public sealed class OverloadedMirrorTests(ITestOutputHelper output)
         Assert.InRange(more / less, 0.7, 1.5);
         Assert.InRange(light.LatencyMs(0.9), WriteMs, 2.5 * WriteMs);
         Assert.InRange(beside.LatencyMs(0.5), WriteMs, 4.5 * WriteMs);
-        Assert.All(greedy.Acknowledged.Concat(modest.Acknowledged), batch => Assert.Equal(1, batch.Delivery.Attempts));
+        Every.Item(greedy.Acknowledged.Concat(modest.Acknowledged), batch => Assert.Equal(1, batch.Delivery.Attempts));
     });
 
     [Fact]

@@ -49,7 +49,7 @@ public sealed class AdmissionTests
         });
         await node.RestartAsync();
         await cluster.UntilAsync("it has asked", () => statuses.Count > 0);
-        Assert.All(statuses, status => Assert.Equal(503, status));
+        Every.Item(statuses, status => Assert.Equal(503, status));
 
         reset.Remove();
 

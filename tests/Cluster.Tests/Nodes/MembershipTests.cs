@@ -178,7 +178,7 @@ public sealed class MembershipTests
         await cluster.UntilAsync("the next process joins", () => joins.Count == 2);
 
         var instances = joins.Requests.ConvertAll(join => join.BodyAs<JoinNodeRequest>().Instance);
-        Assert.All(instances, instance => Assert.True(Names.IsValidId(instance)));
+        Every.Item(instances, instance => Assert.True(Names.IsValidId(instance)));
         Assert.Equal(first, instances[0]);
         Assert.NotEqual(first, instances[1]);
     });

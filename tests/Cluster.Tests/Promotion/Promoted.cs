@@ -30,7 +30,7 @@ internal static class Promoted
         var own = (await LockAndDecide.ReadAsync(region.ControlPlane.Service<OperationStore>(), id, default)).BroadcastId;
         var records = (await region.BroadcastRecordsAsync()).FindAll(record => record.BroadcastId == own);
         Assert.Equal(vchannels, records.VChannelsOf(own));
-        Assert.All(records, record => Assert.True(record.Change().Forced));
+        Every.Item(records, record => Assert.True(record.Change().Forced));
         Assert.Empty(await region.IncompleteBroadcastsAsync());
         Assert.Empty(await region.LocksAsync());
     }

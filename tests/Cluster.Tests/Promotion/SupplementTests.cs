@@ -24,7 +24,7 @@ public sealed class SupplementTests
 
             Assert.Equal(0, (await a.PromoteAsync()).BroadcastsSupplemented);
 
-            Assert.All(await a.BroadcastRecordsAsync(), record => Assert.Equal(WalRecordType.AlterReplicateConfig, record.Type));
+            Every.Item(await a.BroadcastRecordsAsync(), record => Assert.Equal(WalRecordType.AlterReplicateConfig, record.Type));
         });
 
     [Fact]

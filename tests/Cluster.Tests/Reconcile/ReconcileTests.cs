@@ -53,7 +53,7 @@ public sealed class ReconcileTests
 
         await cluster.PassAsync();
 
-        Assert.All(taps, tap => Assert.Equal((1, 0), (tap.Probes.Count, tap.Opens.Count)));
+        Every.Item(taps, tap => Assert.Equal((1, 0), (tap.Probes.Count, tap.Opens.Count)));
         Assert.Contains("Timeline", written);
         Assert.DoesNotContain(TableNames.ClusterState, written);
         Assert.DoesNotContain(TableNames.Nodes, written);

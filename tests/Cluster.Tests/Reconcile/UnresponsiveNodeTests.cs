@@ -34,7 +34,7 @@ public sealed class UnresponsiveNodeTests
             Assert.InRange(elapsedMs["NotAnswering"], 3 * ProbeTimeoutMs, 5 * ProbeTimeoutMs);
             var circuits = await CircuitsAsync(cluster);
             Assert.Equal([hung.Host, cutOff.Host], circuits.Keys.Order(StringComparer.Ordinal));
-            Assert.All(circuits.Values, circuit => Assert.Equal(TimeSpan.FromSeconds(5), circuit.OpenFor));
+            Every.Item(circuits.Values, circuit => Assert.Equal(TimeSpan.FromSeconds(5), circuit.OpenFor));
 
             var second = await cluster.PassAsync();
 

@@ -23,7 +23,7 @@ public sealed class FailedStepTests
             Assert.Equal(["completed in_sync", "pins_released"], (await scene.RunSessionAsync(SessionKind.Reassign)).TakeLast(2));
 
             // The release is sent once.
-            Assert.All(taps[..^1], tap => Assert.InRange(tap.Count, 4, int.MaxValue));
+            Every.Item(taps[..^1], tap => Assert.InRange(tap.Count, 4, int.MaxValue));
             await scene.AssertSettledAsync(isReleased: false);
             taps.ForEach(tap => tap.Remove());
         }

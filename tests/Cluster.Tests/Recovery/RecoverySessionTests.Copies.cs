@@ -101,7 +101,7 @@ public sealed partial class RecoverySessionTests
             await first.OrderAsync(rebuilt, SessionKind.Rebuild);
             Assert.Contains(await first.EndedAfterAsync(session, rebuilt), e => e.Event == "rebuild_completed");
             await Task.WhenAll(channels.Select(channel => channel.UntilInSyncAsync()));
-            Assert.All(cluster.A.Nodes, node => Assert.InRange(ReplicatedChannel.DiskOf(node).List().Values.Sum(), 1, BudgetBytes));
+            Every.Item(cluster.A.Nodes, node => Assert.InRange(ReplicatedChannel.DiskOf(node).List().Values.Sum(), 1, BudgetBytes));
 
             async Task WriteToAllAsync()
             {

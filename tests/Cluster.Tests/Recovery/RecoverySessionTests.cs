@@ -43,7 +43,7 @@ public sealed partial class RecoverySessionTests
             {
                 await channel.Cluster.AdvanceAsync(TimeSpan.FromMilliseconds(200));
                 var replicas = (await channel.Region.ChannelAsync(channel.Name)).Replicas;
-                Assert.All(replicas.Where(r => r.NodeId != leader.Host), r => Assert.Equal(ReplicaProgress.InSync, r.State));
+                Every.Item(replicas.Where(r => r.NodeId != leader.Host), r => Assert.Equal(ReplicaProgress.InSync, r.State));
             }
 
             Assert.NotEqual(leader, await channel.LeaderAsync());

@@ -110,7 +110,11 @@ internal sealed class ReplicatedChannel(RegionClient region, string name, int co
             return events.GroupBy(e => e.SessionId).All(s => s.Any(e => e.EndsSession))
                 && events.Count(e => e.Event == "history_pinned") <= events.Count(e => e.Event == "pins_released");
         });
-        Assert.All(events.GroupBy(e => e.SessionId), s => Assert.Single(s, e => e.EndsSession));
+        foreach (var s in events.GroupBy(e => e.SessionId))
+        {
+            Assert.Single(s, e => e.EndsSession);
+        }
+
         return events;
     }
 

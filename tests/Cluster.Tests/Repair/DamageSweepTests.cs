@@ -97,6 +97,6 @@ public sealed class DamageSweepTests(ITestOutputHelper output)
             ".seg", ".cmp", ".page", ".snap", ".copy", "/manifest", "/removals", "/directory", "/checkpoint-", "snapshots/__metadata/",
             hasTableJournal ? $"{StorageDamage.Journals}/" : $"{StorageDamage.Segments}/__journals/",
         ];
-        Assert.All(kinds, kind => Assert.Contains(damages, damage => damage.Kind.Contains(kind, StringComparison.Ordinal)));
+        Every.Item(kinds, kind => Assert.Contains(damages, damage => damage.Kind.Contains(kind, StringComparison.Ordinal)));
     }
 }

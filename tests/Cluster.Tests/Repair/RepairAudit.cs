@@ -64,7 +64,7 @@ internal sealed class RepairAudit(TestCluster cluster, DamageScene scene, bool a
             place.StartsWith(MetadataChannel.Name, StringComparison.Ordinal) && place.Contains(".seg", StringComparison.Ordinal));
         var reset = await cluster.Operator.RunAsync($"groups reset {Group} --as-of {scene.Mark.At} --dry-run -c a");
         var restore = await cluster.Operator.RunAsync($"topics restore {Orders} --at {scene.Mark.At} --as copy --dry-run -c a");
-        Assert.All([reset, restore], result => Assert.True(
+        Every.Item([reset, restore], result => Assert.True(
             result.Succeeded || (mayLackHistory == true && result.Output.Contains("lost to damage", StringComparison.Ordinal)),
             $"The restore window has ended: {result.Output}"));
         if (reset.Succeeded && RepairOf(ChannelOf(Orders))?.LosesRecords() != true)

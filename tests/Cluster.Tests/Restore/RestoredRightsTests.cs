@@ -36,10 +36,10 @@ public sealed class RestoredRightsTests
 
             await s.Cluster.ExpectAsync(restore, 0, $"denies them {copy} too: analyst");
 
-            Assert.All(await ReadOverHttpAsync(orders.Primary, "analyst", copy), status => Assert.Equal(403, status));
+            Every.Item(await ReadOverHttpAsync(orders.Primary, "analyst", copy), status => Assert.Equal(403, status));
             Assert.Equal(KafkaError.TopicAuthorizationFailed, await FetchAsync(await s.LogInAsync("analyst"), copy));
             await s.Cluster.ExpectAsync(dryRun.Split('`').Single(part => part.StartsWith("baton users", StringComparison.Ordinal))[6..]);
-            Assert.All(await ReadOverHttpAsync(orders.Primary, "team", copy), status => Assert.Equal(200, status));
+            Every.Item(await ReadOverHttpAsync(orders.Primary, "team", copy), status => Assert.Equal(200, status));
         });
 
     [Theory]
@@ -68,7 +68,7 @@ public sealed class RestoredRightsTests
         await pair.Cluster.ExpectAsync(restore);
         await pair.UntilEqualAsync();
 
-        Assert.All(await ReadOverHttpAsync(pair.Secondary, "analyst", "before"), status => Assert.Equal(403, status));
+        Every.Item(await ReadOverHttpAsync(pair.Secondary, "analyst", "before"), status => Assert.Equal(403, status));
     });
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class RestoredRightsTests
         await cluster.ExpectAsync($"{refusal.Split('`')[^2][6..]} -c a");
         await cluster.ExpectEventuallyAsync("topics restore orders --as local -c b", 0, "Restored topic");
 
-        Assert.All(await ReadOverHttpAsync(cluster.B.Client, "analyst", "local"), status => Assert.Equal(403, status));
+        Every.Item(await ReadOverHttpAsync(cluster.B.Client, "analyst", "local"), status => Assert.Equal(403, status));
     });
 
     [Fact]
@@ -99,17 +99,17 @@ public sealed class RestoredRightsTests
 
         foreach (var region in (RegionClient[])[pair.Primary, pair.Secondary])
         {
-            Assert.All(await ReadOverHttpAsync(region, "analyst", Copy), status => Assert.Equal(409, status));
+            Every.Item(await ReadOverHttpAsync(region, "analyst", Copy), status => Assert.Equal(409, status));
             Assert.Equal(409, (await region.SendAsync<object>($"topics/{Copy}/partitions/0/messages")).Status);
             Assert.Equal(409, (await region.SendAsync<object>($"channels/{Copy}-0/messages")).Status);
         }
 
         using var analyst = await pair.Cluster.ConnectAsync(pair.Cluster.A, new() { User = "analyst", Password = KafkaUsers.Password });
-        Assert.All(await analyst.FetchAsync(Copy), partition => Assert.True(partition.Records.IsEmpty));
+        Every.Item(await analyst.FetchAsync(Copy), partition => Assert.True(partition.Records.IsEmpty));
         swaps.Remove();
         Assert.True((await restore).Succeeded);
-        Assert.All(await ReadOverHttpAsync(pair.Primary, "analyst", "orders"), status => Assert.Equal(403, status));
-        Assert.All(await ReadOverHttpAsync(pair.Primary, "team", "orders"), status => Assert.Equal(200, status));
+        Every.Item(await ReadOverHttpAsync(pair.Primary, "analyst", "orders"), status => Assert.Equal(403, status));
+        Every.Item(await ReadOverHttpAsync(pair.Primary, "team", "orders"), status => Assert.Equal(200, status));
     });
 
     private static async Task<(Orders Orders, string Restore)> PrepareAsync(TestCluster cluster, bool hasTime, string copy)

@@ -29,7 +29,7 @@ public sealed class RandomStreamTests
         var after = await MeasureAsync(seed: 1, busy);
 
         Assert.NotEqual(before[busy], after[busy]);
-        Assert.All(Paths.Except([busy]), path => Assert.Equal(before[path], after[path]));
+        Every.Item(Paths.Except([busy]), path => Assert.Equal(before[path], after[path]));
     }
 
     [Fact]

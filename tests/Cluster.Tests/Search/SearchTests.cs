@@ -228,7 +228,7 @@ public sealed class SearchTests
         await s.Cluster.AdvanceAsync(TimeSpan.FromMilliseconds(200));
 
         Assert.Equal((2, 0), (scans.Count, searches.Count(search => search.IsCompleted)));
-        Assert.All(await Task.WhenAll(searches), page => Assert.Equal(["a"], TextsOf(page)));
+        Every.Item(await Task.WhenAll(searches), page => Assert.Equal(["a"], TextsOf(page)));
     });
 
     [Fact]

@@ -203,7 +203,7 @@ public sealed class SourceClusterTests
         var batch = RecordCalls.Plain();
         byte[] two = [.. batch, .. batch];
 
-        Assert.All(Enumerable.Range(0, two.Length + 1), n =>
+        Every.Item(Enumerable.Range(0, two.Length + 1), n =>
             Assert.Equal(n - (n % batch.Length), SourceFetcher.WholeBatches(two.AsMemory(0, n)).Length));
     }
 

@@ -62,7 +62,7 @@ public sealed class OverviewCostTests
             var responses = await Task.WhenAll(Enumerable.Range(0, Pages).Select(_ => s.Gateway.GetAsync<TopicsReport>("status/topics")));
 
             Assert.Equal(1, calls.Max(tap => tap.Count));
-            Assert.All(responses, r => Assert.Equal((200, 100), (r.Value.Total, r.Value.Topics.Count)));
+            Every.Item(responses, r => Assert.Equal((200, 100), (r.Value.Total, r.Value.Topics.Count)));
             Assert.InRange(responses[0].Text.Length, 1, 100_000);
         });
 

@@ -35,7 +35,7 @@ public sealed class OverviewTests
         Assert.InRange(usage.SizeBytes!.Value, 5_000, 10_000);
         Assert.Equal([(0L, 30L), (0L, 21L)], topic.Partitions.Select(p => (p.StartOffset!.Value, p.EndOffset!.Value)));
         Assert.Equal(usage.SizeBytes, topic.Partitions.Sum(p => p.SizeBytes));
-        Assert.All(topic.Partitions, p => Assert.Equal([p.Leader!], p.InSyncReplicas));
+        Every.Item(topic.Partitions, p => Assert.Equal([p.Leader!], p.InSyncReplicas));
         Assert.Equal(
             [new EffectiveConfig("retention.bytes", "-1", false, true), new EffectiveConfig("retention.ms", "600000", false, true)],
             topic.Configs!.Where(c => !c.IsDefault));
@@ -52,7 +52,7 @@ public sealed class OverviewTests
         }
 
         await s.Cluster.AdvanceAsync(PageReads.Step * WriteCounts.Steps);
-        Assert.All((await s.Cluster.A.PageAsync<TopicsReport>("topics")).Summary.History!.Messages, count => Assert.Equal(0, count));
+        Every.Item((await s.Cluster.A.PageAsync<TopicsReport>("topics")).Summary.History!.Messages, count => Assert.Equal(0, count));
 
         async Task<IEnumerable<string>> NamesAsync(string query) =>
             (await s.Cluster.A.PageAsync<TopicsReport>($"topics?{query}")).Topics.Select(t => t.Name);
@@ -95,10 +95,10 @@ public sealed class OverviewTests
         Assert.Equal(
             ["Orders-0 10 30 20", "Orders-1  5 5"],
             group.Partitions.Select(p => $"{p.Topic}-{p.Partition} {p.CommittedOffset} {p.EndOffset} {p.Lag?.Messages}"));
-        Assert.All(group.Partitions, p => Assert.Equal(member.Id, p.MemberId));
+        Every.Item(group.Partitions, p => Assert.Equal(member.Id, p.MemberId));
         var listed = Assert.Single((await s.Cluster.A.PageAsync<GroupsReport>("groups")).Groups);
         var reader = Assert.Single((await s.Cluster.A.PageAsync<TopicReport>("topic?name=Orders")).Groups);
-        Assert.All([group.Group, listed, reader], g => Assert.Equal((name, 25), (g.Name, g.Lag!.Messages)));
+        Every.Item([group.Group, listed, reader], g => Assert.Equal((name, 25), (g.Name, g.Lag!.Messages)));
     });
 
     [Fact]
@@ -146,7 +146,7 @@ public sealed class OverviewTests
         Assert.Equal(topic.Usage.SizeBytes, topics.Summary.SizeBytes);
         Assert.Equal((null, false, 1), (topic.Configs, topic.MayRead, topic.GroupCount));
         Assert.Equal((1, 1), (groups.Total, group.PartitionCount));
-        Assert.All([group.Group, groups.Groups[0], topic.Groups[0]], g => Assert.Equal((1, 2), (g.Topics, g.Lag!.Messages)));
+        Every.Item([group.Group, groups.Groups[0], topic.Groups[0]], g => Assert.Equal((1, 2), (g.Topics, g.Lag!.Messages)));
         string[] denied =
         [
             "topic?name=Secret", "topic?name=absent", $"topic?name={Core.Metadata.KafkaNames.TopicOf("Secret")}",

@@ -122,7 +122,7 @@ public sealed class SecondaryWitnessTests
 
         await UntilPrimaryAsync(b);
         Assert.Equal(asked + 1, pair.HookEvents.Count);
-        Assert.All(pair.HookEvents, hook => Assert.Equal("promotion.automatic", hook.GetProperty("type").GetString()));
+        Every.Item(pair.HookEvents, hook => Assert.Equal("promotion.automatic", hook.GetProperty("type").GetString()));
     });
 
     [Fact]
@@ -166,7 +166,7 @@ public sealed class SecondaryWitnessTests
 
         var status = await StatusAsync(b);
         Assert.True(status.IsFailbackStuck);
-        Assert.All(["unlisted", "baton attach a --cluster b"], text => Assert.Contains(text, status.Problem, StringComparison.Ordinal));
+        Every.Item(["unlisted", "baton attach a --cluster b"], text => Assert.Contains(text, status.Problem, StringComparison.Ordinal));
     });
 
     [Fact]

@@ -128,7 +128,7 @@ public sealed class UndoTests
         Assert.Equal((11, 5_000), (entries.Count, entries.Sum(e => e.Undo!.Count + (e.Omitted ?? 0))));
         Assert.Contains(" t4900 ", Assert.Single(entries[^1].Undo!), StringComparison.Ordinal);
         Assert.Contains(" t0 ", entries[0].Undo![^1], StringComparison.Ordinal);
-        Assert.All(entries, e => Assert.InRange(JsonSerializer.Serialize(e, BatonJson.Options).Length, 1, 16_000));
+        Every.Item(entries, e => Assert.InRange(JsonSerializer.Serialize(e, BatonJson.Options).Length, 1, 16_000));
     }
 
     [Fact]

@@ -88,7 +88,7 @@ public sealed class DeliveryOrderProperties
     {
         if (batch.Messages.Count > 0)
         {
-            Assert.All(target.Replicate("a", "a-0", [.. batch.Messages]), step => Assert.Null(step.Error));
+            Every.Item(target.Replicate("a", "a-0", [.. batch.Messages]), step => Assert.Null(step.Error));
         }
     }
 

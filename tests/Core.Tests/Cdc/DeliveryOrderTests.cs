@@ -26,7 +26,7 @@ public sealed class DeliveryOrderTests
         Assert.Equal(
             [WalRecordType.Message, WalRecordType.TxnBegin, WalRecordType.TxnBody, WalRecordType.TxnBody, WalRecordType.TxnCommit],
             messages.Select(m => m.Type));
-        Assert.All(messages.Skip(1), m => Assert.Equal(commit.TimeTick, m.TimeTick));
+        Every.Item(messages.Skip(1), m => Assert.Equal(commit.TimeTick, m.TimeTick));
         Assert.Equal([5L, 3L, 4L, 6L, 7L], messages.Select(m => m.Lsn));
     }
 

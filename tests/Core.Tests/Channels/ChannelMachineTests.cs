@@ -131,7 +131,7 @@ public sealed class ChannelMachineTests
         Assert.Equal(first.Answer.Ack, again.Answer!.Ack);
         Assert.Equal(2, again.DurableLsn);
         Assert.Equal(3, _channel.Log.Count);
-        Assert.All(_channel.Acks, a => Assert.Null(a.Source));
+        Every.Item(_channel.Acks, a => Assert.Null(a.Source));
     }
 
     [Fact]

@@ -149,7 +149,7 @@ public sealed class ChannelSnapshotTests
 
         // With the flag that only version 2 has, and with a number in more bytes than it needs.
         string[] wrong = [Version1(channel, "00", "01" + Text("a") + Text("a-0") + "0000", "00" + "00", "00"), Version1(channel, "8000", "01" + Text("a") + Text("a-0") + "0000", "00", "00")];
-        Assert.All(wrong, w => Assert.Null(ChannelMachine.TryRestore("b", "b-0", Convert.FromHexString(w), out _)));
+        Every.Item(wrong, w => Assert.Null(ChannelMachine.TryRestore("b", "b-0", Convert.FromHexString(w), out _)));
     }
 
     [Fact]

@@ -41,7 +41,7 @@ public sealed class ClientWriteTests
         var channel = new LiveChannel("a", "a-0");
         ReplicateStanding?[] standings = [null, new(0, Replicates: false), new(3, Replicates: false)];
 
-        Assert.All(standings, s => Assert.Null(channel.Machine.CheckClient(s)));
+        Every.Item(standings, s => Assert.Null(channel.Machine.CheckClient(s)));
     }
 
     [Fact]

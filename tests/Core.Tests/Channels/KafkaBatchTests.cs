@@ -80,7 +80,7 @@ public sealed class KafkaBatchTests
         Assert.Null(append(102));
         Assert.Equal(ApiErrorCode.OutOfOrderSequence, append(101)?.Code);
 
-        Assert.All(Enumerable.Range(103, KafkaBatch.MostUnderWay - 1), sequence => Assert.Null(append(sequence)));
+        Every.Item(Enumerable.Range(103, KafkaBatch.MostUnderWay - 1), sequence => Assert.Null(append(sequence)));
         Assert.Equal(ApiErrorCode.OutOfOrderSequence, append(200)?.Code);
     }
 

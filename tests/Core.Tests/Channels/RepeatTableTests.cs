@@ -71,7 +71,7 @@ public sealed class RepeatTableTests
             batch with { Digest = batch.Digest ^ long.MinValue },
             batch with { Count = batch.Count + 1 },
         ];
-        Assert.All(others, other => Assert.Equal(ApiErrorCode.OutOfOrderSequence, Append(leader, other).Error?.Code));
+        Every.Item(others, other => Assert.Equal(ApiErrorCode.OutOfOrderSequence, Append(leader, other).Error?.Code));
 
         var retry = Append(leader, batch);
         Assert.Equal(response, retry.Answer);

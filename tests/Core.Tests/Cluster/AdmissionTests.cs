@@ -48,7 +48,7 @@ public sealed class AdmissionTests
         var refusal = Judge(own);
 
         Assert.Equal((ApiErrorCode.Unavailable, null), (refusal!.Code, refusal.HeldBy));
-        Assert.All([saw, "Node:Endpoint", Here.ToString()], t => Assert.Contains(t, refusal.Detail, StringComparison.Ordinal));
+        Every.Item([saw, "Node:Endpoint", Here.ToString()], t => Assert.Contains(t, refusal.Detail, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class AdmissionTests
 
             Assert.Equal((ApiErrorCode.Conflict, There), (refusal!.Code, refusal.HeldBy));
             string[] said = [Here.ToString(), There.ToString(), "another process"];
-            Assert.All(said, t => Assert.Contains(t, refusal.Detail, StringComparison.Ordinal));
+            Every.Item(said, t => Assert.Contains(t, refusal.Detail, StringComparison.Ordinal));
         }
     }
 

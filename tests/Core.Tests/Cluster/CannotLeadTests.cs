@@ -59,7 +59,7 @@ public sealed class CannotLeadTests
         Assert.Equal([new LeaderMove("ch0", "n1", "n3", 2), new LeaderMove("ch2", "n1", "n2", 4), new LeaderMove("ch3", "n1", "n3", 5)], plan.Moves);
         Assert.Equal(state.Version + 1, plan.State.Version);
         Assert.Same(state.Nodes, plan.State.Nodes);
-        Assert.All(["ch1", "ch4", "ch5"], c => Assert.Same(state.Channels[c], plan.State.Channels[c]));
+        Every.Item(["ch1", "ch4", "ch5"], c => Assert.Same(state.Channels[c], plan.State.Channels[c]));
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class ClusterRestartTests
         Assert.Equal([30, 0, 0], Leads(first));
         Assert.Equal([15, 15, 0], Leads(second));
         Assert.Equal([10, 10, 10], Leads(third));
-        Assert.All(third.Channels, c => Assert.Equal(c.Value.Leader == "n3", c.Value.Term > second.Channels[c.Key].Term));
+        Every.Item(third.Channels, c => Assert.Equal(c.Value.Leader == "n3", c.Value.Term > second.Channels[c.Key].Term));
     }
 
     [Fact]
@@ -37,7 +37,7 @@ public sealed class ClusterRestartTests
 
         var after = Join(Join(Join(before, "n1", Start), "n2", Start, "n1"), "n3", Start, "n1", "n2");
 
-        Assert.All(after.Channels, c => Assert.Equal(before.Channels[c.Key].Leader, c.Value.Leader));
+        Every.Item(after.Channels, c => Assert.Equal(before.Channels[c.Key].Leader, c.Value.Leader));
     }
 
     [Fact]

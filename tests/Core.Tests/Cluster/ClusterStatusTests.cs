@@ -54,7 +54,7 @@ public sealed class ClusterStatusTests
         var status = ClusterStatus.Of(Read(States.Of([])) with { Timeline = [.. rows] });
 
         Assert.Equal(ClusterStatus.MostHappenings, status.Timeline.Count);
-        Assert.All(status.Timeline, t => Assert.Equal("failover", t.GetProperty("kind").GetString()));
+        Every.Item(status.Timeline, t => Assert.Equal("failover", t.GetProperty("kind").GetString()));
     }
 
     private static HeartbeatChannel Leads(string channel, long term, CdcPhase phase, long lagMs) =>

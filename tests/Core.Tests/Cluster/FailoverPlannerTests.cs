@@ -134,7 +134,7 @@ public sealed class FailoverPlannerTests
         var first = Plan(Three, "n1", FailureEvidenceKind.Suspicion).State;
         var second = Plan(first, "n2", FailureEvidenceKind.Suspicion).State;
 
-        Assert.All(second.Channels.Values, c => Assert.Equal("n3", c.Leader));
+        Every.Item(second.Channels.Values, c => Assert.Equal("n3", c.Leader));
     }
 
     [Fact]

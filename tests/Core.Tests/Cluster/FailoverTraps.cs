@@ -52,8 +52,8 @@ public sealed class FailoverTraps
         var two = Suspect(one.State, second, Now.AddMilliseconds(1));
 
         Assert.Equal((FailoverOutcome.Planned, FailoverOutcome.Planned), (one.Outcome, two.Outcome));
-        Assert.All(two.State.Channels.Values, c => Assert.Equal("n3", c.Leader));
-        Assert.All(two.Moves, m => Assert.Equal(second, m.From));
+        Every.Item(two.State.Channels.Values, c => Assert.Equal("n3", c.Leader));
+        Every.Item(two.Moves, m => Assert.Equal(second, m.From));
         Assert.Equal(Three.Channels.Values.Sum(c => c.Term) + one.Moves.Count + two.Moves.Count, two.State.Channels.Values.Sum(c => c.Term));
     }
 

@@ -130,7 +130,7 @@ public sealed class LeaderBalanceProperties
             state, new FailureEvidence("n000", FailureEvidenceKind.CannotLead, null, [.. state.Channels.Keys.Select(c => States.At(state, c))]), TimeSpan.Zero, Now);
 
         Assert.Equal(10_000, plan.Moves.Count);
-        Assert.All(plan.Moves, m => Assert.DoesNotContain(m.To, state.Channels[m.Channel].Declined!));
+        Every.Item(plan.Moves, m => Assert.DoesNotContain(m.To, state.Channels[m.Channel].Declined!));
         Assert.Equal(100, plan.State.Channels.Values.CountBy(c => c.Leader!, StringComparer.Ordinal).Count(n => n.Value == 100));
     }
 

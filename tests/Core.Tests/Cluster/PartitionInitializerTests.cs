@@ -30,7 +30,7 @@ public sealed class PartitionInitializerTests
         Assert.Equal("n1,n3", Owners(first.State, "ch0"));
         Assert.Equal(("n2,n3", "n3,n2,n1"), (Owners(second.State, "ch1"), Owners(second.State, "ch2")));
         Assert.Equal([(0, 1L), (1, 1L), (2, 1L)], second.State.Channels.OrderBy(c => c.Key, StringComparer.Ordinal).Select(c => (c.Value.Index, c.Value.Term)));
-        Assert.All(second.State.Channels["ch2"].Replicas, r => Assert.Equal(new ReplicaState(r.NodeId, ReplicaMode.Sync, ReplicaProgress.Disconnected, 0), r));
+        Every.Item(second.State.Channels["ch2"].Replicas, r => Assert.Equal(new ReplicaState(r.NodeId, ReplicaMode.Sync, ReplicaProgress.Disconnected, 0), r));
     }
 
     [Theory]
@@ -46,8 +46,8 @@ public sealed class PartitionInitializerTests
         var after = Create(state, policy, [.. Enumerable.Range(0, 12).Select(p => new WantedChannel($"orders-{p}", copies, 5))]).State;
 
         Assert.Equal(led, string.Join(',', after.Nodes.Keys.Select(n => after.PChannels.Count(c => c.Value.Leader == n))));
-        Assert.All(after.Nodes.Keys, n => Assert.Equal(4 * copies, after.PChannels.Count(c => Owns(c.Value, n))));
-        Assert.All(after.PChannels, c => Assert.Equal(5, c.Value.TopicId));
+        Every.Item(after.Nodes.Keys, n => Assert.Equal(4 * copies, after.PChannels.Count(c => Owns(c.Value, n))));
+        Every.Item(after.PChannels, c => Assert.Equal(5, c.Value.TopicId));
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class PartitionInitializerTests
 
         Assert.Equal("n1", after.Channels[MetadataChannel.Name].Leader);
         Assert.Equal(4, after.PChannels.Count(c => Owns(c.Value, "n1")));
-        Assert.All(after.PChannels.Where(c => Owns(c.Value, "n1")), c => Assert.Equal("n1", c.Value.Leader));
+        Every.Item(after.PChannels.Where(c => Owns(c.Value, "n1")), c => Assert.Equal("n1", c.Value.Leader));
         Assert.Equal(["n2", "n3"], after.PChannels.Where(c => c.Value.Leader != "n1").Select(c => c.Value.Leader!).Order(StringComparer.Ordinal));
     }
 

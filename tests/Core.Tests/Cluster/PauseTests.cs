@@ -43,7 +43,7 @@ public sealed class PauseTests
             new("n1", FailureEvidenceKind.CannotLead, Leaderships: [new("ch0", 4)]),
         ];
 
-        Assert.All(all, e => Assert.Equal(FailoverOutcome.Planned, FailoverPlanner.Plan(Three, e, TimeSpan.Zero, Now).Outcome));
+        Every.Item(all, e => Assert.Equal(FailoverOutcome.Planned, FailoverPlanner.Plan(Three, e, TimeSpan.Zero, Now).Outcome));
     }
 
     [Fact]

@@ -73,7 +73,7 @@ public sealed class RemovedNodesTests
         var joined = Join(Drained, "n1", instance).State;
 
         Assert.True(joined.Nodes["n1"] is { Draining: true, Incarnation: 2 });
-        Assert.All(joined.Channels.Values, c => Assert.Equal("n2", c.Leader));
+        Every.Item(joined.Channels.Values, c => Assert.Equal("n2", c.Leader));
     }
 
     [Fact]

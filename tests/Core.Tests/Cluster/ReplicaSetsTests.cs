@@ -99,7 +99,7 @@ public sealed class ReplicaSetsTests
         Assert.Equal("n3 n2", Copies(Repair(WithReplicas(zones), beats)));
 
         var many = States.Of(["n1", "n2", "n3", "n4"], [.. Enumerable.Range(0, 12).Select(i => ($"ch{i}", States.Led("n1", 1) with { ReplicationFactor = 2 }))]);
-        Assert.All(Repair(many, beats).Channels.Values.CountBy(c => Assert.Single(c.Replicas).NodeId, StringComparer.Ordinal), n => Assert.Equal(4, n.Value));
+        Every.Item(Repair(many, beats).Channels.Values.CountBy(c => Assert.Single(c.Replicas).NodeId, StringComparer.Ordinal), n => Assert.Equal(4, n.Value));
     }
 
     [Fact]

@@ -179,8 +179,8 @@ public sealed class SuspicionTests
         var created = PartitionInitializer.Initialize(state, wanted, policy, new Suspicions(Cooldown, Now)).State;
         var channels = created.PChannels.Select(c => c.Value).ToList();
 
-        Assert.All(channels, c => Assert.False(IsSuspected(state, c.Leader!)));
-        Assert.All(channels, c => Assert.Equal(copies - 1, c.Replicas.Count));
+        Every.Item(channels, c => Assert.False(IsSuspected(state, c.Leader!)));
+        Every.Item(channels, c => Assert.Equal(copies - 1, c.Replicas.Count));
     }
 
     private static void Check(Func<(ClusterState State, string Failed, LeaderPolicy Policy), bool> property) =>

@@ -83,12 +83,12 @@ public sealed class SwitchoverTests
         var drained = Switchover.Drain(two, "n1").State;
         var after = Failed(drained, "n2");
 
-        Assert.All(after.Channels.Values, c => Assert.Equal("n1", c.Leader));
+        Every.Item(after.Channels.Values, c => Assert.Equal("n1", c.Leader));
         Assert.Equal(ApiErrorCode.Conflict, Switchover.Remove(after, "n1", Now).Error?.Code);
 
         var joined = ClusterMembership.Join(after, "n3", new Uri("http://n3"), null, null).State;
         var again = Switchover.Drain(joined, "n1");
-        Assert.All(again.State.Channels.Values, c => Assert.Equal("n3", c.Leader));
+        Every.Item(again.State.Channels.Values, c => Assert.Equal("n3", c.Leader));
         Assert.True(Switchover.Remove(again.State, "n1", Now).Changed);
     }
 

@@ -20,8 +20,8 @@ public sealed class FailureDetectorTests
         var check = PollForFiveSeconds(observer, State);
 
         Assert.Equal(expected.Split(' '), check.Reports.Select(r => r.NodeId).Order(StringComparer.Ordinal));
-        Assert.All(check.Reports, r => Assert.Equal($"silent-1-{r.NodeId}", r.Request.EventId));
-        Assert.All(check.Reports, r => Assert.Equal(FailureDetector.HeartbeatReporter, r.Request.ObservedBy));
+        Every.Item(check.Reports, r => Assert.Equal($"silent-1-{r.NodeId}", r.Request.EventId));
+        Every.Item(check.Reports, r => Assert.Equal(FailureDetector.HeartbeatReporter, r.Request.ObservedBy));
     }
 
     [Fact]

@@ -42,7 +42,7 @@ public sealed class PingWitnessTests
         for (var tick = 0; tick < 200; tick++)
         {
             Pass(50);
-            Assert.All(_probes, probe => Assert.Null(_detector.Confirms(probe, result, _now)));
+            Every.Item(_probes, probe => Assert.Null(_detector.Confirms(probe, result, _now)));
         }
 
         Assert.Equal(50, _probes.Count);

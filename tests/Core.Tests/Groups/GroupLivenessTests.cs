@@ -111,7 +111,7 @@ public sealed class GroupLivenessTests
         _all.MoveTo(kept);
         responses.Add(_all.Join(join, "back")!);
 
-        Assert.All(responses, r => Assert.Equal((generation, "back", true), (r.Generation, r.Leader, r.SkipAssignment)));
+        Every.Item(responses, r => Assert.Equal((generation, "back", true), (r.Generation, r.Leader, r.SkipAssignment)));
     }
 
     [Fact]

@@ -49,7 +49,7 @@ public sealed class HttpRouteTests
     }
 
     [Fact]
-    public void Each_value_of_a_path_is_a_parameter() => Assert.All(
+    public void Each_value_of_a_path_is_a_parameter() => Every.Item(
         RouteList.In([.. RouteList.OfControlPlane, .. RouteList.OfNodesAndGateways]).Select(definition => definition.Route),
         route => Assert.Equal(
             route.Path.Split('/').Where(segment => segment.StartsWith('{')),

@@ -87,7 +87,7 @@ public sealed class IdleStateTests
         _a.Write(IdleState.Dated(_a.State, new SetGroupMembership("g", "g", Nobody)));
         b.Write(_a.SyncOf(b.State));
 
-        Assert.All([_a.State, b.State], state =>
+        Every.Item([_a.State, b.State], state =>
         {
             Assert.Equal(new GroupOffset(7, "note", _a.Now), state.Groups["g"].OffsetOf("in", 3));
             Assert.Empty(Idle(state).ExpiredGroups(_a.Now.AddDays(7), TimeSpan.FromDays(7)));

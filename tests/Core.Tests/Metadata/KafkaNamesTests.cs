@@ -37,7 +37,7 @@ public sealed class KafkaNamesTests
     {
         Assert.True(TopicNames.IsValid(KafkaNames.TopicOf(new string('A', 249))));
         Assert.False(KafkaNames.IsValid(new string('A', 250)));
-        Assert.All(NoNames, name => Assert.False(KafkaNames.IsValid(name)));
+        Every.Item(NoNames, name => Assert.False(KafkaNames.IsValid(name)));
         Assert.Equal(4, Alike.Select(KafkaNames.TopicOf).Distinct().Count());
     }
 

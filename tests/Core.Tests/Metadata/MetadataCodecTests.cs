@@ -251,7 +251,7 @@ public sealed class MetadataCodecTests
     {
         static MetadataCommandsRequest? Read(string command) => JsonSerializer.Deserialize<MetadataCommandsRequest>($$"""{"commands":[{{command}}]}""", BatonJson.RequestOptions);
         Assert.Equal(new CreateTopic("orders", 3), Assert.Single(Read("""{"name":"orders","partitions":3,"type":"CreateTopic"}""")!.Commands!));
-        Assert.All(
+        Every.Item(
             [
                 """{"type":"CreateTopic","name":"orders","topic":"orders"}""", """{"type":"CreateTopic"}""", """{"type":"MoveTopic","name":"orders"}""", """{"name":"orders"}""",
                 """{"type":"CreateTopic","type":"DeleteTopic","name":"orders"}""", """{"type":"SetHighWatermark","topic":"orders","partition":1}""",

@@ -188,7 +188,7 @@ public sealed class MetadataProperties
         var accepted = Series.Sample(800, SeededProperties.Seed(), 50)
             .SelectMany(Accepted).GroupBy(c => c.GetType()).ToDictionary(g => g.Key, g => g.Count());
         Assert.Equal(21, accepted.Count);
-        Assert.All(accepted, a => Assert.True(a.Value >= 10, $"{a.Key.Name}: {a.Value}"));
+        Every.Item(accepted, a => Assert.True(a.Value >= 10, $"{a.Key.Name}: {a.Value}"));
     }
 
     private static MetadataCommand[] Accepted(IEnumerable<MetadataCommand> commands)

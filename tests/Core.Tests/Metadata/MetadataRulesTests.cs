@@ -124,8 +124,8 @@ public sealed class MetadataRulesTests
             new UpdateConsumerGroup("full", Members: [.. Enumerable.Range(0, 31).Select(i => new GroupMember($"{i}", Assignment: new string('\u0001', 4_096)))]),
             new UpdateConsumerGroup("full", Members: [.. Enumerable.Range(0, 130).Select(i => new GroupMember($"{i}", Topics: [.. Enumerable.Repeat("t", 1_000)]))]),
         ];
-        Assert.All(largest, c => Assert.Null(MetadataRules.Check(State, c)));
-        Assert.All(largest, c => Assert.InRange(MetadataCodec.Encode(c).Length, 400_000, 1 << 20));
+        Every.Item(largest, c => Assert.Null(MetadataRules.Check(State, c)));
+        Every.Item(largest, c => Assert.InRange(MetadataCodec.Encode(c).Length, 400_000, 1 << 20));
     }
 
     [Fact]

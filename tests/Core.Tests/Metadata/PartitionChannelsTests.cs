@@ -53,7 +53,7 @@ public sealed class PartitionChannelsTests
         string[] topics = ["a", "a-1", "a-1-g2", "a-1-1", "a-g2", "a.1", "1", "1-1", "a-", "a--"];
         var names = topics.SelectMany(t => Enumerable.Range(0, 12).SelectMany(p => Enumerable.Range(1, 12).Select(g => (Topic: t, Partition: p, Generation: g)))).ToArray();
         Assert.Equal(names.Length, names.Select(n => PartitionChannels.NameOf(n.Topic, n.Partition, n.Generation)).Distinct(StringComparer.Ordinal).Count());
-        Assert.All(names.Where(n => n.Generation == 1), n => Assert.True(PartitionChannels.TryParse(PartitionChannels.NameOf(n.Topic, n.Partition, 1), out var t, out var p) && (t, p) == (n.Topic, n.Partition)));
+        Every.Item(names.Where(n => n.Generation == 1), n => Assert.True(PartitionChannels.TryParse(PartitionChannels.NameOf(n.Topic, n.Partition, 1), out var t, out var p) && (t, p) == (n.Topic, n.Partition)));
     }
 
     [Fact]

@@ -34,9 +34,9 @@ public sealed class ReleasedStateTests
 
         Assert.NotEmpty(configs);
         Assert.NotEmpty(offsets);
-        Assert.All(configs, stored => Assert.Empty(TopicCodec.Decode(stored).Irregular));
-        Assert.All(configs, stored => Assert.Equal(stored.ToDictionary(), TopicCodec.Encode(TopicCodec.Decode(stored)).ToDictionary()));
-        Assert.All(offsets, state => Assert.Equal(state, OffsetStateTests.Rebuilt(state)));
+        Every.Item(configs, stored => Assert.Empty(TopicCodec.Decode(stored).Irregular));
+        Every.Item(configs, stored => Assert.Equal(stored.ToDictionary(), TopicCodec.Encode(TopicCodec.Decode(stored)).ToDictionary()));
+        Every.Item(offsets, state => Assert.Equal(state, OffsetStateTests.Rebuilt(state)));
     }
 
     [Fact]

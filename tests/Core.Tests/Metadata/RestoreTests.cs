@@ -125,8 +125,8 @@ public sealed class RestoreTests
             state = Run(state, new AssignPartition(name, 0, channel, ["n1"], "n1", 1));
 
             Assert.True(kept is null ? created.Add(channel) : kept.Channels().Single() == channel);
-            Assert.All(state.Topics.Values, t => Assert.Same(t, state.FindPartition(t.ChannelOf(0))?.Topic));
-            Assert.All(state.Restorable.All, t => Assert.True(state.IsOfFormerTopic(t.Channels().Single())));
+            Every.Item(state.Topics.Values, t => Assert.Same(t, state.FindPartition(t.ChannelOf(0))?.Topic));
+            Every.Item(state.Restorable.All, t => Assert.True(state.IsOfFormerTopic(t.Channels().Single())));
         }
     }
 

@@ -73,7 +73,7 @@ public sealed class MirrorConfigurationTests
     {
         ReplicateConfiguration[] listing = [ListsPartition, ListsPartition with { Topics = TopicFilter.All }, Of([C1("ch1", "t-0")])];
 
-        Assert.All(listing, wanted => Assert.StartsWith("pchannel t-0 is a", Update(wanted, Plain)?.Detail, StringComparison.Ordinal));
+        Every.Item(listing, wanted => Assert.StartsWith("pchannel t-0 is a", Update(wanted, Plain)?.Detail, StringComparison.Ordinal));
     }
 
     [Fact]

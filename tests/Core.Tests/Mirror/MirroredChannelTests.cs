@@ -69,7 +69,7 @@ public sealed class MirroredChannelTests
         Assert.Equal([epoch], restored.End.Epochs);
         Assert.Equal([new LsnRange(2, 3)], restored.Voids);
         Assert.Equal(isConfigured, restored.Configuration is not null);
-        Assert.All(Enumerable.Range(0, bytes.Length), n => Assert.Null(ChannelMachine.TryRestore("a", "a-0", bytes.AsMemory(0, n), out _)));
+        Every.Item(Enumerable.Range(0, bytes.Length), n => Assert.Null(ChannelMachine.TryRestore("a", "a-0", bytes.AsMemory(0, n), out _)));
     }
 
     [Theory]

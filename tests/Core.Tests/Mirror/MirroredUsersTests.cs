@@ -77,7 +77,7 @@ public sealed class MirroredUsersTests
         Commands(Catalogue.Of(Put("own")), null, Primary.With(new CreateTopic("orders"), Put("ann"))).Select(c => c.GetType().Name));
 
     [Fact]
-    public void Every_user_command_is_the_primarys_whichever_topics_are_mirrored() => Assert.All<MetadataCommand>(
+    public void Every_user_command_is_the_primarys_whichever_topics_are_mirrored() => Every.Item<MetadataCommand>(
         [Put("ann"), new DeleteUser("ann"), new CreateAcls([Reads("ann", "local")]), new DeleteAcls([Reads("ann", "local")])],
         command => Assert.True(MirrorAccess.ChangesMirrored(command, Primary, Primary.Mirror!.Topics)));
 

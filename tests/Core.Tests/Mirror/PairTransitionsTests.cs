@@ -45,7 +45,7 @@ public sealed class PairTransitionsTests
         var accepted = Events.Where(e => e.Value is not Configured && Accepts(row, e.Value)).Select(e => e.Key);
 
         Assert.Equal((role, legal), (row.Role!.GetType().Name, string.Join(", ", accepted)));
-        Assert.All(Events.Values.OfType<Configured>(), configured => Assert.True(Accepts(row, configured)));
+        Every.Item(Events.Values.OfType<Configured>(), configured => Assert.True(Accepts(row, configured)));
     }
 
     [Theory]

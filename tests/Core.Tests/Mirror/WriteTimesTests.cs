@@ -35,7 +35,7 @@ public sealed class WriteTimesTests
             _times.Add(lsn, lsn, Ms(1_000 + (lsn * everyMs)));
         }
 
-        Assert.All(Enumerable.Range(1, Writes), lsn =>
+        Every.Item(Enumerable.Range(1, Writes), lsn =>
         {
             var (writtenAt, age) = (Ms(1_000 + (lsn * everyMs)), Ms((Writes - lsn) * everyMs));
             Assert.InRange(_times.Of(lsn)!.Value, writtenAt - (age / 2) - Ms(10), writtenAt);

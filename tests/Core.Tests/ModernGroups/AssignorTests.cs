@@ -13,7 +13,7 @@ public sealed class AssignorTests
         var after = UniformAssignor.Assign([new(topics, before[0]), new(topics, before[1]), new(topics, [])]);
 
         Assert.Equal([8, 8, 8], after.Select(a => a.Count));
-        Assert.All([0, 1], member => Assert.Empty(after[member].Except(before[member])));
+        Every.Item([0, 1], member => Assert.Empty(after[member].Except(before[member])));
         Assert.Equal([4, 4], after[2].CountBy(p => p.TopicId).Select(t => t.Value));
     }
 
@@ -42,9 +42,9 @@ public sealed class AssignorTests
             var result = UniformAssignor.Assign(members);
 
             Assert.Equal(partitions, result.SelectMany(r => r).OrderBy(p => (p.TopicId, p.Index)));
-            Assert.All(members.Zip(result), m => Assert.All(m.Second, p => Assert.True(m.First.Topics.Contains(p))));
+            Every.Item(members.Zip(result), m => Assert.DoesNotContain(m.Second, p => !m.First.Topics.Contains(p)));
             Assert.Equal(LeastSquares(new int[members.Count], 0), result.Sum(r => r.Count * r.Count));
-            Assert.All(
+            Every.Item(
                 UniformAssignor.Assign([.. members.Zip(result, (m, r) => m with { Previous = r })]).Zip(result),
                 again => Assert.Empty(again.First.Except(again.Second)));
 

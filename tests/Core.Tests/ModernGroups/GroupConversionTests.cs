@@ -189,7 +189,7 @@ public sealed class GroupConversionTests
         var bytes = Bytes(hex);
 
         Assert.Equal(bytes, ConsumerProtocol.WriteSubscription(ConsumerProtocol.ReadSubscription(bytes)!));
-        Assert.All(Enumerable.Range(0, bytes.Length), length => Assert.Null(ConsumerProtocol.ReadSubscription(bytes.AsMemory(0, length))));
+        Every.Item(Enumerable.Range(0, bytes.Length), length => Assert.Null(ConsumerProtocol.ReadSubscription(bytes.AsMemory(0, length))));
     }
 
     private static byte[] Bytes(string hex) => Convert.FromHexString(hex.Replace(" ", "", StringComparison.Ordinal));

@@ -147,7 +147,7 @@ public sealed class ReconcilerTests
         var moves = Enumerable.Range(1, 100).Sum(k => Math.Min(k - 1, 1_000 / k));
         Assert.InRange(_written.Records, 100, (2 * moves) + (2 * 100));
         Assert.InRange(_written.Bytes, 1, 3_000_000);
-        Assert.All(_told.Values, told => Assert.Equal(10, told.Owned.Count));
+        Every.Item(_told.Values, told => Assert.Equal(10, told.Owned.Count));
     }
 
     [Fact]
@@ -181,7 +181,7 @@ public sealed class ReconcilerTests
         var commands = _a.SyncOf(MetadataState.Empty);
         var b = MetadataSnapshot.TryDecode(MetadataSnapshot.Encode(Catalogue.Of(commands)), out _)!;
 
-        Assert.All(commands, c => Assert.InRange(MetadataCodec.Encode(c).Length, 1, 1024 * 1024));
+        Every.Item(commands, c => Assert.InRange(MetadataCodec.Encode(c).Length, 1, 1024 * 1024));
         Assert.Equal(new(Group.Epoch, Group.Assignor), ModernGroupChange.Between(b.Groups["g"].Modern, Group));
     }
 
@@ -209,7 +209,7 @@ public sealed class ReconcilerTests
         Settle("a", "b");
         var target = Group.TargetOf("b");
 
-        Assert.All(["c", "d", "e", "f"], id => Assert.True(Send(Join(id)).IsWaiting));
+        Every.Item(["c", "d", "e", "f"], id => Assert.True(Send(Join(id)).IsWaiting));
         Send(new("f", MemberHeartbeat.Leave));
         var unsubscribed = Send(new("a", _told["a"].Epoch) { Names = [] });
 

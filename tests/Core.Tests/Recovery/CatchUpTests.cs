@@ -119,7 +119,7 @@ public sealed class CatchUpTests
 
         Assert.Null(_sender.Do(s => s.BeginConnect(id)));
         Assert.Equal("wrong phase", _sender.Do(s => s.BeginConnect(id)));
-        Assert.All(OwnershipTests.EveryCall(id).TakeLast(6), call => Assert.Equal("not a rebuild session", _sender.Do(call)));
+        Every.Item(OwnershipTests.EveryCall(id).TakeLast(6), call => Assert.Equal("not a rebuild session", _sender.Do(call)));
     }
 
     [Fact]

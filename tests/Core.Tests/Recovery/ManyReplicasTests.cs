@@ -41,7 +41,7 @@ public sealed class ManyReplicasTests
 
         var topology = Topologies.Of(State, default, Beats(said));
 
-        Assert.All(topology.Channels, c => Assert.Equal(7, c.Replicas.Single().FlushedLsn));
+        Every.Item(topology.Channels, c => Assert.Equal(7, c.Replicas.Single().FlushedLsn));
         Assert.Equal(1, said.Enumerations);
     }
 

@@ -54,10 +54,10 @@ public sealed class OwnershipTests
         sender.Become(s => s.UpdateEpoch(2));
 
         Assert.Equal((ReplicaProgress.Disconnected, "epoch_advanced_to_2"), (sender.Now.State, sender.Session.EndedBecause));
-        Assert.All(EveryCall(old), call => Assert.Equal($"session {old} not active", sender.Do(call)));
+        Every.Item(EveryCall(old), call => Assert.Equal($"session {old} not active", sender.Do(call)));
 
         sender.Attach();
-        Assert.All(EveryCall(old), call => Assert.Equal("session ID mismatch", sender.Do(call)));
+        Every.Item(EveryCall(old), call => Assert.Equal("session ID mismatch", sender.Do(call)));
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class OwnershipTests
         Assert.Equal(2, _registry.InvalidateEpoch(Channel, 2));
 
         Assert.Equal(["epoch_bump_to_2", "epoch_bump_to_2"], _log.Read(4).Select(e => e.Event.Detail));
-        Assert.All(_registry.State.Channels.Single().Senders, s => Assert.False(s.HasActiveSession));
+        Every.Item(_registry.State.Channels.Single().Senders, s => Assert.False(s.HasActiveSession));
         Assert.Equal(0, _registry.InvalidateEpoch(Channel, 2));
     }
 
@@ -202,11 +202,11 @@ public sealed class OwnershipTests
         sender.Become(s => s.Stop());
 
         Assert.Equal("sender_stopped", sender.Session.EndedBecause);
-        Assert.All(EveryCall(id), call => Assert.Equal("sender stopped", sender.Do(call)));
+        Every.Item(EveryCall(id), call => Assert.Equal("sender stopped", sender.Do(call)));
         Assert.Equal("sender stopped", sender.Do(s => s.Attach(9, 1, SessionKind.Catchup)));
         Assert.Equal("sender stopped", sender.Do(s => s.Supersede(9, SessionKind.Catchup)));
         var stopped = sender.Now;
-        Assert.All([stopped.UpdateEpoch(9), stopped.UpdateEndpoint(Endpoint("n9")), stopped.Stop(), stopped.ReleaseRetention()], s => Assert.Same(stopped, s));
+        Every.Item([stopped.UpdateEpoch(9), stopped.UpdateEndpoint(Endpoint("n9")), stopped.Stop(), stopped.ReleaseRetention()], s => Assert.Same(stopped, s));
         Assert.False((stopped with { State = ReplicaProgress.InSync }).IsInSync);
     }
 
@@ -225,7 +225,7 @@ public sealed class OwnershipTests
     {
         var sender = new LiveSender();
 
-        Assert.All(EveryCall(1), call => Assert.Equal("no active session", sender.Do(call)));
+        Every.Item(EveryCall(1), call => Assert.Equal("no active session", sender.Do(call)));
     }
 
     [Fact]

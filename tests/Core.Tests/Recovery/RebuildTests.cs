@@ -140,7 +140,7 @@ public sealed class RebuildTests
         _sender.Step(s => s.RecordHandshake(early, Replica(10), Log(49, 100, 100), 10));
         Assert.Equal(ReplicaProgress.NeedsRebuild, _sender.Now.State);
 
-        Assert.All(Enum.GetValues<SessionKind>().Except([SessionKind.Rebuild]), kind =>
+        Every.Item(Enum.GetValues<SessionKind>().Except([SessionKind.Rebuild]), kind =>
         {
             Assert.Equal("needs rebuild", _sender.Do(s => s.Attach(9, 1, kind)));
             Assert.Equal("needs rebuild", _sender.Do(s => s.Supersede(9, kind)));

@@ -35,7 +35,7 @@ public sealed class ReconciliationTests
         Assert.Equal("epoch mismatch", _registry.Change(Key("n2"), s => s.Attach(9, 1, SessionKind.Catchup))!.Refused);
         Assert.Equal(["n1"], _registry.Apply(Intent(2, ["n1", "n2"], ("n1", SessionKind.Catchup))).SessionsFailed);
         Assert.Equal(["n1"], _registry.Apply(Intent(3, ["n1", "n2"], ("n1", SessionKind.Catchup))).SessionsCreated);
-        Assert.All(_registry.State.Channels.Single().Senders, s => Assert.Equal(3, s.Epoch));
+        Every.Item(_registry.State.Channels.Single().Senders, s => Assert.Equal(3, s.Epoch));
     }
 
     [Fact]
@@ -150,7 +150,9 @@ public sealed class ReconciliationTests
             do
             {
                 var state = registry.State;
-                Assert.All(state.Channels, c => Assert.All(c.Senders, s => Assert.True(s.Epoch <= c.Epoch && s.Session is null or { IsActive: false } or { Phase: SessionPhase.Init })));
+                Assert.DoesNotContain(state.Channels, c => c.Senders.Any(s => s.Epoch > c.Epoch));
+                Assert.DoesNotContain(
+                    state.Channels.SelectMany(c => c.Senders), s => s.Session is { IsActive: true, Phase: not SessionPhase.Init });
                 Assert.True(state.LastSessionId >= last);
                 last = state.LastSessionId;
                 var read = log.Read();
@@ -197,7 +199,7 @@ public sealed class ReconciliationTests
         var released = RetentionBound.Release([new(Sender(id: "fast"), 900, 100), new(slow.Now, 11, 101), new(slower, 5, 300)], maxRetainedBytes: 100);
 
         Assert.Equal(["slower", "slow"], released.Select(r => r.Sender.Replica.ReplicaId));
-        Assert.All(released, r => Assert.Equal((ReplicaProgress.NeedsRebuild, false), (r.Sender.State, r.Sender.HasActiveSession)));
+        Every.Item(released, r => Assert.Equal((ReplicaProgress.NeedsRebuild, false), (r.Sender.State, r.Sender.HasActiveSession)));
         Assert.Equal("retention_released", released[1].Sender.Session!.EndedBecause);
         Assert.Equal(new RecoveryEvent(Channel, "slow", 0, "escalated", "needs_rebuild: retention_released, 101 bytes from LSN 11 are above 100"), released[1].Event);
     }

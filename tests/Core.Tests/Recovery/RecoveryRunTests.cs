@@ -112,7 +112,7 @@ public sealed class RecoveryRunTests
                 "pins_released",
             ],
             Written);
-        Assert.All(_log, e => Assert.Equal((Channel, "n1", 1), (e.Channel, e.Replica, e.SessionId)));
+        Every.Item(_log, e => Assert.Equal((Channel, "n1", 1), (e.Channel, e.Replica, e.SessionId)));
     }
 
     [Theory]
@@ -315,7 +315,7 @@ public sealed class RecoveryRunTests
     {
         var run = Runs.Of(SessionKind.Catchup);
 
-        Assert.All(
+        Every.Item(
             new Func<RecoveryRun, RunStep>[]
             {
                 r => r.Handshaken(Replica(1), Log(1), Mark(1), 1), r => r.CommonFound(1, 1), r => r.Pinned(1), r => r.Truncated(1, 1), r => r.Progressed(1, 1, 1), r => r.Verified(null, null, 1), r => r.Unpinned(),

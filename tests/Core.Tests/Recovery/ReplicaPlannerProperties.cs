@@ -214,10 +214,17 @@ public sealed class ReplicaPlannerProperties
         {
             var channel = c.Plan().State.Channels[intent.Channel];
             Assert.Equal(channel.Term, intent.Epoch);
-            Assert.All(intent.Replicas, r => Assert.True(
-                c.State.Nodes[r.ReplicaId].RemovedAt is null && r.Endpoint == ReplicaEndpoint.Of(c.State.Nodes[r.ReplicaId])));
-            Assert.All(intent.RecoveryTargets.Keys, t => Assert.True(
-                c.State.Nodes[t].IsCandidate && Now - c.Beats[t].At < Timeout && channel.Replicas.Any(r => r.NodeId == t)));
+            foreach (var r in intent.Replicas)
+            {
+                Assert.Null(c.State.Nodes[r.ReplicaId].RemovedAt);
+                Assert.Equal(ReplicaEndpoint.Of(c.State.Nodes[r.ReplicaId]), r.Endpoint);
+            }
+
+            foreach (var t in intent.RecoveryTargets.Keys)
+            {
+                Assert.True(c.State.Nodes[t].IsCandidate && Now - c.Beats[t].At < Timeout && channel.Replicas.Any(r => r.NodeId == t));
+            }
+
             Assert.Empty((c.Known.GetValueOrDefault(intent.Channel) ?? ChannelReplicas.Unknown(intent.Channel))
                 .Apply(intent, 1_000).Result.SessionsFailed);
         }

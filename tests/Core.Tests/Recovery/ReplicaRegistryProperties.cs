@@ -45,9 +45,14 @@ public sealed class ReplicaRegistryProperties
         var now = registry.State;
         var made = Sessions(now).Where(s => Sessions(before).All(b => b.Id != s.Id)).ToList();
         Assert.True(now.LastSessionId >= before.LastSessionId);
-        Assert.All(made, s => Assert.InRange(s.Id, before.LastSessionId + 1, now.LastSessionId));
+        foreach (var s in made)
+        {
+            Assert.InRange(s.Id, before.LastSessionId + 1, now.LastSessionId);
+        }
+
         Assert.Equal(Sessions(now).Count, Sessions(now).Select(s => s.Id).Distinct().Count());
-        Assert.All(now.Channels, c => Assert.All(c.Senders, s => Assert.True(s.Epoch == c.Epoch && (!s.HasActiveSession || s.Session!.Epoch == c.Epoch))));
+        Assert.DoesNotContain(now.Channels, c => c.Senders.Any(s => s.Epoch != c.Epoch));
+        Assert.DoesNotContain(now.Channels, c => c.Senders.Any(s => s.HasActiveSession && s.Session!.Epoch != c.Epoch));
     });
 
     [Fact]

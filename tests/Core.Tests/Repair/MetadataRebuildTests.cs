@@ -29,7 +29,11 @@ public sealed class MetadataRebuildTests
             // A topic whose assignment and deletion are both lost may look like one that waits for its channels. It then returns.
             var placed = state.Topics.Values.Where(t => !t.Partitions.IsEmpty || log.State.Topics.Values.Any(o => o.TopicId == t.TopicId));
             Assert.Equal($"{seed} {Describe(log.State.Topics.Values)}", $"{seed} {Describe(placed)}");
-            Assert.All(log.State.Topics.Values, t => Assert.True(state.Topics[t.Name].PartitionCount >= t.PartitionCount));
+            foreach (var t in log.State.Topics.Values)
+            {
+                Assert.True(state.Topics[t.Name].PartitionCount >= t.PartitionCount);
+            }
+
             Assert.True(state.LastLsn > log.State.LastLsn);
             Assert.Equal(state, MetadataSnapshot.TryDecode(MetadataSnapshot.Encode(state), out _));
             var owned = state.Topics.Values.Select(t => t.Logs).Concat(state.Restorable.All.Select(t => t.Logs)).ToList();

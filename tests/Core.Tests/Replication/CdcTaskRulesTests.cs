@@ -55,7 +55,7 @@ public sealed class CdcTaskRulesTests
 
     [Fact]
     public void Tasks_that_a_callback_left_behind_belong_to_the_version_that_it_reaches_in_the_end() =>
-        Assert.All(CdcTaskRules.Apply(Present(), Change(Alone, ToTwo, version: 5)), t => Assert.Equal((5, 7), (t.Version, t.BroadcastId)));
+        Every.Item(CdcTaskRules.Apply(Present(), Change(Alone, ToTwo, version: 5)), t => Assert.Equal((5, 7), (t.Version, t.BroadcastId)));
 
     [Fact]
     public void A_cluster_that_is_no_source_has_no_tasks()
@@ -83,19 +83,19 @@ public sealed class CdcTaskRulesTests
         var tasks = CdcTaskRules.Apply(Present(state), Change(Alone, ToTwo, broadcastId: 8));
 
         Assert.Equal(2, tasks.Count);
-        Assert.All(tasks, t => Assert.Equal((CdcTaskState.Running, 8), (t.State, t.BroadcastId)));
+        Every.Item(tasks, t => Assert.Equal((CdcTaskState.Running, 8), (t.State, t.BroadcastId)));
     }
 
     [Fact]
     public void A_running_task_whose_direction_was_dropped_and_comes_back_is_replaced_since_the_old_one_would_yet_end_it() =>
-        Assert.All(CdcTaskRules.Apply(Present(), Change(Alone, ToTwo, broadcastId: 8)), t => Assert.Equal(8, t.BroadcastId));
+        Every.Item(CdcTaskRules.Apply(Present(), Change(Alone, ToTwo, broadcastId: 8)), t => Assert.Equal(8, t.BroadcastId));
 
     [Fact]
     public void A_dropped_target_has_yet_to_be_told_but_a_promoted_one_is_done_with()
     {
         Assert.Empty(CdcTaskRules.Apply(Present(), Change(ToTwo, Alone, broadcastId: 8)));
         Assert.Empty(CdcTaskRules.Apply(Present(), Change(ToTwo, FromTwo, broadcastId: 8)));
-        Assert.All(CdcTaskRules.Apply(Present(CdcTaskState.Superseded), Change(ToTwo, FromTwo, broadcastId: 8)), t => Assert.Equal((CdcTaskState.Ended, 7), (t.State, t.BroadcastId)));
+        Every.Item(CdcTaskRules.Apply(Present(CdcTaskState.Superseded), Change(ToTwo, FromTwo, broadcastId: 8)), t => Assert.Equal((CdcTaskState.Ended, 7), (t.State, t.BroadcastId)));
     }
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class CdcTaskRulesTests
         CdcReport Of(ReplicateDeparture departure) => new(7, Departure: departure);
 
         Assert.Null(CdcTaskRules.Check(task, "c1", Of(Departure)));
-        Assert.All(
+        Every.Item(
             new[]
             {
                 Departure with { By = "c3" },

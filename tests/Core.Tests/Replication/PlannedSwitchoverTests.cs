@@ -19,7 +19,7 @@ public sealed class PlannedSwitchoverTests
 
     [Fact]
     public void Where_all_is_as_it_must_be_everything_passes() =>
-        Assert.All(PlannedSwitchover.Check(State, Configuration, null, Shipping, "c"), p => Assert.True(p.Passed, p.Detail));
+        Every.Item(PlannedSwitchover.Check(State, Configuration, null, Shipping, "c"), p => Assert.True(p.Passed, p.Detail));
 
     [Fact]
     public void What_is_not_as_it_must_be_is_named()

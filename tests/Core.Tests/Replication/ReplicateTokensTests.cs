@@ -11,7 +11,7 @@ public sealed class ReplicateTokensTests
     {
         var shown = ReplicateTokens.Hidden(Current)!;
 
-        Assert.All(shown.Clusters!, c => Assert.Null(c!.Token));
+        Every.Item(shown.Clusters!, c => Assert.Null(c!.Token));
         Assert.Equal(2, shown.Clusters!.Count);
     }
 

@@ -18,7 +18,7 @@ public sealed class RestoreRightsTests
         var denies = RightsOf(acls).Denies;
 
         Assert.Equal(denied, string.Join(' ', denies.Select(acl => acl.User)));
-        Assert.All(denies, acl => Assert.Equal("deny:Read:Topic:Literal:old", AclText.Of(acl)));
+        Assert.DoesNotContain(denies, acl => AclText.Of(acl) != "deny:Read:Topic:Literal:old");
     }
 
     [Theory]

@@ -24,7 +24,7 @@ public sealed class TypedTimeTests
     [InlineData("01-04 08:01:21", "1/4/2027 9:01:21\u202FAM +01:00")]
     [InlineData("01-04 08:01:21.123", "08:01:21.1234|2027-01-04T08:01:21.123Z+17|2027-01-04 08:01:21,123|2027-01-04T08:01:21.123456789Z")]
     [InlineData("09-04 08:01:21", "4 Sept 2027 08:01:21")]
-    public void Every_spelling_of_a_moment_means_that_moment(string utc, string spellings) => Assert.All(
+    public void Every_spelling_of_a_moment_means_that_moment(string utc, string spellings) => Every.Item(
         spellings.Split('|'),
         text => Assert.Equal($"2027-{utc}", Parse(text).At.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.FFF", CultureInfo.InvariantCulture)));
 
@@ -35,7 +35,7 @@ public sealed class TypedTimeTests
     [InlineData("2027-01-13T20:00", "1/13/2027, 8:00 PM|13/1/2027 8pm|13.1.2027 21:00 local|Wednesday, 13/01/2027 20:00")]
     [InlineData("2026-12-24", "12/24/2026|12-24-2026|24.12.2026")]
     [InlineData("2027-01-01", "1/1/2027|01.01.2027, 00:00")]
-    public void A_date_with_only_one_possible_order_is_read_in_that_order(string iso, string spellings) => Assert.All(
+    public void A_date_with_only_one_possible_order_is_read_in_that_order(string iso, string spellings) => Every.Item(
         spellings.Split('|'), text => Assert.Equal((Parse(iso).At, false), (Parse(text).At, Parse(text).IsRelative)));
 
     [Fact]
@@ -43,8 +43,8 @@ public sealed class TypedTimeTests
     {
         var at = new DateTimeOffset(2027, 1, 3, 15, 1, 21, TimeSpan.FromHours(-5));
 
-        Assert.All(["", "o", "u", "R"], format => Assert.Equal(at, Parse(at.ToString(format, CultureInfo.InvariantCulture)).At));
-        Assert.All(["", "s", "F"], format => Assert.Equal(at, Parse(at.UtcDateTime.ToString(format, CultureInfo.InvariantCulture)).At));
+        Every.Item(["", "o", "u", "R"], format => Assert.Equal(at, Parse(at.ToString(format, CultureInfo.InvariantCulture)).At));
+        Every.Item(["", "s", "F"], format => Assert.Equal(at, Parse(at.UtcDateTime.ToString(format, CultureInfo.InvariantCulture)).At));
     }
 
     [Theory]
@@ -54,7 +54,7 @@ public sealed class TypedTimeTests
     [InlineData("13/13/2026|31.02.2026|0/13/2026|24/12/20266", "give a time")]
     [InlineData("5M|5M ago", "minutes or months")]
     [InlineData("99999d", "too long")]
-    public void A_doubtful_text_is_refused_with_what_to_type(string texts, string advice) => Assert.All(texts.Split('|'), text =>
+    public void A_doubtful_text_is_refused_with_what_to_type(string texts, string advice) => Every.Item(texts.Split('|'), text =>
     {
         Assert.False(TypedTime.TryParse(text, Context, out _, out var fix));
         Assert.Contains(advice, fix, StringComparison.Ordinal);

@@ -118,7 +118,7 @@ public sealed class CompactionPlanTests
         }
 
         Assert.Equal(TombstoneMark.MaxCount, marks.Count);
-        Assert.All(
+        Every.Item(
             Enumerable.Range(1, 500), lsn => Assert.InRange((marks.Last(m => m.FirstLsn <= lsn).CompactedAtMs / 1_000) - lsn, 0, 125));
     }
 

@@ -51,7 +51,7 @@ public sealed class TimeIndexTests
         Assert.Equal((long)Records * recordBytes, index.Bytes);
         Assert.InRange(index.Ranges.Count, 64, 160 + (index.Bytes >> 22));
         Assert.Equal(index.Ranges.Select(r => r.LastLsn + 1).Prepend(1), index.Ranges.Select(r => r.FirstLsn).Append(Records + 1));
-        Assert.All(index.Ranges, r =>
+        Every.Item(index.Ranges, r =>
         {
             Assert.Equal(timestamps.Take((int)r.FirstLsn..((int)r.LastLsn + 1)).Max(), r.MaxTimestamp);
             Assert.InRange(r.Bytes, 1, Math.Min(index.Bytes / 64, 8 << 20));

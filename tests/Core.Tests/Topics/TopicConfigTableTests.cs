@@ -71,8 +71,8 @@ public sealed class TopicConfigTableTests
         };
 
         Assert.Equal((row.Type, row.Default), (config.Type, config.Default(TopicDefaults.Standard)));
-        Assert.All(row.Valid.Split('|').Append(row.Default).SelectMany(v => new[] { v, $" {v}\t" }), v => Assert.Null(Check(name, v)));
-        Assert.All(row.Invalid.Split('|').Concat(outsideItsType), v => Assert.Contains(name, Check(name, v), StringComparison.Ordinal));
+        Every.Item(row.Valid.Split('|').Append(row.Default).SelectMany(v => new[] { v, $" {v}\t" }), v => Assert.Null(Check(name, v)));
+        Every.Item(row.Invalid.Split('|').Concat(outsideItsType), v => Assert.Contains(name, Check(name, v), StringComparison.Ordinal));
         Assert.NotNull(Check(name.ToUpperInvariant(), row.Default));
     }
 

@@ -16,7 +16,7 @@ public sealed class PartitionTransactionTests
     [Fact]
     public void A_partition_has_a_bounded_number_of_open_transactions()
     {
-        Assert.All(Enumerable.Range(1, ChannelMachine.MaxOpenKafkaTransactions), id => Assert.Null(Produce(id, id)));
+        Every.Item(Enumerable.Range(1, ChannelMachine.MaxOpenKafkaTransactions), id => Assert.Null(Produce(id, id)));
 
         var rejection = Produce(5_000, 5_000)!;
         Assert.Equal((ApiErrorCode.Conflict, ChannelMachine.OpenTransactionsLimit), (rejection.Code, rejection.Limit));
@@ -83,7 +83,7 @@ public sealed class PartitionTransactionTests
     public void A_full_table_forgets_the_oldest_producer_without_an_open_transaction()
     {
         Produce(7, 1);
-        Assert.All(Enumerable.Range(2, ChannelLimits.Default.RecentProducers), id => Assert.Null(Produce(0, id)));
+        Every.Item(Enumerable.Range(2, ChannelLimits.Default.RecentProducers), id => Assert.Null(Produce(0, id)));
 
         Assert.Equal([1, 3], Producers().Take(2));
     }

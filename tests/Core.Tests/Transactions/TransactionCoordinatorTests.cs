@@ -162,7 +162,7 @@ public sealed class TransactionCoordinatorTests
             new SetTransactionReport(new(Big, true) { Torn = [.. Enumerable.Repeat(torn, TransactionReport.MaxListed)] }),
         ];
 
-        Assert.All(commands.Select(c => MetadataCodec.Encode(c).Length), length => Assert.InRange(length, 1, 1 << 20));
+        Every.Item(commands.Select(c => MetadataCodec.Encode(c).Length), length => Assert.InRange(length, 1, 1 << 20));
     }
 
     [Fact]

@@ -26,7 +26,7 @@ public sealed class TransactionRecoveryTests
         {
             var recovered = Recovered(Promoted(half), Open(txnId, who)).State;
             var isCommitted = recovered.Transactions.ById.ContainsKey(txnId);
-            Assert.All(Enumerable.Range(0, 60), p => Assert.Equal(isCommitted ? 5 : 0, OffsetOf(recovered, p)));
+            Every.Item(Enumerable.Range(0, 60), p => Assert.Equal(isCommitted ? 5 : 0, OffsetOf(recovered, p)));
             return isCommitted;
         });
 
@@ -43,7 +43,7 @@ public sealed class TransactionRecoveryTests
         var (decided, open) = (_a.Commit(x, 1, Out0), _a.Begin(y, 2, [Out1]));
         var (promoted, partitions) = (Promoted(_a.Secondary()), new[] { Open(decided, x), Open(open, y) });
 
-        Assert.All(Prefixes(promoted, Recovery(promoted, partitions)).SkipLast(1), interrupted =>
+        Every.Item(Prefixes(promoted, Recovery(promoted, partitions)).SkipLast(1), interrupted =>
         {
             var state = Recovered(interrupted, partitions).State;
             var (table, report) = (state.Transactions, state.Transactions.Recovery);

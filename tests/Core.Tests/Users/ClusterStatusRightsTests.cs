@@ -10,7 +10,7 @@ public sealed class ClusterStatusRightsTests
     public void Each_right_is_needed()
     {
         Assert.True(Sees(All));
-        Assert.All(All, missing => Assert.False(Sees(All.Where(acl => acl != missing))));
+        Every.Item(All, missing => Assert.False(Sees(All.Where(acl => acl != missing))));
     }
 
     [Theory]

@@ -25,7 +25,7 @@ public sealed class DenialTests
             RequiredRight.Reserved("call this route"),
         ];
 
-        Assert.All(rights, right => Assert.DoesNotContain("--acl", right.DeniedTo("ann").Detail, StringComparison.Ordinal));
+        Every.Item(rights, right => Assert.DoesNotContain("--acl", right.DeniedTo("ann").Detail, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class DenialTests
         Assert.Equal(ApiErrorCode.Forbidden, denial.Code);
         var named = denial.Detail.Split('`')[1].Split(" --acl ")[1..].Select(text => AclText.Parse("ann", text)!.Name.Length).ToList();
         Assert.InRange(named.Count, 2, 4);
-        Assert.All(named, length => Assert.Equal(201, length));
+        Every.Item(named, length => Assert.Equal(201, length));
     }
 
     [Theory]

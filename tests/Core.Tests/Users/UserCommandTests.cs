@@ -68,7 +68,7 @@ public sealed class UserCommandTests
 
         var printed = $"{new PutUser("ann", [Sha512], IfStoredKey: keys.StoredKey)} {Sha512} {Ann} {MetadataViews.Users(Ann)}";
 
-        Assert.All([keys.StoredKey, keys.ServerKey], key => Assert.DoesNotContain(key, printed, StringComparison.Ordinal));
+        Every.Item([keys.StoredKey, keys.ServerKey], key => Assert.DoesNotContain(key, printed, StringComparison.Ordinal));
     }
 
     [Fact]

@@ -66,7 +66,7 @@ public sealed class WitnessConfigurationTests
             Witnessed with { Topics = null, MaxLagMs = null },
         ];
 
-        Assert.All(refused, c => Assert.Contains("exactly two clusters", Refusal(c, Witnessed), StringComparison.Ordinal));
+        Every.Item(refused, c => Assert.Contains("exactly two clusters", Refusal(c, Witnessed), StringComparison.Ordinal));
     }
 
     [Fact]

@@ -188,7 +188,7 @@ public sealed class WitnessRulesTests
 
         var listing = Primary(Protected).ToRole();
 
-        Assert.All(releasing, wanted => Assert.True(WitnessChange.MustRelease(listing, wanted)));
+        Every.Item(releasing, wanted => Assert.True(WitnessChange.MustRelease(listing, wanted)));
         Assert.False(WitnessChange.MustRelease(listing, Witnessed with { Witness = new(Address) { DelayMs = 60_000 } }));
         Assert.False(WitnessChange.MustRelease(listing, PlannedSwitchover.Turned(Witnessed, "c2")));
         Assert.False(WitnessChange.MustRelease(After(null, Unwitnessed).ToRole(), Witnessed));

@@ -137,7 +137,7 @@ public sealed class AzuriteKillTests : IAsyncLifetime
         var rows = RowKeys();
         Assert.Equal(0, rows.Count % RowsPerTransaction);
         int[] stored = [(await ReadAsync("0")).Length, (await ReadAsync("1")).Length, Transactions('2'), Transactions('3')];
-        Assert.All(stored.Zip(acknowledged), writer => Assert.InRange(writer.First, writer.Second, writer.Second + 1));
+        Every.Item(stored.Zip(acknowledged), writer => Assert.InRange(writer.First, writer.Second, writer.Second + 1));
 
         int Transactions(char writer) => rows.Count(key => key[0] == writer) / RowsPerTransaction;
 

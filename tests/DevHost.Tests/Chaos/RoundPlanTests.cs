@@ -26,7 +26,7 @@ public sealed class RoundPlanTests
         Assert.Equal([0, 1, 2], plans.Select(p => p.NodeDuringPromotion).OfType<int>().Distinct().Order());
         Assert.Equal([1, 2], plans.Select(p => p.Generations).Distinct().Order());
         Assert.Contains(plans, p => p is { ControlPlaneDiesAt: null, NodeDuringPromotion: null });
-        Assert.All(plans, p => Assert.NotEmpty(p.Describe()));
+        Every.Item(plans, p => Assert.NotEmpty(p.Describe()));
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class RoundPlanTests
     {
         var plans = Enumerable.Range(1, 500).Select(n => RoundPlan.Draw(1, n)).ToList();
 
-        Assert.All<Func<RoundPlan, Silence?>>(
+        Every.Item<Func<RoundPlan, Silence?>>(
             [p => p.SilenceOfPrimary, p => p.SilenceOfSecondary, p => p.SilenceAtPromotion],
             place => Assert.Equal(Enum.GetValues<SilenceKind>(), plans.Select(place).OfType<Silence>().Select(Kind).Distinct().Order()));
         Assert.DoesNotContain(

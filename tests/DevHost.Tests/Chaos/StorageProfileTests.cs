@@ -101,7 +101,7 @@ public sealed class StorageProfileTests(AzuriteFixture azurite) : IClassFixture<
         _proxy.Profile = new("bytes") { PerTableMiB = TimeSpan.FromMilliseconds(6_400) };
         Assert.Equal(4, await table.QueryAsync<TableEntity>().CountAsync());
 
-        Assert.All(_calls.TakeLast(3), call => Assert.InRange((call.Ended - call.Began).TotalMilliseconds, 400, double.MaxValue));
+        Every.Item(_calls.TakeLast(3), call => Assert.InRange((call.Ended - call.Began).TotalMilliseconds, 400, double.MaxValue));
     }
 
     [Fact]

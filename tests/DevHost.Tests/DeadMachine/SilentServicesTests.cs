@@ -83,7 +83,7 @@ public sealed class SilentServicesTests(ITestOutputHelper output) : OneCluster("
         output.WriteLine($"Silent: {services}. Writes resumed after {outage.ElapsedMilliseconds} ms");
 
         // A listener fetches its own OCSP response in the background.
-        Assert.All(_cloud.CaRequests, path => Assert.StartsWith("/ocsp", path, StringComparison.Ordinal));
+        Assert.DoesNotContain(_cloud.CaRequests, path => !path.StartsWith("/ocsp", StringComparison.Ordinal));
         return leader;
     }
 

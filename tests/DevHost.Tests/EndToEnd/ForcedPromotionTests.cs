@@ -27,7 +27,11 @@ public sealed class ForcedPromotionTests(SharedPromotableCluster shared)
         var applied = answers.Where(a => a.Value.Outcome == UpdateOutcome.Applied).ToList();
         Assert.NotEmpty(applied);
         Assert.Single(applied.Select(a => a.Text).Distinct(StringComparer.Ordinal));
-        Assert.All(answers.Except(applied), a => Assert.Equal(UpdateOutcome.Unchanged, a.Value.Outcome));
+        foreach (var a in answers.Except(applied))
+        {
+            Assert.Equal(UpdateOutcome.Unchanged, a.Value.Outcome);
+        }
+
         Assert.Single(answers.Select(a => a.Value.OperationId).Distinct(StringComparer.Ordinal));
         var promotion = applied[0].Value.Promotion!;
         Assert.Equal((2, 1, 1), (promotion.Channels, promotion.TransactionsRolledBack, promotion.BroadcastsSupplemented));

@@ -26,7 +26,7 @@ internal static class KilledLeaders
         var counts = await rounds.MustBeZeroAsync(CancellationToken.None);
         output.WriteLine($"{rounds.Kills} kills, {rounds.Elections} elections, {load.Recorder.Messages.Count} messages; {string.Join("; ", counts.Select(c => $"{c.What}: {c.Count}"))}");
         Assert.True(rounds.Elections >= kills);
-        Assert.All(counts, c => Assert.True(c.Count == 0, $"{c.What}: {c.Count}"));
+        Every.Item(counts, c => Assert.True(c.Count == 0, $"{c.What}: {c.Count}"));
         Assert.True(findings.Count == 0, $"{findings.Count} findings:\n{string.Join('\n', findings.Take(20))}");
     }
 }

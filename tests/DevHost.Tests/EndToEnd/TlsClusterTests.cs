@@ -32,7 +32,7 @@ public sealed class TlsClusterTests : IDisposable
     {
         await using var clusters = await TwoClusters.StartAsync(_folder, Options, default);
         var (a, b) = (clusters.A, clusters.B);
-        Assert.All([a.ControlPlane, a.Gateway, a.NodeAddress(0), b.NodeAddress(0)], address => Assert.Equal("https", address.Scheme));
+        Every.Item([a.ControlPlane, a.Gateway, a.NodeAddress(0), b.NodeAddress(0)], address => Assert.Equal("https", address.Scheme));
         Assert.Equal("http", a.NodeAddress(1).Scheme);
         await a.RunAsync(new CreateTopic("t", 1, 2));
         string[] channels = [.. a.Channels, "t-0"];

@@ -93,7 +93,7 @@ public sealed class ApplicationRestoreTests(KafkaCluster fixture, ITestOutputHel
             var (clickedAt, inputs) = (DateTimeOffset.UtcNow, await ReadAsync(clicks));
             List<string> counted = [];
             await MirrorClient.UntilAsync("the input is counted", async () => (counted = await ReadAsync(counts)).Count >= inputs.Count);
-            Assert.All(inputs.GroupBy(KeyOf, StringComparer.Ordinal), key => Assert.Equal(
+            Every.Item(inputs.GroupBy(KeyOf, StringComparer.Ordinal), key => Assert.Equal(
                 key.Select((_, i) => $"{key.Key}:{i + 1}"), counted.Where(value => KeyOf(value) == key.Key), StringComparer.Ordinal));
             return clickedAt;
         }

@@ -154,7 +154,7 @@ internal sealed class Bank : IAsyncDisposable
             select (Input: words[1], Output: entry.Partition, Offset: Number(words[2]), Delta: Number(words[4]))).ToList();
 
         Assert.Equal(Enumerable.Range(1, _transfers), entries.Select(e => e.Delta).Where(delta => delta > 0).Order());
-        Assert.All(entries.GroupBy(e => (e.Input, e.Output), e => e.Offset), offsets => Assert.Equal(offsets.Order(), offsets));
+        Every.Item(entries.GroupBy(e => (e.Input, e.Output), e => e.Offset), offsets => Assert.Equal(offsets.Order(), offsets));
 
         static int Number(string word) => int.Parse(word, CultureInfo.InvariantCulture);
     }

@@ -31,7 +31,7 @@ public sealed class ConsumerProtocolTests(KafkaCluster fixture) : IClassFixture<
         Assert.Equal(
             [group.OwnedBy(first), group.OwnedBy(second)],
             described.Members.OrderBy(m => m.ClientId, StringComparer.Ordinal).Select(m => m.Assignment.TopicPartitions.Order().ToArray()));
-        Assert.All(described.Members, m => Assert.Equal(m.Assignment.TopicPartitions, m.TargetAssignment.TopicPartitions));
+        Every.Item(described.Members, m => Assert.Equal(m.Assignment.TopicPartitions, m.TargetAssignment.TopicPartitions));
         Assert.Contains(group.Id, await ListAsync(admin, ConsumerGroupType.Consumer));
         Assert.DoesNotContain(group.Id, await ListAsync(admin, ConsumerGroupType.Classic));
         var kept = await Assert.ThrowsAsync<DeleteGroupsException>(() => admin.DeleteGroupsAsync([group.Id]));

@@ -164,7 +164,7 @@ public sealed partial class KafkaClusterTests
         "each member has one partition",
         () =>
         {
-            Assert.All(members, m => Assert.Null(m.Consume(TimeSpan.Zero)));
+            Every.Item(members, m => Assert.Null(m.Consume(TimeSpan.Zero)));
             return Task.FromResult(members.All(m => m.Assignment.Count == 1));
         },
         Patience,

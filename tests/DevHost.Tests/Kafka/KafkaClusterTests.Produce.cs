@@ -42,7 +42,7 @@ public sealed partial class KafkaClusterTests
             var written = await Task.WhenAll(
                 Enumerable.Range(0, 10).SelectMany(t => producers.Select(p => p.ProduceAsync($"{_topic}.{t}", Clients.Message("first")))));
 
-            Assert.All(written.GroupBy(w => w.Topic), t => Assert.Equal([0, 1, 2, 3, 4, 5], t.Select(w => w.Offset.Value).Order()));
+            Every.Item(written.GroupBy(w => w.Topic), t => Assert.Equal([0, 1, 2, 3, 4, 5], t.Select(w => w.Offset.Value).Order()));
         }
         finally
         {

@@ -92,7 +92,10 @@ public sealed partial class KafkaClusterTests
         Assert.Equal(texts, Read());
 
         // The client is told that its only broker is away, which is true.
-        Assert.All(clients.Errors, error => Assert.Matches("brokers are down|refused|Disconnected", error));
+        foreach (var error in clients.Errors)
+        {
+            Assert.Matches("brokers are down|refused|Disconnected", error);
+        }
     }
 
     [Fact, Tier(Tier.Gate)]

@@ -68,7 +68,7 @@ public sealed partial class KafkaClusterTests
 
             var partition = described.Partitions.Single();
             Assert.Equal((factor, factor), (partition.Replicas.Count, partition.ISR.Count));
-            Assert.All(partition.Replicas, replica => Assert.Equal(Cluster.Kafka.Port, replica.Port));
+            Every.Item(partition.Replicas, replica => Assert.Equal(Cluster.Kafka.Port, replica.Port));
         }
     }
 

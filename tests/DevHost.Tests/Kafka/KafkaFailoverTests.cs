@@ -45,7 +45,7 @@ public abstract class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutp
         await load.UntilAsync("the processor has counted all", () => written.All(w => counter.CountOf(w.Key) >= w.Value));
         output.WriteLine($"Written: {string.Join(", ", written)}");
         Assert.Empty(load.Readers.SelectMany(r => r.Disorder));
-        Assert.All(written, w => Assert.Equal(w.Value, counter.CountOf(w.Key)));
+        Every.Item(written, w => Assert.Equal(w.Value, counter.CountOf(w.Key)));
         Assert.Equal(settled, Joins());
 
         (string, int)[] Joins() => [.. load.Readers.Select(r => (r.Group, r.Joins)), ("Streamiz", counter.Changes)];

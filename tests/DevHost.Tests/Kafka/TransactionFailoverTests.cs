@@ -59,7 +59,7 @@ public abstract class TransactionFailoverTests(KafkaFailoverCluster fixture, ITe
         consumer.Assign(partitions.Select(p => new TopicPartitionOffset(Topic, p, Offset.Beginning)));
         var read = partitions.ConvertAll(_ => consumer.Consume(Patience));
         Assert.Equal(partitions, read.Select(r => r.Partition.Value).Order());
-        Assert.All(read, r => Assert.Equal("committed"u8.ToArray(), r.Message.Value));
+        Every.Item(read, r => Assert.Equal("committed"u8.ToArray(), r.Message.Value));
         await admin.DeleteTopicsAsync([Topic], new DeleteTopicsOptions { RequestTimeout = Patience });
 
         Task WriteToAllAsync(string text)

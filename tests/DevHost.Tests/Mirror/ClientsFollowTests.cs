@@ -106,7 +106,11 @@ public sealed class ClientsFollowTests(PacedPair pair, ITestOutputHelper output)
     private static void AssertConfluentNoticedNothing(RunningClients clients)
     {
         var reported = clients.History.Events.Logged.Where(e => e.Client == ConfluentApplication.Name);
-        Assert.All(reported, e => Assert.Matches("^GroupCoordinator.*Broker transport failure", e.Text));
+        foreach (var e in reported)
+        {
+            Assert.Matches("^GroupCoordinator.*Broker transport failure", e.Text);
+        }
+
         Assert.Equal(0, clients.Confluent.Revocations);
     }
 }

@@ -118,7 +118,7 @@ public sealed class MirroredUsersTests : IAsyncLifetime
         {
             using var reader = new StreamReader(new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
             var log = await reader.ReadToEndAsync();
-            Assert.All(keys, key => Assert.DoesNotContain(key, log, StringComparison.Ordinal));
+            Every.Item(keys, key => Assert.DoesNotContain(key, log, StringComparison.Ordinal));
         }
     }
 

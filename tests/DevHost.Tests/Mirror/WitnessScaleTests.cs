@@ -49,7 +49,7 @@ public sealed class WitnessScaleTests(PacedPair pair, ITestOutputHelper output) 
         consumer.Assign(alone.Select(r => r.TopicPartitionOffset));
         var read = Enumerable.Range(0, 2 * Partitions)
             .Select(_ => consumer.Consume(TimeSpan.FromMinutes(1)) ?? throw new TimeoutException());
-        Assert.All(read.GroupBy(r => r.Partition), records => Assert.Equal(["alone", "promoted"], records.Select(r => r.Message.Value)));
+        Every.Item(read.GroupBy(r => r.Partition), records => Assert.Equal(["alone", "promoted"], records.Select(r => r.Message.Value)));
 
         async Task<DeliveryResult<Null, string>[]> WriteAsync(string value)
         {

@@ -67,7 +67,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
             }
 
             var after = await TermsAsync(cluster);
-            Assert.All(before, b => Assert.InRange(after[b.Key], b.Value, b.Value + 1));
+            Every.Item(before, b => Assert.InRange(after[b.Key], b.Value, b.Value + 1));
         }
 
         Directory.Delete(folder, recursive: true);

@@ -95,7 +95,7 @@ public sealed class ReleasedImportingPairTests(ReleasedImportingPair pair) : ICl
             string[] expected =
                 [$"{GroupConfig.HeartbeatInterval}={phase.HeartbeatIntervalMs}", $"{GroupConfig.SessionTimeout}={GroupSessionTimeoutMs}"];
             Assert.Equal(2, described.Results.Count);
-            Assert.All(described.Results, group => Assert.Superset(
+            Every.Item(described.Results, group => Assert.Superset(
                 expected.ToHashSet(StringComparer.Ordinal),
                 group.Configs.Select(config => $"{config.Name}={config.Value}").ToHashSet(StringComparer.Ordinal)));
         }

@@ -100,7 +100,7 @@ public sealed class RotationTests : IDisposable
 
         var logins = await Task.WhenAll(
             RotationLoad.Mechanisms.Select(m => Assert.ThrowsAsync<KafkaException>(() => load.ProduceAsync(m, a.Old.ClientSecret))));
-        Assert.All(logins, login => Assert.Equal(ErrorCode.Local_Authentication, login.Error.Code));
+        Every.Item(logins, login => Assert.Equal(ErrorCode.Local_Authentication, login.Error.Code));
     }
 
     // The metadata leader calls the control plane for it, with the cluster secret and the function key.

@@ -36,7 +36,7 @@ public sealed class KilledBrokerTests : IDisposable
             var before = _completed.Count;
             while (_completed.Count < before + (37 * kill % 100))
             {
-                Assert.All(work, w => Assert.False(w.IsFaulted, $"{w.Exception}"));
+                Every.Item(work, w => Assert.False(w.IsFaulted, $"{w.Exception}"));
                 await Task.Delay(1, CancellationToken.None);
             }
 

@@ -37,7 +37,7 @@ public sealed class BroadcastTests(ModelAccounts storage) : IClassFixture<ModelA
         var answer = await CreateAsync(plane, Request() with { BroadcastId = 21 });
 
         Assert.Equal((503, "Unavailable"), (answer.Status, answer.Problem.Code));
-        Assert.All(plane.Storage.Calls, call => Assert.StartsWith("GET ", call, StringComparison.Ordinal));
+        Assert.DoesNotContain(plane.Storage.Calls, call => !call.StartsWith("GET ", StringComparison.Ordinal));
         Assert.Empty(plane.Engine.InstanceIds);
     }
 

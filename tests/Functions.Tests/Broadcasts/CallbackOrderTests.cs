@@ -49,7 +49,7 @@ public sealed class CallbackOrderTests(ModelAccounts storage) : IClassFixture<Mo
 
         Assert.True(progress.Done);
         var tasks = await plane.Broadcasts.ListAsync(null, 100, default);
-        Assert.All(tasks, t => Assert.Equal(BroadcastState.Tombstone, t.State));
+        Every.Item(tasks, t => Assert.Equal(BroadcastState.Tombstone, t.State));
         Assert.Equal(Enumerable.Range(71, 30).Select(i => (long)i).Reverse(), tasks.OrderBy(t => t.TombstonedAt).Select(t => t.BroadcastId));
         plane.Storage.Clear();
         Assert.True((await DeliverAsync(plane, 100)).Done);

@@ -55,8 +55,8 @@ public sealed partial class AlertTests : IDisposable
         var page = await CompiledInfra.ReadAsync("docs/operate/monitor.md");
 
         Assert.Equal(FixedCosts.AlertRules, rules.Count);
-        Assert.All(rules, rule => Assert.Contains($"| `{rule["name"]}` |", page, StringComparison.Ordinal));
-        Assert.All(rules, rule => Assert.Equal("PT5M", (string?)rule["properties"]!["evaluationFrequency"]));
+        Every.Item(rules, rule => Assert.Contains($"| `{rule["name"]}` |", page, StringComparison.Ordinal));
+        Every.Item(rules, rule => Assert.Equal("PT5M", (string?)rule["properties"]!["evaluationFrequency"]));
         Assert.Contains(
             FormattableString.Invariant($"| {Price.AlertRule.Of(rules.Count):F2}, for {rules.Count} "),
             await CompiledInfra.ReadAsync("docs/operate/cost.md"),
@@ -72,8 +72,8 @@ public sealed partial class AlertTests : IDisposable
 
         await RunPairAsync(insights, until: () => true);
 
-        Assert.All(selectors, s => Assert.Contains(Samples(insights, s.Name), r => s.Dimension == "" || r.Of(s.Dimension) is not null));
-        Assert.All(Samples(insights, "baton_node_incarnation"), row => Assert.Matches("^[ab]-node1$", row.Instance));
+        Every.Item(selectors, s => Assert.Contains(Samples(insights, s.Name), r => s.Dimension == "" || r.Of(s.Dimension) is not null));
+        Every.Item(Samples(insights, "baton_node_incarnation"), row => Assert.Matches("^[ab]-node1$", row.Instance));
     }
 
     // It waits two minutes, because Azure's exporter has a fixed interval.

@@ -65,7 +65,7 @@ internal sealed class AzdProject(string yaml, string folder = "")
         var hook = (service is null ? _root : Services[service]!)["hooks"]![name]!;
         var file = Path.GetFullPath((string)hook["run"]!, service is null ? Root : Folder(Services[service]!));
 
-        Assert.All(["continueOnError", "shell", "dir"], key => Assert.Null(hook[key]));
+        Every.Item(["continueOnError", "shell", "dir"], key => Assert.Null(hook[key]));
         Assert.StartsWith(Root + Path.DirectorySeparatorChar, file, StringComparison.Ordinal);
         Assert.EndsWith(".cs", file, StringComparison.Ordinal);
 

@@ -44,7 +44,7 @@ public sealed partial class AzdProjectTests
     [InlineData("baton-a.json", false)]
     [InlineData("privkey.pem", false)]
     public void The_registry_gets_the_sources_and_no_credentials(string file, bool isUploaded) =>
-        Assert.All(
+        Every.Item(
             AzdProject.Current.Services.Select(s => s.Value!).Where(AzdProject.IsBuiltRemotely),
             service => Assert.Equal(isUploaded, BuiltImage.InContext(AzdProject.Context(service))(file)));
 

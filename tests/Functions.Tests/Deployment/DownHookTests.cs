@@ -40,7 +40,7 @@ public sealed class DownHookTests : IDisposable
 
         Assert.Equal("", await DownAsync());
 
-        Assert.All(Settings, setting => Assert.Equal(setting.Value, _host.Variables[setting.Key]));
+        Every.Item(Settings, setting => Assert.Equal(setting.Value, _host.Variables[setting.Key]));
         Assert.Empty(OfResources.Intersect(_host.Variables.Keys, StringComparer.Ordinal));
         Assert.Equal("rotated", _host.Variables["BATON_CURRENT_CLIENT_SECRET"]);
         Assert.Equal("password", _host.Variables["BATON_SCHEMA_REGISTRY_PASSWORD"]);
@@ -84,7 +84,7 @@ public sealed class DownHookTests : IDisposable
         await _host.PassesAsync(service: null, "predown");
 
         Assert.Equal("BATON_KEPT_VALUES", Assert.Single(_host.Variables.Except(before)).Key);
-        Assert.All(_host.Requests, request => Assert.StartsWith("GET ", request, StringComparison.Ordinal));
+        Assert.DoesNotContain(_host.Requests, request => !request.StartsWith("GET ", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -57,7 +57,7 @@ public sealed class HookTests : IDisposable
 
         var limit = _host.Time.GetUtcNow().AddDays(90).ToUnixTimeSeconds();
         Assert.Equal(["text/plain", "text/plain"], _host.WrittenSecrets.Select(secret => (string?)secret["contentType"]));
-        Assert.All(_host.WrittenSecrets, secret => Assert.InRange((long)secret["attributes"]!["exp"]!, limit - 86_400, limit));
+        Every.Item(_host.WrittenSecrets, secret => Assert.InRange((long)secret["attributes"]!["exp"]!, limit - 86_400, limit));
 
         _host.Script("PUT /vault/secrets/function-key", (403, "ForbiddenByGovernancePolicy"));
         Assert.Contains("set BATON_SECRET_EXPIRY_DAYS", await _host.FailsAsync("control-plane", "postdeploy"), StringComparison.Ordinal);

@@ -53,7 +53,7 @@ public sealed class ImageTests : IAsyncLifetime
     public async Task Node_and_gateway_serve_from_their_images_with_Azures_settings_probes_and_signals()
     {
         BuiltImage[] images = [await BuiltImage.BuildAsync("node", _folder), await BuiltImage.BuildAsync("gateway", _folder)];
-        Assert.All(images, image => AssertReadyToRun(Path.GetDirectoryName(image.Command[^1])!));
+        Every.Item(images, image => AssertReadyToRun(Path.GetDirectoryName(image.Command[^1])!));
         await using var machine = await LocalMachine.StartAsync(
             Path.Combine(_folder, "data"), ["a"], keepData: false, CancellationToken.None);
         var azd = await AzdEnvironment.Full.Value;
@@ -102,7 +102,7 @@ public sealed class ImageTests : IAsyncLifetime
     {
         var libraries = Directory.GetFiles(folder, "Baton.*.dll").Append(Path.Combine(folder, "Azure.Core.dll")).ToList();
         Assert.True(libraries.Count > 1);
-        Assert.All(libraries, file =>
+        Every.Item(libraries, file =>
         {
             using var library = new PEReader(File.OpenRead(file));
             Assert.NotEqual(0, library.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size);

@@ -154,7 +154,7 @@ public sealed partial class InfraTests
             Assert.Equal(scheme == "HTTPS", node.Environment.ContainsKey("Tls__Certificate"));
             Assert.Equal(scheme, (string?)container["readinessProbe"]!["httpGet"]!["scheme"]);
             Assert.Equal(scheme, (string?)container["livenessProbe"]!["httpGet"]!["scheme"]);
-            Assert.All(
+            Every.Item(
                 [node.Environment["Tls__Ca"], gateway.Environment["Tls__Ca"], AppSettings(azd)["Tls:Ca"]],
                 trusted => Assert.Equal($"{azd.Values["BATON_TLS_CA"]},", trusted));
         }
@@ -405,7 +405,7 @@ public sealed partial class InfraTests
         var pool = Assert.Single(infra.Resources("Microsoft.ContainerService/managedClusters"))["properties"]!["agentPoolProfiles"]![0]!;
         var prices = await CompiledInfra.ReadAsync("src/Deployment/Pricing/Price.cs");
 
-        Assert.All(
+        Every.Item(
             [
                 $"InstanceGb = {(int)Scale(infra)["instanceMemoryMB"]! / 1024.0};",
                 $"ReadyInstances = {Scale(infra)["alwaysReady"]!.AsArray().Sum(group => (int)group!["instanceCount"]!)};",
@@ -444,7 +444,7 @@ public sealed partial class InfraTests
         var infra = await MainAsync();
         var given = await GivenAsync("infra/main.parameters.json");
 
-        Assert.All(infra.Parameters, parameter => Assert.Null(parameter.Value!["metadata"]?["azd"]));
+        Every.Item(infra.Parameters, parameter => Assert.Null(parameter.Value!["metadata"]?["azd"]));
         Assert.Equal(infra.Parameters.Select(p => p.Key).Order(), given.Select(p => p.Key).Order());
     }
 
@@ -461,7 +461,7 @@ public sealed partial class InfraTests
         refreshed = refreshed.UnionBy(host.Variables, v => v.Key, StringComparer.Ordinal).ToDictionary(StringComparer.Ordinal);
         var given = (await GivenAsync("infra/main.parameters.json")).Concat(await GivenAsync("infra/gateway.parameters.json"));
 
-        Assert.All(given, parameter =>
+        Every.Item(given, parameter =>
         {
             var text = (string)parameter.Value!["value"]!;
             var isSecret = (string?)azd.Main.Parameters[parameter.Key]?["type"] == "securestring";

@@ -111,7 +111,7 @@ public sealed class KafkaCertificateTests : IDisposable
         chain.ChainPolicy.VerificationTime = _host.Time.GetUtcNow().UtcDateTime.AddDays(300);
 
         Assert.True(chain.Build(certificate));
-        Assert.All(hosts, host => Assert.True(certificate.MatchesHostname(host, allowCommonName: false)));
+        Assert.DoesNotContain(hosts, host => !certificate.MatchesHostname(host, allowCommonName: false));
         return before != _host.Vault[Secret];
     }
 }

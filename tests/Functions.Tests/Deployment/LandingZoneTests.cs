@@ -83,7 +83,7 @@ public sealed class LandingZoneTests
             .. (await AzdEnvironment.WitnessAsync("BATON_TAGS", AzdEnvironment.Tags)).All,
         ];
 
-        Assert.All(
+        Every.Item(
             all.Where(r => r["location"] is not null),
             r => Assert.Equal(("42", "Data team, a=b"), ((string?)r["tags"]?["cost-center"], (string?)r["tags"]?["owner"])));
     }
@@ -124,7 +124,7 @@ public sealed class LandingZoneTests
         var azd = await (await AzdEnvironment.Corp.Value).UpAgainAsync(
             ("BATON_DNS_ZONES", "policy"), ("BATON_PEER_NETWORK_ID", AzdEnvironment.PeerNetwork));
 
-        Assert.All(azd.Main.All, r => Assert.DoesNotMatch(@"privatelink\.|rg-other", r.ToJsonString()));
+        Every.Item(azd.Main.All, r => Assert.DoesNotMatch(@"privatelink\.|rg-other", r.ToJsonString()));
     }
 
     [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep)]

@@ -19,8 +19,8 @@ public sealed class PairNameInfraTests
         var infra = await Provisioned.Value;
 
         Assert.Equal(["centralus", "global"], infra.All.Select(r => (string?)r["location"]).Order(StringComparer.Ordinal));
-        Assert.All(infra.All, r => Assert.Contains("/resourceGroups/rg-baton-pair", (string?)r["id"], StringComparison.Ordinal));
-        Assert.All(infra.All, r => Assert.Equal("42", (string?)r["tags"]!["cost-center"]));
+        Every.Item(infra.All, r => Assert.Contains("/resourceGroups/rg-baton-pair", (string?)r["id"], StringComparison.Ordinal));
+        Every.Item(infra.All, r => Assert.Equal("42", (string?)r["tags"]!["cost-center"]));
         Assert.EndsWith(".dnsConfig.fqdn]", (string?)infra.Outputs["BATON_PAIR_DNS_NAME"], StringComparison.Ordinal);
     }
 
@@ -32,7 +32,7 @@ public sealed class PairNameInfraTests
 
         Assert.Equal("Priority", (string?)profile["trafficRoutingMethod"]);
         Assert.Equal([(First, 1), (Second, 2)], endpoints.Select(e => ((string)e["target"]!, (int)e["priority"]!)));
-        Assert.All(endpoints, e => Assert.Equal($$"""[{"name":"Host","value":"{{e["target"]}}"}]""", e["customHeaders"]!.ToJsonString()));
+        Every.Item(endpoints, e => Assert.Equal($$"""[{"name":"Host","value":"{{e["target"]}}"}]""", e["customHeaders"]!.ToJsonString()));
     }
 
     [Fact, Needs(Tool.Bicep)]

@@ -64,7 +64,7 @@ public sealed class PrivateNetworkTests
         Assert.Equal(open.Order(StringComparer.Ordinal), PublicTypes(cluster.All));
         Assert.Equal([Accounts], PublicTypes(witness.All));
         Assert.Equal(["control-plane", "gateways", "nodes"], Subnets(cluster).Select(s => (string?)s["name"]));
-        Assert.All(
+        Every.Item(
             cluster.All.Concat(witness.All),
             resource => Assert.DoesNotMatch("(?i)private|publicNetworkAccess|networkAcls|premium", resource.ToJsonString()));
     }
@@ -79,7 +79,7 @@ public sealed class PrivateNetworkTests
             PrivateLinks.SelectMany(link => infra.Resources(link.Type).Select(r => $"{r["id"]} {link.GroupId} {link.Zone}"))
                 .Order(StringComparer.Ordinal),
             Connections(infra).Order(StringComparer.Ordinal));
-        Assert.All(PrivateLinks, link => Assert.Contains(
+        Every.Item(PrivateLinks, link => Assert.Contains(
             infra.Resources(Links),
             l => Text(l, "id").StartsWith($"{Group(infra)}/providers/{Zones}/{link.Zone}/", StringComparison.Ordinal)
                 && LinkedNetwork(l) == network
@@ -94,10 +94,10 @@ public sealed class PrivateNetworkTests
         var subnets = Subnets(infra).ToDictionary(s => Text(s, "name"), s => s["properties"]!, StringComparer.Ordinal);
         var ranges = subnets.Values.Select(s => IPNetwork.Parse(Text(s, "addressPrefix"))).ToList();
 
-        Assert.All(ranges, range => Assert.Single(ranges, other => other.Contains(range.BaseAddress)));
-        Assert.All(ranges, range => Assert.True(IPNetwork.Parse("10.1.0.0/16").Contains(range.BaseAddress)));
-        Assert.All([subnets["endpoints"], subnets["clients"]], subnet => Assert.Null(subnet["delegations"]));
-        Assert.All(
+        Every.Item(ranges, range => Assert.Single(ranges, other => other.Contains(range.BaseAddress)));
+        Every.Item(ranges, range => Assert.True(IPNetwork.Parse("10.1.0.0/16").Contains(range.BaseAddress)));
+        Every.Item([subnets["endpoints"], subnets["clients"]], subnet => Assert.Null(subnet["delegations"]));
+        Every.Item(
             infra.Resources(Endpoints),
             endpoint => Assert.Equal($"{Id(infra, Networks)}/subnets/endpoints", Text(endpoint["properties"]!["subnet"]!, "id")));
 
@@ -130,7 +130,7 @@ public sealed class PrivateNetworkTests
         AssertResolves(second, second, from: first);
 
         // A network links one zone of each name, and must not lose it with the other's resource group.
-        Assert.All(
+        Every.Item(
             second.Resources(Links).Where(l => Text(l, "name").StartsWith("privatelink.", StringComparison.Ordinal)),
             link => Assert.Equal(Text(link, "id").Split("/providers/")[0], LinkedNetwork(link).Split("/providers/")[0]));
     }
@@ -141,7 +141,7 @@ public sealed class PrivateNetworkTests
         var (witness, cluster) = (await AzdEnvironment.PrivateWitness.Value, (await AzdEnvironment.PrivateSecond.Value).Main);
 
         Assert.Contains($"{Id(witness, Accounts)} blob privatelink.blob.core.windows.net", Connections(cluster), StringComparer.Ordinal);
-        Assert.All(cluster.Resources(Endpoints), endpoint =>
+        Every.Item(cluster.Resources(Endpoints), endpoint =>
         {
             Assert.StartsWith($"{Group(cluster)}/", Text(endpoint, "id"), StringComparison.Ordinal);
             Assert.Equal("westus2", Text(endpoint, "location"));
@@ -214,7 +214,7 @@ public sealed class PrivateNetworkTests
         var total = (730 * ((units * 0.9275) + (endpoints * 0.01))) + (zones * 0.50);
         var page = await CompiledInfra.ReadAsync(Page);
 
-        Assert.All(
+        Every.Item(
             [$"| {endpoints} private endpoints", $"| {zones} private DNS zones", $"**{(int)Math.Round(total)}**"],
             priced => Assert.Contains(priced, page, StringComparison.Ordinal));
     }

@@ -59,7 +59,10 @@ public sealed class ProgramSettingsTests
                            where !port.StartsWith("127.0.0.1:", StringComparison.Ordinal)
                            select port.EndsWith($":{program.Port}", StringComparison.Ordinal) ? "Tls__Certificate" : "Kafka__Certificate";
 
-        Assert.All(certificates, setting => Assert.NotEmpty(program.Environment.GetValueOrDefault(setting, "")));
+        foreach (var setting in certificates)
+        {
+            Assert.NotEmpty(program.Environment.GetValueOrDefault(setting, ""));
+        }
     }
 
     [Theory]
@@ -71,7 +74,7 @@ public sealed class ProgramSettingsTests
         var certificates = lines.Where(line => line.Contains("__Certificate:", StringComparison.Ordinal)).ToList();
 
         Assert.NotEmpty(certificates);
-        Assert.All(certificates, line => Assert.Contains("_CERTIFICATE:?", line, StringComparison.Ordinal));
+        Every.Item(certificates, line => Assert.Contains("_CERTIFICATE:?", line, StringComparison.Ordinal));
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]

@@ -38,11 +38,11 @@ public sealed class ReleaseHookTests : IDisposable
             var output = await _host.FailsAsync(service: null, hook);
 
             string[] parts = [expected, $"Baton {ProgramVersion.Number}", $"beside {Previous}", "one release at a time", "--replicas 0"];
-            Assert.All(parts, part => Assert.Contains(part, output, StringComparison.Ordinal));
+            Every.Item(parts, part => Assert.Contains(part, output, StringComparison.Ordinal));
             Assert.DoesNotContain(_host.Vault["function-key"], output, StringComparison.Ordinal);
         }
 
-        Assert.All(_host.Requests, request => Assert.StartsWith("GET ", request, StringComparison.Ordinal));
+        Assert.DoesNotContain(_host.Requests, request => !request.StartsWith("GET ", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -49,7 +49,7 @@ public sealed class SecretHookTests : IDisposable
         await PassesAsync();
 
         Assert.Equal(Old, _host.Variables[Client]);
-        Assert.All(Secrets, Assert.NotNull);
+        Every.Item(Secrets, Assert.NotNull);
     }
 
     [Fact]
@@ -340,7 +340,7 @@ public sealed class SecretHookTests : IDisposable
     private async Task<string> PassesAsync()
     {
         var output = await _host.PassesAsync(service: null, "preprovision");
-        Assert.All(Secrets, secret => Assert.DoesNotContain(secret!, output, StringComparison.Ordinal));
+        Every.Item(Secrets, secret => Assert.DoesNotContain(secret!, output, StringComparison.Ordinal));
         return output;
     }
 

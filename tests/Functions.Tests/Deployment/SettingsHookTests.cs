@@ -81,8 +81,8 @@ public sealed class SettingsHookTests
 
         var output = await host.FailsAsync(service: null, "preprovision");
 
-        Assert.All([setting, advice], text => Assert.Contains(text, output, StringComparison.Ordinal));
-        Assert.All(host.Requests, request => Assert.StartsWith("GET ", request, StringComparison.Ordinal));
+        Every.Item([setting, advice], text => Assert.Contains(text, output, StringComparison.Ordinal));
+        Assert.DoesNotContain(host.Requests, request => !request.StartsWith("GET ", StringComparison.Ordinal));
     }
 
     [Theory]

@@ -110,7 +110,7 @@ public sealed class SizeTests
     {
         var page = await DocsPage.ReadAsync("operate/cost.md");
 
-        Assert.All<FormattableString>(
+        Every.Item<FormattableString>(
             [
                 $"| idle, US dollars a month | {PriceOf(""):F0} | {PriceOf("BATON_SIZE=trial"):F0} |",
                 $"(automatic-promotion.md) | {MonthlyPrice.Witness:F2} per pair",

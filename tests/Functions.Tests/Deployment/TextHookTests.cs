@@ -43,7 +43,7 @@ public sealed partial class TextHookTests
         var output = await host.FailsAsync(service: null, hook);
 
         Assert.NotEmpty(names);
-        Assert.All(names, name => Assert.Contains($"{name} is ", output, StringComparison.Ordinal));
+        Every.Item(names, name => Assert.Contains($"{name} is ", output, StringComparison.Ordinal));
     }
 
     [Fact, Needs(Tool.Bicep)]

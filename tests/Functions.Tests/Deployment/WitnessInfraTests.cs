@@ -17,7 +17,7 @@ public sealed class WitnessInfraTests
         var group = Assert.Single(witness.Resources("Microsoft.Resources/resourceGroups"));
         var account = Assert.Single(witness.Resources(Accounts));
 
-        Assert.All([group, account], resource => Assert.Equal("centralus", (string?)resource["location"]));
+        Every.Item([group, account], resource => Assert.Equal("centralus", (string?)resource["location"]));
         Assert.StartsWith($"{group["id"]}/", (string?)account["id"], StringComparison.Ordinal);
     }
 
@@ -59,7 +59,7 @@ public sealed class WitnessInfraTests
             [AzdEnvironment.FirstPrincipal, AzdEnvironment.SecondPrincipal],
             assignments.Select(a => (string)a["properties"]!["principalId"]!).Order(StringComparer.Ordinal),
             StringComparer.Ordinal);
-        Assert.All(assignments, assignment =>
+        Every.Item(assignments, assignment =>
         {
             Assert.StartsWith($"{container["id"]}/providers/", (string?)assignment["id"], StringComparison.Ordinal);
             Assert.Equal((string?)Role(witness)["id"], (string?)assignment["properties"]!["roleDefinitionId"]);
@@ -89,7 +89,7 @@ public sealed class WitnessInfraTests
         Assert.Contains($"{account["name"]}', '{account["apiVersion"]}').primaryEndpoints.blob", url, StringComparison.Ordinal);
         Assert.Contains("'{0}{1}/pair.json'", url, StringComparison.Ordinal);
         Assert.EndsWith($"'{Assert.Single(witness.Names(Containers))}')]", url, StringComparison.Ordinal);
-        Assert.All(
+        Every.Item(
             [account, Assert.Single((await AzdEnvironment.Full.Value).Main.Resources(Accounts))],
             a => Assert.Equal("Standard", (string?)a["properties"]!["dnsEndpointType"] ?? "Standard"));
     }

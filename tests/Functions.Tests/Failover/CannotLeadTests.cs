@@ -46,10 +46,10 @@ public sealed class CannotLeadTests(ModelAccounts storage) : IClassFixture<Model
         Assert.Equal(["GET ClusterState", "PUT ClusterState"], plane.Storage.Calls);
         var after = await plane.StateAsync();
         Assert.Equal(before.Version + 1, after.Version);
-        Assert.All(said, c => Assert.Equal((true, c.Term + 1), (after.Channels[c.Channel].Leader is "n2" or "n3", after.Channels[c.Channel].Term)));
+        Every.Item(said, c => Assert.Equal((true, c.Term + 1), (after.Channels[c.Channel].Leader is "n2" or "n3", after.Channels[c.Channel].Term)));
         Assert.Equal(10_000 - said.Length, after.Channels.Values.Count(c => c.Leader == "n1"));
         Assert.Empty(plane.Network.RequestsTo("n1"));
-        Assert.All(["n2", "n3"], n => Assert.Equal(said.Length / 2, plane.Network.SingleOpenHintTo(n).Count));
+        Every.Item(["n2", "n3"], n => Assert.Equal(said.Length / 2, plane.Network.SingleOpenHintTo(n).Count));
         Assert.InRange(Encoding.UTF8.GetByteCount(outputs.Reconcile!), 1, 2_000);
         Assert.Matches(
             "n1 cannot lead .*channel-00000 and 199 .*the storage refuses.* 200 channels .*new leaders",

@@ -27,12 +27,12 @@ public sealed class ManyChannelsTests(ModelAccounts storage) : IClassFixture<Mod
         Assert.Equal(["GET ClusterState", "PUT ClusterState"], plane.Storage.Calls);
         var state = await plane.StateAsync();
         var leaders = state.Channels.Values.Select(c => c.Leader).ToHashSet(StringComparer.Ordinal);
-        Assert.All(Nodes, n => Assert.Equal(leaders.Contains(n) ? 1 : 0, plane.Network.RequestsTo(n).Count));
+        Every.Item(Nodes, n => Assert.Equal(leaders.Contains(n) ? 1 : 0, plane.Network.RequestsTo(n).Count));
         var told = plane.Network.Requests
             .SelectMany(request => request.BodyAs<OpenChannelsRequest>().Channels.Select(c => (c.Channel, c.Term, request.NodeId)))
             .ToList();
         Assert.Equal(channels, told.Count);
-        Assert.All(told, t => Assert.Equal((t.NodeId, t.Term), (state.Channels[t.Channel].Leader, state.Channels[t.Channel].Term)));
+        Every.Item(told, t => Assert.Equal((t.NodeId, t.Term), (state.Channels[t.Channel].Leader, state.Channels[t.Channel].Term)));
         Assert.InRange(told.Count(t => t.NodeId == "n2"), (channels / 2) - 1, (channels / 2) + 1);
         Assert.InRange(Encoding.UTF8.GetByteCount(outputs.Reconcile!), 1, 2_000);
     }
@@ -74,7 +74,7 @@ public sealed class ManyChannelsTests(ModelAccounts storage) : IClassFixture<Mod
         var state = await plane.StateAsync();
         Assert.True(state.Nodes.ContainsKey("n4"));
         Assert.DoesNotContain(state.Channels.Values, c => c.Leader == "n1");
-        Assert.All(Nodes[1..], n => Assert.All(plane.Network.SingleOpenHintTo(n), c => Assert.Equal(n, state.Channels[c.Channel].Leader)));
+        Every.Item(Nodes[1..], n => Every.Item(plane.Network.SingleOpenHintTo(n), c => Assert.Equal(n, state.Channels[c.Channel].Leader)));
     }
 
     [Theory]
@@ -144,7 +144,7 @@ public sealed class ManyChannelsTests(ModelAccounts storage) : IClassFixture<Mod
             Assert.Equal(200, (await plane.JoinProcessAsync(nodeId, "restarted")).Status);
         }
 
-        Assert.All((await plane.StateAsync()).PChannels.CountBy(c => c.Value.Leader!), led => Assert.Equal(ledByEach, led.Value));
+        Every.Item((await plane.StateAsync()).PChannels.CountBy(c => c.Value.Leader!), led => Assert.Equal(ledByEach, led.Value));
     }
 
     // n1 leads everything.

@@ -94,12 +94,12 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         await plane.HandleAsync(UrgentQueue.Report("n1"));
         await plane.HandleAsync(UrgentQueue.Report("n2"));
         var offline = await plane.StateAsync();
-        Assert.All(offline.Channels.Values, c => Assert.True(c.Offline));
+        Every.Item(offline.Channels.Values, c => Assert.True(c.Offline));
 
         await plane.JoinProcessAsync("n2", "process-2");
 
         var back = await plane.StateAsync();
-        Assert.All(back.Channels, c => Assert.Equal(("n2", offline.Channels[c.Key].Term + 1), (c.Value.Leader, c.Value.Term)));
+        Every.Item(back.Channels, c => Assert.Equal(("n2", offline.Channels[c.Key].Term + 1), (c.Value.Leader, c.Value.Term)));
     }
 
     [Fact]
@@ -160,8 +160,8 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
 
         var state = await plane.StateAsync();
         Assert.Equal((true, true), (state.Nodes["n1"].Failed, state.Nodes["n2"].Failed));
-        Assert.All(state.Channels.Values, c => Assert.Equal("n3", c.Leader));
-        Assert.All(state.Channels.Values, c => Assert.InRange(c.Term, 2, 3));
+        Every.Item(state.Channels.Values, c => Assert.Equal("n3", c.Leader));
+        Every.Item(state.Channels.Values, c => Assert.InRange(c.Term, 2, 3));
     }
 
     [Fact]
@@ -198,7 +198,7 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         foreach (var (before, after) in states.Zip(states.Skip(1)))
         {
             Assert.Equal(before.Version + 1, after.Version);
-            Assert.All(before.Channels, c => Assert.True(after.Channels[c.Key].Term >= c.Value.Term));
+            Every.Item(before.Channels, c => Assert.True(after.Channels[c.Key].Term >= c.Value.Term));
             foreach (var (name, channel) in after.Channels.Where(c => c.Value.Leader is not null))
             {
                 leaders.TryAdd((name, channel.Term), channel.Leader!);

@@ -25,7 +25,7 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
         Assert.True(after.Nodes["n1"].Failed);
         var moved = before.Channels.Where(c => c.Value.Leader == "n1").Select(c => c.Key).ToList();
         Assert.NotEmpty(moved);
-        Assert.All(moved, c => Assert.Equal(("n2", before.Channels[c].Term + 1), (after.Channels[c].Leader, after.Channels[c].Term)));
+        Every.Item(moved, c => Assert.Equal(("n2", before.Channels[c].Term + 1), (after.Channels[c].Leader, after.Channels[c].Term)));
         Assert.Equal(moved.Select(c => new ChannelAtTerm(c, after.Channels[c].Term)), plane.Network.SingleOpenHintTo("n2"));
         Assert.Null(outputs.DeadLetter);
         Assert.Equal("n1", outputs.Request().Scope!.NodeId);

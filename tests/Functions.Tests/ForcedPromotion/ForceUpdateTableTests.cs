@@ -121,7 +121,7 @@ public sealed class ForceUpdateTableTests(ModelAccounts storage) : IClassFixture
 
     private static async Task AssertNothingWrittenAsync(ControlPlane plane, ReplicateConfigurationMeta before)
     {
-        Assert.All(plane.Storage.Calls, call => Assert.StartsWith("GET ", call, StringComparison.Ordinal));
+        Assert.DoesNotContain(plane.Storage.Calls, call => !call.StartsWith("GET ", StringComparison.Ordinal));
         Assert.Empty(plane.Engine.InstanceIds);
         plane.AssertNoAppends();
         Assert.Equal(before.Version, (await plane.MetaAsync()).Version);

@@ -51,7 +51,7 @@ public sealed class ForcedPromotionTests(ModelAccounts storage) : IClassFixture<
         var body = answer.Read<UpdateReplicateConfigurationResponse>();
         Assert.Equal((200, UpdateOutcome.Unchanged, true), (answer.Status, body.Outcome, body.Meta.ForceUpdated));
         Assert.Equal((before.Version, before.ForceUpdateTimestamp), (body.Meta.Version, body.Meta.ForceUpdateTimestamp));
-        Assert.All(restarted.Storage.Calls, call => Assert.StartsWith("GET ", call, StringComparison.Ordinal));
+        Assert.DoesNotContain(restarted.Storage.Calls, call => !call.StartsWith("GET ", StringComparison.Ordinal));
         Assert.Empty(restarted.Engine.InstanceIds);
     }
 

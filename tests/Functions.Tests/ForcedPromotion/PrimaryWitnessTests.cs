@@ -53,6 +53,6 @@ public sealed class PrimaryWitnessTests(ModelAccounts storage) : IClassFixture<M
 
         Assert.Contains("could not be written: access was denied", readOnly.Problem.Detail, StringComparison.Ordinal);
         Assert.Equal(UpdateOutcome.Unchanged, sentBack.Read<UpdateReplicateConfigurationResponse>().Outcome);
-        Assert.All([readOnly.Body, view.Body, sentBack.Body], text => Assert.DoesNotContain("sig=", text, StringComparison.Ordinal));
+        Every.Item([readOnly.Body, view.Body, sentBack.Body], text => Assert.DoesNotContain("sig=", text, StringComparison.Ordinal));
     }
 }

@@ -94,6 +94,6 @@ public sealed class ReplacedPrimaryTests(ModelAccounts storage) : IClassFixture<
 
         var status = await scene.StatusAsync();
         Assert.True(status.IsFailbackStuck);
-        Assert.All(["unlisted", "baton attach b --cluster a"], text => Assert.Contains(text, status.Problem, StringComparison.Ordinal));
+        Every.Item(["unlisted", "baton attach b --cluster a"], text => Assert.Contains(text, status.Problem, StringComparison.Ordinal));
     }
 }

@@ -19,7 +19,7 @@ public sealed partial class FunctionsTests
                        select $"{verb} {Parameter().Replace(trigger.Route!, "{}")}";
         var names = Functions.Select(method => method.GetCustomAttribute<FunctionAttribute>()!.Name);
 
-        Assert.All(names.Concat(requests).GroupBy(x => x, StringComparer.OrdinalIgnoreCase), same => Assert.Single(same));
+        Every.Item(names.Concat(requests).GroupBy(x => x, StringComparer.OrdinalIgnoreCase), same => Assert.Single(same));
     }
 
     // As anything else that bytes fit, they are no input that the host can give: no failover would run.
@@ -31,7 +31,7 @@ public sealed partial class FunctionsTests
                        select (message.ParameterType, trigger.IsBatched);
 
         Assert.NotEmpty(messages);
-        Assert.All(messages, message => Assert.Equal((typeof(byte[]), false), message));
+        Every.Item(messages, message => Assert.Equal((typeof(byte[]), false), message));
     }
 
     [GeneratedRegex(@"\{[^}]*\}", RegexOptions.None, 60_000)]

@@ -83,7 +83,7 @@ public sealed partial class QueryTests(ModelAccounts storage) : IClassFixture<Mo
             .ToList();
 
         Assert.NotEmpty(reads);
-        Assert.All(reads, read =>
+        Every.Item(reads, read =>
         {
             var names = read.Groups["name"].Captures.Select(name => $"{name.Value}=1");
             var http = Read($"?{string.Join('&', names)}");

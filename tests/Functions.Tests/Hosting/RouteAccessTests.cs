@@ -74,7 +74,7 @@ public sealed class RouteAccessTests(ModelAccounts storage) : IClassFixture<Mode
         HttpRoutes.All.Select(NameOf).Order(StringComparer.Ordinal), Table.Values.SelectMany(r => r).Order(StringComparer.Ordinal));
 
     [Fact]
-    public void Tokens_open_only_the_routes_of_operators_and_a_reader_only_the_reads() => Assert.All(HttpRoutes.All, function =>
+    public void Tokens_open_only_the_routes_of_operators_and_a_reader_only_the_reads() => Every.Item(HttpRoutes.All, function =>
     {
         var expected = Table.Single(row => row.Value.Contains(NameOf(function), StringComparer.Ordinal)).Key switch
         {
@@ -120,7 +120,7 @@ public sealed class RouteAccessTests(ModelAccounts storage) : IClassFixture<Mode
                 wrong.Add($"{NameOf(function)} with key {key} and bearer {bearer}: {response.Status}");
             }
 
-            Assert.All(Secrets.Values.Append(Token), secret => Assert.DoesNotContain(secret, response.Body, StringComparison.Ordinal));
+            Every.Item(Secrets.Values.Append(Token), secret => Assert.DoesNotContain(secret, response.Body, StringComparison.Ordinal));
         }
 
         Assert.Empty(wrong);

@@ -70,7 +70,7 @@ public sealed class QueueMessageTests
     }
 
     [Fact]
-    public void The_urgent_parser_knows_every_field_of_a_report() => Assert.All(
+    public void The_urgent_parser_knows_every_field_of_a_report() => Every.Item(
         typeof(UrgentFailoverMessage).GetProperties(),
         field => Assert.Contains($"\"{field.Name}\":", Failure010 + Failure020, StringComparison.OrdinalIgnoreCase));
 

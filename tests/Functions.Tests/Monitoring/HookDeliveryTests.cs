@@ -88,7 +88,7 @@ public sealed class HookDeliveryTests(ModelAccounts storage) : IClassFixture<Mod
         Assert.Equal(3, receiver.Received.Count);
         Assert.Single(receiver.Received.Select(r => (r.Id, r.Body)).Distinct());
         Assert.Equal(3, receiver.Received.Select(r => r.Timestamp).Distinct(StringComparer.Ordinal).Count());
-        Assert.All(receiver.Received, r => Assert.True(r.IsSignedWith(HookReceiver.Secret)));
+        Every.Item(receiver.Received, r => Assert.True(r.IsSignedWith(HookReceiver.Secret)));
     }
 
     [Fact]
@@ -250,7 +250,7 @@ public sealed class HookDeliveryTests(ModelAccounts storage) : IClassFixture<Mod
             ("n1", "suspicion", "connection refused"),
             (data.GetProperty("nodeId").GetString(), data.GetProperty("cause").GetString(), data.GetProperty("reason").GetString()));
         Assert.Equal(data.GetProperty("channels").GetInt32(), data.GetProperty("moves").GetArrayLength());
-        Assert.All(data.GetProperty("moves").EnumerateArray(), m => Assert.Equal("n2", m.GetProperty("to").GetString()));
+        Every.Item(data.GetProperty("moves").EnumerateArray(), m => Assert.Equal("n2", m.GetProperty("to").GetString()));
     }
 
     [Fact]

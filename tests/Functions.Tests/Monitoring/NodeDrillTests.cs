@@ -27,7 +27,7 @@ public sealed class NodeDrillTests(ModelAccounts storage) : IClassFixture<ModelA
             Replicas = [new ReplicaState(c.Leader == "n1" ? "n2" : "n1", ReplicaMode.Sync, ReplicaProgress.InSync, 0)],
         });
         var dry = await plane.SendAsync("POST nodes/n1/drill?dryRun=true");
-        Assert.All(dry.Read<DrillView>().Preconditions, p => Assert.True(p.Passed, p.Detail));
+        Every.Item(dry.Read<DrillView>().Preconditions, p => Assert.True(p.Passed, p.Detail));
         Assert.Empty(plane.Network.RequestsTo("n1", "/outage"));
 
         var unreached = await plane.SendAsync("POST nodes/n1/drill", """{"outageMs":5000}""");

@@ -42,7 +42,11 @@ public sealed class ProbeTests(ModelAccounts storage) : IClassFixture<ModelAccou
 
         Assert.Empty(await PendingAsync(await ProbeAsync(Queues)));
 
-        Assert.All(_http.Storage.Calls.Concat(_handlers.Storage.Calls), c => Assert.EndsWith(" Operations", c, StringComparison.Ordinal));
+        foreach (var c in _http.Storage.Calls.Concat(_handlers.Storage.Calls))
+        {
+            Assert.EndsWith(" Operations", c, StringComparison.Ordinal);
+        }
+
         Assert.Empty(Queues.SelectMany(_handlers.Sent.In));
         Assert.Empty(_handlers.Engine.InstanceIds);
     }
@@ -105,7 +109,7 @@ public sealed class ProbeTests(ModelAccounts storage) : IClassFixture<ModelAccou
         var response = await _http.SendAsync("POST probes");
 
         Assert.Equal(503, response.Status);
-        Assert.All(Queues, q => Assert.Contains($"Failed to send the probe to {q}.", response.Problem.Detail, StringComparison.Ordinal));
+        Every.Item(Queues, q => Assert.Contains($"Failed to send the probe to {q}.", response.Problem.Detail, StringComparison.Ordinal));
         Assert.DoesNotContain("durable", response.Problem.Detail, StringComparison.Ordinal);
     }
 

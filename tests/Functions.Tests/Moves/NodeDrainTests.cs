@@ -26,7 +26,7 @@ public sealed class NodeDrainTests(ModelAccounts storage) : IClassFixture<ModelA
         Assert.Equal(200, (await plane.JoinProcessAsync("n1", "process-2")).Status);
         await plane.AddChannelAsync("ch3");
         var state = await plane.StateAsync();
-        Assert.All(state.Channels.Values, c => Assert.Equal("n2", c.Leader));
+        Every.Item(state.Channels.Values, c => Assert.Equal("n2", c.Leader));
         Assert.Equal((true, null), (state.Nodes["n1"].Draining, state.Nodes["n1"].RemovedAt));
 
         var undone = await plane.SendAsync("DELETE nodes/n1/drain", body: null, (BatonHeaders.By, "anna"));

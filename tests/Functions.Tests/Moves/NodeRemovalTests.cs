@@ -28,7 +28,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
         Assert.Equal(["Drain", "Open", "Confirm", "Replicas", "Remove", "Report"], operation.Steps.Select(s => s.Name), StringComparer.Ordinal);
         var after = await plane.StateAsync();
         Assert.Equal(before.Version + 2, after.Version);
-        Assert.All(after.Channels.Values, c => Assert.Equal("n2", c.Leader));
+        Every.Item(after.Channels.Values, c => Assert.Equal("n2", c.Leader));
         Assert.NotNull(after.Nodes["n1"].RemovedAt);
         Assert.Single(plane.Network.OpenHintsTo("n2"));
         Assert.Empty(plane.Network.RequestsTo("n1"));
@@ -108,7 +108,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
         Assert.Equal(OperationStatus.Succeeded, (await plane.Operations.ReadAsync(id, default))!.Status);
         var state = await plane.StateAsync();
         Assert.NotNull(state.Nodes["n1"].RemovedAt);
-        Assert.All(state.Channels.Values, c => Assert.Equal("n2", c.Leader));
+        Every.Item(state.Channels.Values, c => Assert.Equal("n2", c.Leader));
         Assert.Equal(2, state.Channels["ch1"].Term);
         Assert.Contains(new ChannelAtTerm("ch1", 2), plane.Network.OpenHintsTo("n2").SelectMany(hint => hint));
         Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.NodeRemoved);
@@ -167,7 +167,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
         Assert.Contains("No other live node", operation.Error.Detail, StringComparison.Ordinal);
         var state = await plane.StateAsync();
         Assert.Equal((false, null), (state.Nodes["n1"].Draining, state.Nodes["n1"].RemovedAt));
-        Assert.All(state.Channels.Values, c => Assert.Equal("n1", c.Leader));
+        Every.Item(state.Channels.Values, c => Assert.Equal("n1", c.Leader));
     }
 
     [Fact, Tier(Tier.Nightly)]
@@ -231,7 +231,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
         Assert.Equal((OperationStatus.Succeeded, null), (operation.Status, operation.Error));
         Assert.Equal(["n1 / n1!", "n1 n3 / n1! n3", "n1 n3 / n1! n3"], waited.Take(3), StringComparer.Ordinal);
         var state = await plane.StateAsync();
-        Assert.All(state.Channels.Values.Where(c => c.ReplicationFactor > 1), c => Assert.Contains(c.Replicas, r => r is { NodeId: "n3", State: ReplicaProgress.InSync }));
+        Every.Item(state.Channels.Values.Where(c => c.ReplicationFactor > 1), c => Assert.Contains(c.Replicas, r => r is { NodeId: "n3", State: ReplicaProgress.InSync }));
         Assert.NotNull(state.Nodes["n1"].RemovedAt);
     }
 

@@ -24,7 +24,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         Assert.Equal(200, answer.Status);
         var view = answer.Read<RebalanceView>();
         Assert.Equal(4, view.Moves.Replicas.Count);
-        Assert.All(view.Moves.Replicas, m => Assert.Equal("n3", m.To));
+        Every.Item(view.Moves.Replicas, m => Assert.Equal("n3", m.To));
         Assert.Equal(2, view.Moves.Leaders.Count);
         Assert.Equal(["n1 3 2 6 4", "n2 3 2 6 4", "n3 0 2 0 4"], view.Nodes.Select(n => $"{n.NodeId} {n.Leads.Before} {n.Leads.After} {n.Copies.Before} {n.Copies.After}"), StringComparer.Ordinal);
         Assert.Equal(before.Version, (await plane.StateAsync()).Version);
@@ -161,7 +161,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         var state = await plane.StateAsync();
         Assert.Empty(LeavingCopies.UnderWay(state));
         Assert.Equal(arrived ? 4 : 0, RebalancePlanner.Copies(state)["n3"]);
-        Assert.All(state.Channels.Values, c => Assert.Single(c.Replicas));
+        Every.Item(state.Channels.Values, c => Assert.Single(c.Replicas));
         Assert.Equal(404, (await CancelAsync(plane)).Status);
 
         // The next one is another run, and not cancelled.
@@ -194,7 +194,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         Assert.True(failed);
         Assert.Equal((OperationStatus.Succeeded, null), (operation.Status, operation.Error));
         var state = await plane.StateAsync();
-        Assert.All(state.Channels.Values, c => Assert.NotEqual(failing, c.Leader));
+        Every.Item(state.Channels.Values, c => Assert.NotEqual(failing, c.Leader));
         Assert.Empty(LeavingCopies.UnderWay(state));
         Assert.True(RebalancePlanner.Plan(state).IsEmpty);
     }
@@ -455,6 +455,6 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         Assert.Empty(LeavingCopies.UnderWay(state));
         Assert.Single(RebalancePlanner.Copies(state).Values.Distinct());
         Assert.InRange(RebalancePlanner.Leads(state).Values.Max() - RebalancePlanner.Leads(state).Values.Min(), 0, 1);
-        Assert.All(state.PChannels.Select(p => p.Value), c => Assert.Single(c.Replicas));
+        Every.Item(state.PChannels.Select(p => p.Value), c => Assert.Single(c.Replicas));
     }
 }

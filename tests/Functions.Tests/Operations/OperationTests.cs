@@ -43,7 +43,7 @@ public sealed class OperationTests(ModelAccounts storage) : IClassFixture<ModelA
         var heads = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => RequestAsync(plane)));
 
         Assert.Single(heads, h => h.Requests == 1);
-        Assert.All(heads, h => Assert.Equal(1, h.Attempt));
+        Every.Item(heads, h => Assert.Equal(1, h.Attempt));
     }
 
     [Fact]

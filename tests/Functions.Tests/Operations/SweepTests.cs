@@ -238,7 +238,7 @@ public sealed class SweepTests(ModelAccounts storage) : IClassFixture<ModelAccou
         }
 
         Assert.Equal(21, plane.Sweeps().Count);
-        Assert.All(plane.Sweeps(), l => Assert.Equal(SweepSchedule.Interval, l.Delay));
+        Every.Item(plane.Sweeps(), l => Assert.Equal(SweepSchedule.Interval, l.Delay));
         plane.Storage.Refuse = _ => null;
 
         await plane.NextSweepAsync();

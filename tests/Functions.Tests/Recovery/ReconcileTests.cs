@@ -67,12 +67,12 @@ public sealed class ReconcileTests(ModelAccounts storage) : IClassFixture<ModelA
             default);
         await FailAsync(plane, "n2");
         await plane.PassAsync();
-        Assert.All((await plane.StateAsync()).Channels.Values, c => Assert.Empty(c.Replicas));
+        Every.Item((await plane.StateAsync()).Channels.Values, c => Assert.Empty(c.Replicas));
 
         await plane.JoinNodesAsync("n3");
         await plane.PassAsync();
 
-        Assert.All(
+        Every.Item(
             (await plane.StateAsync()).Channels.Values,
             c => Assert.Equal(["n1", "n3"], c.Replicas.Select(r => r.NodeId).Append(c.Leader!).Order(StringComparer.Ordinal)));
     }

@@ -55,7 +55,7 @@ public sealed class RecoveryHttpTests(ModelAccounts storage) : IClassFixture<Mod
 
         Assert.True(status == answer.Status, $"{answer.Status}: {answer.Body}");
         Assert.Equal(status, answer.Problem.Status);
-        Assert.All(plane.Storage.Calls, c => Assert.StartsWith("GET", c, StringComparison.Ordinal));
+        Assert.DoesNotContain(plane.Storage.Calls, c => !c.StartsWith("GET", StringComparison.Ordinal));
         Assert.Equal(before, await plane.SenderAsync());
         Assert.Equal(events, await plane.EventsAsync());
         Assert.Single(plane.Engine.InstanceIds);

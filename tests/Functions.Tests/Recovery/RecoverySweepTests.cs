@@ -127,7 +127,7 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
         await Task.WhenAll(plane.SweepRecoveriesAsync(), plane.SweepRecoveriesAsync());
 
         Assert.True(before!.HasActiveSession);
-        Assert.All(plane.Storage.Calls, c => Assert.StartsWith("GET", c, StringComparison.Ordinal));
+        Assert.DoesNotContain(plane.Storage.Calls, c => !c.StartsWith("GET", StringComparison.Ordinal));
         Assert.Equal(before, await plane.SenderAsync());
         Assert.Equal(events, await plane.EventsAsync());
     }

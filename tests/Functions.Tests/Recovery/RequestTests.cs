@@ -52,8 +52,8 @@ public sealed class RequestTests(ModelAccounts storage) : IClassFixture<ModelAcc
 
         await ReconcileTests.FailAsync(plane, "n1").AtOnceAsync();
 
-        Assert.All((await plane.StateAsync()).Channels.Values, c => Assert.Equal("n2", c.Leader));
-        Assert.All(routine, r => Assert.False(r.IsCompleted));
+        Every.Item((await plane.StateAsync()).Channels.Values, c => Assert.Equal("n2", c.Leader));
+        Every.Item(routine, r => Assert.False(r.IsCompleted));
         stuck.SetResult();
         await Task.WhenAll(routine);
     }

@@ -38,7 +38,7 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
         Assert.Equal(1, after.Version);
         Assert.Equal(["ch1 a x1", "ch2 a x2"], after.Tasks.Select(t => $"{t.Channel} {t.TargetCluster} {t.TargetChannel}"));
         Assert.Equal([broadcast.Acks["ch1_vcontrol"].Lsn, broadcast.Acks["ch2"].Lsn], after.Tasks.Select(t => t.ConfigLsn));
-        Assert.All(after.Tasks,
+        Every.Item(after.Tasks,
             t => Assert.Equal(
             (broadcast.BroadcastId, 1, CdcTaskState.Running, Clusters.A.Uri), (t.BroadcastId, t.StartLsn, t.State, t.Uri)));
     }
@@ -110,14 +110,14 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
 
         var attached = await plane.TasksAsync();
         Assert.Equal([forced["ch1_vcontrol"].Lsn + 1, forced["ch2"].Lsn + 1], attached.Tasks.Select(t => t.StartLsn));
-        Assert.All(attached.Tasks, t => Assert.True(t.ConfigLsn >= t.StartLsn));
+        Every.Item(attached.Tasks, t => Assert.True(t.ConfigLsn >= t.StartLsn));
 
         // Used once: what is between the promotion and this is there by now.
         await plane.ReportAsync("ch1", "a", new CdcReport(attached.Tasks[0].BroadcastId, Ended: true));
         await plane.ReportAsync("ch2", "a", new CdcReport(attached.Tasks[0].BroadcastId, Ended: true));
         Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BAlone)).Status);
         Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BToA)).Status);
-        Assert.All((await plane.TasksAsync()).Tasks, t => Assert.Equal(t.ConfigLsn, t.StartLsn));
+        Every.Item((await plane.TasksAsync()).Tasks, t => Assert.Equal(t.ConfigLsn, t.StartLsn));
     }
 
     [Fact]
@@ -231,7 +231,7 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
         var ofAnOldTerm = await plane.TasksAsync();
 
         Assert.Equal([progress, null], told.Tasks.Select(t => t.Progress));
-        Assert.All(ofAnOldTerm.Tasks, t => Assert.Null(t.Progress));
+        Every.Item(ofAnOldTerm.Tasks, t => Assert.Null(t.Progress));
         Assert.Empty((await plane.TasksAsync("?state=ended")).Tasks);
         Assert.Equal(400, (await plane.CallAsync<CdcTasksRead>((f, r) => f.RunAsync(r, default), null, "?state=1")).Status);
     }
@@ -284,13 +284,13 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
 
         Assert.Equal((409, "Conflict"), ((await GiveUpAsync()) is var refused ? refused.Status : 0, refused.Problem.Code));
         await plane.UpdateAckedAsync(Clusters.BAlone);
-        Assert.All((await plane.TasksAsync()).Tasks, t => Assert.Equal(CdcTaskState.Running, t.State));
+        Every.Item((await plane.TasksAsync()).Tasks, t => Assert.Equal(CdcTaskState.Running, t.State));
         var version = (await plane.MetaAsync()).Version;
 
         Assert.Equal(2, (await GiveUpAsync()).Read<CdcTasksGivenUp>().Ended);
 
         var view = await plane.TasksAsync();
-        Assert.All(view.Tasks, t => Assert.Equal(CdcTaskState.Ended, t.State));
+        Every.Item(view.Tasks, t => Assert.Equal(CdcTaskState.Ended, t.State));
         Assert.True(view.Version > version, "Nodes ask for their tasks when the version rises.");
         Assert.Equal(0, (await GiveUpAsync()).Read<CdcTasksGivenUp>().Ended);
     }

@@ -238,7 +238,7 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
         var answer = await plane.UpdateAsync(null);
 
         Assert.Equal((400, "config cannot be nil"), (answer.Status, answer.Problem.Detail));
-        Assert.All(plane.Storage.Calls, call => Assert.StartsWith("GET ", call, StringComparison.Ordinal));
+        Assert.DoesNotContain(plane.Storage.Calls, call => !call.StartsWith("GET ", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -120,7 +120,7 @@ public sealed class PromotionVetoTests(ModelAccounts storage) : IClassFixture<Mo
         var body = allowed.Read<UpdateReplicateConfigurationResponse>();
         Assert.Equal((UpdateOutcome.Validated, true, "quiet hours"), (body.Outcome, body.Hook!.Allow, body.Hook.Reason));
         Assert.Equal(409, refused.Status);
-        Assert.All(hook.Received, r => Assert.True(r.Data.GetProperty("dryRun").GetBoolean()));
+        Every.Item(hook.Received, r => Assert.True(r.Data.GetProperty("dryRun").GetBoolean()));
         Assert.Empty(await VetoesAsync(plane));
     }
 

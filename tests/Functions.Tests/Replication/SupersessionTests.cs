@@ -25,7 +25,7 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
 
         var standing = await StandingAsync(plane);
         Assert.Equal((1, true, "a", 900L, true), (standing.Version, standing.Replicates, standing.Superseded!.By, standing.Superseded.BroadcastId, standing.Superseded.RefusesWrites));
-        Assert.All((await plane.TasksAsync()).Tasks, t => Assert.Equal(CdcTaskState.Superseded, t.State));
+        Every.Item((await plane.TasksAsync()).Tasks, t => Assert.Equal(CdcTaskState.Superseded, t.State));
         Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Superseded);
         Assert.Equal("a", (await plane.CallAsync<ReplicateConfigurationRead>((f, r) => f.RunAsync(r, default))).Read<ReplicateConfigurationView>().Superseded!.By);
         var joined = (await plane.JoinAsync("n1", NodeNetwork.EndpointOf("n1"))).Read<JoinNodeResponse>();
@@ -99,7 +99,7 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
 
         Assert.Equal((409, "Conflict"), (late.Status, late.Body.Contains("\"Conflict\"", StringComparison.Ordinal) ? "Conflict" : ""));
         Assert.Null((await plane.Configurations.ReadAsync(default)).Superseded);
-        Assert.All((await plane.TasksAsync()).Tasks, t => Assert.Equal(CdcTaskState.Running, t.State));
+        Every.Item((await plane.TasksAsync()).Tasks, t => Assert.Equal(CdcTaskState.Running, t.State));
     }
 
     [Fact]

@@ -84,9 +84,9 @@ public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<Mo
         Assert.Equal(before.Version + 1, created.Version);
         Assert.Equal(created.Version, again.Version);
         Assert.Equal(["orders-0", "orders-1", "orders-2", "orders-3"], created.Channels.Select(c => c.Name));
-        Assert.All(created.Channels, c => Assert.Equal((5L, 1L, 1, ChannelAvailability.Online), (c.TopicId, c.Term, c.Replicas.Count, c.Status)));
+        Every.Item(created.Channels, c => Assert.Equal((5L, 1L, 1, ChannelAvailability.Online), (c.TopicId, c.Term, c.Replicas.Count, c.Status)));
         Assert.Equal(created.Channels.Select(c => (c.Name, c.Leader)), again.Channels.Select(c => (c.Name, c.Leader)));
-        Assert.All(["n1", "n2"], n => Assert.Equal([2, 2], plane.Network.OpenHintsTo(n).Select(hint => hint.Count)));
+        Every.Item(["n1", "n2"], n => Assert.Equal([2, 2], plane.Network.OpenHintsTo(n).Select(hint => hint.Count)));
         Assert.Equal([0, 1, 2, 3], (await plane.StateAsync()).PChannels.Select(c => c.Value.Index).Order());
         Assert.Equal(5, (await TopologyAsync(plane)).Channels.Single(c => c.Name == "orders-3").TopicId);
     }
@@ -98,7 +98,7 @@ public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<Mo
 
         var created = (await CreateAsync(plane, Orders)).Read<TopicChannelsResponse>();
 
-        Assert.All(created.Channels, c => Assert.Equal("n1", c.Leader));
+        Every.Item(created.Channels, c => Assert.Equal("n1", c.Leader));
     }
 
     [Fact]
@@ -227,7 +227,7 @@ public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<Mo
 
         Assert.Equal((200, 400, 200), (created.Status, refused.Status, deleted.Status));
         Assert.Equal([500, 500], created.Read<TopicChannelsResponse>().Channels.CountBy(c => c.Leader!).Select(c => c.Value));
-        Assert.All(["n1", "n2"], n => Assert.Equal(500, plane.Network.SingleOpenHintTo(n).Count));
+        Every.Item(["n1", "n2"], n => Assert.Equal(500, plane.Network.SingleOpenHintTo(n).Count));
         Assert.Empty((await plane.StateAsync()).PChannels);
     }
 

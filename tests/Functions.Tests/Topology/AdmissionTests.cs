@@ -19,7 +19,7 @@ public sealed class AdmissionTests(ModelAccounts storage) : IClassFixture<ModelA
 
         Assert.Equal((503, "Unavailable"), (answer.Status, answer.Problem.Code));
         string[] said = ["Connection refused", "Node:Endpoint", Elsewhere.ToString()];
-        Assert.All(said, t => Assert.Contains(t, answer.Problem.Detail, StringComparison.Ordinal));
+        Every.Item(said, t => Assert.Contains(t, answer.Problem.Detail, StringComparison.Ordinal));
         Assert.Empty((await plane.StateAsync()).Nodes);
         Assert.Empty(await plane.Get<HeartbeatStore>().ReadAllAsync(default));
     }
@@ -47,7 +47,7 @@ public sealed class AdmissionTests(ModelAccounts storage) : IClassFixture<ModelA
 
         Assert.DoesNotContain(lost, l => l.IsCompleted);
         await TestMachine.AdvanceAsync(NodeAdmission.CallTimeout);
-        Assert.All(await Task.WhenAll(lost).AtOnceAsync(), a => Assert.Equal(503, a.Status));
+        Every.Item(await Task.WhenAll(lost).AtOnceAsync(), a => Assert.Equal(503, a.Status));
     }
 
     /// <summary>As where the first is frozen, or a container is back with a new address and the old one swallows everything.</summary>

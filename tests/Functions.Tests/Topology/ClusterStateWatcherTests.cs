@@ -38,8 +38,8 @@ public sealed class ClusterStateWatcherTests(ModelAccounts storage) : IClassFixt
         await TestMachine.AdvanceAsync(Poll);
         await Task.WhenAll(waiting).AtOnceAsync();
 
-        Assert.All(waiting, w => Assert.Equal(2, w.Result!.Version));
-        Assert.All(plane.Storage.Calls, c => Assert.Equal("GET ClusterState", c));
+        Every.Item(waiting, w => Assert.Equal(2, w.Result!.Version));
+        Every.Item(plane.Storage.Calls, c => Assert.Equal("GET ClusterState", c));
 
         // One to begin with, one per pause, and the new state.
         Assert.InRange(plane.Storage.Calls.Count, 2, 60);
@@ -92,7 +92,7 @@ public sealed class ClusterStateWatcherTests(ModelAccounts storage) : IClassFixt
         await ChangeAsync(other);
         await Task.WhenAll(waiting);
 
-        Assert.All(waiting, w => Assert.Equal(2, w.Result!.Version));
+        Every.Item(waiting, w => Assert.Equal(2, w.Result!.Version));
     }
 
     [Fact]

@@ -27,7 +27,7 @@ public sealed class LeavingTests(ModelAccounts storage) : IClassFixture<ModelAcc
         Assert.Equal(mine.Select(c => c.Name), answer.TakenOver!);
         Assert.Empty(answer.Assignments);
         var after = await plane.StateAsync();
-        Assert.All(mine, c => Assert.Equal(("n2", c.Term + 1), (after.Channels[c.Name].Leader, after.Channels[c.Name].Term)));
+        Every.Item(mine, c => Assert.Equal(("n2", c.Term + 1), (after.Channels[c.Name].Leader, after.Channels[c.Name].Term)));
         Assert.Equal(mine.Select(c => new ChannelAtTerm(c.Name, c.Term + 1)), plane.Network.SingleOpenHintTo("n2"));
         Assert.Equal("n1", reconcile!.Scope!.NodeId);
     }

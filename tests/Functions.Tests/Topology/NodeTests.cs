@@ -134,7 +134,7 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         var past = await RouteAsync(plane, $"?since={version - 1}&waitMs=60000");
 
         Assert.Equal(304, none.Status);
-        Assert.All(answers, a => Assert.Equal([MetadataChannel.Name, "ch1", "ch2", "ch3"], a.Read<RouteView>().Channels.Keys.Order(StringComparer.Ordinal), StringComparer.Ordinal));
+        Every.Item(answers, a => Assert.Equal([MetadataChannel.Name, "ch1", "ch2", "ch3"], a.Read<RouteView>().Channels.Keys.Order(StringComparer.Ordinal), StringComparer.Ordinal));
         Assert.Equal(version + 1, past.Read<RouteView>().Version);
         Assert.Equal(400, (await RouteAsync(plane, "?since=1&waitMs=60001")).Status);
     }
@@ -150,7 +150,7 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         var offline = (await RouteAsync(plane, "?since=0&waitMs=0")).Read<RouteView>();
 
         Assert.Equal([MetadataChannel.Name, "ch1"], online.Channels.Keys.Order(StringComparer.Ordinal));
-        Assert.All(online.Channels.Values, c => Assert.Equal(new RouteEntry(NodeNetwork.EndpointOf("n1"), "n1", 1, 1), c));
+        Every.Item(online.Channels.Values, c => Assert.Equal(new RouteEntry(NodeNetwork.EndpointOf("n1"), "n1", 1, 1), c));
         Assert.Empty(online.Offline!);
         Assert.Empty(offline.Channels);
         Assert.Equal([MetadataChannel.Name, "ch1"], offline.Offline!);
@@ -181,7 +181,7 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
 
         Assert.Equal(("b", Core.Replication.ClusterRole.Secondary), (view.ClusterId, view.Role));
         Assert.Equal(["n1", "n2"], view.Nodes.Select(n => n.NodeId), StringComparer.Ordinal);
-        Assert.All(view.Nodes, n => Assert.NotNull(n.LastHeartbeat));
+        Every.Item(view.Nodes, n => Assert.NotNull(n.LastHeartbeat));
         Assert.Equal([MetadataChannel.Name, "ch1", "ch2"], view.Channels.Select(c => c.Name), StringComparer.Ordinal);
     }
 

@@ -44,7 +44,7 @@ public sealed class OldNodeTests(ModelAccounts storage) : IClassFixture<ModelAcc
         Assert.Equal(before.Version + 1, state.Version);
         Assert.Empty(Releases.FindOldMembers(state));
         Assert.Equal(["n3"], state.Nodes.Where(n => n.Value.IsLive).Select(n => n.Key));
-        Assert.All(state.Channels, c => Assert.Equal(("n3", before.Channels[c.Key].Term + 1), (c.Value.Leader, c.Value.Term)));
+        Every.Item(state.Channels, c => Assert.Equal(("n3", before.Channels[c.Key].Term + 1), (c.Value.Leader, c.Value.Term)));
     }
 
     [Fact]

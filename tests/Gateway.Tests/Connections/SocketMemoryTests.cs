@@ -16,7 +16,7 @@ public sealed class SocketMemoryTests
         using var small = memory.Rent(4_096);
         large[7].Dispose();
 
-        Assert.All(large, block => Assert.Equal(SocketMemory.LargeBytes, block.Memory.Length));
+        Every.Item(large, block => Assert.Equal(SocketMemory.LargeBytes, block.Memory.Length));
         Assert.Equal(4_096, small.Memory.Length);
         Assert.Same(large[7], memory.Rent(4_096));
     }

@@ -65,7 +65,7 @@ public sealed class RejectionTests
         // More than the backoff lets through in that time.
         var others = Enumerable.Range(0, 100).Select(_ => gateway.AppendAsync("ch").ProblemAsync(ApiErrorCode.Unavailable)).ToArray();
 
-        Assert.All(await Task.WhenAll(others), problem => Assert.Contains("node-1", problem.Detail, StringComparison.Ordinal));
+        Every.Item(await Task.WhenAll(others), problem => Assert.Contains("node-1", problem.Detail, StringComparison.Ordinal));
     }
 
     private static async Task<TestGateway> StartAsync()

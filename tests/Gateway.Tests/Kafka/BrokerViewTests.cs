@@ -55,7 +55,7 @@ public sealed class BrokerViewTests
         var all = View(Secondary, VirtualBrokers.MaxCount).All;
 
         Assert.Equal(128, all.DistinctBy(b => b.NodeId).DistinctBy(b => b.Host, StringComparer.Ordinal).Count());
-        Assert.All(all, b => Assert.Equal(b.NodeId % 8 == A ? "a.example" : "b.example", b.Host, ignoreCase: true));
+        Every.Item(all, b => Assert.Equal(b.NodeId % 8 == A ? "a.example" : "b.example", b.Host, ignoreCase: true));
         Assert.Empty(View(Secondary, 3).All.Concat(View(Secondary).All).Except(all));
     }
 

@@ -16,13 +16,13 @@ public sealed class ClientQuirksTests
         Assert.Equal(Enum.GetValues<Quirks>().Except([Quirks.None]), ClientQuirks.Table.Select(row => row.Quirk).Distinct().Order());
 
     [Fact]
-    public void Every_row_links_to_an_issue_a_pull_request_or_a_fixed_version_of_code() => Assert.All(ClientQuirks.Table, row =>
+    public void Every_row_links_to_an_issue_a_pull_request_or_a_fixed_version_of_code() => Every.Item(ClientQuirks.Table, row =>
         Assert.Matches(@"^https://github\.com/[\w-]+/[\w-]+/((issues|pull)/\d+|blob/(v?\d+\.\d+\.\d+|[0-9a-f]{40})/\S+)$", row.Source));
 
     [Fact]
     public void Every_row_names_a_test_that_exists()
     {
-        Assert.All(ClientQuirks.Table, row =>
+        Every.Item(ClientQuirks.Table, row =>
         {
             var (type, method) = (row.Test.Split('.')[0], row.Test.Split('.')[1]);
             var project = Path.Combine(DocsPage.Root, "tests", row.IsImitated ? "Cluster.Tests" : "DevHost.Tests");

@@ -90,7 +90,7 @@ public sealed class KafkaLimitTests : IDisposable
     public void No_rejection_at_a_nodes_limit_becomes_a_retriable_error()
     {
         KafkaError[] permanent = [KafkaError.PolicyViolation, KafkaError.MessageTooLarge, KafkaError.InvalidRecord];
-        Assert.All(Enum.GetValues<ApiErrorCode>(), code => Assert.Contains(
+        Every.Item(Enum.GetValues<ApiErrorCode>(), code => Assert.Contains(
             Problems.ErrorOf(code.Status(), Problem.From(Caps.Channels.Exceeded(code, "full"))).ToException().ToKafka(), permanent));
     }
 

@@ -129,7 +129,7 @@ public sealed class PairRoutingTests
         const StringSplitOptions trimmed = StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
         var lines = Array.ConvertAll(table.Split('\n'), line => line.Split("  ", trimmed));
         var asks = Array.ConvertAll(lines[0], Enum.Parse<Ask>);
-        Assert.All(lines.Skip(1), cells =>
+        Every.Item(lines.Skip(1), cells =>
         {
             var situation = cells[0].Split(", ").Aggregate(default(Situation), With);
             Assert.Equal(cells[1..].Select(word => Words[word]), asks.Select(ask => PairRouting.Decide(ask, situation)));

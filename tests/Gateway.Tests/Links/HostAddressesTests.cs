@@ -40,7 +40,7 @@ public sealed class HostAddressesTests : IDisposable
         _time.Advance(HostAddresses.MaxWait);
 
         Assert.Equal(Old, await first);
-        Assert.All(await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => ResolveAsync())), found => Assert.Equal(Old, found));
+        Every.Item(await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => ResolveAsync())), found => Assert.Equal(Old, found));
         await Eventually.HoldsAsync(() => _ranOnPool.Count >= 2, "the lookup has begun");
         Assert.Equal([false, false], _ranOnPool);
     }

@@ -27,7 +27,7 @@ public sealed class GatewayProcessTests
             line => Assert.Matches("^Cluster:GatewaySecret has 0 characters: .*gateway secret", line),
             line => Assert.Matches("^ControlPlane:Url is \"/relative\": .*absolute", line),
             line => Assert.Matches(@"^ServiceBusConnection is ""\(hidden\)"": .*not a connection string.*Endpoint=sb://", line));
-        Assert.All(gateway.Errors, line => Assert.DoesNotMatch("tiny-secret|of-a-queue", line));
+        Every.Item(gateway.Errors, line => Assert.DoesNotMatch("tiny-secret|of-a-queue", line));
         Assert.Empty(gateway.Output);
     }
 

@@ -43,7 +43,7 @@ public sealed class ProducerPoolTests
         }
 
         Assert.Equal(stamps.Count, stamps.Distinct(StringComparer.Ordinal).Count());
-        Assert.All(stamps, s => Assert.True(Names.IsValidId(Producer(s)), s));
+        Every.Item(stamps, s => Assert.True(Names.IsValidId(Producer(s)), s));
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class TurnsTests
         for (var i = 0; i < all.Length; i++)
         {
             await TestMachine.UntilIdleAsync();
-            Assert.All(all[i..], t => Assert.False(t.IsCompleted));
+            Every.Item(all[i..], t => Assert.False(t.IsCompleted));
             await all[i];
         }
     }

@@ -28,9 +28,9 @@ public sealed class TelemetryExportTests
         }
 
         var sent = collector.Metrics.ToLookup(m => m.Name);
-        Assert.All(printed.Where(f => f.Type == "histogram" ? f.Samples[^1].Value > 0 : f.Samples.Count > 0), family =>
+        Every.Item(printed.Where(f => f.Type == "histogram" ? f.Samples[^1].Value > 0 : f.Samples.Count > 0), family =>
         {
-            Assert.All(sent[family.Name], m => Assert.Equal(("mine", family.Type), (m.Service, m.Type)));
+            Every.Item(sent[family.Name], m => Assert.Equal(("mine", family.Type), (m.Service, m.Type)));
             Assert.Superset(
                 family.Samples.Select(s => s.Series).ToHashSet(StringComparer.Ordinal),
                 sent[family.Name].Select(SeriesOf).ToHashSet(StringComparer.Ordinal));

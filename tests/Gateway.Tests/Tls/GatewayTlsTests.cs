@@ -107,7 +107,7 @@ public sealed class GatewayTlsTests : IDisposable
         File.Copy(renewed.KeyFile, first.KeyFile, overwrite: true);
 
         await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(1));
-        Assert.All(await Task.WhenAll(listeners.Select(port => IsTrustedAsync(port, trust))), Assert.True);
+        Every.Item(await Task.WhenAll(listeners.Select(port => IsTrustedAsync(port, trust))), Assert.True);
 
         var families = PrometheusText.Parse(await TrustTests.GetAsync(new Uri(gateway.Address, "metrics"), trust));
         Assert.Equal(renewed.Expiry.ToUnixTimeSeconds(), families.Value(Expiry, ("certificate", "http")));

@@ -20,7 +20,7 @@ public sealed class BatchDigestTests
     {
         KafkaRecord[] later = [First with { Timestamp = 9_000 }, Second with { Timestamp = 9_000_000 }];
 
-        Assert.All(Enum.GetValues<Compression>(), codec => Assert.Equal(DigestOf([First, Second]), DigestOf(later, codec)));
+        Every.Item(Enum.GetValues<Compression>(), codec => Assert.Equal(DigestOf([First, Second]), DigestOf(later, codec)));
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class BatchDigestTests
             foreach (var attributes in (int[])[0, transactional])
             {
                 Assert.Equal(digest, DigestOf(same, codec, attributes));
-                Assert.All(others, other => Assert.NotEqual(digest, DigestOf(other, codec, attributes)));
+                Every.Item(others, other => Assert.NotEqual(digest, DigestOf(other, codec, attributes)));
             }
         }
 

@@ -20,7 +20,7 @@ public sealed class BasicAuthenticatorTests
         var users = await Task.WhenAll(headers.Select(header => Task.Run(async () =>
             await authenticator.AuthenticateAsync(header, Users, _ => throw new InvalidOperationException(), CancellationToken.None))));
 
-        Assert.All(users, user => Assert.Equal(name, user.Name));
+        Every.Item(users, user => Assert.Equal(name, user.Name));
         Assert.Equal(1, authenticator.Checked);
     }
 

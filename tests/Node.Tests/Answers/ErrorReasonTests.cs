@@ -19,7 +19,7 @@ public sealed class ErrorReasonTests
             Assert.Throws<ApiException>(() => NewSession().Call(1)).Error, BindAfterRelease(),
         ];
 
-        Assert.All(errors, error =>
+        Every.Item(errors, error =>
         {
             Assert.NotNull(error.Reason);
             Assert.Equal(error.Reason, Received(Problem.From(error with { Detail = "In other words." })).Reason);

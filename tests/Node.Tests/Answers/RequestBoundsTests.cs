@@ -185,7 +185,7 @@ public sealed class RequestBoundsTests(NodeFixture fixture) : IClassFixture<Node
         Assert.Empty((await node.ReadAsync(channel)).Messages);
 
         await node.AppendAsync(channel, "for both");
-        Assert.All(await Task.WhenAll(waiting), read => Assert.Single(read.Messages));
+        Every.Item(await Task.WhenAll(waiting), read => Assert.Single(read.Messages));
         await Eventually.HoldsAsync(() => readers.Count == 0, "their places are free");
         Assert.Single((await node.ReadAsync(channel, waitMs: 1)).Messages);
     }

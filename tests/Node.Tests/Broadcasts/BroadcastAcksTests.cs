@@ -106,7 +106,7 @@ public sealed class BroadcastAcksTests
         var other = scene.Channel("other");
         other.Add(Ack("other", 1_000, "other_v1"));
         await Eventually.HoldsAsync(() => other.Pending == 0, "the ack of another channel is taken");
-        Assert.All(failing, f => Assert.Equal(1, f.Pending));
+        Every.Item(failing, f => Assert.Equal(1, f.Pending));
     }
 
     private static PendingAck Ack(string channel, long lsn, string vchannel) => new(

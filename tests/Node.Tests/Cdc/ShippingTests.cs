@@ -70,7 +70,7 @@ public sealed class ShippingTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         await scene.AreSameAsync();
         string[] all = ["p1", .. Enumerable.Range(0, 11).Select(i => $"t{i}"), "p2"];
         Assert.Equal(all, await CdcScene.TextsAsync(scene.Target, scene.TargetChannel));
-        Assert.All(scene.Door.Came, r => Assert.True(r.Records.Count <= 4));
+        Every.Item(scene.Door.Came, r => Assert.True(r.Records.Count <= 4));
     }
 
     [Fact]

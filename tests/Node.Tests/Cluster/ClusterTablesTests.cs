@@ -199,7 +199,7 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
         scene.Plane.Assign(leader, term: 1, MetadataChannel.Name);
         string[] expected = leader == "node-1" ? ["node-2", "node-3"] : ["node-2"];
         await Eventually.HoldsAsync(() => expected.All(n => Silent().Any(m => m.NodeId == n)), "they are reported");
-        Assert.All(Silent(), m => Assert.Contains((m.NodeId, m.Incarnation), expected.Select(n => (n, (long?)1))));
+        Every.Item(Silent(), m => Assert.Contains((m.NodeId, m.Incarnation), expected.Select(n => (n, (long?)1))));
 
         // That nothing listens there, others say too.
         IEnumerable<UrgentFailoverMessage> Silent() => scene.Said.Where(m => m.ObservedBy == FailureDetector.HeartbeatReporter);

@@ -69,7 +69,7 @@ public sealed class SegmentReuseTests(NodeFixture fixture) : IClassFixture<NodeF
             written.Add(await CleanAsync());
         }
 
-        Assert.All(written.Skip(2), bytes => Assert.InRange(bytes, 1, 1_000));
+        Every.Item(written.Skip(2), bytes => Assert.InRange(bytes, 1, 1_000));
         Assert.Equal([0L, 1, 13], (await _scene.ConsumeAsync()).Select(m => m.Offset));
     }
 

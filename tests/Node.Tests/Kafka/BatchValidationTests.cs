@@ -44,7 +44,7 @@ public sealed class BatchValidationTests(NodeFixture fixture) : IClassFixture<No
         var stored = await StoredAsync();
 
         Assert.Equal(Enumerable.Repeat(9_000L, 8), stored.Select(b => b.MaxTimestamp));
-        Assert.All(stored, b => Assert.Equal([2_000, 9_000, 1_000], b.Records(1_000).Select(r => r.Timestamp)));
+        Every.Item(stored, b => Assert.Equal([2_000, 9_000, 1_000], b.Records(1_000).Select(r => r.Timestamp)));
     }
 
     [Fact]
@@ -57,8 +57,8 @@ public sealed class BatchValidationTests(NodeFixture fixture) : IClassFixture<No
 
         Assert.InRange(written.AppendTimeMs!.Value, _now, TestMachine.Time.GetUtcNow().ToUnixTimeMilliseconds());
         Assert.Equal(written, await AppendAsync(batch, sequence: 0));
-        Assert.All(Assert.Single(await StoredAsync()).Records(1 << 20), r => Assert.Equal(written.AppendTimeMs, r.Timestamp));
-        Assert.All((await Node.ReadAsync(Channel)).Messages, m => Assert.Equal(written.AppendTimeMs, m.Kafka!.At.ToUnixTimeMilliseconds()));
+        Every.Item(Assert.Single(await StoredAsync()).Records(1 << 20), r => Assert.Equal(written.AppendTimeMs, r.Timestamp));
+        Every.Item((await Node.ReadAsync(Channel)).Messages, m => Assert.Equal(written.AppendTimeMs, m.Kafka!.At.ToUnixTimeMilliseconds()));
     }
 
     [Theory]

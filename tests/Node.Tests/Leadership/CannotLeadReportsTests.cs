@@ -24,7 +24,7 @@ public sealed class CannotLeadReportsTests
         await scene.SaidAsync(50);
 
         Assert.Equal(1, scene.MostAtOnce);
-        Assert.All(scene.Reports, r => Assert.Equal((200, 4L, "node-1", "disk full"), (r.Leaderships!.Count, r.Incarnation, r.ObservedBy, r.Reason)));
+        Every.Item(scene.Reports, r => Assert.Equal((200, 4L, "node-1", "disk full"), (r.Leaderships!.Count, r.Incarnation, r.ObservedBy, r.Reason)));
         Assert.Equal(Enumerable.Range(0, 10_000).Select(At).ToHashSet(), [.. scene.Reports.SelectMany(r => r.Leaderships!)]);
         Assert.Equal(50, scene.Reports.Select(r => r.EventId).Where(Names.IsValidId).Distinct(StringComparer.Ordinal).Count());
 

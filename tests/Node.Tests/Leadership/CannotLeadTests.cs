@@ -123,7 +123,7 @@ public sealed class CannotLeadTests(NodeFixture fixture) : IClassFixture<NodeFix
         var reports = urgent.Reports.ToList();
         var rounds = node.Tables.Heartbeats + plane.Joins.Count;
         Assert.InRange(reports.Count, Channels / Leaderships.Max, (Channels / Leaderships.Max) + rounds);
-        Assert.All(reports, r => Assert.True(Leaderships.AreValid(r.Leaderships!)));
+        Every.Item(reports, r => Assert.True(Leaderships.AreValid(r.Leaderships!)));
         Assert.Equal(Channels, reports.SelectMany(r => r.Leaderships!).Distinct().Count());
         Assert.Equal(Channels, reports.Sum(r => r.Leaderships!.Count));
     }

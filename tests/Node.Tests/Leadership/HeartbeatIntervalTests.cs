@@ -26,7 +26,7 @@ public sealed class HeartbeatIntervalTests(NodeFixture fixture) : IClassFixture<
 
         await node.HeartbeatsAsync(3);
 
-        Assert.All(steps.Zip(steps.Skip(1)), pair => Assert.Equal(Interval + EarlyBeat.LeastPause, pair.Second - pair.First));
+        Every.Item(steps.Zip(steps.Skip(1)), pair => Assert.Equal(Interval + EarlyBeat.LeastPause, pair.Second - pair.First));
 
         Task TakeAnIntervalAsync()
         {

@@ -68,7 +68,7 @@ public sealed class ProcessExitTests(AzureNodeFixture fixture) : IClassFixture<A
             Assert.Equal(Membership.IdInUseExitCode, await process.ExitCodeAsync());
             var line = Assert.Single(process.Lines, l => l.Contains("another process has its id", StringComparison.Ordinal));
             string[] said = [other.Client.BaseAddress!.ToString(), process.Address.ToString(), "Exit code 5"];
-            Assert.All(said, t => Assert.Contains(t, line, StringComparison.Ordinal));
+            Every.Item(said, t => Assert.Contains(t, line, StringComparison.Ordinal));
         }
 
         Assert.False(Directory.Exists(replicas.Path));

@@ -87,7 +87,7 @@ public sealed class WritesInFlightTests(NodeFixture fixture) : IClassFixture<Nod
         Assert.Equal(log.Count, log.Select(m => m.Text).Distinct(StringComparer.Ordinal).Count());
         var lsns = log.ToDictionary(m => m.Text, m => m.Lsn, StringComparer.Ordinal);
         Assert.Equal(acked.Select(a => a.Text).Order(StringComparer.Ordinal), lsns.Keys.Order(StringComparer.Ordinal));
-        Assert.All(acked, a => Assert.Equal((lsns[a.Text], lsns[a.Text]), (a.Answer.FirstLsn, a.Answer.LastLsn)));
+        Every.Item(acked, a => Assert.Equal((lsns[a.Text], lsns[a.Text]), (a.Answer.FirstLsn, a.Answer.LastLsn)));
         foreach (var writer in log.GroupBy(m => m.Text.Split(' ')[0], StringComparer.Ordinal))
         {
             Assert.Equal(Enumerable.Range(1, writer.Count()), writer.Select(m => int.Parse(m.Text.Split(' ')[1], CultureInfo.InvariantCulture)));

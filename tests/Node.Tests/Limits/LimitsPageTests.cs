@@ -39,7 +39,7 @@ public sealed partial class LimitsPageTests
         var page = await ReadPageAsync();
 
         Assert.Contains(Caps.Channels, limits);
-        Assert.All(limits, limit => Assert.Equal(limit.Max, page[limit.Name]));
+        Every.Item(limits, limit => Assert.Equal(limit.Max, page[limit.Name]));
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed partial class LimitsPageTests
         var rows = (await DocsPage.ReadAsync("reference/limits.md")).Split('\n').Where(line => Row().IsMatch(line)).ToList();
 
         Assert.NotEmpty(rows);
-        Assert.All(rows, row => Assert.Equal(4, row.Split('|').Count(cell => !string.IsNullOrWhiteSpace(cell))));
+        Every.Item(rows, row => Assert.Equal(4, row.Split('|').Count(cell => !string.IsNullOrWhiteSpace(cell))));
     }
 
     private static async Task<Dictionary<string, long>> ReadPageAsync() =>

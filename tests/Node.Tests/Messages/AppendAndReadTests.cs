@@ -45,7 +45,7 @@ public sealed class AppendAndReadTests(NodeFixture fixture) : IClassFixture<Node
         var answers = await Task.WhenAll(Enumerable.Range(0, 64).Select(i => node.AppendAsync(channel, $"m{i}", $"n{i}")));
         Assert.Equal(Enumerable.Range(0, 64).Select(i => 1L + (2 * i)), answers.Select(a => a.FirstLsn).Order());
         var texts = await node.TextsAsync(channel);
-        Assert.All(Enumerable.Range(0, 64), i => Assert.Equal($"n{i}", texts[Array.IndexOf(texts, $"m{i}") + 1]));
+        Every.Item(Enumerable.Range(0, 64), i => Assert.Equal($"n{i}", texts[Array.IndexOf(texts, $"m{i}") + 1]));
     }
 
     [Fact]

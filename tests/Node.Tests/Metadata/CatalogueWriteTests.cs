@@ -21,8 +21,8 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
         var topic = Assert.Single(created.Topics!);
         Assert.Equal(scene.Leader.Id, created.NodeId);
         Assert.Equal(["orders-0", "orders-1", "orders-2"], topic.Partitions.Select(p => p.Channel));
-        Assert.All(topic.Partitions, p => Assert.Equal((1, 2), (p.Term, p.Replicas.Count)));
-        Assert.All(topic.Partitions, p => Assert.Contains(p.Leader, p.Replicas));
+        Every.Item(topic.Partitions, p => Assert.Equal((1, 2), (p.Term, p.Replicas.Count)));
+        Every.Item(topic.Partitions, p => Assert.Contains(p.Leader, p.Replicas));
         foreach (var node in scene.Nodes)
         {
             var read = await CatalogueScene.ReadAsync(node, $"topics/orders?minLsn={created.LastLsn}");
@@ -237,7 +237,7 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
         var problem = await TestNode.ProblemAsync(CatalogueScene.SendAsync(scene.Leader, new CreateTopic("early", 2)), ApiErrorCode.Unavailable);
 
         Assert.Contains("topic early was created", problem.Detail, StringComparison.Ordinal);
-        Assert.All((await CatalogueScene.ReadAsync(scene.Leader, "topics/early")).Topic!.Partitions, p => Assert.Null(p.Leader));
+        Every.Item((await CatalogueScene.ReadAsync(scene.Leader, "topics/early")).Topic!.Partitions, p => Assert.Null(p.Leader));
         scene.Plane.TopicCreations.IsDown = false;
         await Eventually.HoldsAsync(async () => (await CatalogueScene.ReadAsync(scene.Leader, "topics/early")).Topic!.Partitions.All(p => p.Leader == "n1"), "its partitions have a leader");
     }
@@ -250,7 +250,7 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
 
         var answers = await Task.WhenAll(Enumerable.Range(0, 60).Select(i => CatalogueScene.WriteAsync(scene.Nodes.ElementAt(i % 2), new CreateTopic($"many-{i}"))));
 
-        Assert.All(answers, a => Assert.NotNull(a.Topics!.Single().Partitions.Single().Leader));
+        Every.Item(answers, a => Assert.NotNull(a.Topics!.Single().Partitions.Single().Leader));
         Assert.InRange(scene.Plane.TopicCreations.Requests - before, 1, 40);
     }
 

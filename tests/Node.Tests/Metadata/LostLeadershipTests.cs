@@ -25,7 +25,7 @@ public sealed class LostLeadershipTests(NodeFixture fixture) : IClassFixture<Nod
         var created = await creating;
         var topic = Assert.Single(created.Topics!);
         Assert.Equal(created.FirstLsn, topic.TopicId);
-        Assert.All(topic.Partitions, p => Assert.NotNull(p.Leader));
+        Every.Item(topic.Partitions, p => Assert.NotNull(p.Leader));
         Assert.Equal(topic.TopicId, Assert.Single((await CatalogueScene.ReadAsync(next, "topics")).Topics!).TopicId);
     }
 

@@ -26,7 +26,7 @@ public sealed class TakenChannelNameTests(NodeFixture fixture) : IClassFixture<N
         var body = problem.Detail[problem.Detail.IndexOf('{', StringComparison.Ordinal)..(problem.Detail.LastIndexOf('}') + 1)];
         await TestNode.OkAsync<MetadataCommandsResponse>(scene.Leader.PostRawAsync("metadata/commands", body));
         var created = Assert.Single((await CatalogueScene.WriteAsync(scene.Leader, new CreateTopic(topic, 2))).Topics!);
-        Assert.All(created.Partitions, p => Assert.True(p.Leader is not null && p.Channel != channel));
+        Every.Item(created.Partitions, p => Assert.True(p.Leader is not null && p.Channel != channel));
         Assert.Equal("stays", Assert.Single(await scene.Leader.TextsAsync(channel)));
     }
 }

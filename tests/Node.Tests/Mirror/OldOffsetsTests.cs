@@ -89,7 +89,7 @@ public sealed class OldOffsetsTests(NodeFixture fixture) : IClassFixture<NodeFix
     private static async Task CommitAsync(TestProducer producer, long offset)
     {
         KafkaError[] errors = [await producer.AddGroupAsync(), await producer.CommitOffsetAsync(offset), await producer.EndAsync(true)];
-        Assert.All(errors, e => Assert.Equal(KafkaError.None, e));
+        Every.Item(errors, e => Assert.Equal(KafkaError.None, e));
         await producer.ReachesAsync("CompleteCommit");
     }
 }

@@ -37,9 +37,13 @@ public sealed class EveryBlobTests(NodeFixture fixture, ITestOutputHelper output
 
             var closed = Channels.Where(c => scene.Channels.Find(c) is null).ToList();
             Assert.Empty(closed.Except(scene.Problems.Select(p => p.Subject), StringComparer.Ordinal));
-            Assert.All(closed, channel => Assert.True(blob.StartsWith(JournalFormat.Folder, StringComparison.Ordinal)
-                ? deletes || closed.Count == 1
-                : blob.StartsWith(channel, StringComparison.Ordinal) && container == scene.Storage.Segments));
+            foreach (var channel in closed)
+            {
+                Assert.True(blob.StartsWith(JournalFormat.Folder, StringComparison.Ordinal)
+                    ? deletes || closed.Count == 1
+                    : blob.StartsWith(channel, StringComparison.Ordinal) && container == scene.Storage.Segments);
+            }
+
             var repairs = await scene.RepairAsync();
             foreach (var channel in Channels)
             {
@@ -49,7 +53,11 @@ public sealed class EveryBlobTests(NodeFixture fixture, ITestOutputHelper output
                 var kept = written[channel].Where(m => !lost.Exists(r => m.Lsn >= r?.FirstLsn && m.Lsn <= r.LastLsn)).ToList();
                 Assert.True(kept.Count == written[channel].Count() || (channel != Copied && container == scene.Storage.Segments));
                 var next = await scene.Leader.AppendAsync(channel, "next");
-                Assert.All(written[channel], m => Assert.True(next.FirstLsn > m.Lsn));
+                foreach (var m in written[channel])
+                {
+                    Assert.True(next.FirstLsn > m.Lsn);
+                }
+
                 Assert.Equal(kept.Select(m => m.Text).Append("next"), await scene.Leader.TextsAsync(channel));
                 Assert.EndsWith($"=next |{next.LastLsn}", await scene.Partition(channel).ConsumeAsync(), StringComparison.Ordinal);
                 var lag = await new PartitionLagReader(scene.Channels.Partition(channel), TestMachine.Time).MeasureAsync([1], default);

@@ -108,7 +108,11 @@ internal sealed class RepairScene : IAsyncDisposable
     {
         await ScanAsync("first");
         var repairs = (await ApplyAsync("first")).Channels;
-        Assert.All(repairs, r => Assert.True(r.Status == RepairStatus.Repaired, r.Error));
+        foreach (var r in repairs)
+        {
+            Assert.True(r.Status == RepairStatus.Repaired, r.Error);
+        }
+
         Assert.Empty((await ScanAsync("second")).Channels.SelectMany(r => r.Damage.Append(r.Error)));
         Assert.Empty(Problems);
         var verifier = new WalVerifier(Storage, new WalOptions(), TestMachine.Time);

@@ -120,7 +120,7 @@ public sealed class RepairTests(NodeFixture fixture) : IClassFixture<NodeFixture
 
         var view = jobs.Serve(request);
         Assert.Equal(request.Scan, view.Channels.Where(r => r.Status == RepairStatus.Failed).Select(r => r.Channel));
-        Assert.All(view.Channels, r => Assert.Contains("failed: There is no memory.", r.Error, StringComparison.Ordinal));
+        Every.Item(view.Channels, r => Assert.Contains("failed: There is no memory.", r.Error, StringComparison.Ordinal));
     }
 
     [Fact]

@@ -167,7 +167,7 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await Eventually.HoldsAsync(() => channels.All(c => table.Led(c).Replicas.Status() is [{ FlushedLsn: 1 }]), "all have reported");
 
         var replicas = follower.Services.GetRequiredService<ReplicaTable>();
-        Assert.All([replicas.Messages, replicas.Store.Writes, replicas.Store.Fsyncs], count => Assert.InRange(count, 1, 5));
+        Every.Item([replicas.Messages, replicas.Store.Writes, replicas.Store.Fsyncs], count => Assert.InRange(count, 1, 5));
     }
 
     [Theory]

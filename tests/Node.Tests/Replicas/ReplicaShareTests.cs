@@ -32,7 +32,7 @@ public sealed class ReplicaShareTests(NodeFixture fixture) : IClassFixture<NodeF
 
         var store = follower.Services.GetRequiredService<ReplicaStore>();
         await Eventually.HoldsAsync(() => store.Logs.Sum(log => log.LastLsn) == 2 * (2 + (3 * 40)), "all have caught up");
-        Assert.All(channels[1..], channel => Assert.InRange(store.Log(channel).FirstLsn, 63, 69));
+        Every.Item(channels[1..], channel => Assert.InRange(store.Log(channel).FirstLsn, 63, 69));
         Assert.Equal(await scene.StoredAsync(), await scene.OnDiskAsync());
     }
 
@@ -52,7 +52,7 @@ public sealed class ReplicaShareTests(NodeFixture fixture) : IClassFixture<NodeF
             "rebuild", new ReplicaRebuildRequest(1, ReplicaRebuildRequest.FullBase, last, 30_000));
 
         Assert.True(caughtUp.Done && rebuilt.Done);
-        Assert.All([caughtUp.Bytes, rebuilt.Bytes], bytes => Assert.InRange(bytes, Budget / 2, Budget * 11 / 10));
+        Every.Item([caughtUp.Bytes, rebuilt.Bytes], bytes => Assert.InRange(bytes, Budget / 2, Budget * 11 / 10));
         var kept = await scene.OnDiskAsync();
         Assert.Equal(await scene.StoredAsync(kept[0].Lsn), kept);
 

@@ -45,7 +45,7 @@ public sealed class SettingsPageTests
 
         Assert.Empty(listed.Except(await programs.NamesAsync(), StringComparer.Ordinal));
         Assert.Distinct(listed, StringComparer.Ordinal);
-        Assert.All(rows, row => Assert.NotEmpty(row.Meaning));
+        Every.Item(rows, row => Assert.NotEmpty(row.Meaning));
     }
 
     [Fact]
@@ -97,7 +97,11 @@ public sealed class SettingsPageTests
     {
         var defaults = programs.PropertiesOf(row.Name).Select(s => s.Property.GetValue(Activator.CreateInstance(s.Section))).ToList();
 
-        Assert.All(defaults, value => Assert.True(value is null or ""));
+        foreach (var value in defaults)
+        {
+            Assert.True(value is null or "");
+        }
+
         Assert.False(defaults.Count == 0 && (row.HasNumericRange || row.Choices.Length > 0), "The control plane has a default for it.");
     });
 
@@ -121,7 +125,10 @@ public sealed class SettingsPageTests
 
         // Distinct results also prove that the comparison of defaults sees this setting.
         Assert.Distinct(values[true].Select(value => programs.Apply(row.Name, value, partners)).ToList(), StringComparer.Ordinal);
-        Assert.All(values[false], value => AssertRejected(row, () => programs.Apply(row.Name, value, partners)));
+        foreach (var value in values[false])
+        {
+            AssertRejected(row, () => programs.Apply(row.Name, value, partners));
+        }
     });
 
     [Fact]
@@ -149,6 +156,6 @@ public sealed class SettingsPageTests
         var rows = (await SettingRow.ReadAllAsync()).FindAll(which);
 
         Assert.NotEmpty(rows);
-        Assert.All(rows, row => check(row, programs));
+        Every.Item(rows, row => check(row, programs));
     }
 }

@@ -144,7 +144,7 @@ public sealed partial class NodeMetricsTests(NodeFixture fixture) : IClassFixtur
             "baton_metadata_comparisons_total{outcome=\"different\"}",
             "baton_metadata_comparisons_total{outcome=\"none\"}",
         ];
-        Assert.All(zeros, series => Assert.Contains($"{series} 0", lines));
+        Every.Item(zeros, series => Assert.Contains($"{series} 0", lines));
         Assert.DoesNotContain(lines, l => l.StartsWith("baton_metadata_age_seconds", StringComparison.Ordinal));
     }
 

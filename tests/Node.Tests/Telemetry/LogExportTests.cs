@@ -40,7 +40,7 @@ public sealed class LogExportTests(AzureNodeFixture fixture) : IClassFixture<Azu
         Assert.Equal(level.Length > 0, messages.Contains("listening on", StringComparison.Ordinal));
 
         // The manual's query selects by these.
-        Assert.All(entries, entry => Assert.Equal("baton-node", (string?)entry["tags"]!["ai.cloud.role"]));
-        Assert.All(entries, entry => Assert.Equal("node-1", (string?)entry["tags"]!["ai.cloud.roleInstance"]));
+        Every.Item(entries, entry => Assert.Equal("baton-node", (string?)entry["tags"]!["ai.cloud.role"]));
+        Every.Item(entries, entry => Assert.Equal("node-1", (string?)entry["tags"]!["ai.cloud.roleInstance"]));
     }
 }

@@ -25,7 +25,7 @@ public sealed partial class TelemetryFilesTests
         var alerts = Alert().Matches(file);
 
         Assert.Equal(file.Split("- alert: ").Length - 1, alerts.Count);
-        Assert.All(alerts, alert =>
+        Every.Item(alerts, alert =>
         {
             Assert.Contains(Check(page, alert.Groups["expr"].Value), metric => metric.AlertOn.Length > 0);
             Assert.Contains(Named().Matches(alert.Groups["description"].Value), m => commands.Contains(m.Groups["name"].Value));
@@ -39,7 +39,7 @@ public sealed partial class TelemetryFilesTests
         using var dashboard = JsonDocument.Parse(File.ReadAllText(PathOf("grafana", "baton.json")));
         var panels = dashboard.RootElement.GetProperty("panels").EnumerateArray().ToList();
         Assert.NotEmpty(panels);
-        Assert.All(
+        Every.Item(
             panels.SelectMany(p => p.GetProperty("targets").EnumerateArray()).Select(t => t.GetProperty("expr").GetString()!),
             expression => Check(page, expression));
     }
@@ -97,12 +97,20 @@ public sealed partial class TelemetryFilesTests
             var metric = page.GetValueOrDefault(part.Success ? part.Groups["family"].Value : name);
             Assert.True(metric is not null && part.Success == (metric.Type == "histogram"), $"there is no {name}: {expression}");
             HashSet<string> own = [.. Added, .. metric.Labels, .. part.Groups["part"].Value == "_bucket" ? ["le"] : Array.Empty<string>()];
-            Assert.All(labels, l => Assert.True(own.Contains(l), $"{name} has no label {l}: {expression}"));
+            foreach (var l in labels)
+            {
+                Assert.True(own.Contains(l), $"{name} has no label {l}: {expression}");
+            }
+
             known.UnionWith(own);
             metrics.Add(metric);
         }
 
-        Assert.All(query.Grouping, l => Assert.True(known.Contains(l), $"nothing has a label {l}: {expression}"));
+        foreach (var l in query.Grouping)
+        {
+            Assert.True(known.Contains(l), $"nothing has a label {l}: {expression}");
+        }
+
         return metrics;
     }
 

@@ -42,7 +42,7 @@ public sealed class TimeTickTests(AzureNodeFixture fixture) : IClassFixture<Azur
         var ticks = (await behind.ReadAsync(channel, "all")).Messages.Select(m => m.TimeTick).ToArray();
         Assert.Equal(14, ticks.Length);
         Assert.Equal(ticks.Distinct().Order(), ticks);
-        Assert.All(ticks, t => Assert.InRange(t, 1, (1L << 53) - 1));
+        Every.Item(ticks, t => Assert.InRange(t, 1, (1L << 53) - 1));
         Assert.Equal(last.TimeTick, ticks[^1]);
         Assert.Equal(latest, TimeTicks.ToInstant(last.TimeTick).ToUnixTimeMilliseconds());
     }

@@ -130,7 +130,7 @@ public sealed class ConsistentCutTests(NodeFixture fixture) : IClassFixture<Node
         await _atA[_stalled].WriteAsync(txn, $"k={n}");
         await _atA[_live].WriteAsync(txn, $"k={n}");
         KafkaError[] errors = [await _producer.AddGroupAsync(), await _producer.CommitOffsetAsync(n), await _producer.EndAsync(true)];
-        Assert.All(errors, e => Assert.Equal(KafkaError.None, e));
+        Every.Item(errors, e => Assert.Equal(KafkaError.None, e));
     }
 
     private async Task<string> StallAndCommitAsync()

@@ -67,7 +67,7 @@ public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFi
             .. await old.AddAsync([0]), await old.AddGroupAsync(), await old.CommitOffsetAsync(1), await old.EndAsync(commit: true),
             (await old.TryInitAsync(1_000)).Error,
         ];
-        Assert.All(errors, e => Assert.Equal(KafkaError.ProducerFenced, e));
+        Every.Item(errors, e => Assert.Equal(KafkaError.ProducerFenced, e));
         Assert.Equal(TransactionError.ProducerFenced, (await old.LookUpAsync(0)).Error);
     }
 
@@ -107,7 +107,7 @@ public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFi
         await RefusesFirstAsync();
         Assert.Equal(["0:a=1 |1", "|0"], await ConsumeAsync());
 
-        async Task RefusesFirstAsync() => Assert.All(
+        async Task RefusesFirstAsync() => Every.Item(
             await Task.WhenAll(_logs.Select(log => log.SendAsync(first, "a=late"))),
             r => Assert.Equal("InvalidTransactionState", r.Problem?.Code));
     }

@@ -83,7 +83,7 @@ public sealed class KafkaReaderTests(NodeFixture fixture) : IClassFixture<NodeFi
         await Eventually.HoldsAsync(() => _scene.Leader.WaitingReaders(_log.Channel) == 1, "the reader waits");
         await _log.MarkAsync(Txn.Of(3), commit: true);
 
-        Assert.All(await polls, page => Assert.Equal([(6L, Txn.Of(3).Id), (7, 0)], page.Messages.Select(m => (m.Lsn, m.TxnId ?? 0))));
+        Every.Item(await polls, page => Assert.Equal([(6L, Txn.Of(3).Id), (7, 0)], page.Messages.Select(m => (m.Lsn, m.TxnId ?? 0))));
         Assert.Equal(["3", "4"], TestBatches.Read((await _log.FetchAsync(offset: 5)).Batches).Select(m => m.Value));
     }
 

@@ -58,7 +58,7 @@ internal sealed record TestProducer(Func<TestNode> Node, string Id = "app", long
         KafkaError[] errors = [];
         await Eventually.HoldsAsync(
             async () => (errors = await AddAsync(partitions))[0] != KafkaError.ConcurrentTransactions, "the previous one is over");
-        Assert.All(errors, e => Assert.Equal(KafkaError.None, e));
+        Every.Item(errors, e => Assert.Equal(KafkaError.None, e));
         var found = await LookUpAsync(partitions);
         Assert.Empty(found.NotIncluded!);
         return new Txn(found.TxnId, ProducerId);

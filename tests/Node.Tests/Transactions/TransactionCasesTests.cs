@@ -94,7 +94,7 @@ public sealed class TransactionCasesTests(NodeFixture fixture) : IClassFixture<N
 
         var bodies = (await _node.ReadAsync(_channel)).Messages.Where(m => m.Type == WalRecordType.TxnBody).ToArray();
         Assert.Equal(["kept", "too"], bodies.Select(m => Encoding.UTF8.GetString(m.Payload)));
-        Assert.All(bodies, m => Assert.Equal(18, m.TxnId));
+        Every.Item(bodies, m => Assert.Equal(18, m.TxnId));
     }
 
     [Fact]

@@ -37,8 +37,8 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         await TestNode.OkAsync<AppendResponse>(node.PostRawAsync(Path(channel, begun.TxnId, "commit"), ""));
         var read = await node.ReadAsync(channel, "all");
         Assert.Equal([WalRecordType.TxnBegin, WalRecordType.TxnBody, WalRecordType.TxnBody, WalRecordType.TxnCommit], read.Messages.Select(m => m.Type));
-        Assert.All(read.Messages, m => Assert.Equal(begun.TxnId, m.TxnId));
-        Assert.All(read.Messages, m => Assert.Null(m.CommitLsn));
+        Every.Item(read.Messages, m => Assert.Equal(begun.TxnId, m.TxnId));
+        Every.Item(read.Messages, m => Assert.Null(m.CommitLsn));
     }
 
     [Fact]

@@ -47,7 +47,7 @@ public sealed partial class AccountContractTests
 
         TableEntity read = await table.GetEntityAsync<TableEntity>(row.PartitionKey, row.RowKey);
 
-        Assert.All(row, property => Assert.Equal(property.Value, read[property.Key]));
+        Every.Item(row, property => Assert.Equal(property.Value, read[property.Key]));
         Assert.False(read.ContainsKey("Nothing"));
         Assert.Equal(written.Headers.ETag, read.ETag);
         Assert.InRange(read.Timestamp!.Value, TestMachine.Time.GetUtcNow().AddMinutes(-10), TestMachine.Time.GetUtcNow().AddMinutes(10));
@@ -146,7 +146,7 @@ public sealed partial class AccountContractTests
         TableEntity one = await table.GetEntityAsync<TableEntity>("p", "b", ["Wanted"]);
 
         Assert.Equal(["10,B", "a é,b", "~"], pages.Select(page => string.Join(',', page.Values.Select(row => row.RowKey))));
-        Assert.All(pages.SelectMany(page => page.Values).Append(one), row =>
+        Every.Item(pages.SelectMany(page => page.Values).Append(one), row =>
         {
             Assert.Equal((1L, null, null), (row.GetInt64("Wanted"), row.GetInt32("Other"), row.GetString("Absent")));
             Assert.NotEmpty(row.ETag.ToString());

@@ -32,7 +32,7 @@ public sealed class ModelAccountTests
             BlobProperties blob = await (await NewBlobAsync(storage)).GetPropertiesAsync();
 
             DateTimeOffset?[] times = [row.Value.Timestamp, row.GetRawResponse().Headers.Date, blob.LastModified];
-            Assert.All(times, time => Assert.Equal(_time.GetUtcNow(), time));
+            Every.Item(times, time => Assert.Equal(_time.GetUtcNow(), time));
             etags.Add((row.Value.ETag, blob.ETag));
         }
 

@@ -190,7 +190,7 @@ public sealed class BlockCacheTests
         Assert.Equal(0, (await node.CountAsync(() => node.FetchAsync(1, 6))).Calls);
         Assert.Equal(1, (await node.CountAsync(() => node.FetchAsync(1, 10))).Calls);
         await CompactAsync(log, 10);
-        Assert.All(await node.FetchAsync(1, 10), entry => Assert.Equal(10, entry.Record.Payload.Length));
+        Every.Item(await node.FetchAsync(1, 10), entry => Assert.Equal(10, entry.Record.Payload.Length));
     }
 
     [Theory]

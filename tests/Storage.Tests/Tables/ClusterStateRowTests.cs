@@ -41,7 +41,7 @@ public sealed class ClusterStateRowTests(StorageFixture fixture) : IClassFixture
             known.Add(await WriteAsync(table, known[^1], state));
 
             var reads = await Task.WhenAll(known.Select(earlier => ReadAsync(table, earlier)));
-            Assert.All(reads, read => Assert.Equal(state.TopicNames, read.State.TopicNames));
+            Every.Item(reads, read => Assert.Equal(state.TopicNames, read.State.TopicNames));
             Assert.Null(LargeValue.Read<ClusterState>(await RowAsync(table))!.TopicNames);
         }
     }

@@ -59,7 +59,7 @@ public sealed class ThousandChannelsTests(StorageFixture fixture, ITestOutputHel
     private static async Task AppendToEachAsync(JournalledWriter[] writers)
     {
         await Task.WhenAll(writers.Select(w => w.AppendAsync("one"))).WaitAsync(Patience, TestMachine.Time);
-        Assert.All(writers, w => Assert.False(w.Ended.IsCompleted));
+        Every.Item(writers, w => Assert.False(w.Ended.IsCompleted));
     }
 
     // Two hundred round trips are the idle time that passes.

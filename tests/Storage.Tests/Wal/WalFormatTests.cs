@@ -237,7 +237,10 @@ public sealed class WalFormatTests
     private static void Same(IReadOnlyList<WalRecord> expected, IReadOnlyList<WalRecord> actual)
     {
         Assert.Equal(expected.Select(r => r with { Payload = default }).ToList(), actual.Select(r => r with { Payload = default }).ToList());
-        Assert.All(expected.Zip(actual), pair => Assert.True(pair.First.Payload.Span.SequenceEqual(pair.Second.Payload.Span)));
+        foreach (var pair in expected.Zip(actual))
+        {
+            Assert.True(pair.First.Payload.Span.SequenceEqual(pair.Second.Payload.Span));
+        }
     }
 
     private static byte[] ReadGolden()

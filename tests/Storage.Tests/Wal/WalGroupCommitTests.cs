@@ -88,7 +88,7 @@ public sealed class WalGroupCommitTests
 
         var waits = Enumerable.Range(0, 5).Select(_ => writer.WaitForRoomAsync(CancellationToken.None).AsTask()).ToList();
         await TestMachine.UntilIdleAsync();
-        Assert.All(waits, w => Assert.False(w.IsCompleted));
+        Every.Item(waits, w => Assert.False(w.IsCompleted));
         storage.Release();
 
         await Task.WhenAll(waits).AtOnceAsync();

@@ -31,7 +31,7 @@ public sealed class WalLimitsTests
         }
 
         Assert.Equal(Appends, writer.LastDurableLsn);
-        Assert.All(storage.Blobs.Blobs, blob => Assert.InRange(blob.Blocks, 1, 45_000));
+        Every.Item(storage.Blobs.Blobs, blob => Assert.InRange(blob.Blocks, 1, 45_000));
         Assert.Equal([45_000, 45_000, 10_004], storage.Blobs.Blobs.Where(b => !InterceptedStorage.IsJournal(b.Name)).Select(b => b.Blocks));
         Assert.Equal([true, true, false], storage.Blobs.Blobs.Where(b => !InterceptedStorage.IsJournal(b.Name)).Select(b => b.Sealed));
         await AssertSegmentsFollowAsync(store, segments: 3);

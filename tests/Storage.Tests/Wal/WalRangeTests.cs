@@ -25,7 +25,7 @@ public sealed class WalRangeTests
 
         Assert.Equal(_blobs.Content, read[..filled]);
         Assert.Equal([64, 256, 700, 700], _blobs.Calls.Take(4).Select(c => c.Bytes / KiB));
-        Assert.All(_blobs.Calls, c => Assert.InRange(c.Bytes, 1, 700 * KiB));
+        Every.Item(_blobs.Calls, c => Assert.InRange(c.Bytes, 1, 700 * KiB));
     }
 
     [Fact]

@@ -42,7 +42,7 @@ public sealed class WalRetryTests
 
         double[] steps = [100, 200, 400, 800, .. Enumerable.Repeat(1_000.0, 15)];
         Assert.Equal(steps.Length, delays.Count);
-        Assert.All(delays.Zip(steps), pair => Assert.InRange(pair.First, pair.Second * 0.8, pair.Second));
+        Every.Item(delays.Zip(steps), pair => Assert.InRange(pair.First, pair.Second * 0.8, pair.Second));
         Assert.NotEqual(1, delays.Skip(4).Distinct().Count());
     }
 

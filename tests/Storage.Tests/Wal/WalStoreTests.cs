@@ -91,8 +91,8 @@ public sealed class WalStoreTests(StorageFixture fixture) : IClassFixture<Storag
 
         var texts = await store.ReadTextsAsync(_channel);
         Assert.Equal(4000, texts.Count);
-        Assert.All(appends.SelectMany(a => a), a => Assert.Equal((a.Text, a.Text + "+"), (texts[(int)a.Lsn - 1], texts[(int)a.Lsn])));
-        Assert.All(appends, mine => Assert.True(mine.Zip(mine.Skip(1)).All(pair => pair.First.Lsn < pair.Second.Lsn)));
+        Every.Item(appends.SelectMany(a => a), a => Assert.Equal((a.Text, a.Text + "+"), (texts[(int)a.Lsn - 1], texts[(int)a.Lsn])));
+        Every.Item(appends, mine => Assert.True(mine.Zip(mine.Skip(1)).All(pair => pair.First.Lsn < pair.Second.Lsn)));
         Assert.True(faults.Matched < 1000, $"2000 appends took {faults.Matched} calls");
     }
 
@@ -132,7 +132,7 @@ public sealed class WalStoreTests(StorageFixture fixture) : IClassFixture<Storag
         await using var next = await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, replayed);
 
         Assert.InRange(manifest.Segments.Count, 5, 20);
-        Assert.All(manifest.Segments.SkipLast(1), s => Assert.True(s.Sealed));
+        Every.Item(manifest.Segments.SkipLast(1), s => Assert.True(s.Sealed));
         Assert.False(manifest.Segments[^1].Sealed);
         Assert.Equal(expected, await store.ReadTextsAsync(_channel));
         Assert.Equal(expected[9..], await (await fixture.NewWalAsync()).ReadTextsAsync(_channel, 10));

@@ -256,7 +256,7 @@ public sealed class WalVerifierTests
 
         Assert.Equal(entries[1..].Select(e => (WalDamageKind.Snapshot, e.BlobName(TamperedLog.Channel))), found.Damages.Select(d => (d.Kind, d.Segment)));
         string[] problems = ["too early", "longer than", "CRC", "missing"];
-        Assert.All(problems.Zip(found.Damages), pair => Assert.Contains(pair.First, pair.Second.Problem, StringComparison.Ordinal));
+        Every.Item(problems.Zip(found.Damages), pair => Assert.Contains(pair.First, pair.Second.Problem, StringComparison.Ordinal));
     }
 
     private static (WalDamageKind Kind, long Offset, long? First, long? Last) Place(WalDamage damage) => (damage.Kind, damage.Offset, damage.FirstMissingLsn, damage.LastMissingLsn);

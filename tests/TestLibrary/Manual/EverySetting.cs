@@ -45,7 +45,7 @@ internal sealed class EverySetting(
         var lines = fault.InnerExceptions.Cast<OptionsValidationException>().SelectMany(e => e.Failures).ToList();
         Assert.Equal(
             settings.Select(s => s.Name).Order(StringComparer.Ordinal), lines.Select(l => l.Split(' ')[0]).Order(StringComparer.Ordinal));
-        Assert.All(lines, line => Assert.Contains(": give ", line, StringComparison.Ordinal));
+        Every.Item(lines, line => Assert.Contains(": give ", line, StringComparison.Ordinal));
         Assert.DoesNotContain(lines, line => line.Contains("System.", StringComparison.Ordinal) || line.Any(char.IsControl));
     }
 
@@ -62,7 +62,7 @@ internal sealed class EverySetting(
 
         await using var padded = Build([.. arguments], new Dictionary<string, string?>(StringComparer.Ordinal));
 
-        Assert.All(values, v => Assert.Equal(v.Value, v.Key.Property.GetValue(Options(padded, v.Key.Section))));
+        Every.Item(values, v => Assert.Equal(v.Value, v.Key.Property.GetValue(Options(padded, v.Key.Section))));
     }
 
     private static string Unfit(Type type) => (Nullable.GetUnderlyingType(type) ?? type) switch

@@ -26,7 +26,7 @@ internal static partial class MetricsPage
     public static async Task HasTheLabelsOfAsync(IEnumerable<PrometheusFamily> printed)
     {
         var page = await ReadAsync();
-        Assert.All(
+        Every.Item(
             printed.SelectMany(f => f.Samples.Select(s => (f.Name, Labels: WithTopic(s.Labels.Keys.Where(l => l != "le"))))),
             series => Assert.Equal(page[series.Name].Labels.Order(StringComparer.Ordinal), series.Labels.Order(StringComparer.Ordinal)));
     }

@@ -57,7 +57,11 @@ internal sealed class Operator(string folder, params string[] secrets)
 
     private BatonRun Checked(BatonRun run)
     {
-        Assert.All(secrets, s => Assert.DoesNotContain(s, run.Output + run.Error, StringComparison.Ordinal));
+        foreach (var s in secrets)
+        {
+            Assert.DoesNotContain(s, run.Output + run.Error, StringComparison.Ordinal);
+        }
+
         Assert.DoesNotContain("   at Baton", run.Output + run.Error, StringComparison.Ordinal);
         Assert.DoesNotContain(run.Output + run.Error, c => char.IsControl(c) && c != '\n');
         return run;

@@ -28,7 +28,7 @@ public sealed class DeployCommandTests
         Assert.Single(output.Split(" to go on:")[1..]);
         Assert.Contains("US dollars a month", output, StringComparison.Ordinal);
         Assert.Contains($"bootstrap.servers={TemplatesStandIn.PairName}:9093", output, StringComparison.Ordinal);
-        Assert.All(s.Templates.Deployed.Values, settings => Assert.Equal(TemplatesStandIn.PairName, settings["BATON_KAFKA_PAIR_HOST"]));
+        Every.Item(s.Templates.Deployed.Values, settings => Assert.Equal(TemplatesStandIn.PairName, settings["BATON_KAFKA_PAIR_HOST"]));
         await s.WriteAsync("a");
         await s.AssertProtectedAsync("a");
     });

@@ -76,7 +76,7 @@ public sealed class KilledDeployTests
     private static async Task AssertDoneAsync(DeployScene s, string job)
     {
         await s.AssertProtectedAsync(job == RebuildA ? "b" : "a", hasMessage: job != Create);
-        Assert.All(s.Templates.Deployed.Values, settings => Assert.Equal(job == Update, settings["BATON_LEADER_POLICY"] == "Spread"));
+        Every.Item(s.Templates.Deployed.Values, settings => Assert.Equal(job == Update, settings["BATON_LEADER_POLICY"] == "Spread"));
     }
 
     /// <summary>Runs the command, which must succeed. Null if it was killed, at the first point that <paramref name="kills"/>.</summary>

@@ -85,7 +85,7 @@ public sealed class CopyTests
                 await WriteAsync();
             }
 
-            Assert.All(await move.UntilEqualAsync(Topic), partition => Assert.Equal(40, partition.Messages.Count));
+            Every.Item(await move.UntilEqualAsync(Topic), partition => Assert.Equal(40, partition.Messages.Count));
             await move.ExpectAsync("cutover --yes --quiet-time 1");
             Move.Check(await import.Result, 0, "Retrying.");
 

@@ -94,7 +94,7 @@ public sealed class LoginCommandTests
         Tap.Intercept(gateway, "GET /metadata/login", (http, _) => Results.Redirect($"{GatewayA}/metadata/topics").ExecuteAsync(http));
         await s.ExpectAsync($"login {GatewayA} --user ann", 2, "redirected");
 
-        Assert.All(taps, tap => Assert.Empty(tap.Requests));
+        Every.Item(taps, tap => Assert.Empty(tap.Requests));
     });
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class LoginCommandTests
         Assert.Contains("late", result.Printed, StringComparison.Ordinal);
         Assert.Contains("az login", result.Error, StringComparison.Ordinal);
         Assert.InRange(user.Requests, 4, 12);
-        Assert.All(user.Tokens, token => Assert.Empty(s.FilesWith(token)));
+        Every.Item(user.Tokens, token => Assert.Empty(s.FilesWith(token)));
     });
 
     [Fact]
@@ -263,7 +263,7 @@ public sealed class LoginCommandTests
         await s.ExpectAsync($"login {GatewayA} --user bob");
         var verifiers = views.SelectMany(view => view.Users).SelectMany(user => user.Verifiers).ToList();
         Assert.NotEmpty(verifiers);
-        Assert.All(verifiers, v => Assert.Equal("", v.Salt + v.Current.StoredKey + v.Current.ServerKey));
+        Every.Item(verifiers, v => Assert.Equal("", v.Salt + v.Current.StoredKey + v.Current.ServerKey));
     });
 
     [Fact]

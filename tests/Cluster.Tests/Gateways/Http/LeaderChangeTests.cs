@@ -108,7 +108,7 @@ public sealed class LeaderChangeTests
 
         routes.SetResult();
         await s.Cluster.UntilAsync("it is reported", () => s.Reports.Count > 0);
-        Assert.All(s.Reports, r => Assert.Equal((s.Other.Host, s.Route!.Incarnation), (r.NodeId, r.Incarnation)));
+        Every.Item(s.Reports, r => Assert.Equal((s.Other.Host, s.Route!.Incarnation), (r.NodeId, r.Incarnation)));
         Assert.NotNull(s.Reports[0].Incarnation);
         s.DeliverReports();
         await append;

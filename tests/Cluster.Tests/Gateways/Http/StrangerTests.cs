@@ -45,13 +45,17 @@ public sealed class StrangerTests
             using var response = await read;
             Assert.Contains("\"nextLsn\"", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
             Assert.False(response.Headers.Contains(BatonHeaders.Node));
-            Assert.All(taps[0].Requests, r => Assert.Equal((stranger.Kind, $"{s.Route!.Term}"), (stranger.Kind, r.Term())));
-            Assert.All(s.Reports.Skip(before), report =>
+            foreach (var r in taps[0].Requests)
+            {
+                Assert.Equal((stranger.Kind, $"{s.Route!.Term}"), (stranger.Kind, r.Term()));
+            }
+
+            foreach (var report in s.Reports.Skip(before))
             {
                 Assert.Equal((stranger.Kind, s.Leader.Host, s.Route!.Incarnation), (stranger.Kind, report.NodeId, report.Incarnation));
                 Assert.Contains($"node {s.Leader} ", report.Reason, StringComparison.Ordinal);
                 Assert.EndsWith($"served by {stranger.ReportedAs}", report.Reason, StringComparison.Ordinal);
-            });
+            }
         }
 
         await s.AssertRetriedAsync("stranger");

@@ -142,7 +142,7 @@ public sealed class TopicMessageTests
         await s.Http.RunAsync(new CreateTopic("Orders"));
 
         Assert.Equal(whileAbsent, await DenialsAsync());
-        Assert.All(whileAbsent, denial => denial.AssertProblem(ApiErrorCode.Forbidden));
+        Every.Item(whileAbsent, denial => denial.AssertProblem(ApiErrorCode.Forbidden));
         Assert.Equal(200, (await CallAsync("writer", Messages("a"))).Status);
         Assert.Equal(["a"], TextsOf((await CallAsync("reader", null)).Value));
 

@@ -122,7 +122,7 @@ public sealed class FetchTests
 
             await s.Client.WriteAsync(batch);
 
-            Assert.All(await lengths, length => Assert.Equal(batch.Length, length));
+            Every.Item(await lengths, length => Assert.Equal(batch.Length, length));
             Assert.InRange(mostTaken, batch.Length, BudgetBytes + (count * 4_096));
             await s.Cluster.UntilAsync("all memory is back", () => TakenBytes(s) == 0);
 

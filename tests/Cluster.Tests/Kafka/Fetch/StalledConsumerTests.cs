@@ -43,7 +43,7 @@ public sealed class StalledConsumerTests
         Assert.DoesNotContain(stalled, consumer => consumer.IsClosed);
 
         await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
-        Assert.All(stalled, consumer => Assert.True(consumer.IsClosed));
+        Every.Item(stalled, consumer => Assert.True(consumer.IsClosed));
         Assert.Equal(0, s.Gateway.Service<AnswerMemory>().TakenBytes);
     });
 

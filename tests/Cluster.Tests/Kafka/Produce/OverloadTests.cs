@@ -158,7 +158,7 @@ public sealed class OverloadTests
 
             Assert.Equal("limit", problem.Kind);
             Assert.EndsWith("writes to unavailable partitions fill batches_in_flight.", problem.Cause, StringComparison.Ordinal);
-            Assert.All(await writes, written => Assert.Equal(None, written.Error));
+            Every.Item(await writes, written => Assert.Equal(None, written.Error));
         });
 
     [Fact]

@@ -115,7 +115,7 @@ public sealed class PipelineTests
     private static async Task<List<long>> SendAsync(KafkaScenario s, int batches, int partitions = 1, string topic = "t")
     {
         var results = await Task.WhenAll(Enumerable.Range(0, batches).Select(i => s.Client.WriteAsync(Plain(i), i % partitions, topic)));
-        Assert.All(results, result => Assert.True(result.Error == KafkaError.None, $"{result.Error}: {result.ErrorMessage}"));
+        Every.Item(results, result => Assert.True(result.Error == KafkaError.None, $"{result.Error}: {result.ErrorMessage}"));
         return [.. results.Select(result => result.BaseOffset)];
     }
 

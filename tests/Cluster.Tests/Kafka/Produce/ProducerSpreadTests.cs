@@ -70,7 +70,7 @@ public sealed class ProducerSpreadTests
         await s.CreateTopicAsync("wide", Partitions);
         using var client = await ConnectAsync(s);
 
-        Assert.All(await ProduceAtOnceAsync(s, client, (0, 0), (6, 0), (12, 0)), error => Assert.Equal(KafkaError.None, error));
+        Every.Item(await ProduceAtOnceAsync(s, client, (0, 0), (6, 0), (12, 0)), error => Assert.Equal(KafkaError.None, error));
 
         Assert.Equal(1, await BrokersAsync(client));
     });
@@ -80,7 +80,7 @@ public sealed class ProducerSpreadTests
     {
         await s.CreateTopicAsync("wide", Partitions);
         using var first = await ConnectAsync(s);
-        Assert.All(await ProduceSlowlyAsync(s, first, (0, 0), (6, 0)), error => Assert.Equal(KafkaError.None, error));
+        Every.Item(await ProduceSlowlyAsync(s, first, (0, 0), (6, 0)), error => Assert.Equal(KafkaError.None, error));
 
         Assert.Equal(
             [KafkaError.None, KafkaError.NotLeaderOrFollower, KafkaError.RequestTimedOut],
@@ -110,7 +110,7 @@ public sealed class ProducerSpreadTests
             var errors = await ErrorsOfAsync(Enumerable.Range(0, Partitions).Select(index => client.WriteAsync(batch, index, "wide")));
             held.Remove();
 
-            Assert.All(errors, error => Assert.Equal(KafkaError.None, error));
+            Every.Item(errors, error => Assert.Equal(KafkaError.None, error));
         }
 
         Assert.Equal(1, await BrokersAsync(client));
@@ -140,12 +140,12 @@ public sealed class ProducerSpreadTests
             [KafkaError.None, KafkaError.NotLeaderOrFollower, KafkaError.RequestTimedOut, KafkaError.None],
             await ProduceAtOnceAsync(s, client, (0, 0), (6, 0), (6, 1), (12, 0)));
         Assert.Empty(await s.WrittenAsync(6, "wide"));
-        Assert.All(await ProduceAtOnceAsync(s, client, (0, 1), (6, 0), (6, 1)), error => Assert.Equal(KafkaError.None, error));
+        Every.Item(await ProduceAtOnceAsync(s, client, (0, 1), (6, 0), (6, 1)), error => Assert.Equal(KafkaError.None, error));
         Assert.Equal([0, 1], await s.WrittenAsync(6, "wide"));
 
         await s.Cluster.AdvanceAsync(SpreadState.RedirectInterval);
 
-        Assert.All(await ProduceAtOnceAsync(s, client, (6, 2), (7, 0)), error => Assert.Equal(KafkaError.None, error));
+        Every.Item(await ProduceAtOnceAsync(s, client, (6, 2), (7, 0)), error => Assert.Equal(KafkaError.None, error));
         Assert.Equal([KafkaError.None, KafkaError.NotLeaderOrFollower], await ProduceAtOnceAsync(s, client, (0, 2), (6, 3)));
     });
 
@@ -170,7 +170,7 @@ public sealed class ProducerSpreadTests
         await s.CreateTopicAsync("another", 3);
         await WriteRunAsync(sequence: 2);
 
-        async Task WriteRunAsync(int sequence) => Assert.All(
+        async Task WriteRunAsync(int sequence) => Every.Item(
             await ErrorsOfAsync(topics[6..12].Select(t => second.WriteAsync(Idempotent(sequence), 0, t))),
             error => Assert.Equal(KafkaError.None, error));
     });

@@ -44,7 +44,7 @@ public sealed class SharedOrderTests
                 Task.WhenAll(Sizes.Select((bytes, producer) => connection.WriteAsync(Batch(producer, sequence: 1, bytes), topic: topic)))));
 
             var offsets = Enumerable.Range(Sizes.Length, Sizes.Length);
-            Assert.All(results, written => Assert.Equal(offsets, written.Select(batch => (int)batch.BaseOffset)));
+            Every.Item(results, written => Assert.Equal(offsets, written.Select(batch => (int)batch.BaseOffset)));
             Assert.Equal(Topics.Length * Sizes.Length, attempts.Count);
         });
 

@@ -105,7 +105,7 @@ public sealed class CoordinatorRequestTests
         Assert.Equal(
             [new(7, 0, 0, 0, -1, -1), new ActiveProducer(app.Producer.Id, 1, 1, 0, -1, 1)],
             partitions[0].Producers.Select(producer => producer with { LastTimestamp = 0 }));
-        Assert.All(partitions[0].Producers, p => Assert.InRange(p.LastTimestamp, began, s.Cluster.Clock.Now.ToUnixTimeMilliseconds()));
+        Every.Item(partitions[0].Producers, p => Assert.InRange(p.LastTimestamp, began, s.Cluster.Clock.Now.ToUnixTimeMilliseconds()));
     });
 
     [Fact]

@@ -47,15 +47,16 @@ public sealed class PartitionProperties
                 AilOne(cluster, random);
             }
 
-            Assert.All(cluster.State.Nodes, n => Assert.True(n.Value.IsLive, n.Key));
-            Assert.All(cluster.State.Channels, c => Assert.NotNull(c.Value.Leader));
+            Every.Item(cluster.State.Nodes, n => Assert.True(n.Value.IsLive, n.Key));
+            Every.Item(cluster.State.Channels, c => Assert.NotNull(c.Value.Leader));
         }
 
         foreach (var channel in cluster.Changes.GroupBy(c => c.Channel, StringComparer.Ordinal))
         {
-            Assert.All(
-                channel.Zip(channel.Skip(1)),
-                c => Assert.True(c.Second.At - c.First.At >= WatchedCluster.Cooldown, $"{c.First}, {c.Second}"));
+            foreach (var c in channel.Zip(channel.Skip(1)))
+            {
+                Assert.True(c.Second.At - c.First.At >= WatchedCluster.Cooldown, $"{c.First}, {c.Second}");
+            }
         }
     }
 
@@ -71,9 +72,11 @@ public sealed class PartitionProperties
 
         var silences = cluster.Silences.Skip(reported).ToList();
         var isSilent = trouble != Trouble.Suspected;
-        Assert.All(
-            silences,
-            s => Assert.True(isSilent && s.NodeId == nodeId && s.At < ended + WatchedCluster.Timeout, $"{trouble} was {nodeId}, and {s}"));
+        foreach (var s in silences)
+        {
+            Assert.True(isSilent && s.NodeId == nodeId && s.At < ended + WatchedCluster.Timeout, $"{trouble} was {nodeId}, and {s}");
+        }
+
         if (isSilent && ended - began > WatchedCluster.Timeout + Grace)
         {
             Assert.True(
@@ -99,12 +102,19 @@ public sealed class PartitionProperties
         Rest(cluster);
 
         var last = outage == Trouble.ReadsOnly ? began + WatchedCluster.Timeout + Grace : TimeSpan.Zero;
-        Assert.All(cluster.Silences.Skip(reported), s => Assert.True(s.At < last, $"{outage} since {began}, and {s}"));
+        foreach (var s in cluster.Silences.Skip(reported))
+        {
+            Assert.True(s.At < last, $"{outage} since {began}, and {s}");
+        }
 
         // Two nodes may have been reported, and missed heartbeats have no cooldown. So a channel may leave each of them, once.
         var silent = cluster.Silences.Skip(reported).Select(s => s.NodeId).ToHashSet(StringComparer.Ordinal);
         var moves = cluster.Changes.FindAll(c => c.At >= began);
-        Assert.All(moves, move => Assert.True(move.From is null || silent.Contains(move.From), $"{outage} since {began}, and {move}"));
+        foreach (var move in moves)
+        {
+            Assert.True(move.From is null || silent.Contains(move.From), $"{outage} since {began}, and {move}");
+        }
+
         Assert.Distinct(moves.Select(move => (move.Channel, move.From)));
         cluster.Changes.RemoveAll(moves.Contains);
     }

@@ -124,11 +124,22 @@ internal sealed class LogSchedule
             $"{_manifest} was followed by {manifest}");
         _manifest = manifest;
         var (segments, snapshots) = (await BlobsAsync(_model.Direct().Segments), await BlobsAsync(_model.Direct().Snapshots));
-        Assert.All(manifest.Segments, s => Assert.True(segments.Contains(s.BlobName(Channel)), $"segment {s.BlobName(Channel)} is listed and is not there"));
-        Assert.All(manifest.Snapshots, s => Assert.True(snapshots.Contains(s.BlobName(Channel)), $"snapshot {s.BlobName(Channel)} is listed and is not there"));
+        foreach (var s in manifest.Segments)
+        {
+            Assert.True(segments.Contains(s.BlobName(Channel)), $"segment {s.BlobName(Channel)} is listed and is not there");
+        }
+
+        foreach (var s in manifest.Snapshots)
+        {
+            Assert.True(snapshots.Contains(s.BlobName(Channel)), $"snapshot {s.BlobName(Channel)} is listed and is not there");
+        }
+
         Assert.True(manifest.FirstLsn == 1 || manifest.Snapshots[0].Lsn >= manifest.FirstLsn - 1, "records are gone that no snapshot covers");
         Assert.True(manifest.Segments is not [var first, ..] || first.FirstLsn == manifest.FirstLsn, "the log does not begin where the manifest says");
-        Assert.All(_actors.Pinned, pin => Assert.True(manifest.FirstLsn <= pin.Value, $"pinned from {pin.Value}, trimmed to {manifest.FirstLsn}"));
+        foreach (var pin in _actors.Pinned)
+        {
+            Assert.True(manifest.FirstLsn <= pin.Value, $"pinned from {pin.Value}, trimmed to {manifest.FirstLsn}");
+        }
     }
 
     private async Task CheckEndAsync()

@@ -32,7 +32,7 @@ public sealed class BackgroundWorkTests
 
         await AssertMeteredAsync(leader, () => leader.Store.Directory.Known.Journals.Count == 1, maxSeconds: 20 + (channels / 3));
 
-        Assert.All(logs, log => Assert.InRange(log.Unflushed.FlushedLsn, 1, 2));
+        Every.Item(logs, log => Assert.InRange(log.Unflushed.FlushedLsn, 1, 2));
         await TestMachine.AdvanceAsync(60 * Second);
         Assert.Equal(0, _calls.Take());
     }
@@ -69,7 +69,7 @@ public sealed class BackgroundWorkTests
             await CachingLeader.FillAsync(1, 100, await leader.OpenAllAsync(term, 20));
             await TestMachine.AdvanceAsync(Second / 10);
 
-            Assert.All(leader.Store.Directory.Known.Channels.Values, tenures => Assert.InRange(tenures.Count, 1, 10));
+            Every.Item(leader.Store.Directory.Known.Channels.Values, tenures => Assert.InRange(tenures.Count, 1, 10));
         }
     }
 

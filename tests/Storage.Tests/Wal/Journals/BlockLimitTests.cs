@@ -27,7 +27,7 @@ public sealed class BlockLimitTests(StorageFixture fixture) : IClassFixture<Stor
         await Task.WhenAll(queued).AtOnceAsync();
 
         Assert.InRange(storage.Blocks.Max(), 3 * MiB, 4 * MiB);
-        Assert.All(logs, log => Assert.Equal(appendsEach, log.Writer.LastDurableLsn));
+        Every.Item(logs, log => Assert.Equal(appendsEach, log.Writer.LastDurableLsn));
     }
 
     [Fact]

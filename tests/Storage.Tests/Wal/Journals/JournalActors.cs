@@ -122,7 +122,7 @@ internal sealed class JournalActors(Func<WalOptions> options, bool switchesKinds
         Assert.Empty(log.Intersect(_refused));
         foreach (var seen in _seen.Where(s => s.Channel == channel).GroupBy(s => s.Lsn))
         {
-            Assert.All(seen, s => Assert.Equal(s.Text, log.ElementAtOrDefault((int)s.Lsn - 1)));
+            Every.Item(seen, s => Assert.Equal(s.Text, log.ElementAtOrDefault((int)s.Lsn - 1)));
             Assert.True(seen.Select(s => s.Term).OfType<long>().Distinct().Count() <= 1, $"{channel} {seen.Key} has changed its term");
         }
     }

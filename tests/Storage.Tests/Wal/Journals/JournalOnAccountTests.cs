@@ -27,7 +27,7 @@ public sealed class JournalOnAccountTests(StorageFixture fixture) : IClassFixtur
         await Task.WhenAll(after.Select(l => l.Append("new").Durable));
 
         Assert.InRange(calls.Calls.Count - prepared, 1, 30);
-        Assert.All(after, l => Assert.Equal(["old", "new"], l.State.Texts));
+        Every.Item(after, l => Assert.Equal(["old", "new"], l.State.Texts));
         Assert.Equal(["old", "new"], await (await fixture.NewWalAsync()).ReadTextsAsync(channels[42]));
     }
 

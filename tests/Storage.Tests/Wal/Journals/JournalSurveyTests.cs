@@ -65,7 +65,7 @@ public sealed class JournalSurveyTests : IAsyncLifetime
         allStarted.SetResult();
         var found = await verifying;
 
-        Assert.All(found, log => Assert.Equal((true, (long)LongJournal.Batches), (log.Clean, log.Records)));
+        Every.Item(found, log => Assert.Equal((true, (long)LongJournal.Batches), (log.Clean, log.Records)));
         AssertReadAgainOnce();
     }
 

@@ -149,7 +149,7 @@ public sealed class SpillTests
         await log.FlushLoadedAsync(keepBytes: 0);
         await log.FlushAsync(default);
 
-        Assert.All(await node.FetchAsync(1, (int)log.LastDurableLsn), entry => Assert.Equal(1, entry.Term));
+        Every.Item(await node.FetchAsync(1, (int)log.LastDurableLsn), entry => Assert.Equal(1, entry.Term));
     }
 
     private static async Task ReadAllAsync(CachingLeader node, JournalledWriter[] logs)
@@ -171,7 +171,7 @@ public sealed class SpillTests
             await (round % 3 == 0 ? node.Node.Current.CheckpointAsync(rolls: true) : Task.CompletedTask);
         }
 
-        Assert.All(logs, log => Assert.Equal(0, log.Unflushed.FlushedLsn));
+        Every.Item(logs, log => Assert.Equal(0, log.Unflushed.FlushedLsn));
         return logs;
     }
 

@@ -40,7 +40,7 @@ public sealed class TakeoverMemoryTests
             await node.WaitAsync(() => LongJournal.Channels.All(c => node.Store.Directory.Known.Channels[c][^1].LastSegment is not null));
         }
 
-        Assert.All(LongJournal.Channels, c => Assert.Equal([1, 19], node.Store.Directory.Known.Channels[c].Select(t => t.Term)));
+        Every.Item(LongJournal.Channels, c => Assert.Equal([1, 19], node.Store.Directory.Known.Channels[c].Select(t => t.Term)));
         storage.IsThrottled = false;
         storage.Reset();
         await using var next = new JournalNode(storage);
@@ -102,7 +102,7 @@ public sealed class TakeoverMemoryTests
 
     private static async Task AssertWholeAsync(JournalNode node, IEnumerable<JournalledWriter> logs)
     {
-        Assert.All(logs, log => Assert.Equal(LongJournal.Batches, log.LastDurableLsn));
+        Every.Item(logs, log => Assert.Equal(LongJournal.Batches, log.LastDurableLsn));
         foreach (var channel in LongJournal.Channels)
         {
             Assert.Equal(LongJournal.Batches, (await node.Store.ReadTextsAsync(channel)).Count);
