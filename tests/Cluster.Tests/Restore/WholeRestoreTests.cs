@@ -125,6 +125,18 @@ public sealed class WholeRestoreTests
     });
 
     [Fact]
+    public Task A_topic_keeps_the_partitions_that_it_got_during_the_copy() => RunAsync(async (cluster, orders, at) =>
+    {
+        var (restore, copying) = await RestoreCommandTests.HoldAsync(cluster, $"topics restore pay --at {at} --replace --yes", "copy");
+        await orders.Primary.RunAsync(new GrowTopic("pay", 3));
+
+        copying.Remove();
+
+        Assert.True((await restore).Succeeded);
+        Assert.Equal(3, cluster.A.Nodes[0].Service<MetadataCopy>().State.Topics["pay"].PartitionCount);
+    });
+
+    [Fact]
     public Task A_transaction_that_is_open_at_the_swap_is_aborted() => RunAsync(async (cluster, orders, at) =>
     {
         var open = await BeginAsync(orders, "late", "pay");

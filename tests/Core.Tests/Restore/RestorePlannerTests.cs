@@ -4,6 +4,8 @@ using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Core.Restore;
 using Baton.Core.Tests.Metadata;
+using Baton.Core.Tests.Transactions;
+using Baton.Core.Transactions;
 
 namespace Baton.Core.Tests.Restore;
 
@@ -49,9 +51,7 @@ public sealed class RestorePlannerTests
     [Fact]
     public void An_undo_brings_back_the_replaced_topics_closed_and_the_offsets_before_the_swap()
     {
-        var done = Done();
-        var plan = RestorePlan.OfUndo(done, new RestoreBeginStep("restore-2", RestoreRequest.UndoOf(Id), Catalogue.At(99)), "a");
-        var ready = Write(done, plan.Commands("a"));
+        var ready = ReadyUndo(Done());
 
         var swapped = Write(ready, PlannerOf(ready).Swap([]));
 
@@ -82,6 +82,135 @@ public sealed class RestorePlannerTests
 
         Assert.Equal(Now.Topics.Values.Select(topic => topic.TopicId), abandoned.Topics.Values.Select(topic => topic.TopicId));
         Assert.Equal(21, abandoned.Groups["app"].OffsetOf("in", 0)!.Offset);
+    }
+
+    [Fact]
+    public void A_transaction_that_is_open_at_the_swap_cannot_move_the_group_past_its_restored_offset()
+    {
+        var coordinator = new TestCoordinator { State = Ready() };
+        var producer = coordinator.Init();
+        TransactionOffset[] pending = [new("app", "in", 0, 30)];
+        coordinator.Write(coordinator.Rules.Add(producer, [], ["app"], coordinator.Version));
+        coordinator.Write(coordinator.Rules.CommitOffsets(producer, "app", pending, coordinator.Version));
+
+        coordinator.Write(PlannerOf(coordinator.State).Swap([]));
+        var error = coordinator.Write(coordinator.Rules.End(producer, commit: true, coordinator.Version));
+
+        Assert.Equal(TransactionError.None, error);
+        Assert.Equal(11, coordinator.State.Groups["app"].OffsetOf("in", 0)!.Offset);
+    }
+
+    [Fact]
+    public void A_copy_gets_the_partitions_that_its_topic_got_meanwhile_before_the_swap()
+    {
+        var ready = Write(Ready(), [new GrowTopic("out", 3)]);
+
+        var grow = Assert.IsType<RestoreAction.Grow>(Next(ready));
+        var grown = Write(ready, grow.Commands);
+
+        Assert.IsType<RestoreAction.Swap>(Next(grown));
+        var swapped = Write(grown, PlannerOf(grown).Swap([]));
+        Assert.Equal([1, 3], PlannerOf(swapped).Closed().Select(topic => topic.PartitionCount));
+    }
+
+    [Fact]
+    public void A_copy_with_more_partitions_than_the_topic_that_it_replaces_keeps_them()
+    {
+        var ready = Ready();
+        var copy = PlannerOf(ready).Closed()[0];
+
+        var larger = Write(ready, [new GrowTopic(copy.Name, 3) { ImportId = copy.TopicId }]);
+
+        Assert.IsType<RestoreAction.Swap>(Next(larger));
+    }
+
+    [Fact]
+    public void Nothing_is_due_during_the_copy_or_after_the_end()
+    {
+        var ready = Ready();
+        var copying = Write(ready, [new PutRestore(ready.Restores[0].In(RestoreState.Copying, StartedAt))]);
+
+        Assert.IsType<RestoreAction.None>(Next(copying));
+        Assert.IsType<RestoreAction.None>(Next(Done()));
+    }
+
+    [Fact]
+    public void A_new_primary_abandons_a_copy_that_its_predecessor_began()
+    {
+        var ready = Ready();
+        var copying = ready.Restores[0].In(RestoreState.Copying, StartedAt);
+
+        var next = new RestorePlanner(ready, copying, "b", StartedAt).Next(membersOf: _ => 0);
+
+        Assert.Equal(RestoreState.Failed, Assert.IsType<RestoreAction.Abandon>(next).State);
+    }
+
+    [Fact]
+    public void Copies_under_new_names_are_opened_and_no_topic_is_deleted()
+    {
+        var request = Request with { NewName = "old-*", Replaces = false, Groups = [] };
+
+        var done = SwapAndOpen(Ready(request));
+
+        Assert.Equal(["in", "log", "old-log", "old-out", "out"], done.Topics.Keys);
+        Assert.Empty(done.Importing());
+        Assert.DoesNotContain(done.Topics.Values, topic => topic.Restored is not null);
+    }
+
+    [Fact]
+    public void The_deletion_of_one_copy_cancels_it()
+    {
+        var ready = Ready();
+        var copy = PlannerOf(ready).Closed()[0];
+
+        var next = Next(ready.With(new DeleteTopic(copy.Name)));
+
+        Assert.Equal(RestoreState.Cancelled, Assert.IsType<RestoreAction.Abandon>(next).State);
+    }
+
+    [Fact]
+    public void Without_replace_it_fails_if_a_topic_has_taken_the_name()
+    {
+        var ready = Ready(Request with { Replaces = false }, Now.With(new DeleteTopic("log"), new DeleteTopic("out")));
+        Assert.IsType<RestoreAction.Swap>(Next(ready));
+
+        var next = Next(ready.With(new CreateTopic("out", 1, 1)));
+
+        Assert.Equal(RestoreState.Failed, Assert.IsType<RestoreAction.Abandon>(next).State);
+    }
+
+    [Fact]
+    public void An_undo_fails_if_another_topic_has_taken_the_name_of_a_result()
+    {
+        var ready = ReadyUndo(Done());
+        Assert.IsType<RestoreAction.Swap>(Next(ready));
+
+        var next = Next(ready.With(new DeleteTopic("out"), new CreateTopic("out", 1, 1)));
+
+        Assert.Equal(RestoreState.Failed, Assert.IsType<RestoreAction.Abandon>(next).State);
+    }
+
+    [Fact]
+    public void An_undo_that_only_deletes_the_results_has_no_problem()
+    {
+        var ready = ReadyUndo(Done(Now.With(new DeleteTopic("log"), new DeleteTopic("out"))));
+
+        var undone = SwapAndOpen(ready);
+
+        Assert.Equal(["in"], undone.Topics.Keys);
+        Assert.Null(undone.Restores[^1].Problem);
+    }
+
+    [Fact]
+    public void A_topic_that_is_deleted_before_it_opens_is_named_in_the_result()
+    {
+        var ready = Ready();
+        var swapped = Write(ready, PlannerOf(ready).Swap([]));
+        var deleted = swapped.With(new DeleteTopic("out"));
+
+        var done = Write(deleted, PlannerOf(deleted).Open([]));
+
+        Assert.StartsWith("Topic out ", done.Restores[0].Problem, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -157,18 +286,26 @@ public sealed class RestorePlannerTests
         Assert.Equal($"baton topics restore {expected}", command.Replace(InWords.ExactTime(StartedAt), "TIME", StringComparison.Ordinal));
     }
 
-    private static MetadataState Ready(RestoreRequest? request = null)
+    private static MetadataState Ready(RestoreRequest? request = null, MetadataState? now = null)
     {
+        now ??= Now;
         var sources = Request.Topics.Select(topic => new PastTopic(Then, Then.Topics[topic])).ToList();
-        var plan = RestorePlan.OfTime(Now, new RestoreBeginStep(Id, request ?? Request, StartedAt), sources, "a");
-        var created = Write(Now, plan.Commands("a"));
+        var plan = RestorePlan.OfTime(now, new RestoreBeginStep(Id, request ?? Request, StartedAt), sources, "a");
+        var created = Write(now, plan.Commands("a"));
         var placed = created.Importing().Select(copy => new AssignPartition(copy.Name, 0, copy.ChannelOf(0), ["n1"], "n1", 1));
         return Write(created, [.. placed, new PutRestore(plan.Restore.In(RestoreState.Ready, StartedAt))]);
     }
 
-    private static MetadataState Done()
+    private static MetadataState ReadyUndo(MetadataState done)
     {
-        var ready = Ready();
+        var plan = RestorePlan.OfUndo(done, new RestoreBeginStep("restore-2", RestoreRequest.UndoOf(Id), Catalogue.At(99)), "a");
+        return Write(done, plan.Commands("a"));
+    }
+
+    private static MetadataState Done(MetadataState? now = null) => SwapAndOpen(Ready(Request, now));
+
+    private static MetadataState SwapAndOpen(MetadataState ready)
+    {
         var swapped = Write(ready, PlannerOf(ready).Swap([]));
         return Write(swapped, PlannerOf(swapped).Open([]));
     }
