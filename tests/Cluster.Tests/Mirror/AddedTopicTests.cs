@@ -2,12 +2,14 @@ using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Imports;
 using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
+using Baton.Node.Cluster;
 using static Baton.Cluster.Tests.Mirror.KeptCutTests;
 using static Baton.Cluster.Tests.Mirror.SyncTopicsTests;
 
@@ -120,6 +122,29 @@ public sealed class AddedTopicTests
 
         Assert.Equal(503, (await a.AppendOnceAsync("extra-0", "waits", cluster.A.Nodes[0].Host)).Status);
         Assert.Null((await a.MirrorAsync()).Links[0].AddedTopics);
+    });
+
+    [Fact]
+    public Task It_is_not_protected_until_the_secondary_has_heard_that_it_has_caught_up() => RunAsync(async (cluster, _, _) =>
+    {
+        var resumeMetadata = await CatchUpUnheardAsync(cluster);
+
+        await AssertJoinsOnlyAfterAsync(cluster, resumeMetadata);
+    });
+
+    [Fact]
+    public Task It_is_not_protected_while_the_secondary_lacks_one_of_its_records() => RunAsync(async (cluster, a, _) =>
+    {
+        await cluster.ExpectAsync(RpoZero);
+        var resumeMetadata = await CatchUpUnheardAsync(cluster);
+        var resumeRecords = await StallTopicAsync(cluster.A, "extra");
+        await a.AppendOnceAsync("extra-0", "only at the primary", cluster.A.Nodes[0].Host);
+
+        // The attempt that began before this record times out.
+        await cluster.AdvanceAsync(3 * AWhile);
+        resumeMetadata();
+
+        await AssertJoinsOnlyAfterAsync(cluster, resumeRecords);
     });
 
     [Fact]
@@ -366,6 +391,27 @@ public sealed class AddedTopicTests
         await cluster.ExpectAsync(Include);
         return resume;
     }
+
+    /// <summary>Lets <c>extra</c> catch up while the secondary gets no metadata. Returns what ends that.</summary>
+    private static async Task<Action> CatchUpUnheardAsync(TestCluster cluster)
+    {
+        var resumeRecords = await AddAsync(cluster);
+        await cluster.AdvanceAsync(AWhile);
+        var resumeMetadata = await StallAsync(cluster.A, SyncTopicsTests.Metadata);
+        resumeRecords();
+        await cluster.UntilAsync("it has caught up", () => AddedAt(cluster.A) is not { Copying: [_, ..] });
+        return resumeMetadata;
+    }
+
+    private static async Task AssertJoinsOnlyAfterAsync(TestCluster cluster, Action resume)
+    {
+        await cluster.AdvanceAsync(AWhile);
+        Assert.Equal(new AddedTopics([], ["extra"]), AddedAt(cluster.A));
+        resume();
+        await cluster.UntilAsync("it is protected", () => AddedAt(cluster.A) is null);
+    }
+
+    private static AddedTopics? AddedAt(Region primary) => primary.Nodes[0].Service<MetadataCopy>().State.Mirror!.Added;
 
     private static TopicPositions HideSecondPartition(TopicPositions topic) =>
         topic with { Partitions = [.. topic.Partitions.Select(p => p.Partition == 1 ? p with { Partition = 99 } : p)] };

@@ -45,6 +45,44 @@ public sealed class AddedTopicsTests
     }
 
     [Fact]
+    public void A_topic_that_is_left_out_again_stops_joining()
+    {
+        SetPatterns(Wide);
+        SetAdded(Added!.CaughtUp(["added"]));
+
+        SetPatterns(Narrow);
+
+        Assert.Null(Added);
+    }
+
+    [Fact]
+    public void A_new_epoch_ends_the_copy_of_the_earlier_one()
+    {
+        SetPatterns(Wide);
+        var mirror = _a.State.Mirror!;
+
+        Assert.Null(AddedTopics.Under(mirror with { Epoch = mirror.Epoch + 1 }, _a.State));
+    }
+
+    [Fact]
+    public void Deleted_topics_leave_both_lists()
+    {
+        var added = new AddedTopics(["added", "gone"], ["added2", "gone2"]);
+
+        Assert.Equal(new(["added"], ["added2"]), added.WithoutDeleted(_a.State));
+    }
+
+    [Fact]
+    public void No_more_topics_are_listed_than_fit_into_a_record()
+    {
+        SetAdded(new([.. Enumerable.Range(0, AddedTopics.MaxTopics).Select(n => $"t{n}")], []));
+
+        SetPatterns(Wide);
+
+        Assert.Equal(AddedTopics.MaxTopics, Added!.Copying.Count);
+    }
+
+    [Fact]
     public void A_stored_state_has_the_same_topics()
     {
         SetPatterns(Wide);
