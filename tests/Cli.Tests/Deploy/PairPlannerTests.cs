@@ -74,6 +74,27 @@ public sealed class PairPlannerTests
     public void A_change_of_the_file_is_applied_to_a_right_pair(string keys, string expected) =>
         Assert.Equal(expected, string.Join(", ", Plan("primary", "secondary", keys).Steps.Select(step => step.Id)));
 
+    [Theory]
+    [InlineData("primary unprotected", "secondary", "protect")]
+    [InlineData("primary unprotected", "secondary paused", "")]
+    [InlineData("primary", "secondary readdressed", "attach")]
+    public void The_pairs_configuration_is_fixed_unless_a_pause_explains_it(string a, string b, string expected) =>
+        Assert.Equal(expected, string.Join(", ", Plan(a, b).Steps.Select(step => step.Id)));
+
+    [Theory]
+    [InlineData("primary", "new", true)]
+    [InlineData("new", "absent", false)]
+    public void Only_the_attach_of_a_rebuilt_secondary_rotates_the_tokens(string a, string b, bool rotates)
+    {
+        var attach = Plan(a, b).Steps.OfType<CommandStep>().Single(step => step.Id == "attach");
+
+        Assert.Equal(rotates, attach.Command.Contains("--rotate-tokens", StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void A_private_pair_does_not_use_Traffic_Manager() =>
+        Assert.False(Plan("absent", "absent", """ "settings": { "BATON_PRIVATE_NETWORK": true } """).UsesTrafficManager);
+
     [Fact]
     public void A_rebuilt_cluster_takes_the_survivors_settings_but_not_its_identity()
     {
@@ -156,7 +177,7 @@ public sealed class PairPlannerTests
         var version = state[^1] switch { "ancient" => "0.9.0", "old" => "0.10.0", "newer" => "7.0.0", _ => ProgramVersion.Number };
         var mirror = new MirrorStatus(TopicFilter.All, 1, true, 1, 1, 0, [new(other, IsConnected: true, IsEqual: true, 0, 0)], [])
         {
-            Witness = state[0] == "primary" ? new(WitnessUrl, 30_000, IsProtected: true) : null,
+            Witness = state[0] == "primary" ? new(WitnessUrl, 30_000, IsProtected: !state.Contains("unprotected")) : null,
             AwaitsPeer = state.Contains("returned"),
         };
         return new(View(id, other, state[0]), [version])
@@ -166,6 +187,8 @@ public sealed class PairPlannerTests
             HasUsers = state.Contains("users"),
             HasServers = !state.Contains("stopped"),
             HasNothingToSalvage = state.Contains("salvaged"),
+            IsPaused = state.Contains("paused"),
+            Kafka = state.Contains("readdressed") ? "new.test:9093" : null,
             Mirror = mirror,
         };
     }

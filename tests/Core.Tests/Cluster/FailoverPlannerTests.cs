@@ -29,6 +29,18 @@ public sealed class FailoverPlannerTests
     }
 
     [Fact]
+    public void A_report_that_a_node_is_leaving_needs_its_incarnation() =>
+        Assert.Equal(FailoverOutcome.StaleEvidence, Plan(Three, "n1", FailureEvidenceKind.Leaving).Outcome);
+
+    [Fact]
+    public void A_failed_node_that_still_leads_loses_its_channels()
+    {
+        var failed = Three with { Nodes = Plan(Three, "n1").State.Nodes };
+
+        Assert.Equal(["ch0", "ch2"], Plan(failed, "n1").Moves.Select(move => move.Channel));
+    }
+
+    [Fact]
     public void Planning_again_changes_nothing()
     {
         var once = Plan(Three, "n1").State;

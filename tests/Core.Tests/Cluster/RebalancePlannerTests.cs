@@ -163,6 +163,21 @@ public sealed class RebalancePlannerTests
         Assert.Single(RebalancePlanner.Replicas(marked));
     }
 
+    [Fact]
+    public void A_move_in_flight_counts_as_done_but_no_replica_on_a_failed_node_counts_as_in_sync()
+    {
+        var arriving = Ready("n3") with { State = ReplicaProgress.CatchingUp };
+        var lost = Ready("n4") with { State = ReplicaProgress.Disconnected };
+        var channel = States.Led("n1", 1) with { ReplicationFactor = 3, Replicas = [Ready("n2") with { Leaving = true }, arriving, lost] };
+        var state = States.Of(["n1", "n2", "n3", "n4"], ("ch0", channel));
+        var nodes = state.Nodes.ToDictionary(StringComparer.Ordinal);
+        nodes["n4"] = nodes["n4"] with { Failed = true };
+
+        var plan = RebalancePlanner.Plan(state with { Nodes = nodes });
+
+        Assert.Equal([Ready("n3"), lost], plan.After.Channels["ch0"].Replicas);
+    }
+
     private static ReplicaState Ready(string node) => new(node, ReplicaMode.Sync, ReplicaProgress.InSync, 5);
 
     private static ChannelState Two(string leader, string other) => States.Led(leader, 1) with { ReplicationFactor = 2, Replicas = [Ready(other)] };

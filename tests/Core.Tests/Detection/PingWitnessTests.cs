@@ -42,7 +42,7 @@ public sealed class PingWitnessTests
         for (var tick = 0; tick < 200; tick++)
         {
             Pass(50);
-            Every.Item(_probes, probe => Assert.Null(_detector.Confirms(probe, result, _now)));
+            Assert.DoesNotContain(_probes, probe => _detector.Confirms(probe, result, _now) is not null);
         }
 
         Assert.Equal(50, _probes.Count);

@@ -159,6 +159,93 @@ public sealed class JournalPlannerTests
             new([Channels["young"]]) { Journals = journals, Debt = new CheckpointDebt(1, written << 20, 0) }, Budget).Maintenance;
     }
 
+    [Fact]
+    public void A_spill_needs_disk_room_a_channel_without_a_tail_and_no_other_spill()
+    {
+        var journal = new JournalView([Young]) { MemoryBytes = 800, HasDiskRoom = true };
+
+        Assert.Equal("spill", Plan(journal));
+        Assert.Equal("", Plan(journal with { Spill = WorkState.Running }));
+        Assert.Equal("", Plan(journal with { Channels = [Young with { HasTail = true }] }));
+    }
+
+    [Fact]
+    public void Nothing_is_dropped_that_lies_too_far_back_to_load_again()
+    {
+        var journal = new JournalView([Young with { SpanBytes = Budget.MaxDroppedSpanBytes }]) { MemoryBytes = Budget.DropFromBytes };
+
+        Assert.Equal("flush", Plan(journal));
+    }
+
+    [Fact]
+    public void A_released_channel_is_not_flushed_for_its_age()
+    {
+        var journal = new JournalView([Channels["overdue"] with { State = WriterState.Released }]) { Calls = 1 };
+
+        Assert.Equal("", Plan(journal));
+    }
+
+    [Fact]
+    public void A_channel_whose_tail_has_grown_to_its_limit_is_flushed_whole()
+    {
+        var journal = new JournalView([Young with { HasTail = true, Bytes = JournalBudget.TailBytes }]);
+
+        Assert.Equal("flush", Plan(journal));
+    }
+
+    [Theory]
+    [InlineData(49, "load")]
+    [InlineData(50, "load flush")]
+    public void Inherited_batches_are_flushed_from_half_a_block_on(long loadedBytes, string expected)
+    {
+        var journal = new JournalView([Channels["unloaded"] with { LoadedBytes = loadedBytes }]) { Calls = JournalBudget.LoadCalls + 1 };
+
+        Assert.Equal(expected, Plan(journal));
+    }
+
+    [Theory]
+    [InlineData(WorkState.Running, false, "")]
+    [InlineData(WorkState.Running, true, "")]
+    [InlineData(WorkState.BackingOff, false, "")]
+    [InlineData(WorkState.BackingOff, true, "load")]
+    public void One_load_runs_at_a_time_and_only_a_waiting_reader_ends_its_backoff(WorkState load, bool isAwaited, string expected)
+    {
+        var journal = new JournalView([Channels["all dropped"]]) { Load = load, IsLoadAwaited = isAwaited };
+
+        Assert.Equal(expected, Plan(journal));
+    }
+
+    [Fact]
+    public void A_first_state_yields_to_clients_only_for_a_while()
+    {
+        var journal = new JournalView([Channels["new"] with { InState = JournalBudget.MaxYield }]) { Calls = 1, ClientsWait = true };
+
+        Assert.Equal("state", Plan(journal));
+    }
+
+    [Theory]
+    [InlineData(1_000, JournalBudget.TailBytes - 1, JournalMaintenance.Tail)]
+    [InlineData(999, JournalBudget.TailBytes - 1, JournalMaintenance.None)]
+    [InlineData(1_000, JournalBudget.TailBytes, JournalMaintenance.None)]
+    public void A_tail_is_written_at_most_once_a_second_and_only_if_it_is_small(int idleMs, long bytes, JournalMaintenance expected)
+    {
+        var channel = Young with { LacksTail = true, Bytes = bytes };
+        var journal = new JournalView([channel]) { SinceMaintenance = TimeSpan.FromMilliseconds(idleMs) };
+
+        Assert.Equal(expected, JournalPlanner.Plan(journal, Budget).Maintenance);
+    }
+
+    [Fact]
+    public void A_missed_segment_and_a_directory_that_can_shrink_are_dealt_with_at_once()
+    {
+        var journal = new JournalView([Young]);
+        var manyTerms = Young with { ListedTerms = 9, IsFenced = true };
+
+        Assert.Equal(JournalMaintenance.Rescue, JournalPlanner.Plan(journal with { HasMissedSegment = true }, Budget).Maintenance);
+        Assert.Equal(JournalMaintenance.Trim, JournalPlanner.Plan(journal with { HasUnusedTenures = true }, Budget).Maintenance);
+        Assert.Equal(JournalMaintenance.Trim, JournalPlanner.Plan(journal with { Channels = [manyTerms] }, Budget).Maintenance);
+    }
+
     private static string Plan(JournalView journal)
     {
         var plan = JournalPlanner.Plan(journal, Budget);

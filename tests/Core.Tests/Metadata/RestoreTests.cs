@@ -126,7 +126,7 @@ public sealed class RestoreTests
 
             Assert.True(kept is null ? created.Add(channel) : kept.Channels().Single() == channel);
             Every.Item(state.Topics.Values, t => Assert.Same(t, state.FindPartition(t.ChannelOf(0))?.Topic));
-            Every.Item(state.Restorable.All, t => Assert.True(state.IsOfFormerTopic(t.Channels().Single())));
+            Assert.DoesNotContain(state.Restorable.All, t => !state.IsOfFormerTopic(t.Channels().Single()));
         }
     }
 

@@ -133,6 +133,91 @@ public sealed class ReadinessTests
         Assert.Equal(next, plan.Intents.SingleOrDefault()?.RecoveryTargets["n2"]);
     }
 
+    [Fact]
+    public void No_session_begins_without_an_open_leader_or_from_a_state_older_than_the_stored_recovery()
+    {
+        var (state, diverged) = (Cluster(ReplicaProgress.Disconnected), Reports(FollowState.Diverged, 10, 100));
+        var offline = States.Of(["n1", "n2"], ("ch0", state.Channels["ch0"] with { Leader = null }));
+
+        Assert.Single(Decide(state, diverged, null).Intents);
+        Assert.Empty(Decide(offline, diverged, null).Intents);
+        Assert.Empty(Decide(state, Reports(FollowState.Diverged, 10, 100, led: false), null).Intents);
+        Assert.Empty(Decide(state, diverged, InSync with { Epoch = 5 }).Intents);
+    }
+
+    [Theory]
+    [InlineData(FollowState.Diverged, 9, null)]
+    [InlineData(FollowState.Diverged, 10, SessionKind.Catchup)]
+    [InlineData(FollowState.NeedsRebuild, 0, SessionKind.Rebuild)]
+    public void Only_the_repetition_of_a_failed_session_waits(FollowState says, int secondsAgo, SessionKind? next)
+    {
+        var attached = InSync.Attach(1, 4, SessionKind.Catchup).Sender;
+        var failed = attached.Invalidate(1, "failed").Sender;
+        var readiness = new ReplicaReadiness(Reports(says, 10, 100), Known(failed));
+        var planner = new ReplicaPlanner(readiness, RecoveryBudget.Unlimited, 10, _ => Now.AddSeconds(-secondsAgo));
+
+        var plan = planner.Plan(Cluster(ReplicaProgress.Disconnected));
+
+        Assert.Equal(next, plan.Intents.SingleOrDefault()?.RecoveryTargets["n2"]);
+    }
+
+    [Theory]
+    [InlineData(ReplicaProgress.Disconnected, null, true)]
+    [InlineData(ReplicaProgress.Disconnected, 3L, true)]
+    [InlineData(ReplicaProgress.Disconnected, 4L, false)]
+    [InlineData(ReplicaProgress.InSync, null, false)]
+    public void A_plan_names_a_replica_that_comes_in_sync_without_a_session_of_this_term(ReplicaProgress was, long? epoch, bool isNamed)
+    {
+        var completed = epoch is null ? null : InSync with { Epoch = epoch.Value };
+
+        var plan = Decide(Cluster(was), Reports(FollowState.Following, null, 100), completed);
+
+        Assert.Equal(isNamed, plan.Qualified.Contains(InSync.Replica));
+    }
+
+    [Fact]
+    public void A_recovery_is_not_deleted_while_it_is_unfinished_or_gets_a_new_session()
+    {
+        var (state, old) = (Cluster(ReplicaProgress.InSync), InSync with { Epoch = 3 });
+
+        Assert.False(ReplicaPlanner.IsObsolete(state, Known(old with { State = ReplicaProgress.NeedsRebuild })["ch0"]));
+        Assert.Empty(Decide(state, Reports(FollowState.Diverged, 10, 100), old).Obsolete);
+    }
+
+    [Fact]
+    public void A_recovery_of_this_term_is_obsolete_once_its_sender_has_stopped()
+    {
+        var state = Cluster(ReplicaProgress.InSync);
+
+        Assert.False(ReplicaPlanner.IsObsolete(state, Known(InSync)["ch0"]));
+        Assert.True(ReplicaPlanner.IsObsolete(state, Known(InSync with { Stopped = true })["ch0"]));
+    }
+
+    [Fact]
+    public void Many_obsolete_recoveries_are_deleted_over_several_plans()
+    {
+        var names = Enumerable.Range(0, 1_000).Select(n => $"gone{n}");
+        var stored = names.ToDictionary(name => name, name => new ChannelReplicas(name, 1, []), StringComparer.Ordinal);
+        var readiness = new ReplicaReadiness(Reports(FollowState.Following, null, 100), stored);
+
+        var plan = new ReplicaPlanner(readiness, RecoveryBudget.Unlimited, 10, _ => null).Plan(Cluster(ReplicaProgress.InSync));
+
+        Assert.InRange(plan.Obsolete.Count, 1, stored.Count - 1);
+        Assert.Equal(ReplicaPlanner.Backoff, plan.Wait);
+    }
+
+    [Fact]
+    public void Another_plan_follows_while_a_replica_waits_for_its_leader_or_is_missing()
+    {
+        var (state, following) = (Cluster(ReplicaProgress.InSync), Reports(FollowState.Following, null, 100));
+        var channel = state.Channels["ch0"];
+        var lacking = States.Of(["n1", "n2", "silent"], ("ch0", channel with { ReplicationFactor = 3 }));
+
+        Assert.Null(Decide(state, following, null).Wait);
+        Assert.NotNull(Decide(state, Reports(FollowState.Following, null, 100, led: false), null).Wait);
+        Assert.NotNull(Decide(lacking, following, null).Wait);
+    }
+
     private static ClusterState Cluster(ReplicaProgress progress) => States.Of(
         ["n1", "n2"],
         ("ch0",
