@@ -119,7 +119,7 @@ public sealed class ClientPropertiesTests : IDisposable
     public void Bootstrap_servers_may_have_a_scheme_spaces_and_no_port()
     {
         Assert.Equal([new("a", 1), new("b", 9092), new("::1", 3)], SourceCluster.AddressesOf("SASL_SSL://a:1, b,[::1]:3,"));
-        Assert.All(["", "a:port", "a:70000"], text => Assert.Throws<CannotLookException>(() => SourceCluster.AddressesOf(text)));
+        Every.Item(["", "a:port", "a:70000"], text => Assert.Throws<CannotLookException>(() => SourceCluster.AddressesOf(text)));
     }
 
     private ClientProperties Load(byte[] bytes)

@@ -51,7 +51,7 @@ public sealed partial class LayerPagesTests
         var files = SourceFile().Matches(Read("data-path.md")).Select(m => m.Groups["path"].Value).ToList();
 
         Assert.NotEmpty(files);
-        Assert.All(files, file => Assert.True(File.Exists(Path.Combine(SourceProject.Repository, "src", file)), file));
+        Every.Item(files, file => Assert.True(File.Exists(Path.Combine(SourceProject.Repository, "src", file)), file));
     }
 
     private static string Read(string page) => File.ReadAllText(Path.Combine(SourceProject.Repository, "docs", "design", page));

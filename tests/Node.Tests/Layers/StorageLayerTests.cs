@@ -43,7 +43,7 @@ public sealed class StorageLayerTests
     public void No_type_references_a_higher_layer() => Storage.AssertNoUpwardReference(Layers);
 
     [Fact]
-    public void Storage_does_not_know_the_metadata_channel() => Assert.All(
+    public void Storage_does_not_know_the_metadata_channel() => Every.Item(
         Directory.EnumerateFiles(Path.Combine(SourceProject.Repository, "src", "Storage"), "*.cs", SearchOption.AllDirectories),
         file => Assert.DoesNotMatch(@"Metadata[A-Z]|[a-z]Metadata|_metadata", File.ReadAllText(file)));
 }
