@@ -1,12 +1,11 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
 using Baton.Core.Metadata;
 
 namespace Baton.Core.Api;
 
 /// <summary>
-/// Rewrites a sentence for people: stored names become Kafka's names, and LSNs become offsets. The log, storage and recovery code knows
-/// only channels and LSNs, so a sentence is rewritten where it leaves a process.
+/// Puts Kafka's names in place of the stored names in a sentence. The log, storage and recovery code knows only channels, so a sentence is
+/// rewritten where it leaves a process. Numbers are never rewritten: code that shows an offset uses a <see cref="ShownPosition"/>.
 /// </summary>
 /// <remarks>
 /// A sentence may pass through several processes, so a second rewrite must change nothing. After a restore <c>clicks-0</c> can be the
@@ -35,25 +34,12 @@ public sealed partial class KafkaText(Func<string, PartitionName?> findPartition
     public static string WithoutHash(string name) =>
         HashedNames().Replace(name, m => m.Value[2..m.Value.LastIndexOf('.')].Trim('-') + m.Groups["partition"].Value);
 
-    /// <summary>With Kafka's names and offsets.</summary>
+    /// <summary>With Kafka's names, and with "partition" for "channel".</summary>
     /// <param name="text">The sentence.</param>
     /// <param name="channel">The channel that the sentence is about, if it may lack its name or the word "channel".</param>
-    public string WithNamesAndOffsets(string text, string? channel = null)
+    public string WithPartitions(string text, string? channel = null)
     {
-        var hasPartition = channel is not null && findPartition(channel) is not null;
-        var shown = Names().Replace(text, match =>
-        {
-            var partition = FindPartition(match, channel);
-            hasPartition |= partition is not null;
-            return Replace(match, partition);
-        });
-
-        // The metadata's log has LSNs of its own, and no offsets.
-        if (hasPartition && !MetadataWord().IsMatch(text))
-        {
-            shown = Lsns().Replace(shown, match => $"offset{Digits().Replace(match.Value["LSN".Length..], ToOffset)}");
-        }
-
+        var shown = Names().Replace(text, match => Replace(match, FindPartition(match, channel)));
         return WithNamesIn(shown, shown);
     }
 
@@ -80,9 +66,6 @@ public sealed partial class KafkaText(Func<string, PartitionName?> findPartition
 
     /// <summary>Whether the text has a hashed name whose Kafka name is not known.</summary>
     public bool HasUnknownName(string text) => HashedNames().Matches(text).Any(m => Find(m.Value) is null);
-
-    private static string ToOffset(Match lsn) =>
-        (long.Parse(lsn.ValueSpan, CultureInfo.InvariantCulture) - 1).ToString(CultureInfo.InvariantCulture);
 
     private static bool MayBeKafkaName(string name) =>
         !KafkaNames.IsHidden(name) && PartitionChannels.TryParse(name, out var topic, out var partition)
@@ -116,17 +99,4 @@ public sealed partial class KafkaText(Func<string, PartitionName?> findPartition
 
     [GeneratedRegex($"{Hashed}(?<partition>-{Number})?", RegexOptions.ExplicitCapture, NoTimeout)]
     private static partial Regex HashedNames();
-
-    // With the positions that follow it: "LSN 3 to 9", "LSN 3, not 4", "LSN 3, the batch begins at 5".
-    [GeneratedRegex(
-        @"\bLSNs? [0-9]{1,18}\b(?:(?: to |–|, not |, expected |, [a-z ]{1,40} (?:at|from) )[0-9]{1,18}\b)*",
-        RegexOptions.ExplicitCapture,
-        NoTimeout)]
-    private static partial Regex Lsns();
-
-    [GeneratedRegex(@"(?<![\w.-])(?:__)?[Mm]etadata(?![\w-]|\.\w)", RegexOptions.None, NoTimeout)]
-    private static partial Regex MetadataWord();
-
-    [GeneratedRegex("[0-9]+", RegexOptions.None, NoTimeout)]
-    private static partial Regex Digits();
 }

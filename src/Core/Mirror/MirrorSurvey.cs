@@ -158,7 +158,7 @@ public sealed class MirrorSurvey(
         var broken = mirrored.Where(c => c.Link is not { Problem: null }).Concat(others.Where(c => c.Link?.Problem is not null)).ToList();
         foreach (var same in broken.GroupBy(c => c.Link?.Problem ?? "no leader has reported on it", StringComparer.Ordinal).Take(5))
         {
-            var reason = new KafkaText(cluster.FindPartition, _ => null).WithNamesAndOffsets(same.Key.TrimEnd('.'));
+            var reason = new KafkaText(cluster.FindPartition, _ => null).WithPartitions(same.Key.TrimEnd('.'));
             problems.Add($"Not being mirrored {direction}: {InWords.Few([.. same.Select(c => NameOf(c.Channel))])}. Reason: {reason}.");
         }
 

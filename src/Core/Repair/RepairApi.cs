@@ -110,7 +110,6 @@ public sealed record ChannelRepair(string Channel, RepairStatus Status)
     /// <summary>What the repair does, losses first, in Kafka's offsets or else in LSNs.</summary>
     public IEnumerable<string> Effects(bool inOffsets)
     {
-        var (unit, shift) = inOffsets ? ("offset", 1) : ("LSN", 0);
         LsnRange[] skipped = Skipped is null ? [] : [Skipped];
         LsnRange[] uncheckedKeys = UncheckedKeys is null ? [] : [UncheckedKeys];
         string[] unknown = HasUnknownTransactions ? ["aborts any other open transaction that may have lost records"] : [];
@@ -126,9 +125,8 @@ public sealed record ChannelRepair(string Channel, RepairStatus Status)
             .. Restored.Select(r => $"restores {Range(r.FirstLsn, r.LastLsn)} from {r.From}"),
         ];
 
-        string One(long lsn) => FormattableString.Invariant($"{unit} {lsn - shift}");
-        string Range(long first, long last) =>
-            first == last ? One(first) : FormattableString.Invariant($"{unit}s {first - shift} to {last - shift}");
+        ShownPosition One(long lsn) => new(lsn, inOffsets);
+        string Range(long first, long last) => One(first).Through(last);
     }
 }
 

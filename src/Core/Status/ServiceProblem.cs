@@ -59,10 +59,10 @@ public sealed record ServiceProblem(string Kind, string Subject, string Cause, s
     /// <summary>Whether its fix is a <see cref="RepairFix"/>.</summary>
     public bool IsDamage() => Kind == Channel && Fix.StartsWith(RunRepair, StringComparison.Ordinal);
 
-    /// <summary>The same with Kafka's names and offsets in its sentences. The subject keeps its stored name.</summary>
+    /// <summary>The same with Kafka's names in its sentences. The subject keeps its stored name.</summary>
     public ServiceProblem Rewrite(KafkaText text)
     {
         ArgumentNullException.ThrowIfNull(text);
-        return this with { Cause = text.WithNamesAndOffsets(Cause), Fix = text.WithNames(Fix) };
+        return this with { Cause = text.WithPartitions(Cause), Fix = text.WithNames(Fix) };
     }
 }

@@ -106,10 +106,10 @@ public static partial class ProblemAnswers
             return detail;
         }
 
-        // The other routes take LSNs, so their errors keep them.
+        // The other routes take channels, so their errors keep that word.
         var text = context.RequestServices.GetRequiredService<KnownNames>().Text;
-        var takesOffsets = context.Request.Path.StartsWithSegments("/topics", StringComparison.Ordinal);
-        return takesOffsets ? text.WithNamesAndOffsets(detail) : text.WithNames(detail);
+        var takesTopics = context.Request.Path.StartsWithSegments("/topics", StringComparison.Ordinal);
+        return takesTopics ? text.WithPartitions(detail) : text.WithNames(detail);
     }
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Unexpected error in {Method} {Path}")]

@@ -63,7 +63,7 @@ public sealed class OneLineLogs(ILoggerFactory inner, KnownNames? names = null) 
             }
 
             // An exception is printed as it is.
-            var text = names.Text.WithNamesIn(names.Text.WithNamesAndOffsets(message, channel), exception?.Message ?? "");
+            var text = names.Text.WithNamesIn(names.Text.WithPartitions(message, channel), exception?.Message ?? "");
             return new Line(OneLine.Of(text), values);
         }
     }

@@ -65,6 +65,9 @@ public sealed class KnownNames
     /// <summary>What people call a channel: <c>Orders-0</c>, or its own name if it has no topic.</summary>
     public string NameOf(string channel) => FindPartition(channel)?.ToString() ?? channel;
 
+    /// <summary>What people call a place in a channel: its offset, or its LSN if the channel has no topic.</summary>
+    public ShownPosition PositionOf(string channel, long lsn) => new(lsn, InOffsets: FindPartition(channel) is not null);
+
     private string? FindName(string hashed)
     {
         var metadata = _metadata?.Invoke();

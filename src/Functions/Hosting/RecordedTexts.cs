@@ -14,6 +14,6 @@ internal sealed class RecordedTexts(KnownNames names, ControlPlaneTables tables,
             names.Learn((await ClusterStateRow.ReadAsync(tables.ClusterState, cluster.Id, cancellationToken)).State);
         }
 
-        return names.Text.WithNamesAndOffsets(text);
+        return names.Text.WithPartitions(text);
     }
 }

@@ -55,8 +55,8 @@ internal sealed class RepairCalls(ClusterStateStore states, NodeClient nodes, Ti
 
     private static ChannelRepair Rewrite(KafkaText text, ChannelRepair repair) => repair with
     {
-        Damage = [.. repair.Damage.Select(damage => text.WithNamesAndOffsets(damage, repair.Channel))],
-        Error = repair.Error is null ? null : text.WithNamesAndOffsets(repair.Error, repair.Channel),
+        Damage = [.. repair.Damage.Select(damage => text.WithPartitions(damage, repair.Channel))],
+        Error = repair.Error is null ? null : text.WithPartitions(repair.Error, repair.Channel),
     };
 
     private static TimelineEntry EntryOf(ClusterState state, RepairCall call, ChannelRepair repair)

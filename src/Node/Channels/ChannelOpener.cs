@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
+using Baton.Edge.Naming;
 using Baton.Node.Channels.Recovery;
 using Baton.Node.Runtime;
 using Baton.Node.Runtime.Settings;
@@ -16,7 +17,7 @@ namespace Baton.Node.Channels;
 /// it. Every ack that may not have been delivered is pending again.
 /// </summary>
 internal sealed partial class ChannelOpener(
-    ChannelDependencies shared, NodeJournal journal, OpeningHolds holds, IOptions<ClusterSettings> cluster)
+    ChannelDependencies shared, NodeJournal journal, OpeningHolds holds, KnownNames names, IOptions<ClusterSettings> cluster)
 {
     /// <summary>The join in flight. An open command can overtake the join's response, which the metadata replica must see first.</summary>
     public Task Joining { get; set; } = Task.CompletedTask;
@@ -56,8 +57,10 @@ internal sealed partial class ChannelOpener(
         // This call creates the channel's counters. It comes before Resume, which aborts an expired transaction at once.
         shared.Metrics.Opened(channel, recovery.Records, shared.Time.GetElapsedTime(started));
         led.Resume(recovery);
+        var last = names.PositionOf(channel, machine.LastLsn);
+        var snapshot = names.PositionOf(channel, recovery.SnapshotLsn);
         LogOpened(
-            shared.Logger, channel, term, machine.LastLsn, recovery.SnapshotLsn, recovery.Records, machine.Role,
+            shared.Logger, channel, term, last, snapshot, recovery.Records, machine.Role,
             machine.OpenTransactions.Count, recovery.Owed.Count, (long)shared.Time.GetElapsedTime(started).TotalMilliseconds);
         return led;
     }
@@ -97,9 +100,9 @@ internal sealed partial class ChannelOpener(
 
     [LoggerMessage(
         Level = LogLevel.Information,
-        Message = "Channel {Channel} opened at term {Term} with last LSN {LastLsn}, from the snapshot at LSN {SnapshotLsn} and {Records} "
+        Message = "Channel {Channel} opened at term {Term} with last {Last}, from the snapshot at {Snapshot} and {Records} "
             + "records: role {Role}, {OpenTransactions} open transactions, {OwedAcks} pending acks, {ElapsedMs} ms")]
     private static partial void LogOpened(
-        ILogger log, string channel, long term, long lastLsn, long snapshotLsn, int records, ClusterRole role,
+        ILogger log, string channel, long term, ShownPosition last, ShownPosition snapshot, int records, ClusterRole role,
         int openTransactions, int owedAcks, long elapsedMs);
 }

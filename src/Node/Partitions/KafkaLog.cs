@@ -285,7 +285,8 @@ internal sealed class KafkaLog(
         catch (WalTrimmedException e)
         {
             // The start moved during the read. The consumer's next fetch finds out whether it has missed a message.
-            throw new ApiException(ApiErrorCode.Unavailable, $"channel {log.Name} now begins at LSN {e.FirstLsn}");
+            var start = new ShownPosition(e.FirstLsn, InOffsets: true);
+            throw new ApiException(ApiErrorCode.Unavailable, $"channel {log.Name} now begins at {start}");
         }
         catch (Exception e) when (e is not (ApiException or OperationCanceledException))
         {

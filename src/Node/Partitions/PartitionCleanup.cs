@@ -1,3 +1,4 @@
+using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Status;
@@ -195,7 +196,8 @@ internal sealed partial class PartitionCleanup(
             _isSwept = true;
             await EraseAsync(bounds.NeededFromLsn, ct);
             var elapsedMs = (long)shared.Time.GetElapsedTime(began).TotalMilliseconds;
-            LogCompacted(shared.Logger, log.Name, log.Storage.Manifest.CompactedLsn, before, SizeBytes, elapsedMs);
+            var last = new ShownPosition(log.Storage.Manifest.CompactedLsn, InOffsets: true);
+            LogCompacted(shared.Logger, log.Name, last, before, SizeBytes, elapsedMs);
         }
     }
 
@@ -353,7 +355,7 @@ internal sealed partial class PartitionCleanup(
         if (plan.StartLsn > log.StartLsn)
         {
             await kafka.MoveStartAsync(plan.StartLsn, ct);
-            LogExpired(shared.Logger, log.Name, plan.StartLsn);
+            LogExpired(shared.Logger, log.Name, new ShownPosition(plan.StartLsn, InOffsets: true));
         }
 
         if (erases)
@@ -405,11 +407,12 @@ internal sealed partial class PartitionCleanup(
         _isSwept = true;
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Retention moved the start of channel {Channel} to LSN {StartLsn}")]
-    private static partial void LogExpired(ILogger log, string channel, long startLsn);
+    [LoggerMessage(Level = LogLevel.Information, Message = "Retention moved the start of channel {Channel} to {Start}")]
+    private static partial void LogExpired(ILogger log, string channel, ShownPosition start);
 
     [LoggerMessage(
         Level = LogLevel.Information,
-        Message = "Compacted channel {Channel} through LSN {Lsn}, from {BytesBefore} to {BytesAfter} bytes, in {ElapsedMs} ms")]
-    private static partial void LogCompacted(ILogger log, string channel, long lsn, long bytesBefore, long bytesAfter, long elapsedMs);
+        Message = "Compacted channel {Channel} through {Last}, from {BytesBefore} to {BytesAfter} bytes, in {ElapsedMs} ms")]
+    private static partial void LogCompacted(
+        ILogger log, string channel, ShownPosition last, long bytesBefore, long bytesAfter, long elapsedMs);
 }

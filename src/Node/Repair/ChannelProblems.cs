@@ -39,7 +39,8 @@ internal sealed class ChannelProblems(
             if (store.ReadFailures.Of(led.Name) is { } read && read.Lsn >= led.Log.StartLsn
                 && (read.Cause is WalDamagedException || time.GetElapsedTime(read.Timestamp) <= Recent))
             {
-                yield return Problem(led.Name, $"read at LSN {read.Lsn}", new ChannelFailure(read.Cause, read.Timestamp));
+                var position = names.PositionOf(led.Name, read.Lsn);
+                yield return Problem(led.Name, $"read at {position}", new ChannelFailure(read.Cause, read.Timestamp));
             }
             else if (scanned.Of(led) is { } damage)
             {
@@ -55,10 +56,13 @@ internal sealed class ChannelProblems(
     // What has damaged the metadata has usually damaged the partitions of its journal too.
     private string RepairAdvice(string channel) => ServiceProblem.RepairFix(MetadataChannel.Is(channel) ? null : names.NameOf(channel));
 
+    private string CauseOf(string channel, Exception cause) =>
+        cause is WalDamagedException damage ? damage.Describe(inOffsets: names.FindPartition(channel) is not null) : cause.Message;
+
     private ServiceProblem Problem(string channel, string what, ChannelFailure failure) => new(
         ServiceProblem.Channel,
         channel,
-        $"Channel {channel} cannot be {what}{(failure.IsDamage ? ": its log is damaged" : "")}. {failure.Cause.Message}",
+        $"Channel {channel} cannot be {what}{(failure.IsDamage ? ": its log is damaged" : "")}. {CauseOf(channel, failure.Cause)}",
         failure.IsDamage ? RepairAdvice(channel)
             : failure.IsFence ? $"Give it a new term: move it with `baton move`, or restart node {node.Value.Id}."
             : $"Check that node {node.Value.Id} can reach the storage account. It retries by itself.");

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Baton.Core.Api;
 using Baton.Core.Status;
 
 namespace Baton.Storage.Wal;
@@ -60,11 +61,7 @@ public sealed class WalOverloadedException : Exception
 public sealed class WalDamagedException : Exception
 {
     internal WalDamagedException(string channel, string segment, long offset, long firstMissingLsn, long? lastMissingLsn, string problem, Exception? innerException = null)
-        : base(
-            string.Create(
-                CultureInfo.InvariantCulture,
-                $"Channel '{channel}', segment '{segment}', byte {offset}: {problem}. Missing from LSN {firstMissingLsn} to {(lastMissingLsn is { } last ? last : "the end of the segment")}."),
-            innerException)
+        : base(Describe(channel, segment, offset, problem, new(firstMissingLsn, InOffsets: false), lastMissingLsn), innerException)
     {
         Channel = channel;
         Segment = segment;
@@ -121,6 +118,16 @@ public sealed class WalDamagedException : Exception
         {
             return damage;
         }
+    }
+
+    /// <summary>The message, with the missing range in Kafka's offsets or else in LSNs.</summary>
+    public string Describe(bool inOffsets) =>
+        IsOfRow ? Message : Describe(Channel, Segment, Offset, Problem, new ShownPosition(FirstMissingLsn, inOffsets), LastMissingLsn);
+
+    private static string Describe(string channel, string segment, long offset, string problem, ShownPosition first, long? lastLsn)
+    {
+        var last = lastLsn is { } lsn ? $"{(first with { Lsn = lsn }).Number}" : "the end of the segment";
+        return $"Channel '{channel}', segment '{segment}', byte {offset}: {problem}. Missing from {first} to {last}.";
     }
 }
 

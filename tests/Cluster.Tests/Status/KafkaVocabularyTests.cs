@@ -84,10 +84,10 @@ public sealed partial class KafkaVocabularyTests
         await AssertRefusedAsync("Consumer group 'Billing' exists.", new CreateConsumerGroup(group));
         await AssertRefusedAsync("Topic 'Orders' exists.", new CreateTopic(KafkaNames.TopicOf("Orders")));
 
-        var failure = new ApiError(ApiErrorCode.InvalidArgument, $"channel {ChannelOf("Orders")} failed at LSN 5");
+        var failure = new ApiError(ApiErrorCode.InvalidArgument, $"channel {ChannelOf("Orders")} has failed");
         LinkTap.Batches(s.Node, (_, _) => Task.FromResult(new BatchResponse(null, Problem.From(failure))));
         var produced = await s.Client.WriteAsync(RecordCalls.Plain(), topic: "Orders");
-        Assert.Equal("partition Orders-0 failed at offset 4", produced.ErrorMessage);
+        Assert.Equal("partition Orders-0 has failed", produced.ErrorMessage);
 
         async Task AssertRefusedAsync(string detail, MetadataCommand command) =>
             Assert.StartsWith(detail, (await s.Http.TryAsync(command)).Problem?.Detail, StringComparison.Ordinal);

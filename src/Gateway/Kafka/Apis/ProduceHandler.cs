@@ -164,7 +164,7 @@ internal sealed class ProduceHandler(
         {
             if (results[i].ErrorMessage is { } message)
             {
-                results[i] = results[i] with { ErrorMessage = names.Text.WithNamesAndOffsets(message) };
+                results[i] = results[i] with { ErrorMessage = names.Text.WithPartitions(message) };
             }
         }
     }
