@@ -1,4 +1,4 @@
-# Generated from src/Core/HttpApi by .ci/generate. Do not edit.
+# Generated from src/Core/Http/Routes by .ci/generate. Do not edit.
 openapi: '3.1.2'
 info:
   title: Baton

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Baton.Core.Cluster;
+using Baton.Core.Cluster.Balancing;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Commands;

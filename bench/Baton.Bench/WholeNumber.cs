@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Baton.Core.Settings;
+using Baton.Core.Runtime.Settings;
 
 namespace Baton.Bench;
 

@@ -1,7 +1,7 @@
-using Baton.Cli.Clusters;
-using Baton.Cli.KafkaClient;
-using Baton.Cli.Text;
-using Baton.Core.Retries;
+using Baton.Cli.Kafka;
+using Baton.Cli.Runtime.Connections;
+using Baton.Cli.Runtime.Text;
+using Baton.Core.Runtime;
 using Baton.Storage.Retries;
 using Polly;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Baton.Cli.Text;
-using Baton.Core.Settings;
+using Baton.Cli.Runtime.Text;
+using Baton.Core.Runtime.Settings;
 
 namespace Baton.Cli;
 

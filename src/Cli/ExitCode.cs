@@ -1,7 +1,7 @@
 using Azure;
 using Azure.Identity;
-using Baton.Cli.Clusters;
-using Baton.Core.Settings;
+using Baton.Cli.Runtime.Connections;
+using Baton.Core.Runtime.Settings;
 using Baton.Storage.Wal;
 
 namespace Baton.Cli;

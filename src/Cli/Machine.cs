@@ -1,7 +1,7 @@
 using Azure.Core;
-using Baton.Cli.Login;
-using Baton.Cli.Text;
-using Baton.Core.Ids;
+using Baton.Cli.Access.Login;
+using Baton.Cli.Runtime.Text;
+using Baton.Core.Runtime;
 using Baton.Deployment;
 using Baton.Edge.Connections;
 using Baton.Edge.Hosting;

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Baton.Cli.Clusters;
-using Baton.Cli.Text;
-using Baton.Core.Settings;
+using Baton.Cli.Runtime.Connections;
+using Baton.Cli.Runtime.Text;
+using Baton.Core.Runtime.Settings;
 using Baton.Storage;
 
 namespace Baton.Cli;

@@ -1,9 +1,9 @@
-using Baton.Functions.Broadcasts;
-using Baton.Functions.ForcedPromotion;
+using Baton.Functions.Cluster.Operations;
+using Baton.Functions.Log.Broadcasts;
+using Baton.Functions.Metadata;
 using Baton.Functions.Monitoring;
-using Baton.Functions.Operations;
-using Baton.Functions.Replication;
-using Baton.Functions.Topics;
+using Baton.Functions.Pairs;
+using Baton.Functions.Promotion.Witness;
 
 namespace Baton.Functions;
 

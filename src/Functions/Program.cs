@@ -1,7 +1,7 @@
 using Azure.Messaging.ServiceBus;
 using Baton.Edge.Hosting;
 using Baton.Functions;
-using Baton.Functions.Hosting;
+using Baton.Functions.Runtime;
 using Baton.Storage;
 using Microsoft.Azure.Functions.Worker.Builder;
 

@@ -1,10 +1,10 @@
-using Baton.Core.Api;
-using Baton.Functions.ForcedPromotion;
-using Baton.Functions.Hosting;
-using Baton.Functions.Messaging;
+using Baton.Core.Http.Messages;
+using Baton.Functions.Cluster.Operations;
 using Baton.Functions.Monitoring;
-using Baton.Functions.Operations;
+using Baton.Functions.Promotion.Witness;
 using Baton.Functions.Recovery;
+using Baton.Functions.Runtime;
+using Baton.Functions.Runtime.Messaging;
 
 namespace Baton.Functions;
 

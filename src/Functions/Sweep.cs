@@ -1,10 +1,10 @@
-using Baton.Functions.Broadcasts;
+using Baton.Functions.Cluster.Moves;
+using Baton.Functions.Cluster.Operations;
 using Baton.Functions.Failover;
-using Baton.Functions.Messaging;
-using Baton.Functions.Moves;
-using Baton.Functions.Operations;
+using Baton.Functions.Log.Broadcasts;
+using Baton.Functions.Pairs;
 using Baton.Functions.Recovery;
-using Baton.Functions.Replication;
+using Baton.Functions.Runtime.Messaging;
 
 namespace Baton.Functions;
 

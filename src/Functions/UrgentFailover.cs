@@ -1,9 +1,9 @@
-using Baton.Core.Api;
-using Baton.Core.Cluster;
+using Baton.Core.Failover;
+using Baton.Core.Http.Messages;
 using Baton.Functions.Failover;
-using Baton.Functions.ForcedPromotion;
-using Baton.Functions.Messaging;
 using Baton.Functions.Monitoring;
+using Baton.Functions.Promotion.Witness;
+using Baton.Functions.Runtime.Messaging;
 
 namespace Baton.Functions;
 

@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Runtime;
 using Baton.Edge.Hosting;
 using Baton.Gateway;
 

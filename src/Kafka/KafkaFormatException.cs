@@ -1,4 +1,4 @@
-using Baton.Core.Limits;
+using Baton.Core.Runtime.Limits;
 
 namespace Baton.Kafka;
 

@@ -1,4 +1,4 @@
-using Baton.Core.Limits;
+using Baton.Core.Runtime.Limits;
 using Baton.Edge.Hosting;
 using Baton.Edge.Jobs;
 using Baton.Edge.Queues;
@@ -6,11 +6,11 @@ using Baton.Edge.Settings;
 using Baton.Edge.Telemetry;
 using Baton.Edge.Tls;
 using Baton.Node.Cluster;
-using Baton.Node.Hosting;
-using Baton.Node.Hosting.ClusterApi;
-using Baton.Node.Hosting.Requests;
+using Baton.Node.Failover.WarmUp;
+using Baton.Node.Http;
+using Baton.Node.Http.ClusterApi;
+using Baton.Node.Http.Requests;
 using Baton.Node.Runtime.Settings;
-using Baton.Node.WarmUp;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node;

@@ -1,7 +1,7 @@
-using Baton.Core.Api;
+using Baton.Core.Runtime;
 using Baton.Edge.Hosting;
 using Baton.Node;
-using Baton.Node.Leadership;
+using Baton.Node.Cluster.Leadership;
 
 if (args is ["--version"])
 {

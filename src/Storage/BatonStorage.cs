@@ -3,7 +3,7 @@ using Azure.Core.Pipeline;
 using Azure.Data.Tables;
 using Azure.Identity;
 using Azure.Storage.Blobs;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
 using Baton.Storage.Retries;
 using Baton.Storage.Tables;
 using Baton.Storage.Witness;

@@ -1,6 +1,6 @@
 using Azure.Core;
 using Azure.Core.Pipeline;
-using Baton.Core.Time;
+using Baton.Core.Runtime.Time;
 
 namespace Baton.Storage;
 

@@ -1,9 +1,11 @@
 using System.Text.Json;
-using Baton.Core.Api;
+using Baton.Core.Access;
 using Baton.Core.Cluster;
-using Baton.Core.HttpApi;
+using Baton.Core.Coordination.OffsetResets;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Log.Import;
 using Baton.Core.Metadata;
-using Baton.Core.OffsetResets;
 using Baton.Core.Repair;
 using Baton.Core.Restore;
 using Clusters = Baton.DevHost.Chaos.TwoClusters;

@@ -2,7 +2,8 @@ using System.Globalization;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Clusters;
 using Json.Schema;
 

@@ -1,7 +1,7 @@
 extern alias cli;
 
 using System.Diagnostics;
-using cli::Baton.Cli.Operations;
+using cli::Baton.Cli.Cluster.Operations;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cli.Tests;

@@ -4,7 +4,7 @@ using System.CommandLine;
 using System.Reflection;
 using Baton.DevHost.Commands;
 using cli::Baton.Cli;
-using cli::Baton.Cli.Clusters;
+using cli::Baton.Cli.Runtime.Connections;
 
 namespace Baton.Cli.Tests;
 

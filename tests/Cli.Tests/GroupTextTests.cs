@@ -1,8 +1,7 @@
 extern alias cli;
 
-using Baton.Core.Api;
 using Baton.Core.Metadata;
-using cli::Baton.Cli.Groups;
+using cli::Baton.Cli.Coordination.Groups;
 
 namespace Baton.Cli.Tests;
 

@@ -3,8 +3,8 @@ extern alias cli;
 using System.IO.Pipelines;
 using System.Text;
 using cli::Baton.Cli;
-using cli::Baton.Cli.Operations;
-using cli::Baton.Cli.Text;
+using cli::Baton.Cli.Cluster.Operations;
+using cli::Baton.Cli.Runtime.Text;
 
 namespace Baton.Cli.Tests;
 

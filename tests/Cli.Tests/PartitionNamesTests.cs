@@ -1,9 +1,9 @@
 extern alias cli;
 
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using cli::Baton.Cli.Partitions;
-using cli::Baton.Cli.Text;
+using cli::Baton.Cli.Metadata.Partitions;
+using cli::Baton.Cli.Runtime.Text;
 using Spectre.Console;
 
 namespace Baton.Cli.Tests;

@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Replication;
-using Baton.Core.Wal;
+using Baton.Core.Pairs.Configuration;
 using Baton.DevHost.Clusters;
 using Xunit.Abstractions;
 using Clusters = Baton.DevHost.Chaos.TwoClusters;

@@ -4,8 +4,8 @@ using System.CommandLine;
 using System.Text;
 using Baton.Edge.Connections;
 using cli::Baton.Cli;
-using cli::Baton.Cli.Clusters;
-using cli::Baton.Cli.Text;
+using cli::Baton.Cli.Runtime.Connections;
+using cli::Baton.Cli.Runtime.Text;
 
 namespace Baton.Cli.Tests;
 

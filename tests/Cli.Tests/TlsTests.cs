@@ -1,7 +1,8 @@
 extern alias cli;
 
-using Baton.Core.Api;
-using Baton.Core.Replication;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Clusters;
 using cli::Baton.Cli.Promotion;
 using Microsoft.AspNetCore.Http;

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Clusters;
 
 namespace Baton.Cli.Tests;

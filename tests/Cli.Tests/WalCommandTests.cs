@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.IO.Compression;
 using System.Text.Json;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Kafka.Records;
 using Baton.Storage;
 using Baton.Storage.Wal;

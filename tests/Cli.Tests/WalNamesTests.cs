@@ -1,7 +1,8 @@
 using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Json;
 using Baton.Deployment.Secrets;
 using Baton.DevHost.Clusters;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Azure.Storage.Blobs.Specialized;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
+using Baton.Cluster.Tests.Harness.Runtime;
 using Baton.Cluster.Tests.Life;
 using Baton.Cluster.Tests.Repair;
-using Baton.Cluster.Tests.Runtime;
 using Baton.Cluster.Tests.Throughput;
 using Microsoft.Extensions.Logging;
 

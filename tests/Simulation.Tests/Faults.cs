@@ -1,4 +1,4 @@
-using Baton.Core.Cluster;
+using Baton.Core.Failover;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Runtime;
 

@@ -1,6 +1,6 @@
-using Baton.Core.Cluster;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
-using Baton.Core.Transactions;
 using Baton.Simulation.Tests.Applications;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.DataPath;

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Runtime.InteropServices;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 
 namespace Baton.WalApp;
 

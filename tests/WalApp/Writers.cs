@@ -1,5 +1,5 @@
 using System.Globalization;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;

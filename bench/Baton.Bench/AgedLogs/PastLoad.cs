@@ -1,7 +1,7 @@
 using System.Globalization;
 using Baton.Bench.Kafka;
 using Baton.DevHost.Clusters;
-using Baton.Node.Channels.Recovery;
+using Baton.Node.Log.Channels.Opening;
 using Baton.Storage;
 using Baton.TestLibrary;
 

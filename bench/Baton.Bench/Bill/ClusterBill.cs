@@ -1,8 +1,8 @@
 using Baton.Bench.Cost;
-using Baton.Core.Journals;
+using Baton.Core.Log.Journals;
 using Baton.Deployment.Pricing;
 using Baton.DevHost.Clusters;
-using Baton.Node.Partitions;
+using Baton.Node.Log.Partitions;
 using Baton.Storage.Wal;
 
 namespace Baton.Bench.Bill;

@@ -1,9 +1,8 @@
 using System.Diagnostics;
 using Baton.Bench.Kafka;
 using Baton.Bench.Promotion;
-using Baton.Core.Api;
+using Baton.Core.Access;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
 using Baton.DevHost.Clusters;
 using Confluent.Kafka;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Failover;
@@ -132,7 +132,7 @@ internal sealed class KillRounds(
     private async Task EndedAsync(OperationAccepted accepted)
     {
         var operation = await cluster.Client.OperationEndedAsync(accepted.OperationId, Patience, cancellationToken);
-        if (operation.Status != Core.Operations.OperationStatus.Succeeded)
+        if (operation.Status != Core.Cluster.Operations.OperationStatus.Succeeded)
         {
             throw new InvalidOperationException($"{operation.Kind} {operation.Id}: {operation.Status} {operation.Error?.Detail}");
         }

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Chaos.Load;
 using Baton.DevHost.Clusters;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Failover;

@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
 using Azure.Messaging.ServiceBus;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Failover;

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using Baton.Bench.Kafka;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 

@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Azure.Storage.Blobs.Models;
-using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.DevHost.Clusters;
 using Baton.Storage;

@@ -5,7 +5,6 @@ using Azure;
 using Azure.Storage.Blobs.Models;
 using Baton.Bench.Node;
 using Baton.Bench.Wal;
-using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.DevHost.Clusters;
 using Baton.Storage;

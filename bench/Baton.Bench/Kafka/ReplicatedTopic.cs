@@ -1,6 +1,6 @@
 using System.Globalization;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
 using Baton.DevHost.Clusters;
 using Confluent.Kafka;

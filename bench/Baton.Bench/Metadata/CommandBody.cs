@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Bench.Metadata;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.Chaos.Metadata;

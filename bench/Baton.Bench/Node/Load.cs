@@ -2,8 +2,8 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Frames;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Clusters;
 using Baton.Edge.Tls;
 

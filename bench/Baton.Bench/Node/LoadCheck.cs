@@ -56,7 +56,7 @@ internal sealed class LoadCheck(WalStore store, string channel, Load load, int n
 
     private void Take(WalEntry entry)
     {
-        if (entry.Record.Type != Core.Wal.WalRecordType.Message)
+        if (entry.Record.Type != Core.Log.Wal.WalRecordType.Message)
         {
             return;
         }

@@ -1,9 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Globalization;
-using Baton.Core.Api;
-using Baton.Core.Frames;
-using Baton.Core.Wal;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Wal;
 
 namespace Baton.Bench.Node;
 

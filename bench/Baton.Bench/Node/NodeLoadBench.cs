@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Baton.Bench.Wal;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.Storage;

@@ -1,6 +1,6 @@
-using Baton.Core.Api;
-using Baton.Core.Mirror;
-using Baton.Core.Witness;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Status;
+using Baton.Core.Promotion.Witness;
 using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Overload;

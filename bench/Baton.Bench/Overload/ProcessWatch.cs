@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
 

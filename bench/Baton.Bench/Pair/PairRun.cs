@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Baton.Bench.Cost;
 using Baton.Bench.Kafka;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Status;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
-using Baton.Core.Cluster;
+using Baton.Core.Cluster.Balancing;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Baton.Bench.Node;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Chaos.Network;
 using Baton.DevHost.Chaos.Partitions;

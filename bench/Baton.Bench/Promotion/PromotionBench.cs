@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
-using Baton.Core.Api;
-using Baton.Core.Replication;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Configuration;
 using Baton.DevHost.Clusters;
 using Spectre.Console;
 

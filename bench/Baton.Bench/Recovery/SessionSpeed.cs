@@ -3,7 +3,7 @@ using System.Globalization;
 using Azure;
 using Azure.Storage.Blobs;
 using Azure.Storage.Blobs.Models;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.Core.Recovery;
 using Baton.DevHost.Clusters;
 using Baton.Storage;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Disks;
 using Baton.Storage.Replicas;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Azure.Storage.Blobs.Models;
 using Azure.Storage.Blobs.Specialized;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage;
 using Baton.Storage.Wal;
 using Baton.WalApp;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Azure;
 using Azure.Storage.Blobs.Models;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;

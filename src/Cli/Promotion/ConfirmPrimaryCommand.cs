@@ -1,9 +1,10 @@
 using System.CommandLine;
-using Baton.Cli.Clusters;
-using Baton.Cli.Operations;
-using Baton.Cli.Text;
-using Baton.Core.HttpApi;
-using Baton.Core.Mirror;
+using Baton.Cli.Cluster.Operations;
+using Baton.Cli.Runtime.Connections;
+using Baton.Cli.Runtime.Text;
+using Baton.Core.Http.Routes;
+using Baton.Core.Pairs.Status;
+using Baton.Core.Promotion;
 
 namespace Baton.Cli.Promotion;
 

@@ -1,9 +1,7 @@
-using Baton.Cli.Clusters;
-using Baton.Core.Api;
-using Baton.Core.Audit;
-using Baton.Core.HttpApi;
-using Baton.Core.Metadata;
+using Baton.Cli.Runtime.Connections;
+using Baton.Core.Http.Routes;
 using Baton.Core.Restore;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Cli.Promotion;
 

@@ -1,6 +1,7 @@
-using Baton.Cli.Status;
-using Baton.Cli.Text;
-using Baton.Core.Api;
+using Baton.Cli.Monitoring.Status;
+using Baton.Cli.Runtime.Text;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Cli.Promotion;
 

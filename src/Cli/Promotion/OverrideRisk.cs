@@ -1,5 +1,5 @@
-using Baton.Cli.Clusters;
-using Baton.Cli.Witness;
+using Baton.Cli.Promotion.Witness;
+using Baton.Cli.Runtime.Connections;
 
 namespace Baton.Cli.Promotion;
 

@@ -1,7 +1,8 @@
-using Baton.Cli.Text;
-using Baton.Core.Api;
-using Baton.Core.Mirror;
-using Baton.Core.Transactions;
+using Baton.Cli.Runtime.Text;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Pairs.Status;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Text;
 using Spectre.Console;
 
 namespace Baton.Cli.Promotion;

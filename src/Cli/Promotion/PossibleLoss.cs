@@ -1,7 +1,7 @@
-using Baton.Cli.Text;
-using Baton.Core.Api;
-using Baton.Core.ForcedPromotion;
-using Baton.Core.Mirror;
+using Baton.Cli.Runtime.Text;
+using Baton.Core.Http.Messages;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Text;
 using Spectre.Console;
 
 namespace Baton.Cli.Promotion;

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
-using Baton.Cli.Clusters;
-using Baton.Cli.Status;
-using Baton.Core.Replication;
-using Baton.Core.Time;
+using Baton.Cli.Monitoring.Status;
+using Baton.Cli.Runtime.Connections;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Time;
 using Baton.Edge.Connections;
 
 namespace Baton.Cli.Promotion;

@@ -1,8 +1,8 @@
-using Baton.Cli.Clusters;
-using Baton.Cli.Operations;
-using Baton.Cli.Partitions;
-using Baton.Core.Api;
-using Baton.Core.Replication;
+using Baton.Cli.Cluster.Operations;
+using Baton.Cli.Metadata.Partitions;
+using Baton.Cli.Runtime.Connections;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Configuration;
 
 namespace Baton.Cli.Promotion;
 

@@ -1,7 +1,7 @@
-using Baton.Cli.Mirror;
-using Baton.Cli.Text;
-using Baton.Core.Api;
-using Baton.Core.Mirror;
+using Baton.Cli.Pairs.Protection;
+using Baton.Cli.Runtime.Text;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Cli.Promotion;
 

@@ -1,7 +1,9 @@
-using Baton.Cli.Mirror;
-using Baton.Cli.Text;
-using Baton.Core.Api;
-using Baton.Core.Mirror;
+using Baton.Cli.Pairs.Protection;
+using Baton.Cli.Runtime.Text;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Status;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Text;
 using Spectre.Console;
 
 namespace Baton.Cli.Promotion;

@@ -1,12 +1,13 @@
 using System.CommandLine;
 using System.Globalization;
-using Baton.Cli.Clusters;
-using Baton.Cli.Partitions;
-using Baton.Cli.Text;
-using Baton.Core.Api;
+using Baton.Cli.Metadata.Partitions;
+using Baton.Cli.Runtime.Connections;
+using Baton.Cli.Runtime.Text;
 using Baton.Core.Cluster;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
 using Baton.Core.Recovery;
+using Baton.Core.Runtime.Text;
 using Spectre.Console;
 
 namespace Baton.Cli.Recovery;

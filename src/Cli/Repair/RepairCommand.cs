@@ -1,11 +1,13 @@
 using System.CommandLine;
-using Baton.Cli.Clusters;
-using Baton.Cli.Operations;
-using Baton.Cli.Partitions;
-using Baton.Core.Api;
+using Baton.Cli.Cluster.Operations;
+using Baton.Cli.Metadata.Partitions;
+using Baton.Cli.Runtime.Connections;
 using Baton.Core.Cluster;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
 using Baton.Core.Repair;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.Cli.Repair;
 

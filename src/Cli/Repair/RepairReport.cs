@@ -1,8 +1,8 @@
-using Baton.Cli.Clusters;
-using Baton.Cli.Partitions;
-using Baton.Cli.Text;
+using Baton.Cli.Metadata.Partitions;
+using Baton.Cli.Runtime.Connections;
+using Baton.Cli.Runtime.Text;
 using Baton.Core.Cluster;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.Core.Repair;
 
 namespace Baton.Cli.Repair;

@@ -1,4 +1,5 @@
-using Baton.Core.Api;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Http.Messages;
 
 namespace Baton.Core.Cluster;
 

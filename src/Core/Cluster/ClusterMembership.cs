@@ -1,5 +1,7 @@
 using System.Globalization;
-using Baton.Core.Api;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.Core.Cluster;
 

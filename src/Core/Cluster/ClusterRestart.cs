@@ -1,3 +1,5 @@
+using Baton.Core.Cluster.Balancing;
+
 namespace Baton.Core.Cluster;
 
 /// <summary>

@@ -1,5 +1,8 @@
 using System.Text.Json.Serialization;
-using Baton.Core.Api;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Failover;
+using Baton.Core.Http.Messages;
+using Baton.Core.Metadata;
 
 namespace Baton.Core.Cluster;
 
@@ -56,7 +59,7 @@ public sealed record ClusterState(
     public static ClusterState Empty(string clusterId) => new(clusterId, 0, new Dictionary<string, NodeState>(StringComparer.Ordinal), new Dictionary<string, ChannelState>(StringComparer.Ordinal));
 
     /// <summary>The latest failovers, for webhooks to tell of; null where there are none to be told.</summary>
-    public IReadOnlyList<Hooks.FailoverNote>? Failovers { get; init; }
+    public IReadOnlyList<Failover.FailoverNote>? Failovers { get; init; }
 }
 
 /// <summary>A node as the control plane sees it.</summary>

@@ -1,6 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.Limits;
-using Baton.Core.Replication;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Failover;
+using Baton.Core.Log.Channels;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Limits;
 
 namespace Baton.Core.Cluster;
 

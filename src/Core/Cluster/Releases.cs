@@ -1,4 +1,6 @@
-using Baton.Core.Api;
+using Baton.Core.Failover;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.Core.Cluster;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Baton.Core.Api;
-using Baton.Core.Limits;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Limits;
 
 namespace Baton.Core.Cluster;
 

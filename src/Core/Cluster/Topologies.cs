@@ -1,5 +1,6 @@
-using Baton.Core.Api;
-using Baton.Core.Replication;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Configuration;
 
 namespace Baton.Core.Cluster;
 

@@ -1,5 +1,5 @@
-using Baton.Core.Groups;
-using Baton.Core.ModernGroups;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.ModernGroups;
 
 namespace Baton.Core.Metadata;
 

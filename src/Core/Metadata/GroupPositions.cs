@@ -1,4 +1,5 @@
-using Baton.Core.Api;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.Core.Metadata;
 

@@ -1,7 +1,7 @@
-using Baton.Core.Groups;
-using Baton.Core.Limits;
-using Baton.Core.ModernGroups;
-using Baton.Core.Transactions;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.ModernGroups;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Runtime.Limits;
 
 namespace Baton.Core.Metadata;
 

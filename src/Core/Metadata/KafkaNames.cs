@@ -2,7 +2,8 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Core.Metadata;
 

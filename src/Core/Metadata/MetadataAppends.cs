@@ -1,7 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.Channels;
-using Baton.Core.Time;
-using Baton.Core.Wal;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Wal;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Time;
 
 namespace Baton.Core.Metadata;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Collections.Frozen;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Core.Metadata;
 

@@ -1,6 +1,8 @@
 using System.Text.Json.Serialization;
-using Baton.Core.Groups;
-using Baton.Core.ModernGroups;
+using Baton.Core.Access;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.ModernGroups;
+using Baton.Core.Restore;
 
 namespace Baton.Core.Metadata;
 

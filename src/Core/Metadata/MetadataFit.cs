@@ -1,6 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.Transactions;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Core.Metadata;
 

@@ -1,6 +1,9 @@
 using System.Text;
-using Baton.Core.Api;
-using Baton.Core.Limits;
+using Baton.Core.Access;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Core.Metadata;
 
@@ -41,10 +44,10 @@ internal static class MetadataForms
             UpdateModernGroup c => Name(c.GroupId, "groupId"),
             SetGroupMembership c =>
                 Name(c.GroupId, "groupId") ?? (
-                    c.Membership.Members.Count > Groups.GroupCaps.MaxMembers
-                        ? $"A group has at most {Groups.GroupCaps.MaxMembers} members."
+                    c.Membership.Members.Count > Coordination.Groups.GroupCaps.MaxMembers
+                        ? $"A group has at most {Coordination.Groups.GroupCaps.MaxMembers} members."
                         : null),
-            SetMirrorState c => c.State.Slots.Count > Mirror.MirrorState.MaxClusters ? "slots names too many clusters."
+            SetMirrorState c => c.State.Slots.Count > Pairs.Roles.MirrorState.MaxClusters ? "slots names too many clusters."
                 : Position(c.State.HighestEpoch, c.State.Epoch, "highestEpoch") ?? c.State.Topics.Check()?.Detail,
             MirrorTopic { Topic: var t } => Problem(new CreateTopic(t.Name, t.Partitions, t.ReplicationFactor, t.Config))?.Detail
                 ?? (t.Generation is < 1 or > MetadataLimits.MaxGeneration ? "generation is out of range." : null),

@@ -1,5 +1,5 @@
-using Baton.Core.Time;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
+using Baton.Core.Runtime.Time;
 
 namespace Baton.Core.Metadata;
 

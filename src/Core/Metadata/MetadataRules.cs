@@ -1,7 +1,9 @@
-using Baton.Core.Api;
-using Baton.Core.Groups;
-using Baton.Core.Limits;
-using Baton.Core.Transactions;
+using Baton.Core.Access;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Limits;
 
 namespace Baton.Core.Metadata;
 
@@ -91,7 +93,7 @@ public static class MetadataRules
 
         // A secondary, and the recovery after its promotion, write what the primary has accepted. They add before they delete.
         return exceeded is not null && state.Mirror is { } mirror && (mirror.IsCopy || !state.IsRecovered())
-            && Mirror.MirrorAccess.ChangesMirrored(command, state, mirror.Topics) ? null : exceeded;
+            && Pairs.Roles.MirrorAccess.ChangesMirrored(command, state, mirror.Topics) ? null : exceeded;
     }
 
     // Its groups and offsets may overfill their tables: the metadata holds them already, and the next new one makes room.

@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Channels;
-using Baton.Core.Wal;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Wal;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Core.Metadata;
 

@@ -1,14 +1,16 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Channels;
-using Baton.Core.Groups;
-using Baton.Core.Transactions;
+using Baton.Core.Access;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Log.Channels;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Core.Metadata;
 
-/// <summary>Reads what <see cref="MetadataSnapshot"/> writes. What is counted or found by another key is not in the bytes, and made again here. Every failure is a <see cref="Wal.WalFormatException"/>.</summary>
+/// <summary>Reads what <see cref="MetadataSnapshot"/> writes. What is counted or found by another key is not in the bytes, and made again here. Every failure is a <see cref="Log.Wal.WalFormatException"/>.</summary>
 internal ref struct MetadataSnapshotReader
 {
     // Version 2 adds each group's Kafka name and membership. Each later one adds a section of JSON, which is null if it is empty.

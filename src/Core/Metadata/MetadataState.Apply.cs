@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
-using Baton.Core.ModernGroups;
+using Baton.Core.Access;
+using Baton.Core.Coordination.ModernGroups;
+using Baton.Core.Restore;
 
 namespace Baton.Core.Metadata;
 

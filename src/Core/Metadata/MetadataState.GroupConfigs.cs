@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Baton.Core.Access;
 
 namespace Baton.Core.Metadata;
 

@@ -1,5 +1,8 @@
 using System.Collections.Immutable;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Pairs.Protection;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Promotion;
 
 namespace Baton.Core.Metadata;
 

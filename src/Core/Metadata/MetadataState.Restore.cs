@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
-using Baton.Core.Groups;
-using Baton.Core.Transactions;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Restore;
 
 namespace Baton.Core.Metadata;
 

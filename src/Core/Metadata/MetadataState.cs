@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using Baton.Core.Users;
+using Baton.Core.Access;
 
 namespace Baton.Core.Metadata;
 

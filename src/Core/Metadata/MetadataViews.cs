@@ -1,7 +1,6 @@
-using Baton.Core.Api;
-using Baton.Core.Groups;
-using Baton.Core.ModernGroups;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.ModernGroups;
 
 namespace Baton.Core.Metadata;
 

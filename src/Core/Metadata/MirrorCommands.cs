@@ -1,5 +1,7 @@
 using System.Text.Json.Serialization;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Promotion;
 
 namespace Baton.Core.Metadata;
 

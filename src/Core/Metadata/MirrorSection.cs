@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Promotion;
 
 namespace Baton.Core.Metadata;
 

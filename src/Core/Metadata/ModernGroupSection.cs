@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
-using Baton.Core.ModernGroups;
+using Baton.Core.Coordination.ModernGroups;
 
 namespace Baton.Core.Metadata;
 

@@ -1,3 +1,5 @@
+using Baton.Core.Restore;
+
 namespace Baton.Core.Metadata;
 
 /// <summary>What a group's stored offset on a partition stands for.</summary>

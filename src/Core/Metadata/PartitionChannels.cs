@@ -1,7 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
-using Baton.Core.Api;
-using Baton.Core.Replication;
+using Baton.Core.Log.Channels;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Core.Metadata;
 

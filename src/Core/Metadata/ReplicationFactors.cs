@@ -1,5 +1,6 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.Core.Metadata;
 

@@ -1,5 +1,6 @@
-using Baton.Core.Groups;
-using Baton.Core.ModernGroups;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.ModernGroups;
+using Baton.Core.Restore;
 
 namespace Baton.Core.Metadata;
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Baton.Core.Restore;
 
 namespace Baton.Core.Metadata;
 

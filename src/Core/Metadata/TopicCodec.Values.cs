@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Baton.Core.Restore;
 
 namespace Baton.Core.Metadata;
 
@@ -19,7 +20,7 @@ public static partial class TopicCodec
     {
         var mode = run.Replaces ? Replace : "new";
         var suffix = run.IsWhole ? Whole : "";
-        var at = Api.InWords.ExactTime(run.At);
+        var at = Runtime.Text.InWords.ExactTime(run.At);
         return string.Create(CultureInfo.InvariantCulture, $"{run.Topic} {at} {run.Target} {mode}{suffix} {run.StartedMs}");
     }
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.Core.Metadata;
 

@@ -1,3 +1,5 @@
+using Baton.Core.Restore;
+
 namespace Baton.Core.Metadata;
 
 /// <summary>Where a topic is in its life. <see cref="TopicCodec"/> knows how that is stored.</summary>

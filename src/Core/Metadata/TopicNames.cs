@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Core.Metadata;
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Baton.Core.Restore;
 
 namespace Baton.Core.Metadata;
 
@@ -49,7 +50,7 @@ public sealed record TopicState(
     /// <summary>Where it was created, if it is a mirrored copy.</summary>
     public TopicOrigin? Origin { get; init; }
 
-    /// <summary>The cluster's epoch that its partitions count as their epoch 0: see <see cref="Mirror.MirrorState.BaseEpoch"/>.</summary>
+    /// <summary>The cluster's epoch that its partitions count as their epoch 0: see <see cref="Pairs.Roles.MirrorState.BaseEpoch"/>.</summary>
     public long BaseEpoch { get; init; }
 
     /// <summary>Null unless it was restored.</summary>

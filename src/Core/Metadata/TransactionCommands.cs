@@ -1,5 +1,5 @@
 using System.Text.Json.Serialization;
-using Baton.Core.Transactions;
+using Baton.Core.Coordination.Transactions;
 
 namespace Baton.Core.Metadata;
 

@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Transactions;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Core.Metadata;
 

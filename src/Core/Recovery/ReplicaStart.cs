@@ -1,5 +1,5 @@
-using Baton.Core.Mirror;
-using Baton.Core.Topics;
+using Baton.Core.Log.Retention;
+using Baton.Core.Pairs.Mirroring;
 
 namespace Baton.Core.Recovery;
 

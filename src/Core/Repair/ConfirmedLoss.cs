@@ -1,4 +1,4 @@
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Cdc;
 
 namespace Baton.Core.Repair;
 

@@ -1,9 +1,9 @@
-using Baton.Core.Channels;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
-using Baton.Core.Transactions;
-using Baton.Core.Wal;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Promotion;
 
 namespace Baton.Core.Repair;
 

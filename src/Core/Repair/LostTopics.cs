@@ -1,7 +1,7 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Restore;
 
 namespace Baton.Core.Repair;
 

@@ -1,10 +1,11 @@
+using Baton.Core.Access;
 using Baton.Core.Cluster;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
-using Baton.Core.Time;
-using Baton.Core.Transactions;
-using Baton.Core.Wal;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Time;
 
 namespace Baton.Core.Repair;
 

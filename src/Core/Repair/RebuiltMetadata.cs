@@ -1,6 +1,6 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Core.Repair;
 

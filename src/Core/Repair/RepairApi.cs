@@ -1,8 +1,9 @@
-using Baton.Core.Api;
+using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
-using Baton.Core.Transactions;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Core.Repair;
 

@@ -1,6 +1,7 @@
-using Baton.Core.Api;
-using Baton.Core.Replication;
-using Baton.Core.Wal;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Wal;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Core.Repair;
 

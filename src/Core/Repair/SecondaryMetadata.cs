@@ -1,6 +1,8 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Promotion;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Core.Repair;
 

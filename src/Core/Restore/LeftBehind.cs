@@ -1,6 +1,6 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Core.Restore;
 

@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.Core.Restore;
 

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
-using Baton.Core.Api;
-using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Core.Restore;
 

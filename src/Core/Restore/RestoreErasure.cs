@@ -1,6 +1,7 @@
-using Baton.Core.Api;
-using Baton.Core.Settings;
-using Baton.Core.Topics;
+using Baton.Core.Log.Retention;
+using Baton.Core.Metadata.Topics;
+using Baton.Core.Runtime.Settings;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Core.Restore;
 

@@ -1,8 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Baton.Core.Api;
-using Baton.Core.Audit;
-using Baton.Core.Metadata;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Core.Restore;
 

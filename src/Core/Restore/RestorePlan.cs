@@ -1,7 +1,8 @@
-using Baton.Core.Api;
+using Baton.Core.Coordination.OffsetResets;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.OffsetResets;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Core.Restore;
 

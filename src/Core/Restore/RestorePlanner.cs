@@ -1,6 +1,6 @@
-using Baton.Core.Api;
+using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
-using Baton.Core.Transactions;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Core.Restore;
 
@@ -160,7 +160,7 @@ public sealed class RestorePlanner(MetadataState state, RestoreRecord restore, s
     }
 
     private static string? CheckStopped(RestorePosition position, Func<string, int> membersOf) =>
-        membersOf(position.GroupId) is > 0 and var members ? OffsetResets.OffsetResetPlan.HasMembers(position.Group, members).Detail : null;
+        membersOf(position.GroupId) is > 0 and var members ? Coordination.OffsetResets.OffsetResetPlan.HasMembers(position.Group, members).Detail : null;
 
     private IEnumerable<MetadataCommand> SwapOf(RestoreMember member)
     {

@@ -1,8 +1,9 @@
-using Baton.Core.Api;
+using Baton.Core.Coordination.OffsetResets;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.OffsetResets;
-using Baton.Core.Topics;
+using Baton.Core.Metadata.Topics;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Core.Restore;
 

@@ -1,6 +1,7 @@
-using Baton.Core.Api;
+using Baton.Core.Access;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Core.Restore;
 

@@ -1,5 +1,6 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Core.Restore;
 

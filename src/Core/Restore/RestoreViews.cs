@@ -1,8 +1,8 @@
 using System.Globalization;
-using Baton.Core.Api;
-using Baton.Core.Audit;
 using Baton.Core.Metadata;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Core.Restore;
 

@@ -1,5 +1,5 @@
 using Azure.Data.Tables;
-using Baton.Core.Broadcasts;
+using Baton.Core.Log.Broadcasts;
 using Baton.Storage;
 using Baton.Storage.Tables;
 

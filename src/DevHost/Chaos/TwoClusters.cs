@@ -1,6 +1,7 @@
-using Baton.Core.Api;
-using Baton.Core.Broadcasts;
-using Baton.Core.Replication;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Broadcasts;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Pairs.Configuration;
 using Baton.DevHost.Chaos.Checks;
 using Baton.DevHost.Clusters;
 

@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text.Json;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.DevHost.Clusters;
 

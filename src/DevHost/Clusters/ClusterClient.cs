@@ -1,11 +1,14 @@
 using System.Diagnostics;
 using System.Net.Http.Headers;
-using Baton.Core.Api;
-using Baton.Core.Broadcasts;
-using Baton.Core.HttpApi;
-using Baton.Core.Operations;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Failover;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Log.Broadcasts;
+using Baton.Core.Pairs.Cdc;
 using Baton.Core.Restore;
-using Baton.Core.Retries;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.Connections;
 using Baton.Edge.Tls;
 using Baton.Storage.Retries;
@@ -337,7 +340,7 @@ public sealed class ClusterClient : IDisposable
     // Until the nodes of a restarted cluster have joined, the route has their old addresses, which may be silent.
     private async Task<bool> IsServedAsync(string channel, CancellationToken cancellationToken)
     {
-        using var limit = new Core.Time.Deadline(StatusTimeout, TimeProvider.System, cancellationToken);
+        using var limit = new Core.Runtime.Time.Deadline(StatusTimeout, TimeProvider.System, cancellationToken);
         try
         {
             // The client secret may be turned off.

@@ -1,4 +1,4 @@
-using Baton.Core.Cluster;
+using Baton.Core.Cluster.Balancing;
 using Baton.DevHost.Chaos;
 
 namespace Baton.DevHost.Clusters;
@@ -19,7 +19,7 @@ public sealed record Conditions(StorageProfile? Storage, int? PaceMs = null, boo
     public static Conditions Deployed { get; } = new(StorageProfile.Azure, UsesTls: true)
     {
         WritesPerSecond = 30,
-        LeaderPolicy = Core.Cluster.LeaderPolicy.PreferCoordinator,
+        LeaderPolicy = Core.Cluster.Balancing.LeaderPolicy.PreferCoordinator,
         WarmsUp = true,
         KafkaMaxIdleMs = 200_000,
     };

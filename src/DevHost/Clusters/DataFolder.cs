@@ -1,8 +1,8 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Settings;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Settings;
 using Baton.DevHost.Azurite;
 using Baton.DevHost.Files;
 using Baton.Edge.Settings;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Commands;
 using Baton.DevHost.FunctionsHost;
 using Baton.DevHost.Processes;

@@ -1,5 +1,5 @@
 using System.Net;
-using Baton.Core.Cluster;
+using Baton.Core.Cluster.Balancing;
 using Baton.DevHost.Processes;
 using Baton.DevHost.ServiceBus;
 

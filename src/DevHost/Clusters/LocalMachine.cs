@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Azurite;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Files;

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Settings;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Settings;
 using Baton.DevHost.Files;
 
 namespace Baton.DevHost.Clusters;

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
-using Baton.Core.Settings;
+using Baton.Core.Runtime.Settings;
 using Baton.DevHost.Chaos.Rounds;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Files;

@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Runtime.Text;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Surroundings;
 using Spectre.Console;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Baton.Core.Settings;
+using Baton.Core.Runtime.Settings;
 using Baton.DevHost.Surroundings;
 
 namespace Baton.DevHost.Commands;

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Baton.Core.Settings;
-using Baton.Core.Witness;
+using Baton.Core.Promotion.Witness;
+using Baton.Core.Runtime.Settings;
 using Baton.DevHost.Demo;
 
 namespace Baton.DevHost.Commands;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.FunctionsHost;
 using Baton.DevHost.Processes;
 using Baton.Edge.Hosting;

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using Baton.Core.Cluster;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Processes;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Baton.Core.Settings;
+using Baton.Core.Runtime.Settings;
 
 namespace Baton.DevHost.Commands;
 

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Replication;
-using Baton.Core.Settings;
+using Baton.Core.Log.Channels;
+using Baton.Core.Runtime.Settings;
+using Baton.Core.Runtime.Text;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Files;

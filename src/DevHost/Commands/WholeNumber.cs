@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
-using Baton.Core.Settings;
+using Baton.Core.Runtime.Settings;
 
 namespace Baton.DevHost.Commands;
 

@@ -1,4 +1,4 @@
-using Baton.Core.Settings;
+using Baton.Core.Runtime.Settings;
 using Baton.DevHost.Azurite;
 using Baton.DevHost.Clusters;
 

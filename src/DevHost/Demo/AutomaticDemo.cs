@@ -1,9 +1,10 @@
 using System.Collections.ObjectModel;
 using System.Diagnostics;
-using Baton.Core.HttpApi;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
-using Baton.Core.Witness;
+using Baton.Core.Http.Routes;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Status;
+using Baton.Core.Promotion;
+using Baton.Core.Promotion.Witness;
 using Baton.DevHost.Chaos.Kafka;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;

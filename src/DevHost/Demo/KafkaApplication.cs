@@ -1,5 +1,5 @@
 using System.Globalization;
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Configuration;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Clusters;

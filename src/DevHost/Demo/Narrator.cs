@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Baton.Core.Operations;
+using Baton.Core.Cluster.Operations;
 using Spectre.Console;
 
 namespace Baton.DevHost.Demo;

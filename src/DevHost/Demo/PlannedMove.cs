@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Operations;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Runtime.Errors;
 using Baton.DevHost.Clusters;
 
 namespace Baton.DevHost.Demo;

@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Replication;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Configuration;
 
 namespace Baton.DevHost.Demo;
 

@@ -1,9 +1,11 @@
 using System.Globalization;
 using System.Text;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Replication;
-using Baton.Core.Wal;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Log.Wal;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Errors;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;

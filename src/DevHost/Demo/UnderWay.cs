@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Wal;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Wal;
 using Baton.DevHost.Clusters;
 
 namespace Baton.DevHost.Demo;

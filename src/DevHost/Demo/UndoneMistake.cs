@@ -1,6 +1,6 @@
 using System.Text;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;

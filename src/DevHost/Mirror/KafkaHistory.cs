@@ -7,7 +7,7 @@ namespace Baton.DevHost.Mirror;
 internal sealed class KafkaHistory(string topic, int partitions)
 {
     /// <summary>A promoted cluster skips at least twice as many offsets, and no run writes that many.</summary>
-    private const long HalfGap = Core.Mirror.SmallGap.Span / 2;
+    private const long HalfGap = Core.Promotion.SmallGap.Span / 2;
 
     /// <summary>After a promotion a kafkajs consumer spends over a minute in its own timers, however fast the machine is.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);

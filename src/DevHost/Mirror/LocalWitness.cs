@@ -1,6 +1,6 @@
 using Azure.Storage.Blobs;
 using Azure.Storage.Sas;
-using Baton.Core.Witness;
+using Baton.Core.Promotion.Witness;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Chaos.Network;
 using Baton.DevHost.Clusters;

@@ -1,8 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
-using Baton.Core.Witness;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Status;
+using Baton.Core.Promotion.Witness;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 

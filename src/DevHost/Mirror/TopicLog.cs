@@ -1,8 +1,9 @@
 using System.Text;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Wal;
+using Baton.Core.Pairs.Cdc;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 

@@ -45,7 +45,7 @@ internal static class InheritanceRule
     ];
 
     /// <summary>These categories log, as Information, the addresses that the cluster waits for.</summary>
-    private static readonly string[] ReadinessCategories = ["Default", "Baton.Gateway", "Baton.Node.Leadership.Membership"];
+    private static readonly string[] ReadinessCategories = ["Default", "Baton.Gateway", "Baton.Node.Cluster.Leadership.Membership"];
 
     /// <summary>The setting that a variable stands for.</summary>
     public static string KeyOf(string variable) => variable.Replace("__", ":", StringComparison.Ordinal);

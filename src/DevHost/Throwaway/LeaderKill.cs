@@ -1,4 +1,4 @@
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 

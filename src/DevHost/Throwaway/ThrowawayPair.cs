@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Baton.Core.HttpApi;
-using Baton.Core.Mirror;
+using Baton.Core.Http.Routes;
+using Baton.Core.Pairs.Protection;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;

@@ -1,7 +1,9 @@
 using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Text;
 using Baton.Edge.Connections;
 
 namespace Baton.Edge.Access;

@@ -2,8 +2,8 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Unicode;
 using System.Threading.RateLimiting;
-using Baton.Core.Api;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Runtime.Errors;
 using BitFaster.Caching.Lru;
 
 namespace Baton.Edge.Access;

@@ -1,5 +1,7 @@
 using System.Globalization;
-using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.Bodies;
 using Baton.Edge.Connections;
 using Baton.Edge.Limits;

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Baton.Core.Api;
-using Baton.Core.Audit;
-using Baton.Core.Operations;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Http.Messages;
+using Baton.Core.Monitoring.Audit;
 using Baton.Edge.Hosting;
 using Microsoft.AspNetCore.Http;
 

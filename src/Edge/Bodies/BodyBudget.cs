@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Limits;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Limits;
 using Baton.Edge.Limits;
 
 namespace Baton.Edge.Bodies;

@@ -1,4 +1,4 @@
-using Baton.Core.Limits;
+using Baton.Core.Runtime.Limits;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Baton.Edge.Bodies;

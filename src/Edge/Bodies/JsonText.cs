@@ -1,6 +1,6 @@
 using System.IO.Compression;
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 

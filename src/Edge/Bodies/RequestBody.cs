@@ -1,9 +1,10 @@
 using System.Buffers;
 using System.Net.Mime;
 using System.Numerics;
-using Baton.Core.Api;
-using Baton.Core.Channels;
-using Baton.Core.Limits;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Producers;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Limits;
 using Baton.Edge.Limits;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;

@@ -1,6 +1,6 @@
 using System.Net.Security;
 using System.Text;
-using Baton.Core.Time;
+using Baton.Core.Runtime.Time;
 using Baton.Edge.Tls;
 
 namespace Baton.Edge.Connections;

@@ -1,4 +1,4 @@
-using Baton.Core.Ids;
+using Baton.Core.Runtime;
 
 namespace Baton.Edge.Fetch;
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Links;
 
 namespace Baton.Edge.Fetch;

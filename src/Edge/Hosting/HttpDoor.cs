@@ -1,5 +1,5 @@
 using System.Net;
-using Baton.Core.Limits;
+using Baton.Core.Runtime.Limits;
 using Baton.Edge.Bodies;
 using Baton.Edge.Listeners;
 using Baton.Edge.Tls;

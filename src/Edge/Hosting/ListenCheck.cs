@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Baton.Core.Settings;
+using Baton.Core.Runtime.Settings;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Options;
 

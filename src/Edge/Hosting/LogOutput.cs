@@ -1,4 +1,4 @@
-using Baton.Core.Settings;
+using Baton.Core.Runtime.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Configuration.Memory;

@@ -1,4 +1,4 @@
-using Baton.Core.Ids;
+using Baton.Core.Runtime;
 using Baton.Edge.Connections;
 using Baton.Edge.Listeners;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,4 +1,4 @@
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;

@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Settings;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Settings;
 using Baton.Edge.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -1,4 +1,4 @@
-using Baton.Core.Retries;
+using Baton.Core.Runtime;
 
 namespace Baton.Edge.Jobs;
 
@@ -29,10 +29,10 @@ public sealed record Job(string Name, string Fix, Func<JobRun, Task> RunAsync)
     /// <summary>Status shows a run that has made no <see cref="JobRun.Progress"/> for this long; null for never.</summary>
     public TimeSpan? HungAfter { get; init; } = TimeSpan.FromMinutes(2);
 
-    /// <inheritdoc cref="Core.Status.JobHealth.ForgetAfter"/>
+    /// <inheritdoc cref="Core.Monitoring.Status.JobHealth.ForgetAfter"/>
     public TimeSpan? ForgetAfter { get; init; }
 
-    /// <inheritdoc cref="Core.Status.JobHealth.IsPublic"/>
+    /// <inheritdoc cref="Core.Monitoring.Status.JobHealth.IsPublic"/>
     public bool IsPublic { get; init; }
 
     /// <summary>Runs first at shutdown, while the listeners are open and all jobs run. Its token is the shutdown timeout.</summary>

@@ -1,4 +1,4 @@
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Edge.Jobs;

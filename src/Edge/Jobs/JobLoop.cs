@@ -1,5 +1,5 @@
-using Baton.Core.Retries;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Edge.Jobs;

@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime.Text;
 using Baton.Edge.Metrics;
 using Baton.Edge.Naming;
 using Baton.Edge.Status;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
 
 namespace Baton.Edge.Jobs;
 

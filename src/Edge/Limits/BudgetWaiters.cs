@@ -1,4 +1,4 @@
-using Baton.Core.Fairness;
+using Baton.Core.Log.Fairness;
 
 namespace Baton.Edge.Limits;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
-using Baton.Core.Api;
-using Baton.Core.Limits;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Limits;
 using Baton.Edge.Metrics;
 using Baton.Edge.Status;
 using Microsoft.Extensions.Logging;

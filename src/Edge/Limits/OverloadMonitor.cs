@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using Baton.Core.Limits;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime.Limits;
 using Baton.Edge.Metrics;
 using Baton.Edge.Status;
 

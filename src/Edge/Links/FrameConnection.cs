@@ -1,5 +1,5 @@
 using System.Threading.Channels;
-using Baton.Core.Fairness;
+using Baton.Core.Log.Fairness;
 
 namespace Baton.Edge.Links;
 

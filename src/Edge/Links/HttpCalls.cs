@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Net;
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

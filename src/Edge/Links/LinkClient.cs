@@ -1,5 +1,6 @@
 using System.Text.Json;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.Answers;
 
 namespace Baton.Edge.Links;

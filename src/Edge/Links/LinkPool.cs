@@ -1,5 +1,5 @@
 using System.Net;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.Edge.Peers;
 using Microsoft.Extensions.Logging;
 

@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Text.Json;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.Bodies;
 using Microsoft.Extensions.Logging;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Baton.Core.Limits;
+using Baton.Core.Runtime.Limits;
 
 namespace Baton.Edge.Listeners;
 

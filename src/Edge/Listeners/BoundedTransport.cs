@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Baton.Core.Limits;
+using Baton.Core.Runtime.Limits;
 using Baton.Edge.Limits;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;

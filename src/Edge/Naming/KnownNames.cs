@@ -1,6 +1,7 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Edge.Naming;
 

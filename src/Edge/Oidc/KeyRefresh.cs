@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Baton.Core.Retries;
+using Baton.Core.Runtime;
 using Baton.Edge.Jobs;
 using Microsoft.Extensions.Options;
 using Microsoft.IdentityModel.Protocols;

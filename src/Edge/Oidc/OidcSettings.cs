@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Text.Json;
-using Baton.Core.Drill;
-using Baton.Core.HttpApi;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Http.Routes;
+using Baton.Core.Monitoring.Drill;
 using Baton.Edge.Settings;
 using Microsoft.Extensions.Options;
 

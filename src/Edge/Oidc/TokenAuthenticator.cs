@@ -1,8 +1,8 @@
 using System.Security.Claims;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Drill;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Monitoring.Drill;
+using Baton.Core.Runtime.Errors;
 using Microsoft.Extensions.Options;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;

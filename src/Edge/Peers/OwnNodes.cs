@@ -1,6 +1,6 @@
 using System.Net.Sockets;
-using Baton.Core.Detection;
-using Baton.Core.HttpApi;
+using Baton.Core.Failover.Detection;
+using Baton.Core.Http.Routes;
 
 namespace Baton.Edge.Peers;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Time;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Time;
 using Baton.Edge.Access;
 
 namespace Baton.Edge.Peers;

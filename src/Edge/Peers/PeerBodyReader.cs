@@ -1,4 +1,4 @@
-using Baton.Core.Time;
+using Baton.Core.Runtime.Time;
 
 namespace Baton.Edge.Peers;
 

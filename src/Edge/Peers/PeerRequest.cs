@@ -1,4 +1,4 @@
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 
 namespace Baton.Edge.Peers;
 

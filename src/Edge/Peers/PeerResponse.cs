@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text.Json;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Edge.Peers;
 

@@ -1,6 +1,9 @@
 using System.Text;
 using System.Text.Json;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Producers;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace Baton.Edge.Produce;

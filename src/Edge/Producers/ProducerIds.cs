@@ -1,5 +1,5 @@
 using System.Globalization;
-using Baton.Core.Ids;
+using Baton.Core.Runtime;
 
 namespace Baton.Edge.Producers;
 

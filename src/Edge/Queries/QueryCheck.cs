@@ -1,4 +1,4 @@
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Edge.Queries;

@@ -1,8 +1,11 @@
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Ids;
-using Baton.Core.Witness;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Promotion.Witness;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Text;
 using Baton.Edge.Connections;
 using Baton.Edge.Peers;
 using Baton.Edge.Settings;

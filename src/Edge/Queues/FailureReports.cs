@@ -1,6 +1,7 @@
 using System.Threading.Channels;
-using Baton.Core.Api;
-using Baton.Core.Detection;
+using Baton.Core.Failover.Detection;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Jobs;
 using Microsoft.Extensions.Logging;
 

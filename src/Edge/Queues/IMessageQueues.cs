@@ -1,4 +1,5 @@
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.Edge.Queues;
 

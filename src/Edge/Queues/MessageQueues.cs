@@ -1,6 +1,7 @@
 using Azure.Identity;
 using Azure.Messaging.ServiceBus;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Jobs;
 using Baton.Edge.Settings;
 using Microsoft.Extensions.Configuration;

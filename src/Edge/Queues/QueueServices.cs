@@ -1,5 +1,5 @@
 using Azure.Messaging.ServiceBus;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.Edge.Jobs;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

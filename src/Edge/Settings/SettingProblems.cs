@@ -1,5 +1,5 @@
 using System.Net;
-using Baton.Core.Settings;
+using Baton.Core.Runtime.Settings;
 using Baton.Edge.Hosting;
 using Microsoft.Extensions.Options;
 

@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using System.Numerics;
-using Baton.Core.Settings;
+using Baton.Core.Runtime.Settings;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;

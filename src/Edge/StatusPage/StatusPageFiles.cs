@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using System.Reflection;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

@@ -1,9 +1,11 @@
-using Baton.Core.Api;
-using Baton.Core.Broadcasts;
 using Baton.Core.Cluster;
-using Baton.Core.Replication;
-using Baton.Functions.Hosting;
-using Baton.Functions.Topology;
+using Baton.Core.Failover;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Broadcasts;
+using Baton.Core.Log.Channels;
+using Baton.Core.Runtime.Errors;
+using Baton.Functions.Cluster;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Failover;
 

@@ -1,8 +1,9 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Failover;
+using Baton.Core.Runtime.Text;
 using Baton.Edge.Telemetry;
-using Baton.Functions.Hosting;
-using Baton.Functions.Messaging;
+using Baton.Functions.Runtime;
+using Baton.Functions.Runtime.Messaging;
 
 namespace Baton.Functions.Failover;
 

@@ -1,12 +1,14 @@
 using System.Text;
 using System.Text.Json;
 using Azure.Data.Tables;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Failover;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.Queues;
-using Baton.Functions.Hosting;
-using Baton.Functions.Messaging;
-using Baton.Functions.Topology;
+using Baton.Functions.Cluster;
+using Baton.Functions.Runtime;
+using Baton.Functions.Runtime.Messaging;
 
 namespace Baton.Functions.Failover;
 

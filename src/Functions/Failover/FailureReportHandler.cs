@@ -1,8 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.Cluster;
-using Baton.Core.Detection;
+using Baton.Core.Failover;
+using Baton.Core.Failover.Detection;
+using Baton.Core.Http.Messages;
 using Baton.Edge.Telemetry;
-using Baton.Functions.Hosting;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Failover;
 

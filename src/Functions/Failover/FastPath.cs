@@ -1,8 +1,9 @@
-using Baton.Core.Api;
-using Baton.Core.Cluster;
+using Baton.Core.Failover;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Queues;
-using Baton.Functions.Hosting;
-using Baton.Functions.Messaging;
+using Baton.Functions.Runtime;
+using Baton.Functions.Runtime.Messaging;
 
 namespace Baton.Functions.Failover;
 

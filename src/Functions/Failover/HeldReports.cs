@@ -1,7 +1,9 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Functions.Hosting;
-using Baton.Functions.Topology;
+using Baton.Core.Failover;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Text;
+using Baton.Functions.Cluster;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Failover;
 

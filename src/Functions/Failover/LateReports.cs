@@ -1,6 +1,6 @@
-using Baton.Core.Api;
-using Baton.Functions.Hosting;
-using Baton.Functions.Topology;
+using Baton.Core.Http.Messages;
+using Baton.Functions.Cluster;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Failover;
 

@@ -1,9 +1,11 @@
-using Baton.Core.Api;
-using Baton.Core.Cluster;
-using Baton.Core.HttpApi;
-using Baton.Core.Ids;
+using Baton.Core.Failover;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.Queues;
-using Baton.Functions.Hosting;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Failover;
 

@@ -1,11 +1,10 @@
 using System.Collections.Concurrent;
 using Azure;
-using Baton.Core.Cluster;
-using Baton.Core.Hooks;
-using Baton.Core.Retries;
-using Baton.Functions.Hosting;
-using Baton.Functions.Messaging;
-using Baton.Functions.Topology;
+using Baton.Core.Failover;
+using Baton.Core.Runtime;
+using Baton.Functions.Cluster;
+using Baton.Functions.Runtime;
+using Baton.Functions.Runtime.Messaging;
 using Baton.Storage.Retries;
 
 namespace Baton.Functions.Failover;

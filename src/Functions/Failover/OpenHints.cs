@@ -1,7 +1,8 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Failover;
+using Baton.Core.Http.Messages;
 using Baton.Edge.Telemetry;
-using Baton.Functions.Topology;
+using Baton.Functions.Cluster;
 
 namespace Baton.Functions.Failover;
 

@@ -1,11 +1,13 @@
 using System.Globalization;
-using Baton.Core.Api;
-using Baton.Core.Cluster;
-using Baton.Core.HttpApi;
-using Baton.Core.Operations;
-using Baton.Functions.Hosting;
-using Baton.Functions.Operations;
-using Baton.Functions.Topology;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Failover;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Text;
+using Baton.Functions.Cluster;
+using Baton.Functions.Cluster.Operations;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Failover;
 

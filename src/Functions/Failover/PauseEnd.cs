@@ -1,11 +1,12 @@
 using System.Globalization;
 using Baton.Core.Cluster;
-using Baton.Core.Detection;
-using Baton.Core.Ids;
+using Baton.Core.Failover;
+using Baton.Core.Failover.Detection;
+using Baton.Core.Runtime;
 using Baton.Edge.Queues;
-using Baton.Functions.Hosting;
-using Baton.Functions.Operations;
-using Baton.Functions.Topology;
+using Baton.Functions.Cluster;
+using Baton.Functions.Cluster.Operations;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Failover;
 

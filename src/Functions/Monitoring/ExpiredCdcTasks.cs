@@ -1,7 +1,6 @@
 using Azure.Data.Tables;
-using Baton.Core.Api;
-using Baton.Core.Replication;
-using Baton.Functions.Hosting;
+using Baton.Core.Pairs.Cdc;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Monitoring;
 

@@ -2,9 +2,9 @@ using System.Globalization;
 using System.Text.Json;
 using Azure;
 using Azure.Data.Tables;
-using Baton.Core.Api;
-using Baton.Functions.Hosting;
+using Baton.Core.Runtime.Json;
 using Baton.Functions.Recovery;
+using Baton.Functions.Runtime;
 using Baton.Storage.Status;
 
 namespace Baton.Functions.Monitoring;

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Azure.Data.Tables;
-using Baton.Core.Operations;
-using Baton.Functions.Hosting;
-using Baton.Functions.Operations;
+using Baton.Core.Cluster.Operations;
+using Baton.Functions.Cluster.Operations;
+using Baton.Functions.Runtime;
 using Baton.Storage.Status;
 
 namespace Baton.Functions.Monitoring;

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Baton.Functions.Operations;
+using Baton.Functions.Cluster.Operations;
 
 namespace Baton.Functions.Monitoring;
 

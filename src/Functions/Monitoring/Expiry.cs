@@ -1,9 +1,9 @@
-using Baton.Core.Api;
-using Baton.Functions.Broadcasts;
-using Baton.Functions.Moves;
-using Baton.Functions.Operations;
-using Baton.Functions.Replication;
-using Baton.Functions.Topology;
+using Baton.Core.Pairs.Configuration;
+using Baton.Functions.Cluster;
+using Baton.Functions.Cluster.Moves;
+using Baton.Functions.Cluster.Operations;
+using Baton.Functions.Log.Broadcasts;
+using Baton.Functions.Pairs;
 
 namespace Baton.Functions.Monitoring;
 

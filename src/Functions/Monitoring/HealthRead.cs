@@ -1,11 +1,12 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
-using Baton.Core.Time;
-using Baton.Functions.Hosting;
-using Baton.Functions.Replication;
-using Baton.Functions.Topology;
+using Baton.Core.Http.Routes;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Time;
+using Baton.Functions.Cluster;
+using Baton.Functions.Pairs;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Monitoring;
 

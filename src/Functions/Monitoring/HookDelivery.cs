@@ -1,8 +1,8 @@
 using System.Text;
-using Baton.Core.Hooks;
-using Baton.Functions.Hosting;
-using Baton.Functions.Messaging;
-using Baton.Functions.Topology;
+using Baton.Core.Cluster.Hooks;
+using Baton.Functions.Cluster;
+using Baton.Functions.Runtime;
+using Baton.Functions.Runtime.Messaging;
 
 namespace Baton.Functions.Monitoring;
 

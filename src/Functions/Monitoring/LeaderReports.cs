@@ -1,7 +1,8 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.HttpApi;
-using Baton.Functions.Topology;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Cluster;
 
 namespace Baton.Functions.Monitoring;
 

@@ -1,8 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Functions.ForcedPromotion;
-using Baton.Functions.Hosting;
-using Baton.Functions.Replication;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Pairs;
+using Baton.Functions.Promotion.Witness;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Monitoring;
 

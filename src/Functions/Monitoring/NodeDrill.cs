@@ -1,12 +1,13 @@
 using System.Globalization;
-using Baton.Core.Api;
-using Baton.Core.Drill;
-using Baton.Core.HttpApi;
-using Baton.Core.Ids;
-using Baton.Functions.Hosting;
-using Baton.Functions.Operations;
+using Baton.Core.Http.Routes;
+using Baton.Core.Monitoring.Drill;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Cluster;
+using Baton.Functions.Cluster.Operations;
 using Baton.Functions.Recovery;
-using Baton.Functions.Topology;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Monitoring;
 

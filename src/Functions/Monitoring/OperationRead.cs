@@ -1,10 +1,11 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Operations;
-using Baton.Functions.ForcedPromotion;
-using Baton.Functions.Hosting;
-using Baton.Functions.Operations;
-using Baton.Functions.Replication;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Cluster.Operations;
+using Baton.Functions.Pairs;
+using Baton.Functions.Promotion;
+using Baton.Functions.Runtime;
 using Baton.Storage.Status;
 
 namespace Baton.Functions.Monitoring;

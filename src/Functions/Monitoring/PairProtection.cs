@@ -1,9 +1,9 @@
-using Baton.Core.Mirror;
-using Baton.Core.Time;
-using Baton.Functions.ForcedPromotion;
-using Baton.Functions.Hosting;
-using Baton.Functions.Replication;
-using Baton.Functions.Topology;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Runtime.Time;
+using Baton.Functions.Cluster;
+using Baton.Functions.Pairs;
+using Baton.Functions.Promotion.Witness;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Monitoring;
 

@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Queues;
+using Baton.Core.Http.Messages;
+using Baton.Core.Monitoring.Status;
 
 namespace Baton.Functions.Monitoring;
 

@@ -1,6 +1,7 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Functions.Hosting;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Monitoring;
 

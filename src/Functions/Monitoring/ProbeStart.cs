@@ -1,8 +1,9 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Queues;
+using Baton.Core.Http.Routes;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.Queues;
-using Baton.Functions.Messaging;
+using Baton.Functions.Runtime.Messaging;
 
 namespace Baton.Functions.Monitoring;
 

@@ -1,7 +1,7 @@
 using Azure.Data.Tables;
-using Baton.Core.Queues;
-using Baton.Functions.Hosting;
-using Baton.Functions.Messaging;
+using Baton.Core.Monitoring.Status;
+using Baton.Functions.Runtime;
+using Baton.Functions.Runtime.Messaging;
 
 namespace Baton.Functions.Monitoring;
 

@@ -1,9 +1,10 @@
-using Baton.Core.Api;
-using Baton.Core.Queues;
-using Baton.Core.Status;
-using Baton.Core.Time;
+using Baton.Core.Http.Messages;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
+using Baton.Core.Runtime.Time;
 using Baton.Edge.Queues;
-using Baton.Functions.Messaging;
+using Baton.Functions.Runtime.Messaging;
 
 namespace Baton.Functions.Monitoring;
 

@@ -1,7 +1,8 @@
 using Azure.Messaging.ServiceBus;
-using Baton.Core.Api;
-using Baton.Core.Queues;
-using Baton.Functions.Messaging;
+using Baton.Core.Http.Messages;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime.Errors;
+using Baton.Functions.Runtime.Messaging;
 
 namespace Baton.Functions.Monitoring;
 

@@ -1,7 +1,7 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Queues;
-using Baton.Functions.Hosting;
+using Baton.Core.Http.Routes;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Monitoring;
 

@@ -1,7 +1,7 @@
 using Azure;
 using Azure.Data.Tables;
-using Baton.Functions.Hosting;
-using Baton.Functions.Operations;
+using Baton.Functions.Cluster.Operations;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Monitoring;
 

@@ -1,8 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Status;
-using Baton.Functions.Hosting;
-using Baton.Functions.Topology;
+using Baton.Core.Http.Routes;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Cluster;
+using Baton.Functions.Runtime;
 using Baton.Storage;
 using Baton.Storage.Status;
 

@@ -1,9 +1,9 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Replication;
+using Baton.Core.Http.Routes;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.StatusPage;
-using Baton.Functions.Hosting;
-using Baton.Functions.Replication;
+using Baton.Functions.Pairs;
+using Baton.Functions.Runtime;
 using Baton.Storage.Status;
 
 namespace Baton.Functions.Monitoring;

@@ -1,6 +1,6 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Functions.Hosting;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Monitoring;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Functions.Hosting;
-using Baton.Functions.Topology;
+using Baton.Core.Http.Messages;
+using Baton.Functions.Cluster;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Recovery;
 

@@ -1,6 +1,6 @@
 using Baton.Core.Cluster;
-using Baton.Functions.Operations;
-using Baton.Functions.Topology;
+using Baton.Functions.Cluster;
+using Baton.Functions.Cluster.Operations;
 
 namespace Baton.Functions.Recovery;
 

@@ -1,4 +1,4 @@
-using Baton.Functions.Topology;
+using Baton.Functions.Cluster;
 
 namespace Baton.Functions.Recovery;
 

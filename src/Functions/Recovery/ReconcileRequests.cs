@@ -1,7 +1,7 @@
 using Baton.Core.Recovery;
 using Baton.Edge.Jobs;
-using Baton.Functions.Operations;
-using Baton.Functions.Topology;
+using Baton.Functions.Cluster;
+using Baton.Functions.Cluster.Operations;
 
 namespace Baton.Functions.Recovery;
 

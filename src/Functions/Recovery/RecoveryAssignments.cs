@@ -1,6 +1,6 @@
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
-using Baton.Functions.Operations;
+using Baton.Functions.Cluster.Operations;
 
 namespace Baton.Functions.Recovery;
 

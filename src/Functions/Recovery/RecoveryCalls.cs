@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Functions.Topology;
+using Baton.Core.Http.Routes;
+using Baton.Core.Recovery;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Cluster;
 
 namespace Baton.Functions.Recovery;
 

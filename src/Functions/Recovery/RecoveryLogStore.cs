@@ -2,9 +2,9 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Azure.Data.Tables;
-using Baton.Core.Api;
 using Baton.Core.Recovery;
-using Baton.Functions.Hosting;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Runtime;
 using Baton.Storage.Tables;
 
 namespace Baton.Functions.Recovery;

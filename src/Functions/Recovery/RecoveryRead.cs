@@ -1,8 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.Core.Recovery;
-using Baton.Functions.Hosting;
-using Baton.Functions.Topology;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Cluster;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Recovery;
 

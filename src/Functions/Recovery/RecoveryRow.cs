@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Recovery;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Functions.Recovery;
 

@@ -2,7 +2,7 @@ using Azure;
 using Azure.Data.Tables;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
-using Baton.Functions.Hosting;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Recovery;
 

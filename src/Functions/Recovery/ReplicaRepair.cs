@@ -1,7 +1,8 @@
 using Baton.Core.Cluster;
+using Baton.Core.Cluster.Balancing;
 using Baton.Core.Recovery;
-using Baton.Functions.Operations;
-using Baton.Functions.Topology;
+using Baton.Functions.Cluster;
+using Baton.Functions.Cluster.Operations;
 
 namespace Baton.Functions.Recovery;
 

@@ -1,6 +1,6 @@
-using Baton.Core.Api;
-using Baton.Functions.Hosting;
-using Baton.Functions.Operations;
+using Baton.Core.Runtime.Text;
+using Baton.Functions.Cluster.Operations;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Recovery;
 

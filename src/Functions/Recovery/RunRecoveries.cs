@@ -1,7 +1,7 @@
-using Baton.Core.Ids;
-using Baton.Core.Time;
-using Baton.Functions.Operations;
-using Baton.Functions.Topology;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Time;
+using Baton.Functions.Cluster;
+using Baton.Functions.Cluster.Operations;
 
 namespace Baton.Functions.Recovery;
 

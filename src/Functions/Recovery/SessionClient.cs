@@ -1,7 +1,7 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.Core.Recovery;
-using Baton.Functions.Topology;
+using Baton.Core.Runtime.Errors;
+using Baton.Functions.Cluster;
 
 namespace Baton.Functions.Recovery;
 

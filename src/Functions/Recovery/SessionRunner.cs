@@ -1,7 +1,6 @@
 using Baton.Core.Cluster;
-using Baton.Core.Ids;
 using Baton.Core.Recovery;
-using Baton.Core.Retries;
+using Baton.Core.Runtime;
 
 namespace Baton.Functions.Recovery;
 

@@ -1,8 +1,9 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
 using Baton.Core.Recovery;
-using Baton.Functions.Topology;
+using Baton.Core.Runtime.Errors;
+using Baton.Functions.Cluster;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;
 

@@ -1,7 +1,7 @@
-using Baton.Core.Api;
 using Baton.Core.Repair;
-using Baton.Functions.Operations;
-using Baton.Functions.Topology;
+using Baton.Core.Runtime.Errors;
+using Baton.Functions.Cluster;
+using Baton.Functions.Cluster.Operations;
 
 namespace Baton.Functions.Repair;
 

@@ -1,8 +1,8 @@
 using Baton.Core.Cluster;
-using Baton.Core.Ids;
 using Baton.Core.Repair;
-using Baton.Functions.Operations;
-using Baton.Functions.Topology;
+using Baton.Core.Runtime;
+using Baton.Functions.Cluster;
+using Baton.Functions.Cluster.Operations;
 
 namespace Baton.Functions.Repair;
 

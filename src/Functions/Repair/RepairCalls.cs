@@ -1,10 +1,10 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Operations;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Metadata;
 using Baton.Core.Repair;
-using Baton.Functions.Hosting;
-using Baton.Functions.Operations;
-using Baton.Functions.Topology;
+using Baton.Functions.Cluster;
+using Baton.Functions.Cluster.Operations;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Repair;
 

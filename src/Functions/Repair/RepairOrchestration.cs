@@ -1,4 +1,4 @@
-using Baton.Functions.Operations;
+using Baton.Functions.Cluster.Operations;
 
 namespace Baton.Functions.Repair;
 

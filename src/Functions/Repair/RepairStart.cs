@@ -1,10 +1,12 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Ids;
+using Baton.Core.Http.Routes;
 using Baton.Core.Repair;
-using Baton.Functions.Hosting;
-using Baton.Functions.Operations;
-using Baton.Functions.Topology;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Text;
+using Baton.Functions.Cluster;
+using Baton.Functions.Cluster.Operations;
+using Baton.Functions.Runtime;
 
 namespace Baton.Functions.Repair;
 

@@ -1,9 +1,9 @@
 using System.IO.Compression;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Ids;
 using Baton.Core.Repair;
-using Baton.Functions.Operations;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Cluster.Operations;
 
 namespace Baton.Functions.Repair;
 

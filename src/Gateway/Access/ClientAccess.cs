@@ -1,8 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Access;
 using Baton.Edge.Oidc;
-using Baton.Gateway.Settings;
+using Baton.Gateway.Runtime;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Options;
 

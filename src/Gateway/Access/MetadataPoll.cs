@@ -1,8 +1,8 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Retries;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime;
 using Baton.Edge.Jobs;
-using Baton.Gateway.Routing;
+using Baton.Gateway.Cluster;
 
 namespace Baton.Gateway.Access;
 

@@ -1,11 +1,12 @@
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.Jobs;
-using Baton.Gateway.Forwarding;
-using Baton.Gateway.Routing;
-using Baton.Gateway.Settings;
+using Baton.Gateway.Cluster;
+using Baton.Gateway.Failover.Forwarding;
+using Baton.Gateway.Runtime;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Access;

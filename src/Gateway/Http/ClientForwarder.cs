@@ -1,8 +1,8 @@
+using Baton.Core.Access;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
 using Baton.Gateway.Access;
-using Baton.Gateway.Forwarding;
-using Baton.Gateway.Settings;
+using Baton.Gateway.Failover.Forwarding;
+using Baton.Gateway.Runtime;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Http;
@@ -17,7 +17,7 @@ namespace Baton.Gateway.Http;
 internal sealed class ClientForwarder(Forwarder forwarder, IOptions<GatewaySettings> settings)
 {
     /// <summary>Sends the request to the leader of its channel, which <paramref name="paths"/> finds if it names a partition.</summary>
-    /// <exception cref="Core.Api.ApiException">As <see cref="Forwarder.AnswerAsync"/>.</exception>
+    /// <exception cref="Core.Runtime.Errors.ApiException">As <see cref="Forwarder.AnswerAsync"/>.</exception>
     public async Task ForwardAsync(ForwardedRequest request, HttpContext context, PartitionPaths? paths = null)
     {
         var (hold, aborted) = (TimeSpan.FromMilliseconds(settings.Value.HoldMs), context.RequestAborted);

@@ -1,13 +1,14 @@
 using System.Globalization;
 using System.Net;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
-using Baton.Core.Time;
-using Baton.Gateway.Forwarding;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
+using Baton.Core.Runtime.Time;
+using Baton.Gateway.Cluster;
+using Baton.Gateway.Failover.Forwarding;
 using Baton.Gateway.Metadata;
-using Baton.Gateway.Routing;
-using Baton.Gateway.Settings;
+using Baton.Gateway.Runtime;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Http;

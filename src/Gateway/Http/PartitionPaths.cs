@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
-using Baton.Gateway.Forwarding;
+using Baton.Core.Runtime.Errors;
+using Baton.Gateway.Cluster;
+using Baton.Gateway.Failover.Forwarding;
 using Baton.Gateway.Metadata;
-using Baton.Gateway.Routing;
 
 namespace Baton.Gateway.Http;
 

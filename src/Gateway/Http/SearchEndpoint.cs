@@ -1,16 +1,19 @@
 using System.Globalization;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Access;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Text;
 using Baton.Edge.Hosting;
 using Baton.Edge.Queries;
 using Baton.Gateway.Access;
-using Baton.Gateway.Forwarding;
+using Baton.Gateway.Failover.Forwarding;
+using Baton.Gateway.Log.Schemas;
+using Baton.Gateway.Log.Search;
 using Baton.Gateway.Metadata;
-using Baton.Gateway.Schemas;
-using Baton.Gateway.Search;
 
 namespace Baton.Gateway.Http;
 

@@ -1,11 +1,11 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.Hosting;
 using Baton.Edge.Queries;
 using Baton.Gateway.Access;
-using Baton.Gateway.Quotas;
-using Baton.Gateway.Settings;
+using Baton.Gateway.Access.Quotas;
+using Baton.Gateway.Runtime;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Http;

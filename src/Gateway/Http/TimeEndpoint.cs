@@ -1,6 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Settings;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Settings;
+using Baton.Core.Runtime.Text;
 using Baton.Edge.Hosting;
 using Baton.Edge.Queries;
 

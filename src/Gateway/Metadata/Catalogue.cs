@@ -1,9 +1,9 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.Topics;
-using Baton.Gateway.Forwarding;
+using Baton.Core.Metadata.Topics;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Runtime.Errors;
+using Baton.Gateway.Failover.Forwarding;
 
 namespace Baton.Gateway.Metadata;
 

@@ -1,6 +1,5 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Gateway.Forwarding;
+using Baton.Gateway.Failover.Forwarding;
 
 namespace Baton.Gateway.Metadata;
 

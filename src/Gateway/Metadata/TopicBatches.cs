@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
+using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.Gateway.Metadata;
 

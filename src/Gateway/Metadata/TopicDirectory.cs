@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Jobs;
-using Baton.Gateway.Routing;
+using Baton.Gateway.Cluster;
 using Baton.Kafka;
 
 namespace Baton.Gateway.Metadata;

@@ -1,7 +1,7 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Jobs;
-using Baton.Gateway.Routing;
+using Baton.Gateway.Cluster;
 
 namespace Baton.Gateway.Metadata;
 

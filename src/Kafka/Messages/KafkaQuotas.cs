@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Kafka.Messages;
 

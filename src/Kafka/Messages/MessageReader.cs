@@ -1,4 +1,4 @@
-using Baton.Core.Limits;
+using Baton.Core.Runtime.Limits;
 using Baton.Kafka.Wire;
 
 namespace Baton.Kafka.Messages;

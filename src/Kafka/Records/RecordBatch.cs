@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
-using Baton.Core.Api;
-using Baton.Core.Wal;
+using Baton.Core.Log.Producers;
+using Baton.Core.Log.Wal;
 
 namespace Baton.Kafka.Records;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Kafka.Wire;
 
 namespace Baton.Kafka.Records;

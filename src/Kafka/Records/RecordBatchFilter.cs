@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Compression;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Kafka.Wire;
 using K4os.Compression.LZ4.Streams;
 using Snappier;

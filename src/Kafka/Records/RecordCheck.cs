@@ -1,6 +1,6 @@
 using System.IO.Hashing;
 using System.Runtime.CompilerServices;
-using Baton.Core.Api;
+using Baton.Core.Log.Producers;
 using Baton.Kafka.Wire;
 
 namespace Baton.Kafka.Records;

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
-using Baton.Core.Api;
-using Baton.Core.Channels;
-using Baton.Core.Wal;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Import;
+using Baton.Core.Log.Wal;
 using static Baton.Kafka.Records.RecordBatch;
 
 namespace Baton.Kafka.Records;

@@ -1,7 +1,6 @@
-using Baton.Core.Audit;
-using Baton.Core.Ids;
-using Baton.Core.Retries;
-using Baton.Core.Time;
+using Baton.Core.Monitoring.Audit;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Time;
 using Baton.Edge.Jobs;
 
 namespace Baton.Node.Cluster;

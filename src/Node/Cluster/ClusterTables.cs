@@ -1,9 +1,11 @@
 using Azure.Data.Tables;
-using Baton.Core.Api;
-using Baton.Core.Audit;
 using Baton.Core.Cluster;
-using Baton.Core.Replication;
-using Baton.Core.Time;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Http.Messages;
+using Baton.Core.Monitoring.Audit;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Time;
 using Baton.Edge.Naming;
 using Baton.Node.Runtime;
 using Baton.Node.Runtime.Metrics;

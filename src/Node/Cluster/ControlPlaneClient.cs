@@ -1,6 +1,8 @@
 using System.Net;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Peers;
 using Baton.Edge.Settings;
 using Baton.Node.Runtime.Metrics;
@@ -100,14 +102,14 @@ internal sealed class ControlPlaneClient(
     }
 
     /// <summary>The witness, as the control plane reads it now; null if there is none, or it cannot.</summary>
-    public async Task<Core.Witness.WitnessRecord?> WitnessAsync(TimeSpan timeout, CancellationToken ct)
+    public async Task<Core.Promotion.Witness.WitnessRecord?> WitnessAsync(TimeSpan timeout, CancellationToken ct)
     {
         var call = SendAsync(PairRoutes.ReadMirror, timeout, _ => true, ct);
         return (await CountedAsync("witness", call)).Witness?.Record;
     }
 
     /// <summary>Reports that another cluster was promoted in this one's place. Repeating it changes nothing.</summary>
-    public Task ReportSupersessionAsync(Core.Mirror.SupersessionReport report, CancellationToken ct)
+    public Task ReportSupersessionAsync(Core.Pairs.Mirroring.SupersessionReport report, CancellationToken ct)
     {
         var request = PeerRequest.Of(PairRoutes.ReportSupersession.Sending(report), _timeout);
         return CountedAsync("supersession", SendAsync(request, ct));

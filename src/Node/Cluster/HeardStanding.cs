@@ -1,8 +1,8 @@
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Configuration;
 
 namespace Baton.Node.Cluster;
 
-/// <summary>How the cluster replicates, as the control plane last said. Set by <see cref="Leadership.Membership"/> alone, before it follows the assignments of the same answer.</summary>
+/// <summary>How the cluster replicates, as the control plane last said. Set by <see cref="Cluster.Leadership.Membership"/> alone, before it follows the assignments of the same answer.</summary>
 internal sealed class HeardStanding
 {
     private TaskCompletionSource _changed = New();

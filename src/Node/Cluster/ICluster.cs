@@ -1,7 +1,7 @@
-using Baton.Core.Api;
-using Baton.Core.Audit;
 using Baton.Core.Cluster;
-using Baton.Core.Replication;
+using Baton.Core.Http.Messages;
+using Baton.Core.Monitoring.Audit;
+using Baton.Core.Pairs.Configuration;
 
 namespace Baton.Node.Cluster;
 

@@ -1,4 +1,6 @@
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Pairs.Protection;
+using Baton.Core.Pairs.Roles;
 
 namespace Baton.Node.Cluster;
 

@@ -1,6 +1,6 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Restore;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.Options;
 

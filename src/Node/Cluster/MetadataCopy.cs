@@ -1,6 +1,6 @@
-using Baton.Core.Channels;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Wal;
 using Baton.Node.Runtime;
 
 namespace Baton.Node.Cluster;

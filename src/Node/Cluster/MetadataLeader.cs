@@ -1,5 +1,5 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Runtime;
 
 namespace Baton.Node.Cluster;

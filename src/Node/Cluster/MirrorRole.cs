@@ -1,8 +1,12 @@
-using Baton.Core.Api;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
-using Baton.Core.Transactions;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Pairs.Protection;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Runtime;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;

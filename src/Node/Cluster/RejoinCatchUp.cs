@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Retries;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Jobs;
 
 namespace Baton.Node.Cluster;

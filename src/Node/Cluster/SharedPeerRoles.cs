@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Pairs.Protection;
+using Baton.Core.Pairs.Roles;
 using Baton.Node.Runtime;
 
 namespace Baton.Node.Cluster;

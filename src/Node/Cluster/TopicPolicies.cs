@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Baton.Core.Metadata;
-using Baton.Core.Topics;
+using Baton.Core.Metadata.Topics;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Options;

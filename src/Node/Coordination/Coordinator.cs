@@ -1,11 +1,11 @@
-using Baton.Core.Status;
-using Baton.Core.Transactions;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Monitoring.Status;
 using Baton.Node.Coordination.Groups;
-using Baton.Node.Coordination.Restore;
-using Baton.Node.Coordination.Store;
-using Baton.Node.Coordination.Topics;
 using Baton.Node.Coordination.Transactions;
 using Baton.Node.Metadata;
+using Baton.Node.Metadata.Store;
+using Baton.Node.Metadata.Topics;
+using Baton.Node.Restore;
 
 namespace Baton.Node.Coordination;
 

@@ -1,13 +1,13 @@
 using System.Runtime.CompilerServices;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Retries;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Jobs;
 using Baton.Edge.Status;
-using Baton.Node.Channels;
-using Baton.Node.Coordination.Topics;
+using Baton.Node.Log.Channels;
 using Baton.Node.Metadata;
+using Baton.Node.Metadata.Topics;
 
 namespace Baton.Node.Coordination;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using Baton.Core.Api;
-using Baton.Core.Channels;
-using Baton.Core.Time;
-using Baton.Core.Wal;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Wal;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Time;
 using Baton.Node.Runtime;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Writers;

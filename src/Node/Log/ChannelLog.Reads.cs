@@ -1,4 +1,4 @@
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Cdc;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Log;

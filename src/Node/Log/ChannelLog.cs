@@ -1,6 +1,6 @@
-using Baton.Core.Api;
-using Baton.Core.Channels;
-using Baton.Core.Topics;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Retention;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Jobs;
 using Baton.Node.Runtime;
 using Baton.Storage.Wal;

@@ -1,4 +1,6 @@
-using Baton.Core.Topics;
+using Baton.Core.Log.Retention;
+using Baton.Core.Metadata.Topics;
+using Baton.Core.Restore;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Store;

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using Baton.Core.Time;
-using Baton.Core.Topics;
-using Baton.Core.Wal;
+using Baton.Core.Log.Retention;
+using Baton.Core.Log.Wal;
+using Baton.Core.Runtime.Time;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Pages;

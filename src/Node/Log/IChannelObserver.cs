@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
-using Baton.Core.Channels;
-using Baton.Core.Topics;
-using Baton.Core.Wal;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Retention;
+using Baton.Core.Log.Wal;
 
 namespace Baton.Node.Log;
 

@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Cluster;
 using Baton.Storage.Wal.Store;
 

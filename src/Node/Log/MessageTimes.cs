@@ -1,6 +1,6 @@
-using Baton.Core.Time;
-using Baton.Core.Topics;
-using Baton.Core.Wal;
+using Baton.Core.Log.Retention;
+using Baton.Core.Log.Wal;
+using Baton.Core.Runtime.Time;
 using Baton.Kafka;
 using Baton.Kafka.Records;
 using Baton.Storage.Wal;

@@ -2,7 +2,7 @@ using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Kafka;
 using Baton.Kafka.Records;
 using Baton.Storage.Wal;

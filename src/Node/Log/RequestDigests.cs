@@ -2,8 +2,9 @@ using System.Buffers.Binary;
 using System.IO.Hashing;
 using System.Text;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Wal;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Wal;
+using Baton.Core.Runtime.Json;
 using Baton.Kafka.Records;
 
 namespace Baton.Node.Log;

@@ -1,4 +1,4 @@
-using Baton.Core.Retries;
+using Baton.Core.Runtime;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Log;

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Cdc;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Log;

@@ -1,6 +1,6 @@
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
-using Baton.Core.Topics;
+using Baton.Core.Metadata.Topics;
 using Baton.Node.Cluster;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;

@@ -1,9 +1,10 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Time;
-using Baton.Core.Transactions;
-using Baton.Core.Wal;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
+using Baton.Core.Runtime.Time;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Reads;
 using Baton.Storage.Wal.Store;

@@ -1,16 +1,16 @@
 using System.Runtime.InteropServices;
-using Baton.Core.Api;
-using Baton.Core.Audit;
-using Baton.Core.Ids;
+using Baton.Core.Log.Producers;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Producers;
-using Baton.Core.Replication;
-using Baton.Core.Time;
-using Baton.Core.Wal;
+using Baton.Core.Monitoring.Audit;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Time;
 using Baton.Node.Cluster;
 using Baton.Node.Log;
-using Baton.Node.Log.Feed;
-using Baton.Node.Replication;
+using Baton.Node.Pairs.Protection;
+using Baton.Node.Recovery.Feed;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Metadata;

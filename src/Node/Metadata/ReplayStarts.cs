@@ -1,6 +1,6 @@
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
-using Baton.Core.Time;
+using Baton.Core.Runtime.Time;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Reads;
 using Baton.Storage.Wal.Store;

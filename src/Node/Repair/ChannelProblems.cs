@@ -1,9 +1,9 @@
 using Baton.Core.Cluster;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
 using Baton.Edge.Naming;
 using Baton.Edge.Status;
-using Baton.Node.Channels;
 using Baton.Node.Cluster;
+using Baton.Node.Log.Channels;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;

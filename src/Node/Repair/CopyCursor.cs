@@ -1,6 +1,7 @@
-using Baton.Core.Api;
-using Baton.Core.Mirror;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Json;
 using Baton.Node.Cluster;
 using Baton.Storage.Wal;
 

@@ -1,7 +1,7 @@
-using Baton.Core.Channels;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
-using Baton.Core.Wal;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Wal;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Promotion;
 using Baton.Kafka.Records;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Repair;

@@ -1,8 +1,8 @@
-using Baton.Core.Channels;
 using Baton.Core.Cluster;
+using Baton.Core.Log.Channels;
 using Baton.Core.Repair;
-using Baton.Node.Channels.Recovery;
 using Baton.Node.Log;
+using Baton.Node.Log.Channels.Opening;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Repair;

@@ -1,6 +1,6 @@
 using Azure;
-using Baton.Core.Api;
 using Baton.Core.Repair;
+using Baton.Core.Runtime.Text;
 using Baton.Storage;
 using Baton.Storage.Status;
 

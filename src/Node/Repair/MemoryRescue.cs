@@ -1,7 +1,7 @@
 using Baton.Core.Cluster;
-using Baton.Core.Time;
-using Baton.Node.Channels;
+using Baton.Core.Runtime.Time;
 using Baton.Node.Log;
+using Baton.Node.Log.Channels;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;

@@ -1,5 +1,5 @@
 using System.Text;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Kafka;
 using Baton.Kafka.Records;
 using Baton.Storage.Wal;

@@ -1,8 +1,10 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Mirror;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Pairs.Roles;
 using Baton.Core.Repair;
-using Baton.Core.Replication;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Peers;
 using Baton.Node.Cluster;
 

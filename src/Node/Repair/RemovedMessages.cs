@@ -1,8 +1,8 @@
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using Baton.Core.Mirror;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
+using Baton.Core.Promotion;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Repair;

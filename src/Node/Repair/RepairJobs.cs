@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using Baton.Core.Api;
 using Baton.Core.Repair;
-using Baton.Node.Channels;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Cluster;
+using Baton.Node.Log.Channels;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal.Repair;
 using Baton.Storage.Wal.Store;

@@ -1,10 +1,10 @@
-using Baton.Core.Channels;
 using Baton.Core.Cluster;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Log.Channels;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Promotion;
 using Baton.Core.Repair;
-using Baton.Core.Replication;
-using Baton.Core.Transactions;
 using Baton.Storage.Wal.Repair;
 
 namespace Baton.Node.Repair;

@@ -1,8 +1,9 @@
-using Baton.Core.HttpApi;
-using Baton.Core.Mirror;
+using Baton.Core.Http.Routes;
+using Baton.Core.Log.Wal;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Pairs.Roles;
 using Baton.Core.Repair;
-using Baton.Core.Replication;
-using Baton.Core.Wal;
 using Baton.Node.Cluster;
 using Baton.Node.Log;
 

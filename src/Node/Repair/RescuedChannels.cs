@@ -1,5 +1,5 @@
 using Baton.Edge.Jobs;
-using Baton.Node.Channels;
+using Baton.Node.Log.Channels;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;

@@ -1,10 +1,11 @@
 using System.Runtime.CompilerServices;
-using Baton.Core.Api;
-using Baton.Core.Channels;
 using Baton.Core.Cluster;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
-using Baton.Core.Wal;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Wal;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Json;
 using Baton.Node.Cluster;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Repair;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Baton.Node.Channels;
+using Baton.Node.Log.Channels;
 
 namespace Baton.Node.Repair;
 

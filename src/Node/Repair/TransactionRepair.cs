@@ -1,11 +1,12 @@
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Audit;
-using Baton.Core.HttpApi;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
+using Baton.Core.Monitoring.Audit;
+using Baton.Core.Promotion;
 using Baton.Core.Repair;
-using Baton.Core.Transactions;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.Audit;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination;

@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.Node.Runtime;
 

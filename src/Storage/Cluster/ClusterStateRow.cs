@@ -2,8 +2,8 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Azure;
 using Azure.Data.Tables;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Runtime.Json;
 using Baton.Storage.Tables;
 
 namespace Baton.Storage.Cluster;

@@ -1,7 +1,7 @@
 using Azure.Data.Tables;
-using Baton.Core.Api;
-using Baton.Core.Cluster;
-using Baton.Core.Detection;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Failover.Detection;
+using Baton.Core.Http.Messages;
 using Baton.Storage.Tables;
 
 namespace Baton.Storage.Cluster;

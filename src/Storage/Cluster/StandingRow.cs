@@ -1,8 +1,9 @@
 using System.Text.Json;
 using Azure.Data.Tables;
-using Baton.Core.Api;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Json;
 using Baton.Storage.Tables;
 
 namespace Baton.Storage.Cluster;

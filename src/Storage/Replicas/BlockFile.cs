@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Disks;
 using static System.Buffers.Binary.BinaryPrimitives;
 

@@ -1,4 +1,4 @@
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Disks;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Logging;

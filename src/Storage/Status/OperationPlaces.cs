@@ -1,6 +1,6 @@
 using System.Globalization;
 using Azure.Data.Tables;
-using Baton.Core.Operations;
+using Baton.Core.Cluster.Operations;
 
 namespace Baton.Storage.Status;
 

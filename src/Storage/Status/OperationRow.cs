@@ -1,7 +1,8 @@
 using System.Text.Json;
 using Azure.Data.Tables;
-using Baton.Core.Api;
-using Baton.Core.Operations;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Storage.Status;
 

@@ -1,7 +1,7 @@
 using Azure;
 using Baton.Core.Cluster;
-using Baton.Core.Status;
-using Baton.Core.Time;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime.Time;
 using Baton.Storage.Cluster;
 using Baton.Storage.Wal.Calls;
 

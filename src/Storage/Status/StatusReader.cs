@@ -1,9 +1,9 @@
 using System.Text.Json;
 using Azure.Data.Tables;
 using Baton.Core.Cluster;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Roles;
 using Baton.Storage.Cluster;
 using Baton.Storage.Tables;
 

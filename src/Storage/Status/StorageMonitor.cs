@@ -1,6 +1,6 @@
 using Azure.Core;
 using Azure.Core.Pipeline;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
 
 namespace Baton.Storage.Status;
 

@@ -1,5 +1,5 @@
 using Azure;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
 using Baton.Storage.Retries;
 
 namespace Baton.Storage.Status;

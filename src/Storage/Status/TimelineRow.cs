@@ -3,7 +3,7 @@ using System.Text.Json;
 using Azure;
 using Azure.Data.Tables;
 using Azure.Data.Tables.Models;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Storage.Status;
 

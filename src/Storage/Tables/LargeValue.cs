@@ -2,7 +2,7 @@ using System.Buffers;
 using System.IO.Compression;
 using System.Text.Json;
 using Azure.Data.Tables;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Storage.Tables;
 

@@ -1,4 +1,4 @@
-using Baton.Core.Topics;
+using Baton.Core.Log.Retention;
 
 namespace Baton.Storage.Wal;
 

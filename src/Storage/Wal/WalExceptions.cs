@@ -1,6 +1,6 @@
 using System.Globalization;
-using Baton.Core.Api;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Storage.Wal;
 

@@ -75,7 +75,7 @@ public sealed record WalSegment(long Term, long FirstLsn, long? LastLsn = null, 
 
     /// <summary>Bytes before its first batch.</summary>
     internal int HeaderSizeBytes(string channel) =>
-        new Core.Wal.WalSegmentHeader(channel, Term, FirstLsn, DateTimeOffset.UnixEpoch).Encode().Length;
+        new Core.Log.Wal.WalSegmentHeader(channel, Term, FirstLsn, DateTimeOffset.UnixEpoch).Encode().Length;
 }
 
 /// <summary>Many sealed segments, with their sums. Only its blob tells where they end, and how old each is.</summary>

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Serialization;
-using Baton.Core.Replication;
-using Baton.Core.Topics;
+using Baton.Core.Log.Retention;
+using Baton.Core.Pairs.Cdc;
 
 namespace Baton.Storage.Wal;
 
@@ -56,7 +56,7 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long RemovedTombstoneLsn { get; init; }
 
-    /// <summary>The highest <see cref="Core.Mirror.LogEnd.BaseLsnFor"/> that a primary has reported.</summary>
+    /// <summary>The highest <see cref="Core.Pairs.Mirroring.LogEnd.BaseLsnFor"/> that a primary has reported.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long PrimaryBaseLsn { get; init; }
 
@@ -168,7 +168,7 @@ internal static class WalBatchEntries
     /// The records of <paramref name="batch"/> that end at <paramref name="fromLsn"/> or behind, and at <paramref name="throughLsn"/> or
     /// before.
     /// </summary>
-    public static IEnumerable<WalEntry> Between(this Core.Wal.WalBatch batch, long fromLsn, long throughLsn, long term) =>
+    public static IEnumerable<WalEntry> Between(this Core.Log.Wal.WalBatch batch, long fromLsn, long throughLsn, long term) =>
         batch.Entries.Where(e => e.Lsn >= fromLsn && e.Lsn <= throughLsn).Select(e => new WalEntry(e.Lsn, term, e.Record));
 }
 
@@ -176,7 +176,7 @@ internal static class WalBatchEntries
 /// <param name="Lsn">Its position; of several, the last.</param>
 /// <param name="Term">Term of the writer that appended it.</param>
 /// <param name="Record">The record.</param>
-public readonly record struct WalEntry(long Lsn, long Term, Core.Wal.WalRecord Record)
+public readonly record struct WalEntry(long Lsn, long Term, Core.Log.Wal.WalRecord Record)
 {
     /// <summary>The first of its positions.</summary>
     public long FirstLsn => Lsn - Record.Positions + 1;

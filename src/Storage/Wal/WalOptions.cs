@@ -1,4 +1,4 @@
-using Baton.Core.Journals;
+using Baton.Core.Log.Journals;
 
 namespace Baton.Storage.Wal;
 
@@ -135,7 +135,7 @@ public sealed class WalOptions
         Require(RetryMaxDelayMs, RetryDelayMs, 60_000, nameof(RetryMaxDelayMs));
         Require(CloseTimeoutMs, 0, 600_000, nameof(CloseTimeoutMs));
         Require(ReadRangeBytes, 4 * 1024, 16 * 1024 * 1024, nameof(ReadRangeBytes));
-        Require(MaxSnapshotBytes, 1, Core.Wal.WalSnapshotCodec.MaxContentSizeBytes, nameof(MaxSnapshotBytes));
+        Require(MaxSnapshotBytes, 1, Core.Log.Wal.WalSnapshotCodec.MaxContentSizeBytes, nameof(MaxSnapshotBytes));
         Require(SnapshotsKept, 1, 100, nameof(SnapshotsKept));
         Require(RetainMs, 0, 100L * 366 * 24 * 60 * 60 * 1_000, nameof(RetainMs));
         Require(RetainRemovedMs ?? 0, 0, 100L * 366 * 24 * 60 * 60 * 1_000, nameof(RetainRemovedMs));

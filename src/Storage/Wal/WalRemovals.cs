@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text.Json.Serialization;
-using Baton.Core.Topics;
+using Baton.Core.Log.Retention;
+using Baton.Core.Restore;
 
 namespace Baton.Storage.Wal;
 

@@ -2,9 +2,10 @@ using System.Text.Json;
 using Azure;
 using Azure.Storage.Blobs;
 using Azure.Storage.Blobs.Models;
-using Baton.Core.Api;
-using Baton.Core.Time;
-using Baton.Core.Witness;
+using Baton.Core.Promotion.Witness;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Time;
 
 namespace Baton.Storage.Witness;
 

@@ -1,9 +1,10 @@
 extern alias cli;
 
-using Baton.Core.Api;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
-using Baton.Core.Transactions;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Status;
+using Baton.Core.Promotion;
 using cli::Baton.Cli.Promotion;
 
 namespace Baton.Cli.Tests.Promotion;

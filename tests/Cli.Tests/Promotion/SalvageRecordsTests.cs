@@ -1,8 +1,9 @@
 extern alias cli;
 
-using Baton.Core.Api;
-using Baton.Core.Wal;
-using cli::Baton.Cli.Salvage;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Wal;
+using Baton.Core.Pairs.Cdc;
+using cli::Baton.Cli.Promotion.Salvage;
 
 namespace Baton.Cli.Tests.Promotion;
 

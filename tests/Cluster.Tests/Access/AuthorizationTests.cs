@@ -1,15 +1,14 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Kafka;
+using Baton.Core.Access;
 using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.DependencyInjection;
 using static Baton.Cluster.Tests.Access.KafkaUsers;
-using static Baton.Core.Users.AclOperation;
+using static Baton.Core.Access.AclOperation;
 
 namespace Baton.Cluster.Tests.Access;
 

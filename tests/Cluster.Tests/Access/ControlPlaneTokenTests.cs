@@ -1,11 +1,14 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Platform;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Operations;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Platform;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Failover;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Errors;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cluster.Tests.Access;

@@ -1,11 +1,11 @@
 using System.Net.Http.Headers;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Cluster.Tests.Kafka;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Core.Access;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
 
 namespace Baton.Cluster.Tests.Access;
 

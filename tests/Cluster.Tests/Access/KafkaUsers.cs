@@ -1,9 +1,9 @@
 using System.Text;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Access;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
 using Baton.Gateway.Access;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,8 +1,8 @@
 using System.Net.Http.Headers;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Cluster;
+using Baton.Core.Runtime.Errors;
 using static Baton.TestLibrary.TestUsers;
 
 namespace Baton.Cluster.Tests.Access;

@@ -2,18 +2,18 @@ using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Kafka;
+using Baton.Core.Access;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Runtime.Json;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using static Baton.Core.Users.ScramMechanism;
-using ScramClient = Baton.Cli.KafkaClient.ScramClient;
+using static Baton.Core.Access.ScramMechanism;
+using ScramClient = Baton.Cli.Kafka.ScramClient;
 
 namespace Baton.Cluster.Tests.Access;
 

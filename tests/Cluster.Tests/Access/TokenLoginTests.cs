@@ -1,14 +1,13 @@
 using System.Text;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Cluster.Tests.Kafka;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
-using Baton.Core.Metadata;
+using Baton.Core.Access;
+using Baton.Core.Runtime.Errors;
 using Baton.Gateway.Access;
-using Baton.Gateway.Settings;
+using Baton.Gateway.Runtime;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.AspNetCore.Builder;
@@ -16,7 +15,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using static Baton.Cluster.Tests.Access.KafkaUsers;
-using static Baton.Core.Users.AclOperation;
+using static Baton.Core.Access.AclOperation;
 
 namespace Baton.Cluster.Tests.Access;
 

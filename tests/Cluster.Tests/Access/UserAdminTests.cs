@@ -1,8 +1,8 @@
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Kafka;
+using Baton.Core.Access;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Cluster.Tests.Access.KafkaUsers;

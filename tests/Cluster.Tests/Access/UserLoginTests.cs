@@ -1,11 +1,10 @@
 using System.Text;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
-using Baton.Core.Metadata;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Kafka;
+using Baton.Core.Access;
 using Baton.Gateway.Access;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

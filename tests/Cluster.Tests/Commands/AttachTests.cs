@@ -1,10 +1,10 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Pairs.Configuration;
 
 namespace Baton.Cluster.Tests.Commands;
 

@@ -1,8 +1,8 @@
 using System.Runtime.Versioning;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Platform;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Platform;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cluster.Tests.Commands;

@@ -1,12 +1,12 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
 using Baton.Cli;
-using Baton.Cli.Text;
-using Baton.Cluster.Tests.Broadcasts;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Broadcasts;
+using Baton.Cli.Runtime.Text;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Kafka;
+using Baton.Cluster.Tests.Log.Broadcasts;
+using Baton.Core.Log.Broadcasts;
 using Baton.Core.Metadata;
 using Baton.Kafka.Messages;
 

@@ -1,10 +1,10 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Cluster.Tests.Kafka.Transactions;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 
 namespace Baton.Cluster.Tests.Commands;
 

@@ -1,13 +1,13 @@
 using System.Text.Json.Nodes;
-using Baton.Cluster.Tests.Aged;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Imports;
-using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Kafka;
 using Baton.Cluster.Tests.Kafka.Transactions;
+using Baton.Cluster.Tests.Log.Aged;
+using Baton.Cluster.Tests.Log.Import;
 using Baton.Cluster.Tests.Recovery;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.Kafka.Messages;
 
 namespace Baton.Cluster.Tests.Commands;

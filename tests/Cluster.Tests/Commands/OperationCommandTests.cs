@@ -1,7 +1,7 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
-using Baton.Core.Operations;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Http.Messages;
 
 namespace Baton.Cluster.Tests.Commands;
 

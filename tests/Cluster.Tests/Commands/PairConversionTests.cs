@@ -1,12 +1,12 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Configurations;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Pairs.Configuration;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using Baton.Core.Replication;
-using Baton.Functions.Topology;
+using Baton.Core.Pairs.Configuration;
+using Baton.Functions.Cluster;
 
 namespace Baton.Cluster.Tests.Commands;
 

@@ -1,6 +1,6 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Platform;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Platform;
+using Baton.Cluster.Tests.Harness.Scenarios;
 
 namespace Baton.Cluster.Tests.Commands;
 

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
 
 namespace Baton.Cluster.Tests.Commands;
@@ -54,7 +54,7 @@ public sealed class PartitionArgumentTests
         await cluster.ExpectAsync("topics create Orders --partitions 1 --copies 2");
         await cluster.Operator.InsistAsync("status");
         ForgetNames(cluster);
-        Tap.Rewrite<List<Functions.Hosting.TimelineEntry>>(
+        Tap.Rewrite<List<Functions.Runtime.TimelineEntry>>(
             cluster.A.ControlPlane, "GET /api/timeline", (_, all) => [all[0] with { Kind = "moved", Summary = $"Moved {OrdersChannel}." }]);
         await cluster.ExpectAsync("timeline", 0, "Moved Orders-0.");
 

@@ -1,11 +1,12 @@
 using System.Text.Json;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Platform;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
-using Baton.Core.Mirror;
-using Baton.Core.Witness;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Platform;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Status;
+using Baton.Core.Promotion;
+using Baton.Core.Promotion.Witness;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cluster.Tests.Commands;

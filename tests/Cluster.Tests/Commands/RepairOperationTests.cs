@@ -1,15 +1,17 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Configurations;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Pairs.Configuration;
 using Baton.Core.Cluster;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using Baton.Core.Operations;
 using Baton.Core.Repair;
-using Baton.Functions.Hosting;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.Functions.Repair;
+using Baton.Functions.Runtime;
 using Baton.Storage.Wal;
 using Microsoft.AspNetCore.Http;
 

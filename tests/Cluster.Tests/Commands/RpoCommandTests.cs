@@ -1,6 +1,7 @@
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Mirror;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Pairs.Protection;
+using Baton.Core.Pairs.Status;
 
 namespace Baton.Cluster.Tests.Commands;
 

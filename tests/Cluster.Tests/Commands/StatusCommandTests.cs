@@ -1,11 +1,12 @@
 using System.Text.Json.Nodes;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cluster.Tests.Commands;

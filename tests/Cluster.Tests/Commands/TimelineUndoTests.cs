@@ -1,10 +1,10 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Nodes;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Kafka;
 using Baton.Cluster.Tests.Restore;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Audit;
 using Baton.Core.Metadata;
+using Baton.Core.Monitoring.Audit;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;
 

@@ -1,11 +1,14 @@
 using System.Text.Json.Nodes;
-using Baton.Cli.Text;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cli.Runtime.Text;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Cluster.Tests.Commands;
 

@@ -1,7 +1,7 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Metadata;
-using static Baton.Cluster.Tests.Mirror.SyncTopicsTests;
+using static Baton.Cluster.Tests.Pairs.Mirroring.SyncTopicsTests;
 
 namespace Baton.Cluster.Tests.Commands;
 

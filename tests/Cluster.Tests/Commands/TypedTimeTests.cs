@@ -1,8 +1,9 @@
-using Baton.Cli.Text;
+using Baton.Cli.Runtime.Text;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Cluster.Tests.Restore;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
-using Baton.Core.Settings;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Settings;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Cluster.Tests.Commands;
 

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Metadata;
 
 namespace Baton.Cluster.Tests.Commands;

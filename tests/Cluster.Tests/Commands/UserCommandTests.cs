@@ -1,11 +1,10 @@
 using System.Text;
 using System.Text.Json;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Access;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
 using Baton.Node.Cluster;
 using Microsoft.Extensions.DependencyInjection;
 

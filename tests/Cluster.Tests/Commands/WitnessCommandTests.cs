@@ -1,9 +1,9 @@
 using System.Text;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Platform;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
-using Baton.Core.Witness;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Platform;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Http.Messages;
+using Baton.Core.Promotion.Witness;
 using Baton.Deployment.Secrets;
 
 namespace Baton.Cluster.Tests.Commands;

@@ -1,11 +1,13 @@
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Platform;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Cluster.Tests.Witness;
-using Baton.Core.Api;
-using Baton.Core.Detection;
-using Baton.Core.Witness;
-using static Baton.Cluster.Tests.Nodes.NodeControls;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Platform;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Promotion.Witness;
+using Baton.Core.Failover.Detection;
+using Baton.Core.Http.Messages;
+using Baton.Core.Promotion.Witness;
+using Baton.Core.Runtime.Errors;
+using static Baton.Cluster.Tests.Cluster.NodeControls;
 
 namespace Baton.Cluster.Tests.Failover;
 

@@ -1,9 +1,9 @@
 using System.Text.Json;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
-using Baton.Core.Drill;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Monitoring.Drill;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Cluster.Tests.Failover;
 
@@ -93,7 +93,7 @@ public sealed partial class FailoverTests
         Assert.NotEqual(leader.Host, report.NewLeader);
         Assert.Same(leader, await a.LeaderAsync(Channel));
         Assert.Equal(new OutageRequest(4_000), Assert.Single(outages.Requests).BodyAs<OutageRequest>());
-        var entries = (await a.GetAsync<List<Functions.Hosting.TimelineEntry>>("api/timeline?last=100")).FindAll(e => e.Kind == "drill");
+        var entries = (await a.GetAsync<List<Functions.Runtime.TimelineEntry>>("api/timeline?last=100")).FindAll(e => e.Kind == "drill");
         Assert.Equal(2, entries.Count);
         Every.Item(
             entries, e => Assert.EndsWith($" (client: {Environment.UserName}@{Environment.MachineName})", e.By, StringComparison.Ordinal));

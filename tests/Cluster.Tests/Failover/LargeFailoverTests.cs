@@ -1,11 +1,11 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Platform;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Platform;
 using Baton.Core.Cluster;
-using Baton.Node.Channels;
-using Baton.Node.Replicas;
+using Baton.Node.Log.Channels;
+using Baton.Node.Recovery;
 using Baton.Storage.Wal.Takeover;
 
 namespace Baton.Cluster.Tests.Failover;

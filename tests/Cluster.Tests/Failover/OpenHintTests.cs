@@ -1,10 +1,10 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
-using Baton.Functions.Hosting;
-using Baton.Functions.Topology;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Http.Messages;
+using Baton.Functions.Cluster;
+using Baton.Functions.Runtime;
 
 namespace Baton.Cluster.Tests.Failover;
 

@@ -1,9 +1,8 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Cluster.Tests.Kafka.Transactions;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Cluster;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

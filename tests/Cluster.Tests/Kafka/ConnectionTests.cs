@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Kafka.Messages;
 
 namespace Baton.Cluster.Tests.Kafka;

@@ -1,14 +1,13 @@
 using Baton.Cluster.Tests.Access;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Cluster.Tests.Access.KafkaUsers;
-using static Baton.Core.Users.AclOperation;
+using static Baton.Core.Access.AclOperation;
 
 namespace Baton.Cluster.Tests.Kafka;
 

@@ -1,7 +1,7 @@
-using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Harness.Clusters;
 using Baton.Core.Metadata;
 using Baton.Node.Coordination;
-using Baton.Node.Coordination.Store;
+using Baton.Node.Metadata.Store;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Cluster.Tests.Kafka;

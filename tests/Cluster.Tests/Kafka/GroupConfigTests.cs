@@ -1,9 +1,8 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Metadata;
-using Baton.Functions.Topology;
+using Baton.Functions.Cluster;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

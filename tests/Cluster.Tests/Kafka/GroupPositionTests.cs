@@ -1,9 +1,9 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Cluster.Tests.Restore;
-using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Metadata;
-using GroupMember = Baton.Cluster.Tests.Clients.GroupMember;
+using GroupMember = Baton.Cluster.Tests.Harness.Clients.GroupMember;
 
 namespace Baton.Cluster.Tests.Kafka;
 

@@ -1,9 +1,10 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Metadata;
+using Baton.Core.Restore;
 using Baton.Kafka;
-using GroupMember = Baton.Cluster.Tests.Clients.GroupMember;
+using GroupMember = Baton.Cluster.Tests.Harness.Clients.GroupMember;
 
 namespace Baton.Cluster.Tests.Kafka;
 

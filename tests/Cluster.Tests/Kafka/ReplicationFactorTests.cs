@@ -1,6 +1,5 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Kafka;

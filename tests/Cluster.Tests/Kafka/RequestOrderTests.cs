@@ -1,8 +1,8 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Http.Messages;
+using Baton.Core.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.AspNetCore.Http;

@@ -1,7 +1,6 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Users;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Access;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

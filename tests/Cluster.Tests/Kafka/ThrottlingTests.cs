@@ -1,15 +1,17 @@
 using Baton.Cluster.Tests.Access;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
-using Baton.Core.Users;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Access;
+using Baton.Core.Http.Messages;
+using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Bodies;
-using Baton.Gateway.Quotas;
+using Baton.Gateway.Access.Quotas;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.DependencyInjection;
 using FetchRequest = Baton.Kafka.Messages.FetchRequest;
+using GroupMember = Baton.Cluster.Tests.Harness.Clients.GroupMember;
 
 namespace Baton.Cluster.Tests.Kafka;
 

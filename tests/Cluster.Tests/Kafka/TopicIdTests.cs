@@ -1,10 +1,8 @@
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Metadata;
+using Baton.Gateway.Cluster;
 using Baton.Gateway.Metadata;
-using Baton.Gateway.Routing;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;

@@ -1,5 +1,4 @@
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

@@ -1,5 +1,5 @@
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Cluster.Tests.Kafka.Transactions;
-using Baton.Cluster.Tests.Scenarios;
 using Baton.Kafka.Messages;
 using Baton.Storage.Wal;
 

@@ -1,12 +1,11 @@
 using System.Globalization;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Runtime;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Runtime;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
+using Baton.Core.Promotion;
 using Baton.Kafka.Messages;
 
 namespace Baton.Cluster.Tests.Life;

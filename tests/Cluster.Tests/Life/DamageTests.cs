@@ -1,7 +1,7 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Runtime;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Runtime;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.Takeover;
 

@@ -1,4 +1,4 @@
-using Baton.Cluster.Tests.Runtime;
+using Baton.Cluster.Tests.Harness.Runtime;
 
 namespace Baton.Cluster.Tests.Life;
 

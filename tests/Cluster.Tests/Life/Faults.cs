@@ -1,7 +1,7 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Platform;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Platform;
+using Baton.Core.Runtime.Errors;
 using Baton.Storage.Cluster;
 
 namespace Baton.Cluster.Tests.Life;

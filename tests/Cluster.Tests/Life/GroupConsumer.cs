@@ -1,4 +1,4 @@
-using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Harness.Clients;
 
 namespace Baton.Cluster.Tests.Life;
 

@@ -1,11 +1,11 @@
-using Baton.Cluster.Tests.Aged;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Runtime;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Runtime;
+using Baton.Cluster.Tests.Log.Aged;
 using Baton.Core.Cluster;
-using Baton.Node.Channels;
 using Baton.Node.Cluster;
+using Baton.Node.Log.Channels;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
 

@@ -1,7 +1,7 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Runtime;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Runtime;
 using Baton.Core.Cluster;
-using Baton.Functions.Hosting;
+using Baton.Functions.Runtime;
 
 namespace Baton.Cluster.Tests.Life;
 

@@ -1,6 +1,6 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Mirror;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Pairs.Protection;
 using Baton.Storage.Wal;
 
 namespace Baton.Cluster.Tests.Life;

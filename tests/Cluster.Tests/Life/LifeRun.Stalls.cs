@@ -1,4 +1,4 @@
-using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Harness.Clusters;
 
 namespace Baton.Cluster.Tests.Life;
 

@@ -1,5 +1,5 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Runtime;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Runtime;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Cluster.Tests.Life;

@@ -1,10 +1,10 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Nodes;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
 using Baton.Core.Metadata;
 using Baton.Kafka;
-using Baton.Node.Channels;
 using Baton.Node.Cluster;
+using Baton.Node.Log.Channels;
 
 namespace Baton.Cluster.Tests.Life;
 

@@ -1,7 +1,7 @@
-using Baton.Cli.Text;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Runtime;
+using Baton.Cli.Runtime.Text;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Runtime;
 
 namespace Baton.Cluster.Tests.Life;
 

@@ -1,8 +1,8 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Runtime;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Mirror;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Runtime;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Kafka;
+using Baton.Core.Promotion;
 using Baton.Kafka.Messages;
 
 namespace Baton.Cluster.Tests.Life;

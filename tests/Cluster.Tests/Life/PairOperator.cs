@@ -1,7 +1,7 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Replication;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Pairs.Configuration;
 
 namespace Baton.Cluster.Tests.Life;
 

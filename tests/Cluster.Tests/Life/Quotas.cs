@@ -1,8 +1,8 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Runtime;
-using Baton.Core.Api;
-using Baton.Core.Users;
-using Baton.Gateway.Quotas;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Runtime;
+using Baton.Core.Access;
+using Baton.Core.Metadata;
+using Baton.Gateway.Access.Quotas;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Cluster.Tests.Life;

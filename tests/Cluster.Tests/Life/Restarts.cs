@@ -1,5 +1,5 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Runtime;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Runtime;
 
 namespace Baton.Cluster.Tests.Life;
 

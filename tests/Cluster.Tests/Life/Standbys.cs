@@ -1,9 +1,9 @@
 using System.Text.Json;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Runtime;
-using Baton.Node.Channels;
-using Baton.Node.Channels.Recovery;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Runtime;
+using Baton.Node.Log.Channels;
+using Baton.Node.Log.Channels.Opening;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.JournalReads;
 using Baton.Storage.Wal.Store;

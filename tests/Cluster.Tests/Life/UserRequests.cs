@@ -1,9 +1,9 @@
 using System.Net.Http.Headers;
 using System.Text;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Core.Users;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Kafka;
+using Baton.Core.Access;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

@@ -1,6 +1,6 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Functions.Topics;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Functions.Metadata;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;
 

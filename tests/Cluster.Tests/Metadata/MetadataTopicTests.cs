@@ -1,9 +1,9 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Cluster;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Wal;
+using Baton.Core.Runtime.Errors;
 using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.DependencyInjection;
 

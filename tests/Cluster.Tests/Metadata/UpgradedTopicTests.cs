@@ -1,10 +1,10 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Nodes;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Cluster.Tests.Repair;
-using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
-using Baton.Node.Channels;
+using Baton.Node.Log.Channels;
 using Baton.Storage.Wal.Store;
 
 namespace Baton.Cluster.Tests.Metadata;

@@ -1,6 +1,6 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Metadata;
 
 namespace Baton.Cluster.Tests.Promotion;

@@ -1,12 +1,12 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Mirror;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Pairs.Mirroring;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using GroupMember = Baton.Cluster.Tests.Clients.GroupMember;
+using GroupMember = Baton.Cluster.Tests.Harness.Clients.GroupMember;
 
 namespace Baton.Cluster.Tests.Promotion;
 

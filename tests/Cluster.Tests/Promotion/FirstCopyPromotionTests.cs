@@ -1,8 +1,8 @@
-using Baton.Cluster.Tests.Aged;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Mirror;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Log.Aged;
+using Baton.Core.Promotion;
 
 namespace Baton.Cluster.Tests.Promotion;
 

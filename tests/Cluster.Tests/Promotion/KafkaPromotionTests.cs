@@ -1,5 +1,5 @@
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Mirror;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Promotion;
 
 namespace Baton.Cluster.Tests.Promotion;
 

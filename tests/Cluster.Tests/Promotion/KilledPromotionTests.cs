@@ -1,15 +1,16 @@
 using System.Text.Json;
-using Baton.Cluster.Tests.Broadcasts;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Configurations;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Platform;
-using Baton.Core.Api;
-using Baton.Core.ForcedPromotion;
-using Baton.Core.Replication;
-using Baton.Functions.ForcedPromotion;
-using Baton.Functions.Operations;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Platform;
+using Baton.Cluster.Tests.Log.Broadcasts;
+using Baton.Cluster.Tests.Pairs.Configuration;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Cluster.Operations;
+using Baton.Functions.Promotion;
 
 namespace Baton.Cluster.Tests.Promotion;
 

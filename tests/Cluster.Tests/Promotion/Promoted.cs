@@ -1,11 +1,11 @@
-using Baton.Cluster.Tests.Broadcasts;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Configurations;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Core.Api;
-using Baton.Functions.ForcedPromotion;
-using Baton.Functions.Operations;
-using Baton.Functions.Replication;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Log.Broadcasts;
+using Baton.Cluster.Tests.Pairs.Configuration;
+using Baton.Core.Http.Messages;
+using Baton.Functions.Cluster.Operations;
+using Baton.Functions.Pairs;
+using Baton.Functions.Promotion;
 
 namespace Baton.Cluster.Tests.Promotion;
 

@@ -1,16 +1,16 @@
-using Baton.Cluster.Tests.Broadcasts;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Configurations;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Core.Api;
-using Baton.Core.Broadcasts;
-using Baton.Core.ForcedPromotion;
-using Baton.Core.Replication;
-using Baton.Functions.Broadcasts;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Log.Broadcasts;
+using Baton.Cluster.Tests.Pairs.Configuration;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Broadcasts;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Promotion;
+using Baton.Functions.Cluster;
+using Baton.Functions.Cluster.Operations;
 using Baton.Functions.Failover;
-using Baton.Functions.Operations;
-using Baton.Functions.Replication;
-using Baton.Functions.Topology;
+using Baton.Functions.Log.Broadcasts;
+using Baton.Functions.Pairs;
 
 namespace Baton.Cluster.Tests.Promotion;
 
@@ -98,7 +98,7 @@ public sealed class ReleasedPromotionTests
         var store = plane.Service<ReplicateConfigurationStore>();
         var row = await store.ReadAsync(default);
         var meta = new ReplicateConfigurationMeta(Wanted, row.Meta.Version, ForceUpdated: true, requestedAt);
-        var forced = new Core.Mirror.PairEvent.Forced(null, broadcastId, Mode: null, WonBy: null, SkippedWitness: false);
+        var forced = new Core.Pairs.Roles.PairEvent.Forced(null, broadcastId, Mode: null, WonBy: null, SkippedWitness: false);
         await store.PutInForceAsync(row, row with { ChangeId = id, Meta = meta, OwnBroadcastId = broadcastId }, forced, default);
         await operations.RecordStepAsync(id, 4, "Supplement", null, default);
         var step = new { broadcastId = half, kind = "drop", vChannels = 2, markIgnored = false };

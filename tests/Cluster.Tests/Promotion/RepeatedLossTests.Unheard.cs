@@ -1,4 +1,4 @@
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Scenarios;
 
 namespace Baton.Cluster.Tests.Promotion;
 

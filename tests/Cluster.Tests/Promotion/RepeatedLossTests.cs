@@ -1,7 +1,7 @@
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Configuration;
 
 namespace Baton.Cluster.Tests.Promotion;
 

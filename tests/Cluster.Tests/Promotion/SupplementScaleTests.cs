@@ -1,16 +1,18 @@
-using Baton.Cluster.Tests.Broadcasts;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Configurations;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Platform;
-using Baton.Core.Api;
-using Baton.Core.Broadcasts;
-using Baton.Functions.Broadcasts;
-using Baton.Functions.ForcedPromotion;
-using Baton.Functions.Topology;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Platform;
+using Baton.Cluster.Tests.Log.Broadcasts;
+using Baton.Cluster.Tests.Pairs.Configuration;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Broadcasts;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Cluster;
+using Baton.Functions.Log.Broadcasts;
+using Baton.Functions.Promotion;
 using Microsoft.AspNetCore.Http;
-using static Baton.Cluster.Tests.Broadcasts.RegionBroadcasts;
+using static Baton.Cluster.Tests.Log.Broadcasts.RegionBroadcasts;
 
 namespace Baton.Cluster.Tests.Promotion;
 

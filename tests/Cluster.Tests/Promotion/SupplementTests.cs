@@ -1,12 +1,12 @@
-using Baton.Cluster.Tests.Broadcasts;
-using Baton.Cluster.Tests.Configurations;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Core.Broadcasts;
-using Baton.Core.Replication;
-using Baton.Core.Wal;
-using Baton.Functions.Broadcasts;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Log.Broadcasts;
+using Baton.Cluster.Tests.Pairs.Configuration;
+using Baton.Core.Log.Broadcasts;
+using Baton.Core.Log.Wal;
+using Baton.Core.Pairs.Configuration;
+using Baton.Functions.Log.Broadcasts;
 using Microsoft.AspNetCore.Http;
-using static Baton.Cluster.Tests.Broadcasts.RegionBroadcasts;
+using static Baton.Cluster.Tests.Log.Broadcasts.RegionBroadcasts;
 
 namespace Baton.Cluster.Tests.Promotion;
 

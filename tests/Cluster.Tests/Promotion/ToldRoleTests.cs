@@ -1,7 +1,7 @@
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Node.Cluster;
-using Baton.Node.Mirror;
+using Baton.Node.Promotion;
 
 namespace Baton.Cluster.Tests.Promotion;
 

@@ -1,4 +1,3 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 

@@ -1,5 +1,5 @@
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 

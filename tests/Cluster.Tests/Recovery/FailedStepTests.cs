@@ -1,7 +1,7 @@
-using Baton.Cluster.Tests.Interception;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Interception;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
+using Baton.Core.Runtime.Errors;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cluster.Tests.Recovery;

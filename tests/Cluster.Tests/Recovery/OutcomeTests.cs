@@ -1,6 +1,5 @@
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Interception;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 using Baton.Storage.Wal.Store;

@@ -1,15 +1,16 @@
 using System.Text;
 using System.Text.Json;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Platform;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Platform;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
 using Baton.Core.Recovery;
+using Baton.Core.Runtime.Json;
 using Baton.Functions.Recovery;
-using Baton.Node.Replicas;
+using Baton.Node.Recovery;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cluster.Tests.Recovery;

@@ -1,6 +1,6 @@
 using System.Text;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Recovery;
 
 namespace Baton.Cluster.Tests.Recovery;

@@ -1,10 +1,10 @@
 using System.Text;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Cluster;
+using Baton.Core.Log.Wal;
 using Baton.Core.Recovery;
-using Baton.Core.Time;
-using Baton.Core.Wal;
+using Baton.Core.Runtime.Time;
 using Baton.Storage.Disks;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;

@@ -1,13 +1,14 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
 using Baton.Core.Recovery;
-using Baton.Functions.Operations;
+using Baton.Core.Runtime.Errors;
+using Baton.Functions.Cluster.Operations;
 using Baton.Functions.Recovery;
-using Baton.Node.Replicas;
+using Baton.Node.Recovery;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cluster.Tests.Recovery;

@@ -1,10 +1,10 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
 using Baton.Functions;
-using Baton.Functions.Operations;
+using Baton.Functions.Cluster.Operations;
 using Baton.Functions.Recovery;
 
 namespace Baton.Cluster.Tests.Recovery;

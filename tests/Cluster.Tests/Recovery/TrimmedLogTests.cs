@@ -1,7 +1,6 @@
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Platform;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Platform;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 using Baton.Storage.Wal;

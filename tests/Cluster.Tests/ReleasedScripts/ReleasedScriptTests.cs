@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Baton.Cli;
-using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Harness.Clusters;
 
 namespace Baton.Cluster.Tests.ReleasedScripts;
 

@@ -1,13 +1,13 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Commands.Import;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime;
 using Baton.Kafka.Messages;
-using GroupMember = Baton.Cluster.Tests.Clients.GroupMember;
+using GroupMember = Baton.Cluster.Tests.Harness.Clients.GroupMember;
 
 namespace Baton.Cluster.Tests.ReleasedScripts;
 

@@ -1,4 +1,4 @@
-using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Harness.Clusters;
 using Xunit.Abstractions;
 
 namespace Baton.Cluster.Tests.Repair;

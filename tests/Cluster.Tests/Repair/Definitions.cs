@@ -1,8 +1,9 @@
 using System.Text.Json;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Core.Access;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Json;
 using Baton.Node.Cluster;
 
 namespace Baton.Cluster.Tests.Repair;

@@ -1,11 +1,11 @@
 using Azure.Storage.Blobs;
 using Azure.Storage.Blobs.Specialized;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Platform;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Platform;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Metadata;
-using Baton.Node.Channels;
+using Baton.Node.Log.Channels;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Store;

@@ -1,6 +1,6 @@
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Node.Channels;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Node.Log.Channels;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Store;
 using static Baton.Cluster.Tests.Repair.DamageScene;

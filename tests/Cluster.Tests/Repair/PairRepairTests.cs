@@ -1,6 +1,6 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Kafka.Messages;

@@ -1,11 +1,11 @@
 using System.Text.Json;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Cluster;
+using Baton.Core.Pairs.Cdc;
 using Baton.Core.Repair;
-using Baton.Core.Replication;
+using Baton.Core.Runtime.Json;
 using Baton.Kafka.Messages;
 using static Baton.Cluster.Tests.Repair.DamageScene;
 

@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Procedures;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.HttpApi;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Pairs.Procedures;
+using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
 using Baton.Core.Restore;
 

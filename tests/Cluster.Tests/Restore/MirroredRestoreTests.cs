@@ -1,8 +1,9 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Mirror;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Pairs.Mirroring;
 using Baton.Core.Metadata;
+using Baton.Core.Restore;
 
 namespace Baton.Cluster.Tests.Restore;
 

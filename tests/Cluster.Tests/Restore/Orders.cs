@@ -1,10 +1,11 @@
-using Baton.Cli.Text;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cli.Runtime.Text;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Metadata;
+using Baton.Core.Restore;
 using Baton.Kafka;
-using GroupMember = Baton.Cluster.Tests.Clients.GroupMember;
+using GroupMember = Baton.Cluster.Tests.Harness.Clients.GroupMember;
 
 namespace Baton.Cluster.Tests.Restore;
 

@@ -1,11 +1,12 @@
 using System.Text.Json.Nodes;
-using Baton.Cluster.Tests.Aged;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Log.Aged;
 using Baton.Core.Metadata;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Errors;
 using Baton.Storage.Wal.Store;
 
 namespace Baton.Cluster.Tests.Restore;

@@ -1,7 +1,7 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Metadata;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Restore;
 
 namespace Baton.Cluster.Tests.Restore;
 

@@ -1,9 +1,9 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Metadata;
 using Baton.Core.Restore;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Cluster.Tests.Restore;
 

@@ -1,14 +1,15 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Cluster;
 using Baton.Cluster.Tests.Commands.Import;
-using Baton.Cluster.Tests.Imports;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Cluster.Tests.Log.Import;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Producers;
 using Baton.Core.Metadata;
-using Baton.Core.Time;
-using Baton.Node.Channels;
+using Baton.Core.Runtime.Time;
+using Baton.Node.Log.Channels;
 
 namespace Baton.Cluster.Tests.Restore;
 
@@ -127,5 +128,5 @@ public sealed class RestoredOffsetsTests
         Assert.InRange(lead.TotalSeconds, -10, 0);
     }
 
-    private static Core.Channels.ChannelMachine LogOf(Server node, string channel) => node.Service<ChannelTable>().Led(channel).Log.Machine;
+    private static Core.Log.Channels.ChannelMachine LogOf(Server node, string channel) => node.Service<ChannelTable>().Led(channel).Log.Machine;
 }

@@ -1,18 +1,18 @@
 using System.Globalization;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
 using Baton.Core.Restore;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;
 using Baton.Node.Metadata;
-using Baton.Node.Partitions.Restore;
-using GroupMember = Baton.Cluster.Tests.Clients.GroupMember;
+using Baton.Node.Restore.Copying;
+using GroupMember = Baton.Cluster.Tests.Harness.Clients.GroupMember;
 
 namespace Baton.Cluster.Tests.Restore;
 

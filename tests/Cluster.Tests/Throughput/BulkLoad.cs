@@ -1,6 +1,6 @@
 using System.Globalization;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
 
 namespace Baton.Cluster.Tests.Throughput;
 

@@ -1,9 +1,9 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Platform;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Node.Channels;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Platform;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Node.Cluster;
+using Baton.Node.Log.Channels;
 
 namespace Baton.Cluster.Tests.Throughput;
 

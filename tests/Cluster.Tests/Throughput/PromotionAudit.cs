@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
 
 namespace Baton.Cluster.Tests.Throughput;
 

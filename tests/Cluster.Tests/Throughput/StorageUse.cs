@@ -1,5 +1,5 @@
 using System.Net;
-using Baton.Cluster.Tests.Platform;
+using Baton.Cluster.Tests.Harness.Platform;
 
 namespace Baton.Cluster.Tests.Throughput;
 

@@ -1,6 +1,6 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Platform;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Platform;
 using Baton.Storage.Wal.Store;
 
 namespace Baton.Cluster.Tests.Throughput;

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Core.Tests.Cluster;
 

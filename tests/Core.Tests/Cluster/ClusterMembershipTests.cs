@@ -1,5 +1,6 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Failover;
+using Baton.Core.Http.Messages;
 
 namespace Baton.Core.Tests.Cluster;
 

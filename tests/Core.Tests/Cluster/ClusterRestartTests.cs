@@ -1,4 +1,5 @@
 using Baton.Core.Cluster;
+using Baton.Core.Cluster.Balancing;
 
 namespace Baton.Core.Tests.Cluster;
 

@@ -1,8 +1,11 @@
 using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Replication;
-using Baton.Core.Status;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Http.Messages;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Core.Tests.Cluster;
 

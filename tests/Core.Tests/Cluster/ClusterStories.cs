@@ -1,5 +1,7 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Failover;
+using Baton.Core.Http.Messages;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -1,4 +1,6 @@
 using Baton.Core.Cluster;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Failover;
 
 namespace Baton.Core.Tests.Cluster;
 

@@ -1,6 +1,8 @@
 using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Failover;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Core.Tests.Cluster;
 

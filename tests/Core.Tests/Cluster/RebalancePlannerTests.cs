@@ -1,6 +1,7 @@
 using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Runtime.Json;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -1,5 +1,6 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.Core.Tests.Cluster;
 

@@ -1,5 +1,8 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Failover;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.Core.Tests.Cluster;
 

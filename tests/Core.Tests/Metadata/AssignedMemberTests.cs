@@ -1,4 +1,4 @@
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
 using Baton.Core.Metadata;
 
 namespace Baton.Core.Tests.Metadata;

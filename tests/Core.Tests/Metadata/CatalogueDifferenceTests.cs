@@ -1,7 +1,7 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Configuration;
 using FsCheck.Fluent;
 
 namespace Baton.Core.Tests.Metadata;

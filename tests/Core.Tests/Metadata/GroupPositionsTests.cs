@@ -1,5 +1,5 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.Core.Tests.Metadata;
 

@@ -1,7 +1,7 @@
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.Tests.Transactions;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Tests.Coordination.Transactions;
 
 namespace Baton.Core.Tests.Metadata;
 

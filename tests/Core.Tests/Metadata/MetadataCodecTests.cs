@@ -1,12 +1,15 @@
 using System.Text;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Groups;
+using Baton.Core.Access;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.ModernGroups;
+using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.ModernGroups;
-using Baton.Core.Transactions;
-using Baton.Core.Users;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Core.Tests.Metadata;
 

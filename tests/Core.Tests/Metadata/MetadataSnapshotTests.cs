@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Core.Tests.Metadata;
 
@@ -107,7 +107,7 @@ public sealed class MetadataSnapshotTests
         {
             var flipped = (byte[])bytes.Clone();
             flipped[bit / 8] ^= (byte)(1 << (bit % 8));
-            System.Buffers.Binary.BinaryPrimitives.WriteUInt32LittleEndian(flipped.AsSpan(flipped.Length - 4), Baton.Core.Wal.Crc32C.Compute(flipped.AsSpan(0, flipped.Length - 4)));
+            System.Buffers.Binary.BinaryPrimitives.WriteUInt32LittleEndian(flipped.AsSpan(flipped.Length - 4), Baton.Core.Log.Wal.Crc32C.Compute(flipped.AsSpan(0, flipped.Length - 4)));
             if (MetadataSnapshot.TryDecode(flipped, out var problem) is { } state)
             {
                 Assert.Equal(flipped, MetadataSnapshot.Encode(state));
@@ -125,7 +125,7 @@ public sealed class MetadataSnapshotTests
     private static byte[] Rewritten(byte[] content, byte version)
     {
         content[0] = version;
-        return [.. content, .. BitConverter.GetBytes(Baton.Core.Wal.Crc32C.Compute(content))];
+        return [.. content, .. BitConverter.GetBytes(Baton.Core.Log.Wal.Crc32C.Compute(content))];
     }
 
     private static string Seen(MetadataState state) => JsonSerializer.Serialize(

@@ -1,5 +1,5 @@
+using Baton.Core.Log.Channels;
 using Baton.Core.Metadata;
-using Baton.Core.Replication;
 
 namespace Baton.Core.Tests.Metadata;
 

@@ -1,5 +1,5 @@
+using Baton.Core.Coordination.OffsetResets;
 using Baton.Core.Metadata;
-using Baton.Core.OffsetResets;
 
 namespace Baton.Core.Tests.Metadata;
 

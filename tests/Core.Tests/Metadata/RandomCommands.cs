@@ -1,6 +1,6 @@
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
 using Baton.Core.Metadata;
-using Baton.Core.Tests.Users;
+using Baton.Core.Tests.Access;
 using FsCheck;
 using FsCheck.Fluent;
 

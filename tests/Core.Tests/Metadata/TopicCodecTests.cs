@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Core.Tests.Metadata;
 

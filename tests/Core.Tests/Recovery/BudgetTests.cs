@@ -65,7 +65,7 @@ public sealed class BudgetTests
         Assert.Null(_sender.Do(s => s.RecordProgress(id, 50, 1)));
 
         var rebuilt = new LiveSender();
-        var rebuild = rebuilt.Rebuilding(Recoveries.Log(100), new RecoveryBudget(MaxStall: 5));
+        var rebuild = rebuilt.Rebuilding(Recoveries.History(100), new RecoveryBudget(MaxStall: 5));
         Assert.Equal("tick required", rebuilt.Do(s => s.RecordTransfer(rebuild, 50)));
     }
 
@@ -135,7 +135,7 @@ public sealed class BudgetTests
     [Fact]
     public void A_rebuild_has_its_budget_as_well()
     {
-        var id = _sender.Rebuilding(Recoveries.Log(0, 100, 100, 50, trusted: true), new RecoveryBudget(MaxEntries: 20, MaxStall: 5));
+        var id = _sender.Rebuilding(Recoveries.History(0, 100, 100, 50, trusted: true), new RecoveryBudget(MaxEntries: 20, MaxStall: 5));
 
         Assert.Null(_sender.Do(s => s.RecordTransfer(id, 50, 3)));
         Assert.Null(_sender.Do(s => s.BeginTailReplay(id)));

@@ -153,7 +153,7 @@ public sealed class CatchUpTests
     public void A_replica_that_is_behind_is_not_to_be_cut()
     {
         var id = _sender.Connecting();
-        Assert.NotNull(_sender.Step(s => s.RecordHandshake(id, Replica(80), Log(49, 100, 100), 80)).Verdict);
+        Assert.NotNull(_sender.Step(s => s.RecordHandshake(id, Replica(80), History(49, 100, 100), 80)).Verdict);
 
         Assert.Equal("truncation not required", _sender.Do(s => s.RecordTruncation(id, 80)));
     }
@@ -162,7 +162,7 @@ public sealed class CatchUpTests
     public void No_record_follows_others_that_are_still_to_be_dropped()
     {
         var id = _sender.Connecting();
-        Assert.Null(_sender.Do(s => s.RecordHandshake(id, Replica(80), Log(49, 100, 100), 60)));
+        Assert.Null(_sender.Do(s => s.RecordHandshake(id, Replica(80), History(49, 100, 100), 60)));
         Assert.Null(_sender.Do(s => s.BeginCatchUp(id, 0)));
 
         Assert.Equal("truncation required", _sender.Do(s => s.RecordProgress(id, 90)));
@@ -174,7 +174,7 @@ public sealed class CatchUpTests
     public void With_nothing_committed_a_replica_with_records_is_in_sync_at_0_once_it_has_none()
     {
         var id = _sender.Connecting();
-        Assert.Null(_sender.Do(s => s.RecordHandshake(id, Replica(7), Log(0, 9, 0), 7)));
+        Assert.Null(_sender.Do(s => s.RecordHandshake(id, Replica(7), History(0, 9, 0), 7)));
 
         Assert.Equal("completion rejected", _sender.Do(s => s.CompleteSession(id)));
         Assert.Equal("LSN mismatch", _sender.Do(s => s.RecordTruncation(id, 7)));
@@ -186,7 +186,7 @@ public sealed class CatchUpTests
     public void With_nothing_committed_a_new_replica_is_in_sync_at_0()
     {
         var id = _sender.Connecting(SessionKind.Bootstrap);
-        Assert.Equal(RecoveryOutcome.ZeroGap, _sender.Step(s => s.RecordHandshake(id, Replica(0), Log(0), 0)).Verdict!.Outcome);
+        Assert.Equal(RecoveryOutcome.ZeroGap, _sender.Step(s => s.RecordHandshake(id, Replica(0), History(0), 0)).Verdict!.Outcome);
 
         Assert.Null(_sender.Do(s => s.CompleteSession(id)));
         Assert.True(_sender.Now.IsInSync);
@@ -196,7 +196,7 @@ public sealed class CatchUpTests
     private long Ahead()
     {
         var id = _sender.Connecting();
-        Assert.Null(_sender.Do(s => s.RecordHandshake(id, Replica(105), Log(49, 105, 100), 105)));
+        Assert.Null(_sender.Do(s => s.RecordHandshake(id, Replica(105), History(49, 105, 100), 105)));
         return id;
     }
 }

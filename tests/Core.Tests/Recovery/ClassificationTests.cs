@@ -24,7 +24,7 @@ public sealed class ClassificationTests
     [InlineData("nothing committed, records held", 7, 0, 0, RecoveryOutcome.Catchup, "replica_ahead_needs_truncation", 0L)]
     public void A_replica_of_the_logs_lineage(string id, long flushed, long tail, long committed, RecoveryOutcome outcome, string reason, long? truncateTo)
     {
-        var verdict = Log(tail, Math.Max(committed, flushed), committed).Classify(Replica(flushed), flushed);
+        var verdict = History(tail, Math.Max(committed, flushed), committed).Classify(Replica(flushed), flushed);
 
         Assert.Equal((id, outcome, reason, truncateTo), (id, verdict.Outcome, verdict.Reason, verdict.TruncateToLsn));
         Assert.Equal(outcome != RecoveryOutcome.NeedsRebuild, verdict.Recoverable);
@@ -41,7 +41,7 @@ public sealed class ClassificationTests
     [InlineData("the copy is cut to nothing", 100, 70, 71, RecoveryOutcome.Catchup, "replica_diverged_needs_truncation: last common LSN 70", 70L)]
     public void A_replica_that_has_other_records(string id, long flushed, long lastCommon, long first, RecoveryOutcome outcome, string reason, long? truncateTo)
     {
-        var verdict = Log(49, 110, 100).Classify(new ReplicaPosition(flushed, new RecordMark(9, 9), first), lastCommon);
+        var verdict = History(49, 110, 100).Classify(new ReplicaPosition(flushed, new RecordMark(9, 9), first), lastCommon);
 
         Assert.Equal((id, outcome, reason, truncateTo), (id, verdict.Outcome, verdict.Reason, verdict.TruncateToLsn));
     }
@@ -66,10 +66,10 @@ public sealed class ClassificationTests
     [InlineData(120)]
     public void Where_more_is_committed_than_written_proof_and_outcome_both_say_that_nothing_is_certain(long flushed)
     {
-        var verdict = Log(0, 90, 100, 100, trusted: true).Classify(Replica(flushed), flushed);
+        var verdict = History(0, 90, 100, 100, trusted: true).Classify(Replica(flushed), flushed);
 
         Assert.Equal((RecoveryOutcome.NeedsRebuild, false, "history_inconsistent: committed 100 is above head 90"), (verdict.Outcome, verdict.Recoverable, verdict.Reason));
-        Assert.Equal(RebuildSource.FullBase, Log(0, 90, 100, 95, trusted: true).RebuildFrom);
+        Assert.Equal(RebuildSource.FullBase, History(0, 90, 100, 95, trusted: true).RebuildFrom);
     }
 
     [Theory]
@@ -80,7 +80,7 @@ public sealed class ClassificationTests
     [InlineData("the log goes on right behind the snapshot", 50, 50, true, RebuildSource.SnapshotTail)]
     [InlineData("the snapshot holds what is not committed", 30, 101, true, RebuildSource.FullBase)]
     public void What_a_new_copy_is_made_from(string id, long tail, long snapshot, bool trusted, RebuildSource source) =>
-        Assert.Equal((id, source), (id, Log(tail, 110, 100, snapshot, trusted).RebuildFrom));
+        Assert.Equal((id, source), (id, History(tail, 110, 100, snapshot, trusted).RebuildFrom));
 
     [Fact]
     public void The_range_of_a_session_is_what_the_log_and_the_replica_leave_open()
@@ -88,7 +88,7 @@ public sealed class ClassificationTests
         var sender = new LiveSender();
         var id = sender.Connecting();
 
-        var step = sender.Step(s => s.RecordHandshake(id, Replica(70), Log(30, 90, 90), 70));
+        var step = sender.Step(s => s.RecordHandshake(id, Replica(70), History(30, 90, 90), 70));
 
         Assert.Equal((RecoveryOutcome.Catchup, 70, 90, 70), (step.Verdict!.Outcome, sender.Session.StartLsn, sender.Session.TargetLsn, sender.Session.RecoveredTo));
     }
@@ -99,7 +99,7 @@ public sealed class ClassificationTests
         var sender = new LiveSender();
         var id = sender.Connecting();
 
-        var step = sender.Step(s => s.RecordHandshake(id, Replica(48), Log(49, 100, 100), 48));
+        var step = sender.Step(s => s.RecordHandshake(id, Replica(48), History(49, 100, 100), 48));
 
         Assert.Equal((null, RecoveryOutcome.NeedsRebuild), (step.Refused, step.Verdict!.Outcome));
         Assert.Equal((ReplicaProgress.NeedsRebuild, "gap_exceeds_retention"), (sender.Now.State, sender.Session.EndedBecause));

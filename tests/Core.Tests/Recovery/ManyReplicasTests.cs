@@ -1,6 +1,7 @@
 using System.Collections;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Http.Messages;
 using Baton.Core.Recovery;
 using Baton.Core.Tests.Cluster;
 

@@ -7,14 +7,14 @@ namespace Baton.Core.Tests.Recovery;
 /// <summary>A new copy in the place of one that cannot be mended.</summary>
 public sealed class RebuildTests
 {
-    private static readonly RetainedHistory WithSnapshot = Log(30, 100, 100, 50, trusted: true);
+    private static readonly RetainedHistory WithSnapshot = History(30, 100, 100, 50, trusted: true);
     private readonly LiveSender _sender = new();
 
     [Fact]
     public void A_rebuild_takes_no_step_of_a_catch_up()
     {
         var id = _sender.Connecting(SessionKind.Rebuild);
-        Assert.Equal("not a catch-up session", _sender.Do(s => s.RecordHandshake(id, Replica(100), Log(100), 100)));
+        Assert.Equal("not a catch-up session", _sender.Do(s => s.RecordHandshake(id, Replica(100), History(100), 100)));
         Assert.Null(_sender.Do(s => s.RecordHandshake(id, 0, 100)));
 
         Assert.Equal("not a catch-up session", _sender.Do(s => s.BeginCatchUp(id, 0)));
@@ -45,7 +45,7 @@ public sealed class RebuildTests
     [Fact]
     public void A_rebuild_without_a_snapshot_takes_the_whole_log()
     {
-        var id = _sender.Rebuilding(Log(100));
+        var id = _sender.Rebuilding(History(100));
 
         Assert.Null(_sender.Do(s => s.RecordTransfer(id, 60)));
         Assert.Equal("wrong phase", _sender.Do(s => s.BeginTailReplay(id)));
@@ -107,7 +107,7 @@ public sealed class RebuildTests
     {
         var id = _sender.Handshaken(0, 100, SessionKind.Rebuild);
 
-        Assert.Null(_sender.Do(s => s.SelectSource(id, Log(tail, 100, 100, snapshot, trusted))));
+        Assert.Null(_sender.Do(s => s.SelectSource(id, History(tail, 100, 100, snapshot, trusted))));
 
         Assert.Equal((source, 100, RebuildPhase.SourceSelect), (_sender.Session.Rebuild!.Source, _sender.Session.Rebuild.TargetLsn, _sender.Session.Rebuild.Phase));
     }
@@ -115,7 +115,7 @@ public sealed class RebuildTests
     [Fact]
     public void Even_a_copy_of_nothing_is_whole_only_when_the_old_one_is_gone()
     {
-        var id = _sender.Rebuilding(Log(0));
+        var id = _sender.Rebuilding(History(0));
 
         Assert.Equal("not ready", _sender.Do(s => s.CompleteRebuild(id)));
         Assert.Null(_sender.Do(s => s.RecordTransfer(id, 0)));
@@ -137,7 +137,7 @@ public sealed class RebuildTests
     public void Only_a_rebuild_leads_out_of_needing_one()
     {
         var early = _sender.Connecting();
-        _sender.Step(s => s.RecordHandshake(early, Replica(10), Log(49, 100, 100), 10));
+        _sender.Step(s => s.RecordHandshake(early, Replica(10), History(49, 100, 100), 10));
         Assert.Equal(ReplicaProgress.NeedsRebuild, _sender.Now.State);
 
         Every.Item(Enum.GetValues<SessionKind>().Except([SessionKind.Rebuild]), kind =>
@@ -149,7 +149,7 @@ public sealed class RebuildTests
         _sender.Become(s => s.UpdateEpoch(2));
         Assert.Equal(ReplicaProgress.NeedsRebuild, _sender.Now.State);
 
-        var id = _sender.Rebuilding(Log(100));
+        var id = _sender.Rebuilding(History(100));
         Assert.Null(_sender.Do(s => s.RecordTransfer(id, 100)));
         Assert.Null(_sender.Do(s => s.CompleteRebuild(id)));
         Assert.Equal(ReplicaProgress.InSync, _sender.Now.State);

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Recovery;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Core.Tests.Recovery;
 
@@ -16,10 +16,10 @@ internal static class Recoveries
     public static ReplicaSender Sender(long epoch = 1, string id = "n1") => new(Key(id), Endpoint(id), epoch);
 
     /// <summary>A log from its tail, head and committed end.</summary>
-    public static RetainedHistory Log(long tail, long head, long committed, long snapshot = 0, bool trusted = false) => new(head, tail, committed, snapshot, trusted);
+    public static RetainedHistory History(long tail, long head, long committed, long snapshot = 0, bool trusted = false) => new(head, tail, committed, snapshot, trusted);
 
     /// <summary>A log written through what is committed, of which all is retained.</summary>
-    public static RetainedHistory Log(long committed) => Log(0, committed, committed);
+    public static RetainedHistory History(long committed) => History(0, committed, committed);
 
     /// <summary>A replica whose last record is the one that the log has there.</summary>
     public static ReplicaPosition Replica(long flushed) => new(flushed, flushed == 0 ? null : Mark(flushed));

@@ -285,7 +285,7 @@ public sealed class RecoveryRunTests
     {
         var run = Runs.Until(RecoveryActionKind.Handshake, Runs.Of(SessionKind.Rebuild), new World(100, 80));
 
-        Runs.Once(run, r => r.Handshaken(Replica(80), none ? null : Log(0, 90, 100), null, 5), _log);
+        Runs.Once(run, r => r.Handshaken(Replica(80), none ? null : History(0, 90, 100), null, 5), _log);
 
         Assert.Equal([$"rebuild_source_failed {reason}"], Written);
     }
@@ -318,7 +318,7 @@ public sealed class RecoveryRunTests
         Every.Item(
             new Func<RecoveryRun, RunStep>[]
             {
-                r => r.Handshaken(Replica(1), Log(1), Mark(1), 1), r => r.CommonFound(1, 1), r => r.Pinned(1), r => r.Truncated(1, 1), r => r.Progressed(1, 1, 1), r => r.Verified(null, null, 1), r => r.Unpinned(),
+                r => r.Handshaken(Replica(1), History(1), Mark(1), 1), r => r.CommonFound(1, 1), r => r.Pinned(1), r => r.Truncated(1, 1), r => r.Progressed(1, 1, 1), r => r.Verified(null, null, 1), r => r.Unpinned(),
             },
             answer => Assert.Equal((run, 0), (answer(run).Run, answer(run).Events.Count)));
     }

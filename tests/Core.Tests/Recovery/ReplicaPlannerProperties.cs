@@ -1,5 +1,6 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Http.Messages;
 using Baton.Core.Recovery;
 using FsCheck;
 using FsCheck.Fluent;

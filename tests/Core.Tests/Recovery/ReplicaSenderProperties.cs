@@ -9,7 +9,7 @@ namespace Baton.Core.Tests.Recovery;
 /// <summary>Any calls on a sender, in any order, of sessions that are and that were.</summary>
 public sealed class ReplicaSenderProperties
 {
-    private static readonly RetainedHistory[] Logs = [Log(10), Log(4, 10, 10), Log(4, 10, 10, 6, trusted: true), Log(0), Log(0, 9, 10)];
+    private static readonly RetainedHistory[] Logs = [History(10), History(4, 10, 10), History(4, 10, 10, 6, trusted: true), History(0), History(0, 9, 10)];
 
     /// <summary>One call.</summary>
     /// <param name="Name">Its name, to read a failing series.</param>
@@ -131,7 +131,7 @@ public sealed class ReplicaSenderProperties
     [Fact]
     public void Outcome_reason_and_range_of_any_verdict_fit_together() => Prop.ForAll(
         (from numbers in Gen.Choose(0, 12).ArrayOf(6)
-         select (Log: Log(numbers[0], numbers[1], numbers[2]), Replica: new ReplicaPosition(numbers[3], Mark(numbers[3]), 1 + Math.Min(numbers[3], numbers[4])), Common: Math.Min(numbers[3], numbers[5]))).ToArbitrary(),
+         select (Log: History(numbers[0], numbers[1], numbers[2]), Replica: new ReplicaPosition(numbers[3], Mark(numbers[3]), 1 + Math.Min(numbers[3], numbers[4])), Common: Math.Min(numbers[3], numbers[5]))).ToArbitrary(),
         drawn =>
         {
             var (log, replica, common) = drawn;

@@ -1,6 +1,7 @@
-using Baton.Core.Mirror;
+using Baton.Core.Log.Retention;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Promotion;
 using Baton.Core.Recovery;
-using Baton.Core.Topics;
 
 namespace Baton.Core.Tests.Recovery;
 

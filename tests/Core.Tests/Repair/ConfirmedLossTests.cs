@@ -1,5 +1,5 @@
+using Baton.Core.Coordination.Transactions;
 using Baton.Core.Repair;
-using Baton.Core.Transactions;
 
 namespace Baton.Core.Tests.Repair;
 

@@ -1,13 +1,13 @@
-using Baton.Core.Channels;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Promotion;
 using Baton.Core.Repair;
-using Baton.Core.Replication;
+using Baton.Core.Tests.Coordination.Transactions;
 using Baton.Core.Tests.Metadata;
-using Baton.Core.Tests.Transactions;
-using Baton.Core.Transactions;
-using Baton.Core.Wal;
-using static Baton.Core.Tests.Transactions.TestCoordinator;
+using static Baton.Core.Tests.Coordination.Transactions.TestCoordinator;
 
 namespace Baton.Core.Tests.Repair;
 

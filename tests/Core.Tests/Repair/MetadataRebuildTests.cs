@@ -1,11 +1,11 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
 using Baton.Core.Repair;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Time;
 using Baton.Core.Tests.Metadata;
-using Baton.Core.Time;
-using Baton.Core.Transactions;
-using Baton.Core.Wal;
 
 namespace Baton.Core.Tests.Repair;
 

@@ -1,11 +1,12 @@
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
 using Baton.Core.Restore;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Text;
+using Baton.Core.Tests.Coordination.Transactions;
 using Baton.Core.Tests.Metadata;
-using Baton.Core.Tests.Transactions;
-using Baton.Core.Transactions;
 
 namespace Baton.Core.Tests.Restore;
 

@@ -1,5 +1,5 @@
+using Baton.Core.Access;
 using Baton.Core.Restore;
-using Baton.Core.Users;
 
 namespace Baton.Core.Tests.Restore;
 

@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Chaos.Checks;
 using Baton.DevHost.Chaos.Load;
 using static Baton.DevHost.Tests.Chaos.DoctoredLogs;

@@ -1,9 +1,10 @@
 using System.Text;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Broadcasts;
-using Baton.Core.Replication;
-using Baton.Core.Wal;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Broadcasts;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Wal;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Chaos.Checks;
 using Baton.DevHost.Chaos.Load;
 

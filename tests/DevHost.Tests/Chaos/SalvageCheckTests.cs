@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Pairs.Cdc;
 using Baton.DevHost.Chaos.Checks;
 using static Baton.DevHost.Tests.Chaos.DoctoredLogs;
 

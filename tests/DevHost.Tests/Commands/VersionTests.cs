@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Runtime;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
 using Baton.DevHost.Tests.EndToEnd;

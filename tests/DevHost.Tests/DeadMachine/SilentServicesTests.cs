@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
 using Xunit.Abstractions;

@@ -1,7 +1,9 @@
 using System.Net;
-using Baton.Core.Api;
-using Baton.Core.Operations;
-using Baton.Core.Replication;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Demo;
 using Baton.DevHost.Tests.EndToEnd;

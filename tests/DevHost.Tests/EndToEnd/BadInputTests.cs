@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
 using Baton.DevHost.Clusters;
 
 namespace Baton.DevHost.Tests.EndToEnd;

@@ -4,7 +4,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Clusters;
 using Baton.Edge.Tls;
 

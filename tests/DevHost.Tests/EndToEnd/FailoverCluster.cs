@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Clusters;
 using Xunit.Abstractions;

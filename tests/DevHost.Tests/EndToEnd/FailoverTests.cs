@@ -1,5 +1,5 @@
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.FunctionsHost;
 using Xunit.Abstractions;

@@ -1,5 +1,6 @@
-using Baton.Core.Api;
-using Baton.Core.Replication;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Errors;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Demo;
 

@@ -1,7 +1,7 @@
 using System.Net;
-using Baton.Core.Api;
+using Baton.Core.Access;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Clusters;
 using static Baton.TestLibrary.TestUsers;
 

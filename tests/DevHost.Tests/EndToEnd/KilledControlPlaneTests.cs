@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Baton.Core.ForcedPromotion;
-using Baton.Core.Operations;
-using Baton.Core.Replication;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Promotion;
 using Baton.DevHost.Chaos.Rounds;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.FunctionsHost;

@@ -1,5 +1,4 @@
-using Baton.Core.Api;
-using Baton.Core.Cluster;
+using Baton.Core.Cluster.Balancing;
 using Baton.Core.Metadata;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.Chaos.Metadata;

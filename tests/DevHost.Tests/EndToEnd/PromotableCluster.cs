@@ -1,10 +1,11 @@
 using System.Text;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Broadcasts;
-using Baton.Core.Replication;
-using Baton.Core.Time;
-using Baton.Core.Wal;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Broadcasts;
+using Baton.Core.Log.Wal;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Time;
 using Baton.DevHost.Clusters;
 
 namespace Baton.DevHost.Tests.EndToEnd;

@@ -1,4 +1,4 @@
-using Baton.Core.Cluster;
+using Baton.Core.Cluster.Balancing;
 using Baton.DevHost.Clusters;
 
 namespace Baton.DevHost.Tests.EndToEnd;

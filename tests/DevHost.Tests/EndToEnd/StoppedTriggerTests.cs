@@ -1,5 +1,5 @@
 using Azure.Messaging.ServiceBus;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Clusters;
 
 namespace Baton.DevHost.Tests.EndToEnd;

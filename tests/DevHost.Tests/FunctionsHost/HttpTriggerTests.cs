@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.DevHost.Tests.FunctionsHost;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Commands;
 using Baton.DevHost.FunctionsHost;
 using Baton.DevHost.Processes;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using Baton.Core.Cluster.Operations;
 using Baton.Core.Metadata;
-using Baton.Core.Operations;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Tests.Mirror;
 using Confluent.Kafka;

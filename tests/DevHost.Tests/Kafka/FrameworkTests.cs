@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Protection;
+using Baton.Core.Promotion;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;

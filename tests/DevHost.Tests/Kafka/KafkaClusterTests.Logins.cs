@@ -1,6 +1,5 @@
 using System.Text;
-using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Access;
 using Baton.DevHost.Tests.FunctionsHost;
 using Baton.DevHost.Tests.Mirror;
 using Confluent.Kafka;

@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 

@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
 using System.Net.Http.Headers;
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Producers;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
 using Confluent.Kafka;

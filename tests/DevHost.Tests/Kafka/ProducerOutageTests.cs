@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Text;
 using Baton.Core.Cluster;
+using Baton.Core.Cluster.Operations;
 using Baton.Core.Metadata;
-using Baton.Core.Operations;
 using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;

@@ -1,5 +1,5 @@
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Mirroring;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Chaos.Network;
 using Baton.DevHost.Clusters;

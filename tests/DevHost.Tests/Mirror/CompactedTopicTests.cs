@@ -1,5 +1,5 @@
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Roles;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;

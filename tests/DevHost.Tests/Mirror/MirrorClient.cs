@@ -1,9 +1,10 @@
 using System.Globalization;
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.Wal;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Pairs.Status;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 

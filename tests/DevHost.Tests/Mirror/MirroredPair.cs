@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
@@ -74,7 +74,7 @@ public class MirroredPair : IAsyncLifetime
         await TwoClusters.AppliedAsync(Primary, Mirroring.Update(Primary, Secondary, maxLagMs), CancellationToken.None);
 
         // Asking for the status has every node hear the bound.
-        var status = await Primary.Client.GetAsync<Core.Mirror.MirrorStatus>("api/mirror", CancellationToken.None);
+        var status = await Primary.Client.GetAsync<Core.Pairs.Status.MirrorStatus>("api/mirror", CancellationToken.None);
         Assert.Equal(maxLagMs, status.Value.MaxLagMs);
     }
 

@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Mirror;
+using Baton.Core.Http.Messages;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Kafka;

@@ -1,5 +1,5 @@
 using System.Text;
-using Baton.Core.Channels;
+using Baton.Core.Log.Channels;
 using Baton.Core.Metadata;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Mirror;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
+using Baton.Core.Promotion;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;

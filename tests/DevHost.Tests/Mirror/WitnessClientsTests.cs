@@ -1,4 +1,4 @@
-using Baton.Core.Witness;
+using Baton.Core.Promotion.Witness;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Kafka;
 using Confluent.Kafka;

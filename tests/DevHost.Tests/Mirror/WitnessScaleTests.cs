@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Baton.Core.Witness;
+using Baton.Core.Promotion.Witness;
 using Baton.DevHost.Mirror;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;

@@ -5,7 +5,7 @@ using System.Net.Sockets;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.ReleasedData;

@@ -1,11 +1,13 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Baton.Core.Api;
-using Baton.Core.Broadcasts;
 using Baton.Core.Cluster;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Broadcasts;
 using Baton.Core.Metadata;
-using Baton.Core.Operations;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.ReleasedData;

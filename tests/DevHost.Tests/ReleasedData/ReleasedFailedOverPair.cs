@@ -1,6 +1,6 @@
 using Azure.Data.Tables;
 using Baton.Core.Cluster;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Roles;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.ReleasedData;

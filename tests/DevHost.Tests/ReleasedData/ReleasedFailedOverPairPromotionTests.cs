@@ -1,4 +1,4 @@
-using Baton.Core.Mirror;
+using Baton.Core.Promotion;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Mirror;
 

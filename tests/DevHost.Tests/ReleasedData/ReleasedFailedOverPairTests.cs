@@ -1,6 +1,6 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Restore;
 using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Tests.Kafka;
 using Baton.DevHost.Tests.Mirror;

@@ -1,5 +1,5 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Restore;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Mirror;

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using System.Text.Json;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Clusters;
 using Baton.ReleasedData;
 using Confluent.Kafka;

@@ -1,5 +1,5 @@
 using System.Text;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Status;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Mirror;

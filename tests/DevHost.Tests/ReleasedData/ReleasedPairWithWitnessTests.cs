@@ -1,6 +1,6 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
+using Baton.Core.Promotion;
+using Baton.Core.Restore;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Kafka;
 using Baton.DevHost.Tests.Mirror;

@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Metadata;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.ReleasedData;

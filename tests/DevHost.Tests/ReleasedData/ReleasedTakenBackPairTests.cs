@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Lag;
+using Baton.Core.Http.Messages;
+using Baton.Core.Monitoring.Lag;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;

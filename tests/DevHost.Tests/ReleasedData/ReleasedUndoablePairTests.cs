@@ -1,4 +1,4 @@
-using Baton.Core.Metadata;
+using Baton.Core.Restore;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.ReleasedData;

@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Operations;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Runtime;
 using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
@@ -96,7 +96,7 @@ public sealed class PacedRollingUpgradeTests() : OneCluster("paced-upgrade")
         Nodes = 2,
         Channels = 0,
         KafkaPort = 0,
-        LeaderPolicy = Core.Cluster.LeaderPolicy.PreferCoordinator,
+        LeaderPolicy = Core.Cluster.Balancing.LeaderPolicy.PreferCoordinator,
         NodeSettingsOf = _ => _released.Count > 0
             ? Settings(("Wal__WritesPerSecond", "30"))
             : Settings(("Wal__WritesPerSecond", $"{Conditions.Deployed.WritesPerSecond}")),

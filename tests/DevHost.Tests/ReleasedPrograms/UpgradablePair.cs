@@ -20,7 +20,7 @@ internal sealed class UpgradablePair(string release, string releasedVersion, boo
     public bool StartsReleased { get; set; } = true;
 
     /// <summary>The version of those programs.</summary>
-    public string Version => StartsReleased ? releasedVersion : Core.Api.ProgramVersion.Number;
+    public string Version => StartsReleased ? releasedVersion : Core.Runtime.ProgramVersion.Number;
 
     protected override Conditions Conditions => Conditions.Plain.Paced();
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 

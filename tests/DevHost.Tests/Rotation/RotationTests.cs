@@ -1,6 +1,6 @@
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Wal;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.Mirror;

@@ -1,5 +1,4 @@
-using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Access;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.DevHost.Tests.Mirror;

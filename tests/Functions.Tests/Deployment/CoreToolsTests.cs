@@ -1,6 +1,6 @@
 using System.Globalization;
-using Baton.Core.Api;
-using Baton.Core.Queues;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
 using Baton.DevHost.ServiceBus;

@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Reflection.PortableExecutable;
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
 using Baton.Edge.Tls;

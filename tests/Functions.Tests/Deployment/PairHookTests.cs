@@ -1,6 +1,7 @@
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Replication;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Json;
 using Baton.Deployment.Settings;
 
 namespace Baton.Functions.Tests.Deployment;

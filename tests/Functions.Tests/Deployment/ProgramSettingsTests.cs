@@ -1,6 +1,6 @@
 using Baton.Edge.Settings;
 using Baton.Gateway;
-using Baton.Gateway.Settings;
+using Baton.Gateway.Runtime;
 using Baton.Node;
 using Baton.Node.Runtime.Settings;
 using Microsoft.AspNetCore.Builder;

@@ -1,7 +1,9 @@
 using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Replication;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Json;
 using Baton.Deployment.Rollout;
 
 namespace Baton.Functions.Tests.Deployment;

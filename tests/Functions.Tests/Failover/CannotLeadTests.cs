@@ -1,9 +1,11 @@
 using System.Text;
 using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Text;
 using Baton.Functions.Failover;
-using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Tests.Harness;
 
 namespace Baton.Functions.Tests.Failover;
 

@@ -1,7 +1,7 @@
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.Functions.Failover;
-using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Tests.Harness;
 using Microsoft.Extensions.Hosting;
 
 namespace Baton.Functions.Tests.Failover;

@@ -1,6 +1,6 @@
-using Baton.Core.Api;
-using Baton.Core.Detection;
-using Baton.Functions.Tests.Doubles;
+using Baton.Core.Failover.Detection;
+using Baton.Core.Http.Messages;
+using Baton.Functions.Tests.Harness;
 
 namespace Baton.Functions.Tests.Failover;
 
@@ -96,7 +96,7 @@ public sealed class LateReportTests(ModelAccounts storage) : IClassFixture<Model
         await AdvanceAsync(2_000);
 
         // A beat that was under way while the node was moved away from.
-        await plane.Get<Functions.Topology.HeartbeatStore>().WriteAsync("n1", [], default);
+        await plane.Get<Functions.Cluster.HeartbeatStore>().WriteAsync("n1", [], default);
         var outputs = await plane.HandleAsync(report);
 
         Assert.NotNull(outputs.Reconcile);

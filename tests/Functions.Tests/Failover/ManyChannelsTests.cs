@@ -1,9 +1,9 @@
 using System.Text;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Functions.Hosting;
+using Baton.Core.Http.Messages;
 using Baton.Functions.Recovery;
-using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Runtime;
+using Baton.Functions.Tests.Harness;
 using Baton.Functions.Tests.Recovery;
 
 namespace Baton.Functions.Tests.Failover;

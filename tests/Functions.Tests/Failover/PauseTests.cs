@@ -1,8 +1,9 @@
-using Baton.Core.Api;
-using Baton.Core.Detection;
-using Baton.Functions.Hosting;
-using Baton.Functions.Tests.Doubles;
-using Baton.Functions.Tests.Operations;
+using Baton.Core.Failover;
+using Baton.Core.Failover.Detection;
+using Baton.Core.Http.Messages;
+using Baton.Functions.Runtime;
+using Baton.Functions.Tests.Cluster.Operations;
+using Baton.Functions.Tests.Harness;
 using Baton.Functions.Tests.Recovery;
 
 namespace Baton.Functions.Tests.Failover;

@@ -1,7 +1,7 @@
 using Baton.Core.Cluster;
-using Baton.Core.Detection;
+using Baton.Core.Failover.Detection;
 using Baton.Functions.Failover;
-using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Tests.Harness;
 
 namespace Baton.Functions.Tests.Failover;
 

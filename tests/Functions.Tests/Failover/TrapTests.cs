@@ -1,10 +1,10 @@
 using System.Reflection;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Detection;
+using Baton.Core.Failover.Detection;
+using Baton.Core.Http.Messages;
+using Baton.Functions.Cluster;
 using Baton.Functions.Failover;
-using Baton.Functions.Tests.Doubles;
-using Baton.Functions.Topology;
+using Baton.Functions.Tests.Harness;
 using Microsoft.Azure.Functions.Worker;
 
 namespace Baton.Functions.Tests.Failover;

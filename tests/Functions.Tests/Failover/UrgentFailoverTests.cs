@@ -1,10 +1,11 @@
 using System.Text;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Detection;
-using Baton.Functions.Hosting;
-using Baton.Functions.Messaging;
-using Baton.Functions.Tests.Doubles;
+using Baton.Core.Failover.Detection;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
+using Baton.Functions.Runtime;
+using Baton.Functions.Runtime.Messaging;
+using Baton.Functions.Tests.Harness;
 
 namespace Baton.Functions.Tests.Failover;
 

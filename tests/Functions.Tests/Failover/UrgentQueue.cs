@@ -1,8 +1,9 @@
 using System.Text;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Functions.Messaging;
-using Baton.Functions.Tests.Doubles;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Runtime.Messaging;
+using Baton.Functions.Tests.Harness;
 
 namespace Baton.Functions.Tests.Failover;
 

@@ -1,13 +1,13 @@
 using System.Globalization;
 using Azure;
 using Azure.Data.Tables;
-using Baton.Core.Api;
-using Baton.Core.Hooks;
-using Baton.Functions.Hosting;
-using Baton.Functions.Tests.Doubles;
+using Baton.Core.Cluster.Hooks;
+using Baton.Core.Http.Messages;
+using Baton.Functions.Runtime;
 using Baton.Functions.Tests.Failover;
+using Baton.Functions.Tests.Harness;
+using Baton.Functions.Tests.Pairs;
 using Baton.Functions.Tests.Recovery;
-using Baton.Functions.Tests.Replication;
 using Baton.Storage.Status;
 using Microsoft.AspNetCore.Http;
 

@@ -1,9 +1,9 @@
-using Baton.Core.Api;
-using Baton.Core.Hooks;
-using Baton.Functions.Messaging;
-using Baton.Functions.Tests.Doubles;
+using Baton.Core.Cluster.Hooks;
+using Baton.Core.Http.Messages;
+using Baton.Functions.Runtime.Messaging;
+using Baton.Functions.Tests.Cluster.Operations;
 using Baton.Functions.Tests.Failover;
-using Baton.Functions.Tests.Operations;
+using Baton.Functions.Tests.Harness;
 using Baton.Functions.Tests.Recovery;
 
 namespace Baton.Functions.Tests.Monitoring;

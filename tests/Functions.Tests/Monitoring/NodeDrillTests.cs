@@ -1,8 +1,8 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Drill;
-using Baton.Functions.Hosting;
-using Baton.Functions.Tests.Doubles;
+using Baton.Core.Http.Messages;
+using Baton.Core.Monitoring.Drill;
+using Baton.Functions.Runtime;
+using Baton.Functions.Tests.Harness;
 using Baton.Functions.Tests.Recovery;
 
 namespace Baton.Functions.Tests.Monitoring;

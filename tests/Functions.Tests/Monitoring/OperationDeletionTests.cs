@@ -1,8 +1,8 @@
 using Azure;
-using Baton.Functions.Hosting;
-using Baton.Functions.Operations;
-using Baton.Functions.Tests.Doubles;
-using Operation = Baton.Core.Operations.Operation;
+using Baton.Functions.Cluster.Operations;
+using Baton.Functions.Runtime;
+using Baton.Functions.Tests.Harness;
+using Operation = Baton.Core.Cluster.Operations.Operation;
 
 namespace Baton.Functions.Tests.Monitoring;
 

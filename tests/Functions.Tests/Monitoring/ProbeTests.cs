@@ -1,13 +1,13 @@
 using System.Text;
 using Azure.Data.Tables;
-using Baton.Core.Api;
-using Baton.Core.Queues;
+using Baton.Core.Http.Messages;
+using Baton.Core.Monitoring.Status;
 using Baton.Deployment.Rollout;
-using Baton.Functions.Hosting;
 using Baton.Functions.Monitoring;
+using Baton.Functions.Runtime;
 using Baton.Functions.Tests.Deployment;
-using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
+using Baton.Functions.Tests.Harness;
 
 namespace Baton.Functions.Tests.Monitoring;
 

@@ -1,10 +1,10 @@
 using Azure.Data.Tables;
-using Baton.Core.Api;
-using Baton.Functions.Broadcasts;
-using Baton.Functions.Hosting;
+using Baton.Core.Runtime.Errors;
+using Baton.Functions.Cluster.Operations;
+using Baton.Functions.Log.Broadcasts;
 using Baton.Functions.Monitoring;
-using Baton.Functions.Operations;
-using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Runtime;
+using Baton.Functions.Tests.Harness;
 using Microsoft.DurableTask;
 
 namespace Baton.Functions.Tests.Monitoring;

@@ -1,18 +1,20 @@
 using Azure.Data.Tables;
-using Baton.Core.Api;
-using Baton.Core.Broadcasts;
-using Baton.Core.Operations;
-using Baton.Core.Replication;
-using Baton.Functions.Broadcasts;
-using Baton.Functions.ForcedPromotion;
-using Baton.Functions.Hosting;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Broadcasts;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Errors;
+using Baton.Functions.Cluster.Moves;
+using Baton.Functions.Cluster.Operations;
+using Baton.Functions.Log.Broadcasts;
 using Baton.Functions.Monitoring;
-using Baton.Functions.Moves;
-using Baton.Functions.Operations;
+using Baton.Functions.Pairs;
+using Baton.Functions.Promotion;
 using Baton.Functions.Recovery;
-using Baton.Functions.Replication;
-using Baton.Functions.Tests.Doubles;
-using Baton.Functions.Tests.Operations;
+using Baton.Functions.Runtime;
+using Baton.Functions.Tests.Cluster.Operations;
+using Baton.Functions.Tests.Harness;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Functions.Tests.Monitoring;
@@ -166,7 +168,7 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
         string[] kept =
         [
             AlterOperationId.For(Clusters.BToA, meta),
-            Core.ForcedPromotion.PromotionOperationId.For(Clusters.BAlone, meta),
+            Core.Promotion.PromotionOperationId.For(Clusters.BAlone, meta),
             BroadcastViews.OperationId(5),
             MoveOperationId.OfRemoval("n2"),
             "lock-owner",
@@ -348,11 +350,11 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
     // The rows that a finished force update leaves.
     private static async Task<string> AddPromotionAsync(ControlPlane plane)
     {
-        var (id, now) = (Core.ForcedPromotion.PromotionOperationId.For(Clusters.BAlone, await plane.MetaAsync()), plane.Time.GetUtcNow());
+        var (id, now) = (Core.Promotion.PromotionOperationId.For(Clusters.BAlone, await plane.MetaAsync()), plane.Time.GetUtcNow());
         await plane.Operations.RequestAsync(id, ForcedPromotionOrchestration.Name, "input", OperationStarter.Always, default);
         var read = await plane.Configurations.ReadAsync(default);
         var next = read with { ChangeId = id, Meta = read.Meta with { Configuration = Clusters.BAlone, ForceUpdated = true } };
-        await plane.Configurations.PutInForceAsync(read, next, new Core.Mirror.PairEvent.Forced(null, 1, null, null, false), default);
+        await plane.Configurations.PutInForceAsync(read, next, new Core.Pairs.Roles.PairEvent.Forced(null, 1, null, null, false), default);
         await plane.Operations.RecordStepAsync(id, 1, "Report", "Promoted.", default);
         await plane.Operations.KeepResultAsync(id, new UpdateResult(UpdateOutcome.Applied), default);
         await plane.Get<TimelineStore>().AddAsync(new TimelineEntry(id, TimelineKinds.PromotionFinished, now, "Promoted.", id), default);

@@ -1,6 +1,6 @@
-using Baton.Core.Status;
-using Baton.Functions.Hosting;
-using Baton.Functions.Tests.Doubles;
+using Baton.Core.Monitoring.Status;
+using Baton.Functions.Runtime;
+using Baton.Functions.Tests.Harness;
 
 namespace Baton.Functions.Tests.Monitoring;
 

@@ -1,10 +1,11 @@
 using System.Text;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Operations;
-using Baton.Functions.Hosting;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Json;
 using Baton.Functions.Recovery;
-using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Runtime;
+using Baton.Functions.Tests.Harness;
 
 namespace Baton.Functions.Tests.Recovery;
 

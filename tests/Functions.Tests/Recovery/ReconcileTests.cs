@@ -1,14 +1,16 @@
 using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Operations;
-using Baton.Functions.Hosting;
-using Baton.Functions.Messaging;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Cluster;
 using Baton.Functions.Recovery;
-using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Runtime;
+using Baton.Functions.Runtime.Messaging;
 using Baton.Functions.Tests.Failover;
-using Baton.Functions.Tests.ForcedPromotion;
-using Baton.Functions.Topology;
+using Baton.Functions.Tests.Harness;
+using Baton.Functions.Tests.Promotion;
 
 namespace Baton.Functions.Tests.Recovery;
 

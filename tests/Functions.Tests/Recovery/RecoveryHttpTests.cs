@@ -1,7 +1,7 @@
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.Core.Recovery;
 using Baton.Functions.Recovery;
-using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Tests.Harness;
 
 namespace Baton.Functions.Tests.Recovery;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
+using Baton.Core.Runtime.Json;
 using Baton.Functions.Recovery;
 
 namespace Baton.Functions.Tests.Recovery;

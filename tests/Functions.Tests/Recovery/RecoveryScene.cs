@@ -1,10 +1,10 @@
 using System.Text;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
 using Baton.Core.Recovery;
+using Baton.Functions.Cluster;
 using Baton.Functions.Recovery;
-using Baton.Functions.Tests.Doubles;
-using Baton.Functions.Topology;
+using Baton.Functions.Tests.Harness;
 
 namespace Baton.Functions.Tests.Recovery;
 

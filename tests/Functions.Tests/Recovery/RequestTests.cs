@@ -1,5 +1,5 @@
 using Baton.Functions.Recovery;
-using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Tests.Harness;
 
 namespace Baton.Functions.Tests.Recovery;
 

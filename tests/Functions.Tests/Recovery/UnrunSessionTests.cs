@@ -1,7 +1,7 @@
 using Azure;
-using Baton.Core.Operations;
+using Baton.Core.Cluster.Operations;
 using Baton.Core.Recovery;
-using Baton.Functions.Operations;
+using Baton.Functions.Cluster.Operations;
 using Baton.Storage.Wal.Store;
 
 namespace Baton.Functions.Tests.Recovery;

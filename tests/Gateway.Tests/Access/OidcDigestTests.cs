@@ -1,7 +1,7 @@
-using Baton.Core.Api;
-using Baton.Core.Drill;
+using Baton.Core.Monitoring.Drill;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.Oidc;
-using Baton.Gateway.Status;
+using Baton.Gateway.Monitoring.Status;
 using Baton.Gateway.Tests.Harness;
 
 namespace Baton.Gateway.Tests.Access;

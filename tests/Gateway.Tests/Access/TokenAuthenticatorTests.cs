@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Hosting;
 using Baton.Edge.Oidc;
 using Baton.Edge.Tls;

@@ -1,7 +1,9 @@
 using System.Net.Http.Headers;
 using System.Text;
-using Baton.Core.Api;
-using Baton.Gateway.Routing;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
+using Baton.Gateway.Cluster;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

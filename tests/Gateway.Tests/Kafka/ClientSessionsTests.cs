@@ -1,5 +1,5 @@
-using Baton.Core.Ids;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Runtime;
 using Baton.Gateway.Kafka.Fetch;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

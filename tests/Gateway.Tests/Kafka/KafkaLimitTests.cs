@@ -1,6 +1,6 @@
-using Baton.Core.Api;
-using Baton.Core.Channels;
-using Baton.Core.Limits;
+using Baton.Core.Log.Channels;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Limits;
 using Baton.Edge.Answers;
 using Baton.Edge.Limits;
 using Baton.Gateway.Kafka;

@@ -1,4 +1,5 @@
-using Baton.Core.Api;
+using Baton.Core.Log.Producers;
+using Baton.Core.Runtime.Errors;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Produce;
 using Baton.Kafka;

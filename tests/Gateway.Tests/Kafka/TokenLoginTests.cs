@@ -1,5 +1,5 @@
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
 using Baton.Gateway.Tests.Harness;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 
 namespace Baton.Kafka.Tests.Records;
 

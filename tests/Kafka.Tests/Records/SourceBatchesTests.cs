@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Baton.Core.Api;
+using Baton.Core.Log.Import;
 using Baton.Kafka.Records;
 
 namespace Baton.Kafka.Tests.Records;

@@ -1,6 +1,7 @@
-using Baton.Core.Api;
+using Baton.Core.Access;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using static Baton.TestLibrary.TestUsers;

@@ -1,9 +1,11 @@
 using System.Net;
-using Baton.Core.Api;
+using Baton.Core.Access;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
-using static Baton.Core.Users.AclOperation;
+using static Baton.Core.Access.AclOperation;
 using static Baton.TestLibrary.TestUsers;
 
 namespace Baton.Node.Tests.Access;

@@ -1,12 +1,14 @@
 using System.Text.Json;
-using Baton.Core.Api;
+using Baton.Core.Access;
 using Baton.Core.Cluster;
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
-using static Baton.Core.Users.AclOperation;
+using static Baton.Core.Access.AclOperation;
 using static Baton.TestLibrary.TestUsers;
 
 namespace Baton.Node.Tests.Access;

@@ -1,10 +1,12 @@
 using System.Net;
 using Azure.Core;
 using Azure.Core.Pipeline;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Detection;
-using Baton.Core.Status;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Failover.Detection;
+using Baton.Core.Http.Messages;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Queues;
 using Baton.Node.Tests.Harness;
 using Baton.Storage;

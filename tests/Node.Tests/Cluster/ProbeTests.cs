@@ -1,7 +1,7 @@
 using System.Net;
-using Baton.Core.Api;
-using Baton.Core.Detection;
-using Baton.Node.Leadership;
+using Baton.Core.Failover.Detection;
+using Baton.Core.Runtime.Errors;
+using Baton.Node.Cluster.Leadership;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,11 +1,12 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Node.Channels;
-using Baton.Node.Coordination.Store;
-using Baton.Node.Tests.Groups;
+using Baton.Node.Log.Channels;
+using Baton.Node.Metadata.Store;
+using Baton.Node.Tests.Coordination.Groups;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Microsoft.Extensions.DependencyInjection;

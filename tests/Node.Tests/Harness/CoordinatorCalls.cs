@@ -1,9 +1,9 @@
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
 using Baton.Node.Coordination;
 using Baton.Node.Coordination.KafkaApis;
-using Baton.Node.Coordination.Store;
 using Baton.Node.Metadata;
+using Baton.Node.Metadata.Store;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Harness;

@@ -1,7 +1,8 @@
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Processes;
 
 namespace Baton.Node.Tests.Harness;

@@ -1,11 +1,13 @@
 using System.Text.Json;
 using Azure;
 using Azure.Data.Tables;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Replication;
-using Baton.Functions.Hosting;
-using Baton.Functions.Topology;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Failover;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Json;
+using Baton.Functions.Cluster;
+using Baton.Functions.Runtime;
 using Baton.Storage.Cluster;
 
 namespace Baton.Node.Tests.Harness;

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.Queues;
 using Baton.Functions;
-using Baton.Functions.Hosting;
+using Baton.Functions.Runtime;
 using Baton.Storage;
 using Microsoft.AspNetCore.Http;
 using Microsoft.DurableTask.Client;

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.Queues;
 
 namespace Baton.Node.Tests.Harness;

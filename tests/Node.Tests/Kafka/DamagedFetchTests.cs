@@ -1,7 +1,7 @@
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Tests.Harness;
-using Baton.Node.Tests.Retention;
+using Baton.Node.Tests.Log.Retention;
 
 namespace Baton.Node.Tests.Kafka;
 

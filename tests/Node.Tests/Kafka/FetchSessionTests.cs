@@ -1,7 +1,8 @@
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Fetch;
 using Baton.Edge.Links;
-using Baton.Node.Channels;
+using Baton.Node.Log.Channels;
 using Baton.Node.Runtime;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Coordination.Groups;
 
 namespace Baton.Node.Tests.Kafka;

@@ -1,5 +1,5 @@
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

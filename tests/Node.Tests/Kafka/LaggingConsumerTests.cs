@@ -1,8 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.Time;
-using Baton.Node.Channels;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Time;
+using Baton.Node.Log.Channels;
 using Baton.Node.Tests.Harness;
-using Baton.Node.Tests.Replicas;
+using Baton.Node.Tests.Recovery;
 using Baton.Storage.Disks;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal.Takeover;

@@ -1,10 +1,11 @@
-using Baton.Core.Api;
-using Baton.Core.Channels;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Producers;
 using Baton.Kafka.Records;
-using Baton.Node.Channels;
-using Baton.Node.Tests.Cdc;
+using Baton.Node.Log.Channels;
 using Baton.Node.Tests.Harness;
-using Baton.Node.Tests.Replicas;
+using Baton.Node.Tests.Pairs.Cdc;
+using Baton.Node.Tests.Recovery;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Kafka;

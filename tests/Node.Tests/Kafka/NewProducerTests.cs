@@ -1,8 +1,8 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
+using Baton.Node.Tests.Coordination.Transactions;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
-using Baton.Node.Tests.Transactions;
 
 namespace Baton.Node.Tests.Kafka;
 

@@ -1,6 +1,6 @@
-using Baton.Node.Channels.Recovery;
+using Baton.Node.Log.Channels.Opening;
 using Baton.Node.Tests.Harness;
-using Baton.Node.Tests.Retention;
+using Baton.Node.Tests.Log.Retention;
 using Baton.Storage.Wal.JournalFormats;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,12 +1,13 @@
-using Baton.Core.Api;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
-using Baton.Core.Transactions;
-using Baton.Core.Wal;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Wal;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Cluster;
+using Baton.Node.Tests.Coordination.Transactions;
 using Baton.Node.Tests.Harness;
-using Baton.Node.Tests.Retention;
-using Baton.Node.Tests.Transactions;
+using Baton.Node.Tests.Log.Retention;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Kafka;

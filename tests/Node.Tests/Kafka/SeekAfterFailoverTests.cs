@@ -1,5 +1,5 @@
 using Baton.Node.Tests.Harness;
-using Baton.Node.Tests.Retention;
+using Baton.Node.Tests.Log.Retention;
 
 namespace Baton.Node.Tests.Kafka;
 

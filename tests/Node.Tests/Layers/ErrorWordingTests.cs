@@ -12,7 +12,7 @@ public sealed partial class ErrorWordingTests
     [
         "DevHost/Demo/PromotionDemo.cs", // It checks that the released sentences are sent.
         "DevHost/FunctionsHost/Worker/Workers.cs", // It has only the output of a process that has died.
-        "Node/Mirror/Fetcher.cs", // It does not log the same failure twice.
+        "Node/Pairs/Mirroring/Fetcher.cs", // It does not log the same failure twice.
     ];
 
     [Fact]

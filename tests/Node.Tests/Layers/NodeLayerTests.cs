@@ -1,6 +1,6 @@
 using Baton.Node.Log;
 using Baton.Node.Metadata;
-using Baton.Node.Replication;
+using Baton.Node.Pairs.Protection;
 using Baton.Storage.Wal.Journals;
 
 namespace Baton.Node.Tests.Layers;

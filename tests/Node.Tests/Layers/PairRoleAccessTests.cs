@@ -1,6 +1,6 @@
 using System.Reflection;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Roles;
 
 namespace Baton.Node.Tests.Layers;
 

@@ -1,9 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
-using Baton.Core.Api;
-using Baton.Core.Channels;
-using Baton.Core.Topics;
-using Baton.Node.Channels;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Retention;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Log;
+using Baton.Node.Log.Channels;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,11 +1,12 @@
 using System.Net;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Wal;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Cluster;
 using Baton.Node.Log;
-using Baton.Node.Replicas;
+using Baton.Node.Recovery;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,8 +1,9 @@
 using System.Text;
 using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Json;
 using Baton.Node.Tests.Harness;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,8 +1,9 @@
 using System.Net;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;

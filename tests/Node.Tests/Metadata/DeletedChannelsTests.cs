@@ -1,5 +1,5 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Produce;
 using Baton.Node.Tests.Harness;
 using static Baton.Node.Tests.Metadata.TwoNodeTopic;

@@ -1,8 +1,8 @@
 using System.Net.Http.Headers;
 using System.Text;
-using Baton.Core.Api;
-using Baton.Core.Frames;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Metadata;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
 using Baton.Node.Tests.Harness;
 

@@ -1,9 +1,11 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Repair;
-using Baton.Node.Channels;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
 using Baton.Node.Cluster;
+using Baton.Node.Log.Channels;
 using Baton.Node.Metadata;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Repair;

@@ -1,7 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.Audit;
 using Baton.Core.Cluster;
-using Baton.Core.Replication;
+using Baton.Core.Http.Messages;
+using Baton.Core.Monitoring.Audit;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Cluster;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,5 +1,5 @@
 using Baton.Core.Cluster;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Node.Log;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;

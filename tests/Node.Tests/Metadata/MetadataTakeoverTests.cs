@@ -1,8 +1,8 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using Baton.Node.Channels;
 using Baton.Node.Cluster;
+using Baton.Node.Log.Channels;
 using Baton.Node.Metadata;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,7 +1,8 @@
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;

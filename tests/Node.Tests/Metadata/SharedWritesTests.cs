@@ -3,10 +3,10 @@ using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination;
-using Baton.Node.Coordination.Store;
-using Baton.Node.Tests.Groups;
+using Baton.Node.Metadata.Store;
+using Baton.Node.Tests.Coordination.Groups;
+using Baton.Node.Tests.Coordination.Transactions;
 using Baton.Node.Tests.Harness;
-using Baton.Node.Tests.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Metadata;

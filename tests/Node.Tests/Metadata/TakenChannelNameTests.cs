@@ -1,6 +1,6 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Metadata;

@@ -1,6 +1,8 @@
-using Baton.Core.Api;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using Baton.Core.Transactions;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Fetch;
 using Baton.Edge.Links;
 using Baton.Edge.Produce;

@@ -1,12 +1,12 @@
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
 using Baton.Edge.Jobs;
 using Baton.Edge.Links;
 using Baton.Edge.Produce;
-using Baton.Node.Channels;
 using Baton.Node.Cluster;
+using Baton.Node.Log.Channels;
 using Baton.Node.Tests.Harness;
-using Baton.Node.Tests.Retention;
+using Baton.Node.Tests.Log.Retention;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,7 +1,7 @@
 using System.Net;
-using Baton.Core.Api;
+using Baton.Core.Access;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Metadata;

@@ -1,6 +1,6 @@
 using System.Text;
-using Baton.Core.Api;
-using Baton.Node.Hosting.Lag;
+using Baton.Core.Http.Messages;
+using Baton.Node.Monitoring.Lag;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;

@@ -1,12 +1,12 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
+using Baton.Core.Metadata.Topics;
+using Baton.Core.Monitoring.Status;
 using Baton.Core.Repair;
-using Baton.Core.Status;
-using Baton.Core.Topics;
 using Baton.Edge.Status;
-using Baton.Node.Channels;
+using Baton.Node.Log.Channels;
+using Baton.Node.Tests.Coordination.Transactions;
 using Baton.Node.Tests.Harness;
-using Baton.Node.Tests.Transactions;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Verification;

@@ -1,12 +1,12 @@
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Repair;
-using Baton.Node.Channels;
 using Baton.Node.Cluster;
+using Baton.Node.Log.Channels;
 using Baton.Node.Repair;
+using Baton.Node.Tests.Coordination.Transactions;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
-using Baton.Node.Tests.Transactions;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.Store;

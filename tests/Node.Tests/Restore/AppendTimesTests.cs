@@ -1,10 +1,10 @@
 using System.Globalization;
-using Baton.Core.Api;
-using Baton.Core.Mirror;
-using Baton.Core.Time;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Time;
 using Baton.Node.Tests.Harness;
-using Baton.Node.Tests.Retention;
+using Baton.Node.Tests.Log.Retention;
 
 namespace Baton.Node.Tests.Restore;
 

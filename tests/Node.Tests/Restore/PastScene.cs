@@ -1,9 +1,9 @@
-using Baton.Core.Api;
+using Baton.Core.Log.Import;
+using Baton.Core.Log.Retention;
 using Baton.Core.Metadata;
-using Baton.Core.Topics;
 using Baton.Kafka.Records;
-using Baton.Node.Partitions.Restore;
-using Baton.Node.Tests.Retention;
+using Baton.Node.Restore.Copying;
+using Baton.Node.Tests.Log.Retention;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Restore;

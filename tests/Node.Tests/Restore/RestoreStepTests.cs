@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Node.Tests.Groups;
+using Baton.Core.Runtime.Errors;
+using Baton.Node.Tests.Coordination.Groups;
 using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Restore;

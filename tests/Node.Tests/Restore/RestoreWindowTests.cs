@@ -1,8 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.Topics;
+using Baton.Core.Log.Retention;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Log;
 using Baton.Node.Tests.Harness;
-using Baton.Node.Tests.Retention;
+using Baton.Node.Tests.Log.Retention;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Store;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,12 +1,13 @@
-using Baton.Core.Api;
+using Baton.Core.Access;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Errors;
 using Baton.Kafka;
-using Baton.Node.Channels;
 using Baton.Node.Cluster;
+using Baton.Node.Log.Channels;
+using Baton.Node.Tests.Coordination.Transactions;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
-using Baton.Node.Tests.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Restore;

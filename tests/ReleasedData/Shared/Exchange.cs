@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Clusters;
 
 namespace Baton.ReleasedData;

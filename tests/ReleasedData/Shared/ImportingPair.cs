@@ -93,7 +93,7 @@ public static class ImportingPair
         Nodes = 1,
         Channels = 1,
         KafkaPort = 0,
-        LeaderPolicy = Core.Cluster.LeaderPolicy.PreferCoordinator,
+        LeaderPolicy = Core.Cluster.Balancing.LeaderPolicy.PreferCoordinator,
         StartTimeout = KafkaPair.Timeout,
         AppSettings = new Dictionary<string, string>(StringComparer.Ordinal)
         {

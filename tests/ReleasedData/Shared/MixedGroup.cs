@@ -1,4 +1,4 @@
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
 using Baton.DevHost.Clusters;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

@@ -64,7 +64,7 @@ public static class PromotedPair
         Channels = 1,
         ControlPlanePort = port,
         KafkaPort = port + 1,
-        LeaderPolicy = Core.Cluster.LeaderPolicy.PreferCoordinator,
+        LeaderPolicy = Core.Cluster.Balancing.LeaderPolicy.PreferCoordinator,
         StartTimeout = KafkaPair.Timeout,
         AppSettings = new Dictionary<string, string>(StringComparer.Ordinal)
         {

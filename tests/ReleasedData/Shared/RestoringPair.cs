@@ -1,5 +1,5 @@
 using System.Globalization;
-using Baton.Core.Operations;
+using Baton.Core.Cluster.Operations;
 using Baton.Core.Restore;
 using Baton.DevHost.Clusters;
 using Confluent.Kafka;

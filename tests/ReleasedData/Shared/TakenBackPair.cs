@@ -1,4 +1,5 @@
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Protection;
+using Baton.Core.Pairs.Status;
 using Baton.DevHost.Clusters;
 using Baton.Storage;
 using Baton.Storage.Wal;

@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
 using Baton.Core.Restore;
 using Baton.DevHost.Clusters;
 using Confluent.Kafka;

@@ -1,9 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Azure.Data.Tables;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Restore;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.Storage.Tables;

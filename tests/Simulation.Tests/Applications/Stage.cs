@@ -1,4 +1,4 @@
-using Baton.Core.Transactions;
+using Baton.Core.Coordination.Transactions;
 using Baton.Simulation.Tests.Clients;
 using Baton.Simulation.Tests.Runtime;
 

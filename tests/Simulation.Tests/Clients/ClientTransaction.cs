@@ -1,4 +1,4 @@
-using Baton.Core.Transactions;
+using Baton.Core.Coordination.Transactions;
 
 namespace Baton.Simulation.Tests.Clients;
 

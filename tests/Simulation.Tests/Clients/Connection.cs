@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Log.Producers;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.DataPath;
 using Baton.Simulation.Tests.Runtime;

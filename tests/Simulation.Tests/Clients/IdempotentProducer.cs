@@ -1,5 +1,5 @@
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Log.Producers;
 
 namespace Baton.Simulation.Tests.Clients;
 

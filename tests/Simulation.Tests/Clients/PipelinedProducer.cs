@@ -1,5 +1,5 @@
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Log.Producers;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.DataPath;
 using Baton.Simulation.Tests.Transactions;

@@ -1,6 +1,6 @@
 using System.Text;
-using Baton.Core.Api;
-using Baton.Core.Transactions;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Log.Producers;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Runtime;
 using Baton.Simulation.Tests.Transactions;

@@ -1,4 +1,5 @@
 using Baton.Core.Cluster;
+using Baton.Core.Failover;
 using Baton.Simulation.Tests.Runtime;
 
 namespace Baton.Simulation.Tests.Clusters;

@@ -1,5 +1,5 @@
-using Baton.Core.Cluster;
-using Baton.Core.Detection;
+using Baton.Core.Failover;
+using Baton.Core.Failover.Detection;
 using Baton.Simulation.Tests.Runtime;
 
 namespace Baton.Simulation.Tests.Clusters;

@@ -1,12 +1,13 @@
 using System.Text;
-using Baton.Core.Api;
-using Baton.Core.Channels;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Promotion;
 using Baton.Core.Recovery;
-using Baton.Core.Replication;
-using Baton.Core.Transactions;
-using Baton.Core.Wal;
 using Baton.Kafka.Records;
 
 namespace Baton.Simulation.Tests.Clusters;

@@ -1,11 +1,15 @@
 using System.Buffers.Binary;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Channels;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.Time;
-using Baton.Core.Wal;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Pairs.Protection;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Time;
 using Baton.Simulation.Tests.Cuts;
 using Baton.Simulation.Tests.Transactions;
 

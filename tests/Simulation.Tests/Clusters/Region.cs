@@ -1,9 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Detection;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Failover.Detection;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Roles;
 using Baton.Simulation.Tests.DataPath;
 using Baton.Simulation.Tests.Replicas;
 using Baton.Simulation.Tests.Replication;

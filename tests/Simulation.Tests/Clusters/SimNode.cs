@@ -1,8 +1,10 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Failover;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Protection;
+using Baton.Core.Pairs.Roles;
 using Baton.Node.Cluster;
 using Baton.Simulation.Tests.Cuts;
 using Baton.Simulation.Tests.DataPath;

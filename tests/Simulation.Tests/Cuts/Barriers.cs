@@ -1,5 +1,5 @@
 using Baton.Core.Cluster;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Mirroring;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Runtime;
 

@@ -1,5 +1,7 @@
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Pairs.Protection;
+using Baton.Core.Pairs.Roles;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Replication;
 

@@ -1,8 +1,12 @@
 using System.Text.Json;
-using Baton.Core.Api;
+using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.Transactions;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Pairs.Protection;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Json;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Replication;
 

@@ -1,5 +1,6 @@
 using Baton.Core.Cluster;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Promotion;
 using Baton.Simulation.Tests.Clusters;
 
 namespace Baton.Simulation.Tests.Cuts;

@@ -1,8 +1,11 @@
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Audit;
 using Baton.Core.Cluster;
-using Baton.Core.Replication;
+using Baton.Core.Failover;
+using Baton.Core.Http.Messages;
+using Baton.Core.Monitoring.Audit;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.Queues;
 using Baton.Node.Cluster;
 using Baton.Simulation.Tests.Clusters;

@@ -1,5 +1,6 @@
-using Baton.Core.Api;
-using Baton.Core.Wal;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Wal;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Fetch;
 using Baton.Edge.Links;
 using Baton.Kafka.Records;

@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Links;
 using Baton.Edge.Peers;
 using Baton.Simulation.Tests.Clusters;

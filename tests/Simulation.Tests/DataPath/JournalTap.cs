@@ -1,6 +1,6 @@
-using Baton.Core.Channels;
-using Baton.Core.Wal;
-using Baton.Node.Channels.Recovery;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Wal;
+using Baton.Node.Log.Channels.Opening;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;

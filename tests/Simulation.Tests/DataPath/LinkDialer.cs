@@ -1,5 +1,5 @@
 using System.Net;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.Edge.Access;
 using Baton.Edge.Peers;
 using Baton.Simulation.Tests.Runtime;

@@ -1,7 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.Mirror;
-using Baton.Core.Wal;
-using Baton.Node.Mirror;
+using Baton.Core.Log.Wal;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Runtime.Errors;
+using Baton.Node.Pairs.Mirroring;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Replication;
 using Baton.Simulation.Tests.Runtime;

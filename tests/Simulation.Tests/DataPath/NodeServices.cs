@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Baton.Core.Ids;
+using Baton.Core.Runtime;
 using Baton.Edge.Hosting;
 using Baton.Edge.Peers;
 using Baton.Edge.Queues;
@@ -7,7 +7,7 @@ using Baton.Edge.Settings;
 using Baton.Edge.Tls;
 using Baton.Node;
 using Baton.Node.Cluster;
-using Baton.Node.Log.Feed;
+using Baton.Node.Recovery.Feed;
 using Baton.Node.Runtime.Settings;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Runtime;
@@ -38,7 +38,7 @@ internal static class NodeServices
     private static ServiceProvider Build()
     {
         var (product, services) = (new ServiceCollection(), new ServiceCollection().AddScoped<Scope>());
-        Node.Hosting.NodeServices.Add(product);
+        Node.Http.NodeServices.Add(product);
         foreach (var service in product.Where(s => !s.IsKeyedService))
         {
             services.Add(service.Lifetime != ServiceLifetime.Singleton ? service

@@ -1,4 +1,5 @@
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Pairs.Roles;
 using Baton.Node.Cluster;
 using Baton.Simulation.Tests.Clusters;
 

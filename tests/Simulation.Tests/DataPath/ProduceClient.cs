@@ -1,6 +1,7 @@
 using System.Text;
-using Baton.Core.Api;
-using Baton.Core.Wal;
+using Baton.Core.Log.Producers;
+using Baton.Core.Log.Wal;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Links;
 using Baton.Edge.Produce;
 using Baton.Kafka.Records;

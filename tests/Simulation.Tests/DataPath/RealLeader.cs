@@ -1,4 +1,4 @@
-using Baton.Node.Channels;
+using Baton.Node.Log.Channels;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Runtime;
 

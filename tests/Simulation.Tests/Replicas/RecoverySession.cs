@@ -1,6 +1,6 @@
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 using Baton.Core.Recovery;
-using Baton.Node.Replicas;
+using Baton.Node.Recovery;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.DataPath;
 using Baton.Simulation.Tests.Runtime;

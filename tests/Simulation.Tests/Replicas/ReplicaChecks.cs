@@ -1,7 +1,7 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Wal;
 using Baton.Core.Recovery;
-using Baton.Core.Wal;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Storage.Replicas;
 

@@ -1,4 +1,4 @@
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Runtime;
 using Baton.Storage.Disks;

@@ -1,9 +1,10 @@
-using Baton.Core.Api;
-using Baton.Core.Broadcasts;
-using Baton.Core.ForcedPromotion;
-using Baton.Core.Mirror;
-using Baton.Core.Replication;
-using Baton.Core.Wal;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Broadcasts;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Wal;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Promotion;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Runtime;
 

@@ -1,7 +1,7 @@
-using Baton.Core.Api;
-using Baton.Core.Cdc;
-using Baton.Core.Channels;
-using Baton.Core.Replication;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Channels;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Pairs.Configuration;
 using Baton.Simulation.Tests.Clusters;
 
 namespace Baton.Simulation.Tests.Replication;

@@ -1,5 +1,6 @@
-using Baton.Core.Mirror;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Pairs.Roles;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Transactions;
 

@@ -1,6 +1,7 @@
+using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.Transactions;
+using Baton.Core.Pairs.Protection;
+using Baton.Core.Pairs.Roles;
 using Baton.Simulation.Tests.Clients;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Runtime;

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Protection;
 using Baton.Simulation.Tests.Clients;
 using Baton.Simulation.Tests.Clusters;
 

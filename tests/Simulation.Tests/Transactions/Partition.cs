@@ -1,8 +1,11 @@
 using System.Text;
-using Baton.Core.Api;
-using Baton.Core.Channels;
-using Baton.Core.Mirror;
-using Baton.Core.Transactions;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Producers;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Errors;
 using Baton.Simulation.Tests.Clients;
 using Baton.Simulation.Tests.Clusters;
 

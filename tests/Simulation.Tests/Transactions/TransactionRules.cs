@@ -1,6 +1,6 @@
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Transactions;
-using Baton.Core.Wal;
 using Baton.Simulation.Tests.Clients;
 using Baton.Simulation.Tests.Clusters;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
+using Baton.Core.Runtime.Json;
 using Baton.Storage.Tests.Wal;
 using Baton.Storage.Tests.Wal.Journals;
 using Baton.Storage.Wal;

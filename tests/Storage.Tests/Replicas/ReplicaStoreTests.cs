@@ -1,5 +1,5 @@
 using System.Text;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Disks;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;

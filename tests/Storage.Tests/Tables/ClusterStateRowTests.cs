@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Azure;
 using Azure.Data.Tables;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Runtime.Json;
 using Baton.Storage.Cluster;
 using Baton.Storage.Tables;
 

@@ -1,7 +1,8 @@
 using Azure.Data.Tables;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Hooks;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Failover;
+using Baton.Core.Runtime.Errors;
 using Baton.Storage.Tables;
 using Xunit.Abstractions;
 

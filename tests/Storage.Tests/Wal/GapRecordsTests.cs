@@ -1,5 +1,5 @@
-using Baton.Core.Mirror;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
+using Baton.Core.Promotion;
 using Baton.Storage.Wal.Verification;
 
 namespace Baton.Storage.Tests.Wal;

@@ -1,4 +1,4 @@
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 
 namespace Baton.Storage.Tests.Wal;
 

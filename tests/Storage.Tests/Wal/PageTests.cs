@@ -1,5 +1,5 @@
 using System.Globalization;
-using Baton.Core.Topics;
+using Baton.Core.Log.Retention;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Journals;

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Tests.Wal.Journals;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;

@@ -90,7 +90,7 @@ public sealed class WalDamageTests(StorageFixture fixture) : IClassFixture<Stora
     public async Task A_segment_of_another_channel_is_damage()
     {
         var (segment, _) = await FillAsync();
-        var header = new Core.Wal.WalSegmentHeader("other", segment.Term, segment.FirstLsn, DateTimeOffset.UnixEpoch).Encode();
+        var header = new Core.Log.Wal.WalSegmentHeader("other", segment.Term, segment.FirstLsn, DateTimeOffset.UnixEpoch).Encode();
         await RewriteAsync(segment, _ => header);
 
         var failure = await Assert.ThrowsAsync<WalDamagedException>(

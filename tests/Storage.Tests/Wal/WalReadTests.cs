@@ -160,8 +160,8 @@ public sealed class WalReadTests(StorageFixture fixture) : IClassFixture<Storage
 
         // The client itself refuses to go on with a blob that has grown: then the log asks anew, from the batch that it was reading.
         Assert.True(cut.Cut);
-        var header = new Core.Wal.WalSegmentHeader(_channel, 1, 1, DateTimeOffset.UnixEpoch).Encode().Length;
-        var batch = Core.Wal.WalBatchCodec.Encode(1, [WalTestExtensions.Message(Text(1))]).Length;
+        var header = new Core.Log.Wal.WalSegmentHeader(_channel, 1, 1, DateTimeOffset.UnixEpoch).Encode().Length;
+        var batch = Core.Log.Wal.WalBatchCodec.Encode(1, [WalTestExtensions.Message(Text(1))]).Length;
         Assert.True(!grown || cut.StartsAfter.Any(start => start > header && (start - header) % batch == 0));
     }
 

@@ -1,5 +1,6 @@
 using Azure.Data.Tables;
-using Baton.Core.Topics;
+using Baton.Core.Log.Retention;
+using Baton.Core.Restore;
 using Baton.Storage.Tables;
 using Baton.Storage.Wal;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -1,7 +1,6 @@
 using System.Net.Http.Headers;
 using System.Text;
-using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Access;
 
 namespace Baton.TestLibrary;
 

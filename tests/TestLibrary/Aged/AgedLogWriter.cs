@@ -1,8 +1,8 @@
 using Azure.Data.Tables;
-using Baton.Core.Channels;
-using Baton.Core.Time;
-using Baton.Core.Topics;
-using Baton.Core.Wal;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Retention;
+using Baton.Core.Log.Wal;
+using Baton.Core.Runtime.Time;
 using Baton.Storage;
 using Baton.Storage.Tables;
 using Baton.Storage.Wal;

@@ -1,5 +1,5 @@
 using Baton.Functions;
-using Baton.Functions.Hosting;
+using Baton.Functions.Runtime;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

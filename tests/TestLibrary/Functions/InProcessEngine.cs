@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
 using System.Threading.Channels;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Json;
 using DurableTask.Core.Exceptions;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;

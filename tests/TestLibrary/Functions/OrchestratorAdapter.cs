@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Json;
 using Microsoft.DurableTask;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,6 +1,6 @@
 using Azure.Core;
 using Azure.Core.Pipeline;
-using Baton.Core.Ids;
+using Baton.Core.Runtime;
 using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
 using Microsoft.AspNetCore.Builder;

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Microsoft.OpenApi.YamlReader;
 using SharpYaml.Serialization;
 
@@ -100,7 +100,7 @@ internal sealed class ApiDocument
     {
         var documented = OperationsOf(program).Select(o => o.Route).ToList();
         var wrong = mapped.Where(m => !documented.Exists(d => Covers(m, d)))
-            .Select(m => $"  {m.Method} {m.Path} is mapped, and has no definition for the {program} in src/Core/HttpApi")
+            .Select(m => $"  {m.Method} {m.Path} is mapped, and has no definition for the {program} in src/Core/Http/Routes")
             .Concat(documented.Where(d => !mapped.Any(m => Covers(m, d)))
                 .Select(d => $"  {d.Method} {d.Path} is there, and the {program} does not answer it"))
             .Concat(documented.SelectMany(d => mapped.Where(m => Covers(m, d)).SelectMany(m => Differences(d, m))))

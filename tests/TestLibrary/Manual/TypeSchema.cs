@@ -2,8 +2,8 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Baton.Core.Api;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.TestLibrary;
 

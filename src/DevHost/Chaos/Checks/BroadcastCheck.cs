@@ -1,8 +1,9 @@
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Broadcasts;
-using Baton.Core.Replication;
-using Baton.Core.Wal;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Broadcasts;
+using Baton.Core.Log.Channels;
+using Baton.Core.Log.Wal;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Chaos.Load;
 
 namespace Baton.DevHost.Chaos.Checks;

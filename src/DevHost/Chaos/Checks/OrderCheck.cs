@@ -1,6 +1,6 @@
 using System.Text;
-using Baton.Core.Api;
-using Baton.Core.Wal;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Wal;
 using Baton.DevHost.Chaos.Load;
 
 namespace Baton.DevHost.Chaos.Checks;

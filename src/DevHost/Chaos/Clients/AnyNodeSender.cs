@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.DevHost.Clusters;
 
 namespace Baton.DevHost.Chaos.Clients;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
 using Baton.DevHost.Chaos.Load;
 
 namespace Baton.DevHost.Chaos.Clients;

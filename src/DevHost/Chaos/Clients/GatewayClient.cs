@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.DevHost.Chaos.Load;
 using Baton.DevHost.Clusters;
 

@@ -1,6 +1,7 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Mirror;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Pairs.Status;
+using Baton.Core.Promotion;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using Baton.Core.Api;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Azurite;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;

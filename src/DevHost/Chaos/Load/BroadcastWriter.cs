@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using Baton.Core.Broadcasts;
-using Baton.Core.Replication;
+using Baton.Core.Log.Broadcasts;
+using Baton.Core.Log.Channels;
 using Baton.DevHost.Clusters;
 
 namespace Baton.DevHost.Chaos.Load;

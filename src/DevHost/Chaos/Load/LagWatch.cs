@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
-using Baton.Core.HttpApi;
-using Baton.Core.Wal;
+using Baton.Core.Http.Routes;
+using Baton.Core.Log.Wal;
 using Baton.DevHost.Clusters;
 
 namespace Baton.DevHost.Chaos.Load;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Errors;
 using Baton.DevHost.Clusters;
 
 namespace Baton.DevHost.Chaos.Load;

@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Text;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.DevHost.Chaos.Load;
 

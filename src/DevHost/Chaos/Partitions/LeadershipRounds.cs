@@ -1,6 +1,6 @@
 using System.Globalization;
 using Baton.Core.Cluster;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.DevHost.Clusters;
 
 namespace Baton.DevHost.Chaos.Partitions;

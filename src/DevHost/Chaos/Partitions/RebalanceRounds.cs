@@ -1,7 +1,7 @@
 using System.Globalization;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Operations;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
 using Baton.DevHost.Clusters;
 
 namespace Baton.DevHost.Chaos.Partitions;

@@ -1,5 +1,5 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Http.Messages;
 using Baton.DevHost.Clusters;
 
 namespace Baton.DevHost.Chaos.Partitions;

@@ -1,6 +1,5 @@
 using System.Globalization;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
 using Baton.DevHost.Clusters;
 

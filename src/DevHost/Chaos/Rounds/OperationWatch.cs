@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Baton.Core.Operations;
+using Baton.Core.Cluster.Operations;
 using Baton.DevHost.Clusters;
 
 namespace Baton.DevHost.Chaos.Rounds;

@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Text;
-using Baton.Core.Api;
-using Baton.Core.ForcedPromotion;
-using Baton.Core.HttpApi;
-using Baton.Core.Operations;
-using Baton.Core.Replication;
+using Baton.Core.Cluster.Operations;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Promotion;
 using Baton.DevHost.Chaos.Load;
 using Baton.DevHost.Clusters;
 

@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.Text;
-using Baton.Core.Api;
-using Baton.Core.Broadcasts;
-using Baton.Core.Replication;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Broadcasts;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Errors;
 using Baton.DevHost.Chaos.Checks;
 using Baton.DevHost.Chaos.Kafka;
 using Baton.DevHost.Chaos.Load;
@@ -92,7 +94,7 @@ public sealed class Round
             await TwoClusters.AppliedAsync(primary, Mirroring.Update(primary, secondary, maxLagMs: 0), _cancellation);
         }
 
-        var mode = _plan.HasRpo0 ? Core.Mirror.PromotionMode.Lossless : Core.Mirror.PromotionMode.Cut;
+        var mode = _plan.HasRpo0 ? Core.Promotion.PromotionMode.Lossless : Core.Promotion.PromotionMode.Cut;
         await using var clients = await KafkaTransactions.StartAsync(name, primary, secondary, _cancellation);
         var kafka = new KafkaAudit(clients, primary, secondary, mode, _cancellation);
         await clients.ProgressAsync("at the start", _cancellation);

@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
 using Baton.DevHost.FunctionsHost.Worker;
 using Baton.DevHost.FunctionsHost.Worker.Rpc;
 using Microsoft.AspNetCore.Http.Features;

@@ -1,4 +1,4 @@
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
 using Microsoft.AspNetCore.Http.Extensions;
 using Microsoft.Azure.WebJobs;
 using Microsoft.Azure.WebJobs.Host.Config;

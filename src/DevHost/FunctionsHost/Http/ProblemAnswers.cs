@@ -1,4 +1,5 @@
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.DevHost.FunctionsHost.Http;
 

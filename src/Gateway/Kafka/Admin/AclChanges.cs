@@ -1,6 +1,6 @@
-using Baton.Core.Api;
+using Baton.Core.Access;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Runtime.Errors;
 using Baton.Gateway.Access;
 using Baton.Gateway.Metadata;
 

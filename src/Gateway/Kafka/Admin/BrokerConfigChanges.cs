@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Topics;
+using Baton.Core.Metadata.Topics;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Gateway.Kafka.Admin;
 

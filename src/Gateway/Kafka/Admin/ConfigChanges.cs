@@ -1,8 +1,9 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Core.Topics;
-using Baton.Gateway.Kafka.Mirror;
+using Baton.Core.Metadata.Topics;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
 using Baton.Gateway.Metadata;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.Options;

@@ -1,8 +1,8 @@
 using System.Globalization;
-using Baton.Core.Groups;
-using Baton.Core.Limits;
+using Baton.Core.Coordination.Groups;
 using Baton.Core.Metadata;
-using Baton.Core.Topics;
+using Baton.Core.Metadata.Topics;
+using Baton.Core.Runtime.Limits;
 using Baton.Kafka.Messages;
 
 namespace Baton.Gateway.Kafka.Admin;

@@ -1,10 +1,10 @@
 using System.Globalization;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
-using Baton.Core.Time;
-using Baton.Gateway.Forwarding;
-using Baton.Gateway.Routing;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Time;
+using Baton.Gateway.Cluster;
+using Baton.Gateway.Failover.Forwarding;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Baton.Core.Api;
-using Baton.Gateway.Kafka.Mirror;
+using Baton.Core.Runtime.Text;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 
 namespace Baton.Gateway.Kafka.Admin;

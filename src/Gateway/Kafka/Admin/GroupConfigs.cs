@@ -1,9 +1,9 @@
 using System.Globalization;
-using Baton.Core.Api;
-using Baton.Core.Groups;
-using Baton.Core.HttpApi;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
-using Baton.Core.Topics;
+using Baton.Core.Metadata.Topics;
+using Baton.Core.Runtime.Errors;
 using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

@@ -1,6 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Runtime.Text;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

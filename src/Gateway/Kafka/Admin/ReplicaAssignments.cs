@@ -1,5 +1,5 @@
 using Baton.Core.Metadata;
-using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 
 namespace Baton.Gateway.Kafka.Admin;

@@ -1,7 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.Mirror;
-using Baton.Gateway.Kafka.Mirror;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Runtime.Errors;
 using Baton.Gateway.Metadata;
+using Baton.Gateway.Pairs;
 
 namespace Baton.Gateway.Kafka.Admin;
 

@@ -1,8 +1,9 @@
-using Baton.Core.Api;
-using Baton.Core.Limits;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Limits;
+using Baton.Core.Runtime.Text;
 using Baton.Edge.Limits;
 using Baton.Gateway.Metadata;
-using Baton.Gateway.Settings;
+using Baton.Gateway.Runtime;
 using Baton.Kafka;
 using Microsoft.Extensions.Options;
 

@@ -1,10 +1,10 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Transactions;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Errors;
+using Baton.Gateway.Coordination.Transactions;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Requests;
-using Baton.Gateway.Kafka.Transactions;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Gateway.Kafka.Requests.Denials;

@@ -1,7 +1,7 @@
-using Baton.Core.HttpApi;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Http.Routes;
+using Baton.Gateway.Coordination.Transactions;
 using Baton.Gateway.Kafka.Requests;
-using Baton.Gateway.Kafka.Transactions;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Gateway.Kafka.Requests.Denials;

@@ -1,8 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Access;
+using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
-using Baton.Gateway.Forwarding;
+using Baton.Core.Runtime.Errors;
+using Baton.Gateway.Failover.Forwarding;
 using Baton.Gateway.Kafka.Admin;
 using Baton.Gateway.Kafka.Requests;
 using Baton.Kafka;

@@ -1,4 +1,4 @@
-using Baton.Core.Users;
+using Baton.Core.Access;
 using Baton.Gateway.Kafka.Admin;
 using Baton.Gateway.Kafka.Requests;
 using Baton.Kafka;

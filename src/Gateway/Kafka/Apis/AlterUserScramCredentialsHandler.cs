@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
-using Baton.Core.Api;
-using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Runtime.Errors;
 using Baton.Gateway.Access;
 using Baton.Gateway.Kafka.Admin;
 using Baton.Gateway.Kafka.Requests;

@@ -1,7 +1,7 @@
-using Baton.Core.Api;
+using Baton.Core.Runtime.Errors;
 using Baton.Gateway.Kafka.Connections;
-using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Requests;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

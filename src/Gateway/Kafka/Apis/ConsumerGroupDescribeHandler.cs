@@ -1,8 +1,8 @@
-using Baton.Core.HttpApi;
-using Baton.Core.Users;
-using Baton.Gateway.Kafka.Groups;
-using Baton.Gateway.Kafka.Mirror;
+using Baton.Core.Access;
+using Baton.Core.Http.Routes;
+using Baton.Gateway.Coordination.Groups;
 using Baton.Gateway.Kafka.Requests;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Gateway.Kafka.Requests.Denials;

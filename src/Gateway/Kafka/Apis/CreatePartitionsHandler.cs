@@ -1,12 +1,12 @@
-using Baton.Core.Api;
-using Baton.Core.Limits;
+using Baton.Core.Access;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Limits;
 using Baton.Edge.Limits;
 using Baton.Gateway.Kafka.Admin;
-using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Requests;
 using Baton.Gateway.Metadata;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Gateway.Kafka.Requests.Denials;

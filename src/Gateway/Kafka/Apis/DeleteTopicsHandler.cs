@@ -1,6 +1,6 @@
-using Baton.Core.Api;
+using Baton.Core.Access;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Runtime.Errors;
 using Baton.Gateway.Kafka.Admin;
 using Baton.Gateway.Kafka.Requests;
 using Baton.Gateway.Metadata;

@@ -1,5 +1,5 @@
-using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Requests;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

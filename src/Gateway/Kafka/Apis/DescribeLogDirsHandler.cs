@@ -1,9 +1,10 @@
-using Baton.Core.Api;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
 using Baton.Gateway.Kafka.Messages;
-using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Requests;
 using Baton.Gateway.Metadata;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

@@ -1,12 +1,12 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Transactions;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Naming;
-using Baton.Gateway.Forwarding;
-using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Failover.Forwarding;
 using Baton.Gateway.Kafka.Requests;
 using Baton.Gateway.Metadata;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Gateway.Kafka.Requests.Denials;

@@ -1,8 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.Users;
-using Baton.Gateway.Kafka.Mirror;
+using Baton.Core.Access;
+using Baton.Core.Runtime.Errors;
 using Baton.Gateway.Kafka.Requests;
 using Baton.Gateway.Metadata;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

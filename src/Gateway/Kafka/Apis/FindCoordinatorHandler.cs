@@ -1,7 +1,7 @@
-using Baton.Core.Users;
+using Baton.Core.Access;
 using Baton.Gateway.Kafka.Connections;
-using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Requests;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Gateway.Kafka.Requests.Denials;

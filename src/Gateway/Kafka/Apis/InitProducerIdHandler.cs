@@ -1,11 +1,11 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Users;
-using Baton.Gateway.Forwarding;
+using Baton.Core.Access;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Errors;
+using Baton.Gateway.Coordination.Transactions;
+using Baton.Gateway.Failover.Forwarding;
 using Baton.Gateway.Kafka.Connections;
-using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Requests;
-using Baton.Gateway.Kafka.Transactions;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.Options;

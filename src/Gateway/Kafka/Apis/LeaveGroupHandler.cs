@@ -1,10 +1,10 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Text;
+using Baton.Gateway.Coordination.Groups;
 using Baton.Gateway.Kafka.Connections;
-using Baton.Gateway.Kafka.Groups;
-using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Requests;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

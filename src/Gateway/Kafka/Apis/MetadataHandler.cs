@@ -1,11 +1,11 @@
-using Baton.Core.Api;
-using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Errors;
 using Baton.Gateway.Kafka.Connections;
-using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Requests;
 using Baton.Gateway.Kafka.Topics;
 using Baton.Gateway.Metadata;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.Options;

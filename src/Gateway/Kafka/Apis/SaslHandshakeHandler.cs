@@ -1,4 +1,4 @@
-using Baton.Gateway.Kafka.Login;
+using Baton.Gateway.Access.Login;
 using Baton.Gateway.Kafka.Requests;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net.Sockets;
-using Baton.Core.Ids;
+using Baton.Core.Runtime;
 using Baton.Edge.Listeners;
-using Baton.Gateway.Kafka.Login;
+using Baton.Gateway.Access.Login;
 using Baton.Gateway.Metadata;
 
 namespace Baton.Gateway.Kafka.Connections;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
-using Baton.Core.Limits;
-using Baton.Core.Time;
+using Baton.Core.Runtime.Limits;
+using Baton.Core.Runtime.Time;
 using Baton.Edge.Bodies;
 using Baton.Kafka;
 

@@ -1,4 +1,4 @@
-using Baton.Core.Users;
+using Baton.Core.Access;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

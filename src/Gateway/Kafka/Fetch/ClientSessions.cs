@@ -1,6 +1,6 @@
-using Baton.Core.Ids;
+using Baton.Core.Access;
 using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Core.Runtime;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

@@ -1,9 +1,9 @@
 using System.Buffers;
-using Baton.Core.Api;
-using Baton.Gateway.Forwarding;
+using Baton.Core.Runtime.Errors;
+using Baton.Gateway.Failover.Forwarding;
 using Baton.Gateway.Kafka.Connections;
-using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Metadata;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;

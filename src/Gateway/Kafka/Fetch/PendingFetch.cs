@@ -1,11 +1,12 @@
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Fetch;
-using Baton.Gateway.Forwarding;
+using Baton.Gateway.Cluster;
+using Baton.Gateway.Failover.Forwarding;
 using Baton.Gateway.Kafka.Connections;
-using Baton.Gateway.Routing;
 using Baton.Kafka;
 using FetchRequest = Baton.Kafka.Messages.FetchRequest;
-using NodeFetch = Baton.Core.Api.FetchRequest;
+using NodeFetch = Baton.Core.Http.Messages.FetchRequest;
 
 namespace Baton.Gateway.Kafka.Fetch;
 

@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using Baton.Gateway.Kafka.Apis;
 using Baton.Gateway.Kafka.Requests;
-using Baton.Gateway.Metrics;
+using Baton.Gateway.Monitoring.Metrics;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

@@ -1,5 +1,5 @@
 using Baton.Edge.Listeners;
-using Baton.Gateway.Kafka.Login;
+using Baton.Gateway.Access.Login;
 using Baton.Gateway.Kafka.Requests;
 
 namespace Baton.Gateway.Kafka.Listener;

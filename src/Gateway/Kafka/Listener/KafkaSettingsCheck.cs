@@ -1,6 +1,6 @@
 using System.Net;
 using Baton.Edge.Settings;
-using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Pairs;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka.Listener;

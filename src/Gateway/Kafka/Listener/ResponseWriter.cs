@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using Baton.Edge.Answers;
-using Baton.Gateway.Forwarding;
+using Baton.Gateway.Failover.Forwarding;
 using Baton.Gateway.Kafka.Connections;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;

@@ -1,14 +1,16 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Retries;
-using Baton.Core.Time;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Time;
 using Baton.Edge.Jobs;
-using Baton.Gateway.Forwarding;
-using Baton.Gateway.Routing;
-using Baton.Gateway.Settings;
+using Baton.Gateway.Cluster;
+using Baton.Gateway.Failover.Forwarding;
+using Baton.Gateway.Runtime;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka.Messages;

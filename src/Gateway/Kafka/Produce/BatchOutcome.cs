@@ -1,5 +1,6 @@
-using Baton.Core.Api;
-using Baton.Gateway.Routing;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
+using Baton.Gateway.Cluster;
 
 namespace Baton.Gateway.Kafka.Produce;
 

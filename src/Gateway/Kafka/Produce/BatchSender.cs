@@ -1,12 +1,13 @@
-using Baton.Core.Api;
-using Baton.Core.Retries;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Links;
-using Baton.Gateway.Forwarding;
-using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Cluster;
+using Baton.Gateway.Failover.Forwarding;
+using Baton.Gateway.Failover.Reports;
 using Baton.Gateway.Metadata;
-using Baton.Gateway.Reports;
-using Baton.Gateway.Routing;
-using Baton.Gateway.Settings;
+using Baton.Gateway.Pairs;
+using Baton.Gateway.Runtime;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka.Produce;

@@ -1,11 +1,12 @@
-using Baton.Core.Api;
-using Baton.Core.Mirror;
+using Baton.Core.Http.Messages;
+using Baton.Core.Pairs.Configuration;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Links;
-using Baton.Gateway.Forwarding;
-using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Cluster;
+using Baton.Gateway.Failover.Forwarding;
+using Baton.Gateway.Failover.Reports;
 using Baton.Gateway.Metadata;
-using Baton.Gateway.Reports;
-using Baton.Gateway.Routing;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 
 namespace Baton.Gateway.Kafka.Produce;

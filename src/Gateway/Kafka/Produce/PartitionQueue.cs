@@ -1,5 +1,7 @@
-using Baton.Core.Api;
-using Baton.Core.Ids;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Producers;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Produce;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

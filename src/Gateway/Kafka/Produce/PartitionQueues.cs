@@ -1,5 +1,5 @@
-using Baton.Core.Api;
-using Baton.Core.Ids;
+using Baton.Core.Log.Producers;
+using Baton.Core.Runtime;
 using Baton.Kafka.Records;
 
 namespace Baton.Gateway.Kafka.Produce;

@@ -1,12 +1,14 @@
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Time;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Producers;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Time;
 using Baton.Edge.Answers;
 using Baton.Edge.Links;
 using Baton.Edge.Produce;
-using Baton.Gateway.Forwarding;
+using Baton.Gateway.Cluster;
+using Baton.Gateway.Failover.Forwarding;
 using Baton.Gateway.Metadata;
-using Baton.Gateway.Routing;
 
 namespace Baton.Gateway.Kafka.Produce;
 

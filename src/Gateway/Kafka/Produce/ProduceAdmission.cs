@@ -1,8 +1,8 @@
-using Baton.Core.Fairness;
-using Baton.Core.Limits;
+using Baton.Core.Log.Fairness;
+using Baton.Core.Runtime.Limits;
 using Baton.Edge.Limits;
 using Baton.Gateway.Kafka.Connections;
-using Baton.Gateway.Settings;
+using Baton.Gateway.Runtime;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.Options;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Baton.Gateway.Kafka.Connections;
-using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Metadata;
+using Baton.Gateway.Pairs;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka.Produce;

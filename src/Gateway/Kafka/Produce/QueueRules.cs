@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
-using Baton.Core.Api;
+using Baton.Core.Log.Producers;
+using Baton.Core.Runtime.Errors;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Kafka;
 

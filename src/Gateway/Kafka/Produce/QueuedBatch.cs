@@ -1,6 +1,6 @@
-using Baton.Core.Api;
+using Baton.Core.Log.Producers;
+using Baton.Gateway.Coordination.Transactions;
 using Baton.Gateway.Kafka.Connections;
-using Baton.Gateway.Kafka.Transactions;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;
 

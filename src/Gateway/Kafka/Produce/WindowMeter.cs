@@ -1,4 +1,4 @@
-using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Pairs;
 
 namespace Baton.Gateway.Kafka.Produce;
 

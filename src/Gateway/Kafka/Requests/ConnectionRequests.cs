@@ -1,4 +1,4 @@
-using Baton.Core.Ids;
+using Baton.Core.Runtime;
 using Baton.Gateway.Kafka.Produce;
 
 namespace Baton.Gateway.Kafka.Requests;

@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
-using Baton.Core.Users;
+using Baton.Core.Access;
+using Baton.Gateway.Access.Quotas;
 using Baton.Gateway.Kafka.Connections;
-using Baton.Gateway.Quotas;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

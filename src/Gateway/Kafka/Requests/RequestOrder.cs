@@ -1,5 +1,5 @@
+using Baton.Gateway.Coordination.Groups;
 using Baton.Gateway.Kafka.Connections;
-using Baton.Gateway.Kafka.Groups;
 using Baton.Kafka.Messages;
 
 namespace Baton.Gateway.Kafka.Requests;

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
-using Baton.Core.Time;
+using Baton.Core.Runtime.Time;
 using Baton.Edge.Bodies;
 using Baton.Kafka.Messages;
 

@@ -1,4 +1,4 @@
-using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 
 namespace Baton.Gateway.Kafka.Requests;

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Gateway.Kafka.Mirror;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Runtime.Errors;
 using Baton.Gateway.Metadata;
+using Baton.Gateway.Pairs;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

@@ -1,6 +1,6 @@
-using Baton.Gateway.Forwarding;
-using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Failover.Forwarding;
 using Baton.Gateway.Metadata;
+using Baton.Gateway.Pairs;
 
 namespace Baton.Gateway.Kafka.Topics;
 

@@ -1,6 +1,6 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
+using Baton.Core.Pairs.Mirroring;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Jobs;
 using Baton.Gateway.Metadata;
 using Baton.Kafka;

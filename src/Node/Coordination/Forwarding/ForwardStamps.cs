@@ -1,6 +1,6 @@
-using Baton.Core.Api;
-using Baton.Core.Ids;
-using Baton.Core.Time;
+using Baton.Core.Runtime;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Time;
 using Baton.Edge.Producers;
 using Baton.Node.Runtime;
 

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.Audit;
 using Baton.Edge.Peers;
 

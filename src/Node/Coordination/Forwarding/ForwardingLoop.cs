@@ -1,11 +1,13 @@
 using System.Net;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Time;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
+using Baton.Core.Runtime.Time;
 using Baton.Edge.Peers;
 using Baton.Edge.Producers;
-using Baton.Node.Channels;
-using Baton.Node.Cluster;
+using Baton.Node.Failover;
+using Baton.Node.Log.Channels;
 using Baton.Node.Runtime;
 using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.Options;

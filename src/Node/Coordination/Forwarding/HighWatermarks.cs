@@ -1,8 +1,8 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Jobs;
-using Baton.Node.Channels;
 using Baton.Node.Cluster;
+using Baton.Node.Log.Channels;
 using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.Options;
 

@@ -1,12 +1,13 @@
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Audit;
 using Baton.Core.Cluster;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
+using Baton.Core.Monitoring.Audit;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.Edge.Audit;
-using Baton.Node.Channels;
 using Baton.Node.Cluster;
+using Baton.Node.Log.Channels;
 using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.Options;
 

@@ -1,8 +1,9 @@
-using Baton.Core.Api;
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.ModernGroups;
 using Baton.Core.Metadata;
-using Baton.Core.ModernGroups;
-using Baton.Node.Coordination.Store;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
+using Baton.Node.Metadata.Store;
 
 namespace Baton.Node.Coordination.Groups;
 

@@ -1,13 +1,15 @@
-using Baton.Core.Api;
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.ModernGroups;
+using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.ModernGroups;
-using Baton.Core.Transactions;
+using Baton.Core.Pairs.Protection;
+using Baton.Core.Promotion;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
 using Baton.Edge.Limits;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;
-using Baton.Node.Coordination.Store;
+using Baton.Node.Metadata.Store;
 using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.Options;
 

@@ -1,11 +1,12 @@
 using System.Collections.ObjectModel;
-using Baton.Core.Api;
-using Baton.Core.Audit;
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.OffsetResets;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using Baton.Core.OffsetResets;
+using Baton.Core.Monitoring.Audit;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Cluster;
-using Baton.Node.Coordination.Store;
+using Baton.Node.Metadata.Store;
 
 namespace Baton.Node.Coordination.Groups;
 

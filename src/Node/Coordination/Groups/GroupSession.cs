@@ -1,6 +1,7 @@
-using Baton.Core.Api;
-using Baton.Core.Groups;
-using Baton.Core.Status;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
 
 namespace Baton.Node.Coordination.Groups;
 

@@ -1,4 +1,4 @@
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
 
 namespace Baton.Node.Coordination.Groups;
 

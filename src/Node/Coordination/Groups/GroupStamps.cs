@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
 
 namespace Baton.Node.Coordination.Groups;
 

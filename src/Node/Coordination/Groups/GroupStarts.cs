@@ -1,8 +1,8 @@
-using Baton.Core.Api;
-using Baton.Core.Groups;
-using Baton.Core.Lag;
+using Baton.Core.Coordination.Groups;
 using Baton.Core.Metadata;
-using Baton.Node.Coordination.Store;
+using Baton.Core.Monitoring.Lag;
+using Baton.Core.Runtime.Errors;
+using Baton.Node.Metadata.Store;
 using BitFaster.Caching.Lru;
 
 namespace Baton.Node.Coordination.Groups;

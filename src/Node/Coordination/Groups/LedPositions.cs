@@ -1,7 +1,7 @@
-using Baton.Core.Api;
-using Baton.Core.Lag;
-using Baton.Core.Time;
-using Baton.Node.Channels;
+using Baton.Core.Monitoring.Lag;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Time;
+using Baton.Node.Log.Channels;
 
 namespace Baton.Node.Coordination.Groups;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Baton.Core.Api;
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.Node.Coordination.Groups;
 

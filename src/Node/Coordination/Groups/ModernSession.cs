@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
+using Baton.Core.Coordination.ModernGroups;
 using Baton.Core.Metadata;
-using Baton.Core.ModernGroups;
-using Baton.Node.Coordination.Store;
+using Baton.Node.Metadata.Store;
 
 namespace Baton.Node.Coordination.Groups;
 

@@ -1,6 +1,6 @@
-using Baton.Core.Api;
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Text;
 using Baton.Edge.Limits;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

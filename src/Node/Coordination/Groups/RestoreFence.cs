@@ -1,7 +1,9 @@
-using Baton.Core.Api;
+using Baton.Core.Coordination.ModernGroups;
 using Baton.Core.Metadata;
-using Baton.Core.ModernGroups;
-using Baton.Node.Coordination.Store;
+using Baton.Core.Restore;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
+using Baton.Node.Metadata.Store;
 
 namespace Baton.Node.Coordination.Groups;
 

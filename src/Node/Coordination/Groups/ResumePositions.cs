@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Lag;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Log.Retention;
 using Baton.Core.Metadata;
-using Baton.Core.Time;
-using Baton.Core.Topics;
+using Baton.Core.Monitoring.Lag;
+using Baton.Core.Runtime.Time;
 using Baton.Edge.Peers;
 using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;

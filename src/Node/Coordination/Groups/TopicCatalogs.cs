@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Baton.Core.Access;
+using Baton.Core.Coordination.ModernGroups;
 using Baton.Core.Metadata;
-using Baton.Core.ModernGroups;
-using Baton.Core.Users;
 using Baton.Kafka;
 using Baton.Node.Cluster;
 

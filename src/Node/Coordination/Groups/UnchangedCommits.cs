@@ -1,6 +1,6 @@
-using Baton.Core.Api;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
-using Baton.Core.Transactions;
 using BitFaster.Caching.Lru;
 
 namespace Baton.Node.Coordination.Groups;

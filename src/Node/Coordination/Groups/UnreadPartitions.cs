@@ -1,8 +1,9 @@
-using Baton.Core.Api;
-using Baton.Core.Lag;
 using Baton.Core.Metadata;
+using Baton.Core.Monitoring.Lag;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
 using Baton.Edge.Limits;
-using Baton.Node.Coordination.Store;
+using Baton.Node.Metadata.Store;
 using BitFaster.Caching.Lru;
 
 namespace Baton.Node.Coordination.Groups;

@@ -1,6 +1,6 @@
-using Baton.Core.Api;
+using Baton.Core.Coordination.ModernGroups;
 using Baton.Core.Metadata;
-using Baton.Core.ModernGroups;
+using Baton.Core.Runtime.Text;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

@@ -1,6 +1,7 @@
-using Baton.Core.Api;
-using Baton.Core.Groups;
-using Baton.Core.ModernGroups;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.ModernGroups;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
 using Baton.Edge.Limits;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;

@@ -1,10 +1,10 @@
-using Baton.Core.Api;
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Coordination.Groups;
-using Baton.Node.Coordination.Store;
+using Baton.Node.Metadata.Store;
 
 namespace Baton.Node.Coordination.KafkaApis;
 

@@ -1,5 +1,5 @@
-using Baton.Core.Imports;
-using Baton.Core.Transactions;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Log.Import;
 using Baton.Kafka.Messages;
 
 namespace Baton.Node.Coordination.KafkaApis;

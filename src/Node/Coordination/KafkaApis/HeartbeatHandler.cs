@@ -1,4 +1,5 @@
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination.Groups;
 using HeartbeatRequest = Baton.Kafka.Messages.HeartbeatRequest;

@@ -1,5 +1,6 @@
-using Baton.Core.Api;
-using Baton.Core.Audit;
+using Baton.Core.Http.Messages;
+using Baton.Core.Monitoring.Audit;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.Node.Coordination.KafkaApis;
 

@@ -1,7 +1,7 @@
-using Baton.Core.Api;
-using Baton.Core.Limits;
+using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
-using Baton.Core.Transactions;
+using Baton.Core.Runtime.Limits;
+using Baton.Core.Runtime.Text;
 using Baton.Edge.Limits;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

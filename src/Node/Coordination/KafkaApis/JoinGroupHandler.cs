@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
-using Baton.Core.Groups;
-using Baton.Core.Ids;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Runtime;
 using Baton.Edge.Limits;
 using Baton.Kafka.Messages;
 

@@ -1,5 +1,5 @@
-using Baton.Core.Groups;
-using Baton.Core.Transactions;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.Transactions;
 using Baton.Kafka;
 
 namespace Baton.Node.Coordination.KafkaApis;

@@ -1,6 +1,6 @@
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.ModernGroups;
 using Baton.Core.Metadata;
-using Baton.Core.ModernGroups;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Coordination.Groups;

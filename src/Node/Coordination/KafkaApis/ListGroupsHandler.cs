@@ -1,4 +1,4 @@
-using Baton.Core.ModernGroups;
+using Baton.Core.Coordination.ModernGroups;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

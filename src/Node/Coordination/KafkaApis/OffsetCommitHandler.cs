@@ -1,12 +1,14 @@
-using Baton.Core.Api;
-using Baton.Core.Groups;
-using Baton.Core.Limits;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Limits;
+using Baton.Core.Runtime.Text;
 using Baton.Edge.Limits;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Coordination.Groups;
-using Baton.Node.Coordination.Store;
+using Baton.Node.Metadata.Store;
 
 namespace Baton.Node.Coordination.KafkaApis;
 

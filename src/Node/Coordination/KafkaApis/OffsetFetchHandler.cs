@@ -1,14 +1,14 @@
-using Baton.Core.Api;
-using Baton.Core.Groups;
-using Baton.Core.Lag;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.Transactions;
+using Baton.Core.Monitoring.Lag;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Runtime.Errors;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination.Groups;
-using Baton.Node.Coordination.Store;
+using Baton.Node.Metadata.Store;
 
 namespace Baton.Node.Coordination.KafkaApis;
 

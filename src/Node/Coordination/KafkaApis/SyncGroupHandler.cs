@@ -1,7 +1,7 @@
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
 using Baton.Kafka.Messages;
 using Baton.Node.Coordination.Groups;
-using Baton.Node.Coordination.Store;
+using Baton.Node.Metadata.Store;
 
 namespace Baton.Node.Coordination.KafkaApis;
 

@@ -1,6 +1,6 @@
-using Baton.Core.Groups;
+using Baton.Core.Coordination.Groups;
+using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
-using Baton.Core.Transactions;
 using Baton.Edge.Limits;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

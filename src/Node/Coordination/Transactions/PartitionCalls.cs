@@ -1,10 +1,12 @@
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
-using Baton.Core.Transactions;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Http.Messages;
+using Baton.Core.Http.Routes;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Links;
 using Baton.Edge.Peers;
-using Baton.Node.Channels;
 using Baton.Node.Cluster;
+using Baton.Node.Failover;
+using Baton.Node.Log.Channels;
 using Baton.Storage.Wal.Takeover;
 
 namespace Baton.Node.Coordination.Transactions;

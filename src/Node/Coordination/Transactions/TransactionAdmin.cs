@@ -1,8 +1,9 @@
-using Baton.Core.Api;
-using Baton.Core.Audit;
-using Baton.Core.Transactions;
+using Baton.Core.Coordination.Transactions;
+using Baton.Core.Monitoring.Audit;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
 using Baton.Node.Cluster;
-using Baton.Node.Coordination.Store;
+using Baton.Node.Metadata.Store;
 
 namespace Baton.Node.Coordination.Transactions;
 

@@ -1,10 +1,12 @@
-using Baton.Core.Api;
+using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
-using Baton.Core.Mirror;
-using Baton.Core.Transactions;
+using Baton.Core.Pairs.Protection;
+using Baton.Core.Pairs.Roles;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
 using Baton.Edge.Limits;
 using Baton.Node.Cluster;
-using Baton.Node.Coordination.Store;
+using Baton.Node.Metadata.Store;
 using BitFaster.Caching.Lru;
 
 namespace Baton.Node.Coordination.Transactions;

@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
-using Baton.Core.Api;
+using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
-using Baton.Core.Status;
-using Baton.Core.Transactions;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Text;
 using Baton.Edge.Jobs;
 using Baton.Node.Cluster;
-using Baton.Node.Coordination.Store;
+using Baton.Node.Metadata.Store;
 using Baton.Storage.Wal.Takeover;
 
 namespace Baton.Node.Coordination.Transactions;

@@ -1,5 +1,5 @@
+using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
-using Baton.Core.Transactions;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

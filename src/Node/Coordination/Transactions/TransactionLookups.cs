@@ -1,7 +1,7 @@
-using Baton.Core.Api;
+using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
-using Baton.Core.Transactions;
-using Baton.Node.Coordination.Store;
+using Baton.Core.Runtime.Errors;
+using Baton.Node.Metadata.Store;
 
 namespace Baton.Node.Coordination.Transactions;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.Edge.Metrics;
 using Prometheus;
 

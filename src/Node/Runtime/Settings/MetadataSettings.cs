@@ -1,5 +1,5 @@
 using Baton.Core.Metadata;
-using Baton.Core.Topics;
+using Baton.Core.Metadata.Topics;
 using Baton.Edge.Settings;
 
 namespace Baton.Node.Runtime.Settings;
@@ -139,7 +139,7 @@ internal sealed class MetadataSettings
         SettingRange.Check(Section, nameof(AntiEntropySeconds), AntiEntropySeconds, 1, 86_400);
         SettingRange.Check(Section, nameof(HighWatermarkIntervalMs), HighWatermarkIntervalMs, 100, 3_600_000);
         SettingRange.Check(Section, nameof(GroupDelayMs), GroupDelayMs, 0, 60_000);
-        SettingRange.Check(Section, nameof(GroupMaxSize), GroupMaxSize, 1, Core.Groups.GroupCaps.MaxMembers);
+        SettingRange.Check(Section, nameof(GroupMaxSize), GroupMaxSize, 1, Core.Coordination.Groups.GroupCaps.MaxMembers);
         SettingRange.Check(Section, nameof(ConsumerSessionTimeoutMs), ConsumerSessionTimeoutMs, 1_000, 1_800_000);
         SettingRange.Check(Section, nameof(ConsumerHeartbeatIntervalMs), ConsumerHeartbeatIntervalMs, 100, ConsumerSessionTimeoutMs - 1);
         SettingRange.Check(Section, nameof(ConsumerMinSessionTimeoutMs), ConsumerMinSessionTimeoutMs, 1_000, 1_800_000);

@@ -1,6 +1,6 @@
 using System.Net;
-using Baton.Core.Api;
-using Baton.Core.Limits;
+using Baton.Core.Runtime.Limits;
+using Baton.Core.Runtime.Text;
 using Baton.Edge.Bodies;
 using Baton.Edge.Connections;
 using Baton.Edge.Hosting;

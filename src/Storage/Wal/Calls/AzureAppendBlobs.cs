@@ -4,7 +4,7 @@ using Azure;
 using Azure.Storage.Blobs;
 using Azure.Storage.Blobs.Models;
 using Azure.Storage.Blobs.Specialized;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
 
 namespace Baton.Storage.Wal.Calls;
 

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Azure;
 using Azure.Data.Tables;
 using Azure.Data.Tables.Models;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
 using Baton.Storage.Retries;
 using Baton.Storage.Tables;
 using Baton.Storage.Wal.JournalFormats;

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
-using Baton.Core.Retries;
+using Baton.Core.Runtime;
 using Baton.Storage.Retries;
 using Polly;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Storage.Wal.JournalFormats;
 

@@ -1,4 +1,4 @@
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Wal.JournalFormats;
 
 namespace Baton.Storage.Wal.JournalReads;

@@ -1,7 +1,7 @@
 using System.Buffers;
-using Baton.Core.Journals;
-using Baton.Core.Status;
-using Baton.Core.Wal;
+using Baton.Core.Log.Journals;
+using Baton.Core.Log.Wal;
+using Baton.Core.Monitoring.Status;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.Segments;

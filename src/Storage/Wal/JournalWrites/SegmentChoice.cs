@@ -1,4 +1,4 @@
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
 using Microsoft.Extensions.Logging;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Baton.Core.Journals;
+using Baton.Core.Log.Journals;
 using Baton.Storage.Wal.JournalFormats;
 
 namespace Baton.Storage.Wal.Journals;

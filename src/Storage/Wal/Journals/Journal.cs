@@ -1,5 +1,5 @@
-using Baton.Core.Fairness;
-using Baton.Core.Journals;
+using Baton.Core.Log.Fairness;
+using Baton.Core.Log.Journals;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.JournalWrites;

@@ -1,4 +1,4 @@
-using Baton.Core.Journals;
+using Baton.Core.Log.Journals;
 using Baton.Storage.Wal.Cache;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.Unflushed;

@@ -1,6 +1,6 @@
-using Baton.Core.Journals;
+using Baton.Core.Log.Journals;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Wal;
 using Baton.Storage.Wal.Cache;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.JournalWrites;

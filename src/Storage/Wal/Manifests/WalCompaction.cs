@@ -1,7 +1,7 @@
 using System.Buffers;
-using Baton.Core.Time;
-using Baton.Core.Topics;
-using Baton.Core.Wal;
+using Baton.Core.Log.Retention;
+using Baton.Core.Log.Wal;
+using Baton.Core.Runtime.Time;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Segments;

@@ -1,4 +1,4 @@
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Segments;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Pages;
 using Baton.Storage.Wal.Segments;

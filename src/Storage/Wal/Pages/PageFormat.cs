@@ -2,8 +2,8 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.IO.Compression;
 using System.Text.Json;
-using Baton.Core.Api;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Storage.Wal.Pages;
 

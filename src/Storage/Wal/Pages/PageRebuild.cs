@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
-using Baton.Core.Topics;
-using Baton.Core.Wal;
+using Baton.Core.Log.Retention;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Segments;
 using Microsoft.Extensions.Logging;

@@ -1,4 +1,4 @@
-using Baton.Core.Topics;
+using Baton.Core.Log.Retention;
 using Baton.Storage.Wal.Calls;
 
 namespace Baton.Storage.Wal.Pages;

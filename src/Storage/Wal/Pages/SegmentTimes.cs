@@ -1,4 +1,4 @@
-using Baton.Core.Topics;
+using Baton.Core.Log.Retention;
 using Baton.Storage.Wal.Segments;
 
 namespace Baton.Storage.Wal.Pages;

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using Baton.Core.Topics;
-using Baton.Core.Wal;
+using Baton.Core.Log.Retention;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Wal.Reads;
 
 namespace Baton.Storage.Wal.Removals;

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using Baton.Core.Topics;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
+using Baton.Core.Restore;
 using Baton.Storage.Wal.Cache;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Manifests;

@@ -1,4 +1,4 @@
-using Baton.Core.Ids;
+using Baton.Core.Runtime;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.JournalReads;

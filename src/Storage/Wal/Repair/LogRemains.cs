@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.JournalReads;

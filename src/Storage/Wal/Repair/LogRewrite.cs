@@ -1,7 +1,7 @@
 using System.Buffers;
-using Baton.Core.Replication;
-using Baton.Core.Topics;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
+using Baton.Core.Pairs.Cdc;
+using Baton.Core.Restore;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.Manifests;

@@ -1,5 +1,5 @@
-using Baton.Core.Topics;
-using Baton.Core.Wal;
+using Baton.Core.Log.Retention;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.Pages;

@@ -74,7 +74,7 @@ internal sealed class WalSegmentScan(IWalStorage storage, WalRetry retry, string
     // Without the manifest's end: what stands behind it is to be seen as well.
     private WalSegmentReader ReaderAt(WalSegmentPlace place) => new(storage, retry, channel, segment with { LengthBytes = null }, place);
 
-    private static async Task<(Core.Wal.WalBatch? Batch, WalDamagedException? Failure)> NextAsync(WalSegmentReader reader, CancellationToken cancellationToken)
+    private static async Task<(Core.Log.Wal.WalBatch? Batch, WalDamagedException? Failure)> NextAsync(WalSegmentReader reader, CancellationToken cancellationToken)
     {
         try
         {

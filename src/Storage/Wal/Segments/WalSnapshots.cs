@@ -1,5 +1,5 @@
 using System.Buffers;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Wal.Calls;
 
 namespace Baton.Storage.Wal.Segments;

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Baton.Core.Ids;
+using Baton.Core.Runtime;
 using Baton.Storage.Wal.Cache;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;

@@ -1,5 +1,5 @@
-using Baton.Core.Ids;
-using Baton.Core.Status;
+using Baton.Core.Monitoring.Status;
+using Baton.Core.Runtime;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.JournalReads;
 using Baton.Storage.Wal.Journals;

@@ -1,5 +1,5 @@
 using System.Runtime.ExceptionServices;
-using Baton.Core.Journals;
+using Baton.Core.Log.Journals;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.JournalReads;

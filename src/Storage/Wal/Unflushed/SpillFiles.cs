@@ -1,5 +1,5 @@
-using Baton.Core.Status;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
+using Baton.Core.Monitoring.Status;
 using Baton.Storage.Disks;
 using Microsoft.Extensions.Logging;
 

@@ -1,5 +1,5 @@
-using Baton.Core.Journals;
-using Baton.Core.Status;
+using Baton.Core.Log.Journals;
+using Baton.Core.Monitoring.Status;
 using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.Logging;
 

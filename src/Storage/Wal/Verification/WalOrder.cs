@@ -52,7 +52,7 @@ internal sealed class WalOrder(WalManifest manifest)
             var tick = record.TimeTick;
 
             // Behind a gap the ticks are those of the new primary, whatever a void tail before it had.
-            if (tick <= _lastTick && record.Type != Core.Wal.WalRecordType.Gap && wrong is null)
+            if (tick <= _lastTick && record.Type != Core.Log.Wal.WalRecordType.Gap && wrong is null)
             {
                 var damage = new WalDamage(
                     WalDamageKind.TimeTick, manifest.Channel, scanned.Segment.BlobName(manifest.Channel), scanned.Offset, null, null, $"LSN {lsn} has time tick {tick}, which is not above {_lastTick} before it");

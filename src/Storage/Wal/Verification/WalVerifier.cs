@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalReads;
 using Baton.Storage.Wal.Pages;

@@ -1,5 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Wal.Segments;
 
 namespace Baton.Storage.Wal.Writers;

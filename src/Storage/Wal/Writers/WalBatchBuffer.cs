@@ -1,5 +1,5 @@
 using System.Buffers;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 
 namespace Baton.Storage.Wal.Writers;
 

@@ -1,9 +1,10 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Baton.Cluster.Tests.Configurations;
-using Baton.Cluster.Tests.Interception;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Pairs.Configuration;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime;
 using Baton.Deployment.Certificates;
 using static Baton.Cluster.Tests.Commands.Deploy.DeployScene;
 

@@ -1,9 +1,10 @@
 using System.Text.Json;
-using Baton.Cli.Clusters;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Platform;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cli.Runtime.Connections;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Platform;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Json;
 using Baton.Deployment.Azd;
 
 namespace Baton.Cluster.Tests.Commands.Deploy;

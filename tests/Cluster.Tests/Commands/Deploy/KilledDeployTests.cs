@@ -1,5 +1,5 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Microsoft.AspNetCore.Http;
 using static Baton.Cluster.Tests.Commands.Deploy.DeployScene;
 
@@ -114,7 +114,7 @@ public sealed class KilledDeployTests
         {
             var request = http.Request;
             var point = $"{request.Method} {request.Host}{request.Path} of {request.ContentLength} bytes";
-            var isChange = request.Headers.ContainsKey(Core.Api.BatonHeaders.By) && request.Method == HttpMethods.Put;
+            var isChange = request.Headers.ContainsKey(Core.Http.Messages.BatonHeaders.By) && request.Method == HttpMethods.Put;
             if (isChange && Dies($"before {point}"))
             {
                 return;

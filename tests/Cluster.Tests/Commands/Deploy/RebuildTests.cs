@@ -1,4 +1,4 @@
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using static Baton.Cluster.Tests.Commands.Deploy.DeployScene;
 
 namespace Baton.Cluster.Tests.Commands.Deploy;

@@ -1,9 +1,10 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Cluster.Tests.Kafka;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
+using Baton.Core.Log.Import;
+using Baton.Core.Runtime.Errors;
 using Baton.Kafka;
 using Baton.Kafka.Records;
 

@@ -1,6 +1,6 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Interception;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Core.Http.Messages;
 using Baton.Kafka;
 
 namespace Baton.Cluster.Tests.Commands.Import;

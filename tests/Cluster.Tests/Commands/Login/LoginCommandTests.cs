@@ -1,9 +1,9 @@
 using System.Runtime.Versioning;
 using System.Text;
 using System.Text.Json.Nodes;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Microsoft.AspNetCore.Http;
 using static Baton.Cluster.Tests.Commands.Login.LoginScene;
 
@@ -249,8 +249,8 @@ public sealed class LoginCommandTests
     {
         await s.AddUserAsync("bob");
         await s.LogInAsync("ann", "--admin --cluster-wide");
-        var views = new List<Core.Api.UsersView>();
-        Tap.Rewrite<Core.Api.UsersView>(s.Cluster.A.Gateways[0], "GET /metadata/users", (_, view) =>
+        var views = new List<Core.Access.UsersView>();
+        Tap.Rewrite<Core.Access.UsersView>(s.Cluster.A.Gateways[0], "GET /metadata/users", (_, view) =>
         {
             views.Add(view);
             return view;

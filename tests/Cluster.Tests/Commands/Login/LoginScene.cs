@@ -1,7 +1,7 @@
 using System.Text;
 using Baton.Cluster.Tests.Access;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
 
 namespace Baton.Cluster.Tests.Commands.Login;
 

@@ -1,6 +1,6 @@
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Platform;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Platform;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using static Baton.Cluster.Tests.Commands.Login.LoginScene;
 
 namespace Baton.Cluster.Tests.Commands.Login;
@@ -97,7 +97,7 @@ public sealed class PairLoginTests
     public Task A_login_warns_of_a_cluster_that_is_not_upgraded() => RunAsync(2, async s =>
     {
         await AddAnnAsync(s);
-        Tap.Reject(s.Cluster.A.Gateways[0], "GET /metadata/login", new Core.Api.ApiError(Core.Api.ApiErrorCode.NotFound, "no such path"));
+        Tap.Reject(s.Cluster.A.Gateways[0], "GET /metadata/login", new Core.Runtime.Errors.ApiError(Core.Runtime.Errors.ApiErrorCode.NotFound, "no such path"));
 
         var login = await s.ExpectAsync($"{Both} --user ann", 0, "when it is upgraded");
 
@@ -112,7 +112,7 @@ public sealed class PairLoginTests
         s.Cluster.A.KillForNow();
         await s.Cluster.Pair.PromoteAsync();
 
-        Tap.Rewrite<Core.Api.LoginView>(s.Cluster.B.Gateways[0], "GET /metadata/login", (_, view) => view with { Lineage = Guid.Empty });
+        Tap.Rewrite<Core.Access.LoginView>(s.Cluster.B.Gateways[0], "GET /metadata/login", (_, view) => view with { Lineage = Guid.Empty });
 
         await s.ExpectAsync("topics produce t hello", 2, "unreachable");
     });

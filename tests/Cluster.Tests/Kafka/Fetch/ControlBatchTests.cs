@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;

@@ -1,10 +1,10 @@
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Fetch;
-using Baton.Gateway.Forwarding;
+using Baton.Gateway.Failover.Forwarding;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;

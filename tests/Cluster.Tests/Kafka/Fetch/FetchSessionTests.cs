@@ -1,9 +1,7 @@
 using Baton.Cluster.Tests.Access;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Access;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;

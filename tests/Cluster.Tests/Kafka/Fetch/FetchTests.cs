@@ -1,10 +1,10 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Edge.Fetch;
-using Baton.Gateway.Forwarding;
+using Baton.Gateway.Failover.Forwarding;
 using Baton.Kafka;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;
 

@@ -1,9 +1,9 @@
 using System.IO.Pipelines;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Edge.Limits;
-using Baton.Gateway.Forwarding;
+using Baton.Gateway.Failover.Forwarding;
 using Baton.Gateway.Kafka.Listener;
 using Microsoft.AspNetCore.Connections;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;

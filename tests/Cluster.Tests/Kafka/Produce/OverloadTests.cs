@@ -1,13 +1,12 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Runtime.Errors;
 using Baton.Edge.Limits;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Node.Hosting.Status;
+using Baton.Node.Monitoring.Status;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;
 
 namespace Baton.Cluster.Tests.Kafka.Produce;

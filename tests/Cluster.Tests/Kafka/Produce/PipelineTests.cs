@@ -1,8 +1,10 @@
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Cluster;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Http.Messages;
+using Baton.Core.Log.Producers;
+using Baton.Core.Runtime.Errors;
 using Baton.Kafka;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;
 

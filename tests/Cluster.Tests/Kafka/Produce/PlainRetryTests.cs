@@ -1,6 +1,6 @@
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Runtime.Errors;
 using Baton.Kafka;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;
 

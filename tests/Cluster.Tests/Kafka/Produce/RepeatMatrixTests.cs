@@ -1,9 +1,10 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Cluster.Tests.Life;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Errors;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;
 
 namespace Baton.Cluster.Tests.Kafka.Produce;

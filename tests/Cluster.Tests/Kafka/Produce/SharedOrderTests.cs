@@ -1,6 +1,6 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;
 
 namespace Baton.Cluster.Tests.Kafka.Produce;

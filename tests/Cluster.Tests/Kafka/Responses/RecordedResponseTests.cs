@@ -1,11 +1,9 @@
 using System.Text;
 using Baton.Cluster.Tests.Access;
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Metadata;
-using Baton.Core.Users;
+using Baton.Cluster.Tests.Harness.Clients;
+using Baton.Cluster.Tests.Harness.Clusters;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Access;
 using Baton.Kafka.Messages;
 
 namespace Baton.Cluster.Tests.Kafka.Responses;

@@ -1,8 +1,7 @@
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Api;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Errors;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.AspNetCore.Http;

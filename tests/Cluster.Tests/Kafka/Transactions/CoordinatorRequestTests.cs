@@ -1,9 +1,8 @@
 using Baton.Cluster.Tests.Access;
-using Baton.Cluster.Tests.Gateways;
-using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Scenarios;
-using Baton.Core.Transactions;
-using Baton.Core.Users;
+using Baton.Cluster.Tests.Harness.Interception;
+using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Access;
+using Baton.Core.Coordination.Transactions;
 using Baton.Gateway.Kafka.Apis;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

@@ -1,5 +1,4 @@
-using Baton.Cluster.Tests.Clients;
-using Baton.Cluster.Tests.Gateways;
+using Baton.Cluster.Tests.Harness.Clients;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;

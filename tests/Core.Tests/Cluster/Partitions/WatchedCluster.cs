@@ -1,5 +1,7 @@
 using Baton.Core.Cluster;
-using Baton.Core.Detection;
+using Baton.Core.Cluster.Balancing;
+using Baton.Core.Failover;
+using Baton.Core.Failover.Detection;
 
 namespace Baton.Core.Tests.Cluster.Partitions;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Runtime.Json;
 using Baton.DevHost.Clusters;
 
 namespace Baton.DevHost.Tests.Chaos.Metadata;

@@ -1,7 +1,6 @@
 using System.Globalization;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.HttpApi;
+using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
 using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Chaos.Load;

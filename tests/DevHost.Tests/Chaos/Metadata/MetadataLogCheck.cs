@@ -1,6 +1,6 @@
 using Baton.Core.Cluster;
+using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
-using Baton.Core.Wal;
 using Baton.DevHost.Chaos.Load;
 using Baton.DevHost.Clusters;
 using Baton.Storage;

@@ -1,4 +1,3 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.DevHost.Chaos.Load;
 

@@ -1,4 +1,5 @@
 using Baton.Core.Metadata;
+using Baton.Core.Restore;
 using Baton.DevHost.Chaos.Load;
 
 namespace Baton.DevHost.Tests.Chaos.Metadata;

@@ -1,6 +1,6 @@
 using System.Text;
 using Baton.Core.Cluster;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Wal;
 
 namespace Baton.Storage.Tests.Wal.Interleaving;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Baton.Core.Wal;
+using Baton.Core.Log.Wal;
 using Baton.Storage.Tests.Cache;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;

@@ -1,5 +1,5 @@
 using Baton.Core.Cluster;
-using Baton.Core.Journals;
+using Baton.Core.Log.Journals;
 using Baton.Storage.Tests.Cache;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;

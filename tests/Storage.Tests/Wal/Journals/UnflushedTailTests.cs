@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Baton.Core.Cluster;
-using Baton.Core.Journals;
+using Baton.Core.Log.Journals;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;

@@ -1,0 +1,70 @@
+using System.Text;
+using Baton.Core.Log.Channels;
+
+namespace Baton.Cli.Runtime.Text;
+
+/// <summary>
+/// The lines of an input, as bytes. Text that begins with a byte order mark becomes UTF-8 without it. All other input keeps its bytes.
+/// </summary>
+/// <param name="input">It is read ahead, and not closed.</param>
+/// <param name="isRaw">A byte order mark and the CR of a CR LF are data too.</param>
+/// <param name="maxLength">The longest line.</param>
+#pragma warning disable CA1001 // The reader leaves its input open, and holds nothing else.
+internal sealed class InputLines(Stream input, bool isRaw = false, int maxLength = ChannelLimits.LargestKafkaBatchBytes)
+#pragma warning restore CA1001
+{
+    // Latin-1 has one character for each byte, so it returns any input unchanged.
+    private readonly StreamReader _reader = new(input, Encoding.Latin1, detectEncodingFromByteOrderMarks: !isRaw, leaveOpen: true);
+    private long _number;
+
+    /// <summary>Blocks for each line, and waits for nothing after its end.</summary>
+    /// <exception cref="CannotLookException">A line is longer than any message can be, or does not fit the byte order mark.</exception>
+    public IEnumerable<byte[]> Read()
+    {
+        var line = new StringBuilder();
+        while (_reader.Read() is >= 0 and var next)
+        {
+            if (next == '\n')
+            {
+                if (!isRaw && line is [.., '\r'])
+                {
+                    line.Length--;
+                }
+
+                yield return Encode(line.ToString());
+                line.Clear();
+            }
+            else if (line.Length < maxLength)
+            {
+                line.Append((char)next);
+            }
+            else
+            {
+                throw new CannotLookException(
+                    $"Line {_number + 1} of standard input has over {maxLength} bytes.", "Check what is redirected.");
+            }
+        }
+
+        if (line.Length > 0)
+        {
+            yield return Encode(line.ToString());
+        }
+    }
+
+    private byte[] Encode(string line)
+    {
+        _number++;
+        var encoding = _reader.CurrentEncoding;
+        if (encoding.Equals(Encoding.Latin1))
+        {
+            return encoding.GetBytes(line);
+        }
+
+        // The reader has left U+FFFD for what it could not decode.
+        return line.Contains('\uFFFD', StringComparison.Ordinal)
+            ? throw new CannotLookException(
+                $"Standard input has the byte order mark of {encoding.WebName}, but line {_number} has U+FFFD or other bytes.",
+                "Save it as UTF-8 without a mark. `topics produce --raw` sends any bytes as they are.")
+            : Encoding.UTF8.GetBytes(line);
+    }
+}

@@ -1,0 +1,15 @@
+using Baton.Gateway.Tests.Harness;
+
+namespace Baton.Gateway.Tests.Runtime.Settings;
+
+/// <summary>Every setting of every section that a gateway has.</summary>
+public sealed class EveryGatewaySettingTests
+{
+    private readonly EverySetting _settings = new(GatewayApplication.Build, TestGateway.Good());
+
+    [Fact]
+    public Task A_text_that_does_not_fit_has_a_line_with_the_setting_and_the_fix() => _settings.IsNamedWhenItsTextDoesNotFitAsync();
+
+    [Fact]
+    public Task A_line_break_behind_a_value_changes_nothing() => _settings.IsTakenWithoutTheSpaceAroundItAsync();
+}
