@@ -45,7 +45,7 @@ public sealed record PastTopic(MetadataState Then, TopicState Source)
             {
                 yield return group.Name is null
                     ? new CreateConsumerGroup(group.GroupId, group.Protocol)
-                    : new SetGroupMembership(group.GroupId, group.Name, new Coordination.Groups.GroupMembership(0, group.Protocol, null, null, []));
+                    : new SetGroupMembership(group.GroupId, group.Name, new(0, group.Protocol, null, null, []));
             }
 
             foreach (var offset in GroupPositions.After(group.OffsetsIn(Source.Name), dropped: [], copy.PartitionCount, firstNew: 0))

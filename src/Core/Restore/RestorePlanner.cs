@@ -1,3 +1,4 @@
+using Baton.Core.Coordination.OffsetResets;
 using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
 using Baton.Core.Runtime.Text;
@@ -160,7 +161,7 @@ public sealed class RestorePlanner(MetadataState state, RestoreRecord restore, s
     }
 
     private static string? CheckStopped(RestorePosition position, Func<string, int> membersOf) =>
-        membersOf(position.GroupId) is > 0 and var members ? Coordination.OffsetResets.OffsetResetPlan.HasMembers(position.Group, members).Detail : null;
+        membersOf(position.GroupId) is > 0 and var members ? OffsetResetPlan.HasMembers(position.Group, members).Detail : null;
 
     private IEnumerable<MetadataCommand> SwapOf(RestoreMember member)
     {

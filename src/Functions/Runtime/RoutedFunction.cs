@@ -53,7 +53,9 @@ internal sealed class RoutedFunction(MethodInfo method, HttpRoute route, string 
     }
 
     /// <summary>Checks the names in the query, and sets the <see cref="CommandAuthor"/>.</summary>
-    /// <exception cref="Core.Runtime.Errors.ApiException">The request changes state, and has an unknown parameter or too long a header.</exception>
+    /// <exception cref="Core.Runtime.Errors.ApiException">
+    /// The request changes state, and has an unknown parameter or too long a header.
+    /// </exception>
     public void Begin(HttpRequest request, string principal)
     {
         QueryNames.Check(request.HttpContext, route.QueryNames);

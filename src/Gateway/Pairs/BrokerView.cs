@@ -21,7 +21,7 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
     /// <summary>The primary's first broker; this cluster's where the primary's address is not configured.</summary>
     public Broker Primary { get; } = Role.Brokers.Where(b => b.ClusterId == Role.Primary).Select(Of).FirstOrDefault() ?? Self;
 
-    /// <summary>The further brokers are for the producers of <see cref="Kafka.Produce.ProducerSpread"/>, and hidden from other clients.</summary>
+    /// <summary>The further brokers are for the producers of <see cref="Kafka.Produce.ProducerSpread"/>, and hidden from others.</summary>
     public bool IsAutomatic { get; init; }
 
     /// <summary>This cluster has all the ids that its host allows. More ids of the other clusters would only cost threads.</summary>

@@ -30,7 +30,8 @@ public sealed class ScheduledSwitchoverTests
     {
         var a = pair.Primary.Region;
         await ScheduleAsync(pair);
-        a.Storage.Faults = (_, request) => IsEntryOfStart(request) ? Harness.Platform.StorageFault.Throttled : Harness.Platform.StorageFault.None;
+        a.Storage.Faults = (_, request) =>
+            IsEntryOfStart(request) ? Harness.Platform.StorageFault.Throttled : Harness.Platform.StorageFault.None;
         await UntilSwitchedAsync(pair);
         Assert.NotNull((await pair.Primary.GetAsync<SwitchoverView>("api/switchover")).Scheduled);
         a.Storage.Heal();

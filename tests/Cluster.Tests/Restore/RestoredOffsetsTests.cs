@@ -128,5 +128,6 @@ public sealed class RestoredOffsetsTests
         Assert.InRange(lead.TotalSeconds, -10, 0);
     }
 
-    private static Core.Log.Channels.ChannelMachine LogOf(Server node, string channel) => node.Service<ChannelTable>().Led(channel).Log.Machine;
+    private static Core.Log.Channels.ChannelMachine LogOf(Server node, string channel) =>
+        node.Service<ChannelTable>().Led(channel).Log.Machine;
 }

@@ -60,7 +60,7 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
     {
         await StartPairAsync(ids, ids);
 
-        // kafkajs does not follow a silent loss: it keeps a connection whose requests time out. docs/design/replication.md says so.
+        // kafkajs does not follow a silent loss: it keeps a connection whose requests time out. See docs/design/pair-routing.md.
         var except = loss == Loss.Network ? "kafkajs" : null;
         await StartAsync($"{_pair.A.Kafka},{_pair.B.Kafka}", new(hasShortTimeouts, Software: software), except);
 

@@ -5,7 +5,7 @@ using Configuration = Baton.Core.Pairs.Configuration.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.Promotion;
 
-/// <summary>The checks of docs/design/replication.md: each one, word for word, with nothing written.</summary>
+/// <summary>The checks of a force update: each one, word for word, with nothing written.</summary>
 public sealed class ForceUpdateTableTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly ReplicateCluster B = Clusters.B;

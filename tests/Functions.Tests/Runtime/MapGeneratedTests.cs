@@ -17,7 +17,7 @@ public sealed class MapGeneratedTests
 
     private static bool IsHttp(MethodInfo function) => function.GetParameters().Any(p => p.IsDefined(typeof(HttpTriggerAttribute)));
 
-    private static string FolderOf(MethodInfo function) => function.ReflectedType!.Namespace!.Split('.')[^1];
+    private static string FolderOf(MethodInfo function) => function.ReflectedType!.Namespace!.Split('.')[2];
 
     private static string NameOf(MethodInfo function) => $"`{function.GetCustomAttribute<FunctionAttribute>()!.Name}`";
 }

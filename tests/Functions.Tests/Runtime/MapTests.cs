@@ -117,7 +117,7 @@ public sealed partial class MapTests(ModelAccounts storage) : IClassFixture<Mode
     {
         public string Name => Method.GetCustomAttribute<FunctionAttribute>()!.Name;
 
-        public string Folder => Method.DeclaringType!.Namespace!.Split('.')[^1];
+        public string Folder => Method.DeclaringType!.Namespace!.Split('.')[2];
 
         public Attribute Trigger => Method.GetParameters().SelectMany(p => p.GetCustomAttributes<TriggerBindingAttribute>()).Single();
 

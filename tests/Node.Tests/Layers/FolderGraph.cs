@@ -11,6 +11,8 @@ internal sealed class FolderGraph(IEnumerable<Reference> references)
     private readonly ILookup<FolderEdge, Reference> _references =
         references.Where(r => r.From.Folder != r.To.Folder).ToLookup(r => new FolderEdge(r.From.Folder, r.To.Folder));
 
+    public IEnumerable<Reference> References => _references.SelectMany(group => group);
+
     public IEnumerable<FolderEdge> Edges => _references.Select(group => group.Key);
 
     /// <summary>The edges whose target leads back to their source.</summary>

@@ -2,24 +2,7 @@ namespace Baton.Node.Tests.Layers;
 
 public sealed class FunctionsLayerTests
 {
-    /// <summary>The folders of src/Functions, lowest first. A folder may use only those before it.</summary>
-    internal static readonly string[] Layers =
-    [
-        "Hosting",
-        "Messaging",
-        "Operations",
-        "Topology",
-        "Failover",
-        "Recovery",
-        "Repair",
-        "Moves",
-        "Broadcasts",
-        "Replication",
-        "ForcedPromotion",
-        "Topics",
-        "Monitoring",
-        Symbol.Root,
-    ];
+    private static readonly string[] Layers = new DesignPage("../../src/Functions/README.md").LayersUnder("Layers");
 
     private static SourceProject Functions => SourceProject.Named("Functions");
 
@@ -28,4 +11,7 @@ public sealed class FunctionsLayerTests
 
     [Fact]
     public void No_type_references_a_higher_layer() => Functions.AssertNoUpwardReference(Layers);
+
+    [Fact]
+    public void Folders_form_no_cycle_at_any_depth() => Functions.AssertNoCycle();
 }

@@ -2,38 +2,7 @@ namespace Baton.Node.Tests.Layers;
 
 public sealed class GatewayLayerTests
 {
-    /// <summary>The folders of src/Gateway, lowest first. A folder may use only those before it, so they form no cycle.</summary>
-    internal static readonly string[] Layers =
-    [
-        "Settings",
-        "Metrics",
-        "Routing",
-        "Producers",
-        "Reports",
-        "Forwarding",
-        "Access",
-        "Quotas",
-        "Metadata",
-        "Schemas",
-        "Search",
-        "Http",
-        "Kafka",
-        "Kafka.Login",
-        "Kafka.Connections",
-        "Kafka.Mirror",
-        "Kafka.Topics",
-        "Kafka.Groups",
-        "Kafka.Transactions",
-        "Kafka.Produce",
-        "Kafka.Messages",
-        "Kafka.Fetch",
-        "Kafka.Admin",
-        "Kafka.Requests",
-        "Kafka.Apis",
-        "Kafka.Listener",
-        "Status",
-        Symbol.Root,
-    ];
+    private static readonly string[] Layers = new DesignPage("gateway.md").LayersUnder("Layers");
 
     private static SourceProject Gateway => SourceProject.Named("Gateway");
 
@@ -42,6 +11,9 @@ public sealed class GatewayLayerTests
 
     [Fact]
     public void No_type_references_a_higher_layer() => Gateway.AssertNoUpwardReference(Layers);
+
+    [Fact]
+    public void Folders_form_no_cycle_at_any_depth() => Gateway.AssertNoCycle();
 
     [Theory]
     [InlineData("get_Name")]

@@ -14,7 +14,7 @@ public sealed class PairRoleAccessTests
     {
         var accessors = typeof(StoredRole).GetProperties().SelectMany(p => p.GetAccessors()).Select(m => m.Name).Append(".ctor");
 
-        Assert.Equal(["Core: Mirror.StoredRole"], CallersOf(typeof(StoredRole), accessors));
+        Assert.Equal(["Core: Pairs.Roles.StoredRole"], CallersOf(typeof(StoredRole), accessors));
     }
 
     [Fact]
@@ -25,17 +25,17 @@ public sealed class PairRoleAccessTests
         var makers = cases.SelectMany(type => CallersOf(type, [".ctor", "<Clone>$"])).Distinct().Order(StringComparer.Ordinal);
 
         Assert.Equal(
-            ["Core: Mirror.PairRole", "Core: Mirror.PairTransitions", "Core: Mirror.RoleBasis", "Core: Mirror.StoredRole"], makers);
+            ["PairRole", "PairTransitions", "RoleBasis", "StoredRole"], makers.Select(maker => maker.Replace("Core: Pairs.Roles.", "")));
     }
 
     [Fact]
     public void A_row_gets_its_role_from_an_event_or_from_the_table() => Assert.Equal(
-        ["Core: Replication.ReplicateStanding", "Storage: Cluster.StandingRow"],
+        ["Core: Pairs.Configuration.ReplicateStanding", "Storage: Cluster.StandingRow"],
         CallersOf(typeof(ReplicateStanding), ["set_Mirror", "get_Mirror", "set_Superseded"]));
 
     [Fact]
     public void Only_the_configurations_store_applies_events() => Assert.Equal(
-        ["Functions: Topology.ReplicateConfigurationStore"],
+        ["Functions: Cluster.ReplicateConfigurationStore"],
         CallersOf(typeof(ReplicateStanding), [nameof(ReplicateStanding.After)]));
 
     private static string[] CallersOf(Type type, IEnumerable<string> methods) =>

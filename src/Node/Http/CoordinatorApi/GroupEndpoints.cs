@@ -54,7 +54,8 @@ internal static class GroupEndpoints
     private static async Task<IResult> ResumeAsync(HttpRequest http, LedPositions led, CancellationToken ct)
     {
         var request = await JsonBody.ReadAsync<ResumeRequest>(http);
-        if (request.Positions is not { Count: <= Core.Http.Messages.FetchRequest.MaxChannels } positions || positions.Any(p => p?.Channel is null))
+        if (request.Positions is not { Count: <= Core.Http.Messages.FetchRequest.MaxChannels } positions
+            || positions.Any(p => p?.Channel is null))
         {
             throw new ApiException(
                 ApiErrorCode.InvalidArgument, $"give at most {Core.Http.Messages.FetchRequest.MaxChannels} positions, each with a channel");

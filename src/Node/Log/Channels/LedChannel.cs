@@ -13,7 +13,7 @@ namespace Baton.Node.Log.Channels;
 
 /// <summary>
 /// A channel that this node leads: a <see cref="ChannelLog"/> and what is on top of it. <c>__metadata</c> has a <see cref="MetadataLog"/>.
-/// Every other channel has a <see cref="Log.Partitions.Partition"/> and a <see cref="Log.PChannels.PChannel"/>, because a node may open it before
+/// Every other channel has a <see cref="Partitions.Partition"/> and a <see cref="PChannels.PChannel"/>, because a node may open it before
 /// it knows its topic. This class only puts them together, starts and stops them.
 /// </summary>
 internal sealed class LedChannel : IAsyncDisposable

@@ -1,6 +1,7 @@
 using Baton.Cluster.Tests.Harness.Interception;
 using Baton.Cluster.Tests.Harness.Platform;
 using Baton.Cluster.Tests.Harness.Scenarios;
+using Baton.Core.Runtime.Errors;
 using static Baton.Cluster.Tests.Commands.Login.LoginScene;
 
 namespace Baton.Cluster.Tests.Commands.Login;
@@ -97,7 +98,7 @@ public sealed class PairLoginTests
     public Task A_login_warns_of_a_cluster_that_is_not_upgraded() => RunAsync(2, async s =>
     {
         await AddAnnAsync(s);
-        Tap.Reject(s.Cluster.A.Gateways[0], "GET /metadata/login", new Core.Runtime.Errors.ApiError(Core.Runtime.Errors.ApiErrorCode.NotFound, "no such path"));
+        Tap.Reject(s.Cluster.A.Gateways[0], "GET /metadata/login", new ApiError(ApiErrorCode.NotFound, "no such path"));
 
         var login = await s.ExpectAsync($"{Both} --user ann", 0, "when it is upgraded");
 

@@ -1,5 +1,6 @@
 using Baton.Core.Pairs.Roles;
 using Baton.Core.Promotion.Witness;
+using Baton.Core.Runtime.Errors;
 
 namespace Baton.Core.Tests.Pairs.Exploration;
 
@@ -39,7 +40,7 @@ internal sealed record Operation(Setup Wanted, bool IsForced, bool IgnoresWitnes
 /// <summary>The order in which the control plane's orchestrations call the rules. The rules decide every write.</summary>
 internal sealed class Operations(Rules rules)
 {
-    private static readonly WitnessReading Unreachable = new(null, new(Core.Runtime.Errors.ApiErrorCode.Unavailable, "The witness is unreachable."));
+    private static readonly WitnessReading Unreachable = new(null, new(ApiErrorCode.Unavailable, "The witness is unreachable."));
 
     /// <summary>The next steps of the operation that runs at <paramref name="id"/>.</summary>
     public IEnumerable<Step> Steps(World world, string id)

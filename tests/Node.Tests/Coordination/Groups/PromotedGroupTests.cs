@@ -2,6 +2,7 @@ using Baton.Core.Pairs.Configuration;
 using Baton.Core.Pairs.Protection;
 using Baton.Core.Pairs.Roles;
 using Baton.Core.Promotion;
+using Baton.Core.Runtime.Errors;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;
@@ -68,8 +69,8 @@ public sealed class PromotedGroupTests(NodeFixture fixture) : IClassFixture<Node
         Assert.NotEqual((_member.Generation, _member.MemberId), (joined.Generation, joined.MemberId));
         var sync = new SyncGroupRequest(CoordinatorScene.Group, joined.Generation, joined.MemberId, Instance, null, null, []);
 
-        await TestNode.ProblemAsync(_a.Client.PostAsync("groups/sync", sync), Core.Runtime.Errors.ApiErrorCode.Unavailable);
-        await TestNode.ProblemAsync(_a.Client.PostAsync("groups/sync", sync), Core.Runtime.Errors.ApiErrorCode.Unavailable);
+        await TestNode.ProblemAsync(_a.Client.PostAsync("groups/sync", sync), ApiErrorCode.Unavailable);
+        await TestNode.ProblemAsync(_a.Client.PostAsync("groups/sync", sync), ApiErrorCode.Unavailable);
 
         _a.ChangeMirroring(standing => standing with { MaxLagMs = null });
         await Eventually.HoldsAsync(() => _a.State.Mirror!.Sync!.Phase == SyncPhase.Unconfirmed, "a has stopped waiting");
@@ -90,7 +91,7 @@ public sealed class PromotedGroupTests(NodeFixture fixture) : IClassFixture<Node
         await BecomeSecondaryAsync();
         write.SetResult();
 
-        await Assert.ThrowsAsync<Core.Runtime.Errors.ApiException>(() => sync);
+        await Assert.ThrowsAsync<ApiException>(() => sync);
     }
 
     [Fact]
@@ -99,7 +100,7 @@ public sealed class PromotedGroupTests(NodeFixture fixture) : IClassFixture<Node
         await _b.Cluster.LoseAsync(_b.Cluster.Leader.Id, noticed: false);
         await BecomeSecondaryAsync();
 
-        await Assert.ThrowsAsync<Core.Runtime.Errors.ApiException>(() => _a.Coordinator.Store.ReadConfirmedAsync(Confirmation.Replicated, default));
+        await Assert.ThrowsAsync<ApiException>(() => _a.Coordinator.Store.ReadConfirmedAsync(Confirmation.Replicated, default));
     }
 
     private async Task BecomeSecondaryAsync()

@@ -6,7 +6,7 @@ using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Log.Histories;
 
-/// <content>What comes from the source: replication.md section 5, duplicates and the one replicated transaction.</content>
+/// <content>What comes from the source: duplicates and the one replicated transaction.</content>
 internal sealed partial class ReferenceModel
 {
     private long _lastOfSource;
