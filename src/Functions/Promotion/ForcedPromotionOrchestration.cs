@@ -19,7 +19,8 @@ namespace Baton.Functions.Promotion;
 /// </summary>
 /// <remarks>
 /// The steps share two activities, since each costs a round trip through the task hub. An activity runs one bounded round, and the
-/// orchestrator waits between rounds. All progress is in table rows, so any later round or attempt continues from there.
+/// orchestrator waits between rounds. All progress is in table rows, so any later round or attempt continues from there. The table has the
+/// five steps under the names that the API shows.
 /// <code>
 /// step        writes, in this order                           a crash before, during or after it leaves
 /// PromoteChannels
