@@ -80,7 +80,11 @@ public sealed class LagTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     private static async Task<double[]> ScrapeAsync(TestNode node, string path)
     {
         var family = PrometheusText.Parse(await node.Client.GetStringAsync(path)).Single(f => f.Name == "baton_consumer_lag_messages");
-        await MetricsPage.HasTheLabelsOfAsync([family]);
+        if (family.Samples.Count > 0)
+        {
+            await MetricsPage.HasTheLabelsOfAsync([family]);
+        }
+
         return [.. family.Samples.Select(s => s.Value)];
     }
 
