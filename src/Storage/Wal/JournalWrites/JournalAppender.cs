@@ -13,11 +13,7 @@ namespace Baton.Storage.Wal.JournalWrites;
 /// Appends blocks to one journal, one at a time. A seal does not end it: it rolls, and resends what it still holds.
 /// <para>
 /// While tables are down, a full or old segment is kept for at most 192 MiB beyond its length, and 49,980 appends. It is not kept if a
-/// takeover has sealed it, or if the journal moves between the table and blobs.
-/// </para>
-/// <para>
-/// A block that the table has refused goes to a blob. One whose outcome is unknown cannot: it might then be in both, or reach the table
-/// after a successor has read it.
+/// takeover has sealed it, or if low-latency mode changes its kind.
 /// </para>
 /// </summary>
 /// <remarks>
@@ -80,7 +76,7 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
     /// <summary>Begins to create the first segment. It is listed after <see cref="ListFirstSegment"/>.</summary>
     public void CreateFirstSegment(CancellationToken ct)
     {
-        // Otherwise the first block decides between the table and a blob.
+        // In low-latency mode the first block decides between a table and a blob.
         if (!wal.Options.LowLatency)
         {
             _first = CreateFirstAsync(ct);
@@ -130,12 +126,6 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
 
                 await RollAsync(toTable, ct).ConfigureAwait(false);
                 toTable = _isInTable;
-            }
-            catch (WalAppendRefusedException refusal)
-            {
-                _choice.Retried(refusal);
-                toTable = _choice.PrefersTable;
-                await (toTable ? wal.Retry.AfterConflictAsync(0, ct) : Task.CompletedTask).ConfigureAwait(false);
             }
             catch (WalFencedException refused) when (_segment is not null)
             {
@@ -217,7 +207,7 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
 
         if (inTable is not null && !_isInTable)
         {
-            wal.Logger.LogInformation("Journal {Journal} is in the table from segment {Segment}", id, number);
+            wal.Logger.LogInformation("Journal {Journal} is in low-latency mode from segment {Segment}", id, number);
         }
 
         (_segment, _isInTable, _end) = (next, inTable is not null, new JournalPlace(number, 1, 0));
@@ -249,7 +239,7 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
             var once = new WalRetry(new WalOptions { MaxAttempts = 1 }, wal.Time);
             return await CreateAsync(SegmentRouter.ToTable(wal.Storage), number, once, ct).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is WalFaultedException or WalAppendRefusedException)
+        catch (WalFaultedException failure)
         {
             _choice.Leave("no segment could be created in the table", failure);
             return null;

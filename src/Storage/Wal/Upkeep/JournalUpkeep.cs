@@ -112,7 +112,7 @@ internal sealed class JournalUpkeep
         {
             MemoryBytes = _journal.UnflushedBytes,
 
-            // A successor must read the journal, so the disk lengthens it only on a node that is busy or may use the table.
+            // A successor must read the journal, so the disk lengthens it only on a node that is busy or in low-latency mode.
             DiskBytes = _isLowLatency || _journal.Spill.HasSpilled ? _journal.Spill.BudgetBytes : 0,
             HasDiskRoom = _journal.Spill.HasRoom,
             ClientsWait = _waits.AreRecent,
