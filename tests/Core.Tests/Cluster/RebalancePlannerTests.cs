@@ -179,6 +179,17 @@ public sealed class RebalancePlannerTests
         Assert.Equal([Ready("n3"), lost], plan.After.Channels["ch0"].Replicas);
     }
 
+    [Fact]
+    public void The_next_moves_of_replicas_are_those_of_the_plan_while_a_move_is_in_flight()
+    {
+        var moving = Two("n2", "n1") with { Replicas = [Ready("n3") with { Leaving = true }, Ready("n1")] };
+        var state = States.Of(["n1", "n2", "n3"], ("ch0", Two("n2", "n1")), ("ch1", moving));
+
+        var next = Assert.Single(RebalancePlanner.Replicas(state));
+
+        Assert.Equal([next], RebalancePlanner.Plan(state).Replicas);
+    }
+
     private static ReplicaState Ready(string node) => new(node, ReplicaMode.Sync, ReplicaProgress.InSync, 5);
 
     private static ChannelState Two(string leader, string other) => States.Led(leader, 1) with { ReplicationFactor = 2, Replicas = [Ready(other)] };

@@ -219,6 +219,31 @@ public sealed class ReadinessTests
         Assert.NotNull(Decide(lacking, following, null).Wait);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Another_plan_follows_for_an_offline_channel_only_if_a_replica_is_leaving(bool isLeaving)
+    {
+        var channel = Cluster(ReplicaProgress.InSync).Channels["ch0"];
+        var offline = channel with { Leader = null, Replicas = [channel.Replicas[0] with { Leaving = isLeaving }] };
+
+        var plan = Decide(States.Of(["n1", "n2"], ("ch0", offline)), Reports(FollowState.Following, null, 100), null);
+
+        Assert.Equal(isLeaving, plan.Wait is not null);
+    }
+
+    [Fact]
+    public void A_plan_drops_the_expired_row_of_a_removed_node_even_if_no_replica_changes()
+    {
+        var state = Cluster(ReplicaProgress.InSync);
+        var nodes = state.Nodes.ToDictionary(StringComparer.Ordinal);
+        nodes["removed"] = nodes["n2"] with { RemovedAt = Now - ReplicaSets.RemovedRowsStayFor };
+
+        var plan = Decide(state with { Nodes = nodes }, Reports(FollowState.Following, null, 100), null);
+
+        Assert.Equal(state.Nodes.Keys, plan.State.Nodes.Keys);
+    }
+
     private static ClusterState Cluster(ReplicaProgress progress) => States.Of(
         ["n1", "n2"],
         ("ch0",

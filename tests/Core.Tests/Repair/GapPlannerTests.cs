@@ -15,6 +15,7 @@ namespace Baton.Core.Tests.Repair;
 /// A log has a letter for each LSN.
 /// <code>
 /// x       a lost record
+/// _       a record that the planner does not get
 /// p       a record without a transaction
 /// k c r   a batch, the commit and the rollback of the Kafka transaction that the coordinator may know
 /// j       a batch of a Kafka transaction that it has forgotten
@@ -76,11 +77,7 @@ public sealed class GapPlannerTests
     public void A_stored_state_behind_the_loss_shows_what_an_ongoing_transaction_had_there(string was, bool isReturned, string replacements)
     {
         _kafkaId = _coordinator.Begin(_coordinator.Init(), 1, [Out0]);
-        for (var lsn = 1; lsn <= was.Length; lsn++)
-        {
-            _stored.Apply(lsn, RecordOf(was[lsn - 1], lsn));
-        }
-
+        Store(was);
         var planner = Read("kxp");
 
         var incomplete = planner.Consult(_coordinator.State);
@@ -92,6 +89,7 @@ public sealed class GapPlannerTests
     [Theory]
     [InlineData("kxxp", "gap+open commit")]
     [InlineData("kxp", "commit")]
+    [InlineData("k_xp", "gap+open")]
     [InlineData("kjxp", "gap+open")]
     [InlineData("kxxpxp", "gap+open commit, gap")]
     public void A_committed_transaction_gets_one_marker_where_there_is_room(string log, string replacements)
@@ -153,6 +151,66 @@ public sealed class GapPlannerTests
         Assert.Equal([epochs[0]], LogGap.Of(gap).Epochs);
     }
 
+    [Fact]
+    public void A_gap_does_not_abort_a_transaction_that_begins_behind_it_and_was_read_first()
+    {
+        var planner = Read("_k");
+
+        planner.Add(new LsnRange(1, 1), []);
+
+        Assert.Empty(planner.Aborted);
+    }
+
+    [Fact]
+    public void A_stored_state_from_before_the_loss_does_not_keep_a_transaction_open()
+    {
+        Store("k");
+
+        var planner = Read("kxp");
+
+        Assert.Equal("gap", ReplacementsOf(planner));
+    }
+
+    [Fact]
+    public void An_HTTP_transaction_is_aborted_even_if_an_ongoing_Kafka_transaction_has_its_id()
+    {
+        _kafkaId = _coordinator.Begin(_coordinator.Init(), 1, [Out0]);
+        var planner = new GapPlanner(_stored);
+        planner.Add(1, RecordOf('h', 1) with { TxnId = _kafkaId });
+        planner.Add(new LsnRange(2, 2), []);
+
+        planner.Consult(_coordinator.State);
+
+        Assert.Equal("gap", ReplacementsOf(planner));
+    }
+
+    [Fact]
+    public void A_transaction_that_one_gap_aborts_does_not_outlast_the_next()
+    {
+        _kafkaId = _coordinator.Begin(_coordinator.Init(), 1, [Out0]);
+        Store("krp");
+        var planner = Read("kxpxp");
+
+        planner.Consult(_coordinator.State);
+
+        Assert.Equal("gap, gap", ReplacementsOf(planner));
+    }
+
+    [Fact]
+    public void The_gap_stays_if_a_secondary_has_more_commits_than_lost_records()
+    {
+        _kafkaId = _coordinator.Commit(_coordinator.Init(), 1, Out0);
+        var secondId = _coordinator.Commit(_coordinator.Init("y"), 2, Out0);
+        var atSecondary = _coordinator.State.With(new SetMirrorState(_coordinator.Secondary().Mirror!));
+        var planner = Read("k");
+        planner.Add(2, RecordOf('j', 2) with { TxnId = secondId });
+        planner.Add(new LsnRange(3, 3), []);
+
+        planner.Consult(atSecondary);
+
+        Assert.Equal("gap", ReplacementsOf(planner));
+    }
+
     private static string ReplacementsOf(GapPlanner planner)
     {
         var ranges = planner.Replacements().Values.Select(batches => batches.SelectMany(batch => batch.Records));
@@ -166,11 +224,24 @@ public sealed class GapPlannerTests
         };
     }
 
+    private void Store(string log)
+    {
+        for (var lsn = 1; lsn <= log.Length; lsn++)
+        {
+            _stored.Apply(lsn, RecordOf(log[lsn - 1], lsn));
+        }
+    }
+
     private GapPlanner Read(string log)
     {
         var planner = new GapPlanner(_stored);
         for (var lsn = 1; lsn <= log.Length; lsn++)
         {
+            if (log[lsn - 1] == '_')
+            {
+                continue;
+            }
+
             if (log[lsn - 1] != 'x')
             {
                 planner.Add(lsn, RecordOf(log[lsn - 1], lsn));

@@ -214,6 +214,29 @@ public sealed class RestorePlannerTests
         Assert.StartsWith("Topic out ", done.Restores[0].Problem, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void An_abandoned_restore_deletes_no_copy_that_has_its_name_already()
+    {
+        var ready = Ready();
+        var swapped = Write(ready, PlannerOf(ready).Swap([]));
+        var withOlderRecord = new RestorePlanner(swapped, ready.Restores[0], "a", StartedAt);
+
+        var commands = withOlderRecord.Abandon(new RestoreAction.Abandon(RestoreState.Failed, "The primary has changed."));
+
+        Assert.IsType<PutRestore>(Assert.Single(commands));
+    }
+
+    [Fact]
+    public void The_result_of_another_restore_does_not_count_as_its_own()
+    {
+        var done = Done();
+        var other = done.Restores[0] with { StartedAt = StartedAt.AddSeconds(1), State = RestoreState.Swapped };
+
+        var commands = new RestorePlanner(done, other, "a", StartedAt).Open([]);
+
+        Assert.NotNull(done.With(commands).Restores[0].Problem);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
