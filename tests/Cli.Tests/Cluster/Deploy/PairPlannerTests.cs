@@ -30,6 +30,8 @@ public sealed class PairPlannerTests
     [InlineData("primary BATON_PROMOTION_READY=auto", "secondary", "up baton-a")]
     [InlineData("primary BATON_PROMOTION_READY=false", "secondary BATON_NODES=7", "")]
     [InlineData("primary", "secondary unpeered", "peer")]
+    [InlineData("primary", "secondary BATON_PEER_NETWORK_ID=net-lost", "peer")]
+    [InlineData("primary BATON_NODE_SUBNET_ID=own-a", "secondary unpeered BATON_NODE_SUBNET_ID=own-b", "")]
     [InlineData("primary", "absent", "up baton-b, witness, attach, name, protect")]
     [InlineData("absent", "promoted", "up baton-a, peer, witness, attach, name, rpo, protect")]
     [InlineData("superseded salvaged", "promoted", "attach, rpo, protect")]
@@ -71,6 +73,7 @@ public sealed class PairPlannerTests
     [InlineData(""" "pairName": { "enabled": false } """, "up baton-b, up baton-a")]
     [InlineData(""" "pairName": { "host": "kafka.example.com" } """, "up baton-b, up baton-a")]
     [InlineData(""" "settings": { "BATON_TAGS": "owner=data" } """, "up baton-b, up baton-a, witness, name")]
+    [InlineData(""" "second": { "region": "westus2", "settings": { "BATON_KAFKA_HOST": "b.example.com" } } """, "up baton-b, attach")]
     [InlineData(""" "settings": { "BATON_HOOK_TIMEOUT": 900, "BATON_LEADER_POLICY": "PreferCoordinator" } """, "")]
     public void A_change_of_the_file_is_applied_to_a_right_pair(string keys, string expected) =>
         Assert.Equal(expected, string.Join(", ", Plan("primary", "secondary", keys).Steps.Select(step => step.Id)));
@@ -132,16 +135,76 @@ public sealed class PairPlannerTests
         Assert.Empty(PairPlanner.Plan(file, facts, PairFileTests.Checkout).Steps);
     }
 
+    [Theory]
+    [InlineData("unprotect")]
+    [InlineData("rpo")]
+    public void A_file_without_an_RPO_removes_the_protection_that_a_promotion_has_suspended(string id) =>
+        Assert.Contains(Plan("secondary", "promoted", """ "rpo": "off" """).Steps, step => step.Id == id);
+
+    [Theory]
+    [InlineData("rpo", false)]
+    [InlineData("protect", true)]
+    public void A_step_that_makes_writes_wait_for_the_secondary_awaits_its_copy(string id, bool awaitsRole)
+    {
+        var step = Plan("single", "copy").Steps.OfType<CommandStep>().Single(step => step.Id == id);
+
+        Assert.True(step.AwaitsCopy);
+        Assert.Equal(awaitsRole, step.AwaitsRole);
+    }
+
+    [Fact]
+    public void A_rebuilt_cluster_forgets_the_peer_network_of_its_kept_environment()
+    {
+        var file = PairFileTests.Parse("");
+        var facts = Facts(file, "absent", "promoted");
+        var kept = facts.First with { Local = new([new(ClusterSettings.PeerNetwork, "net-lost")]) };
+
+        var up = (AzdStep)PairPlanner.Plan(file, facts with { First = kept }, PairFileTests.Checkout).Steps[0];
+
+        Assert.Equal("", up.Values[ClusterSettings.PeerNetwork]);
+    }
+
+    [Fact]
+    public void A_private_witness_and_the_tags_of_an_operator_stay_when_a_cluster_is_rebuilt()
+    {
+        var file = PairFileTests.Parse("");
+        var facts = Facts(file, "primary", "absent");
+        facts = facts with
+        {
+            Witness = facts.Witness! with { IsPrivate = true, Tags = "owner=data" },
+            PairName = facts.PairName! with { Tags = "owner=network" },
+        };
+
+        var steps = PairPlanner.Plan(file, facts, PairFileTests.Checkout).Steps.OfType<AzdStep>().ToList();
+
+        var witness = steps.Single(step => step.Id == "witness");
+        Assert.Equal("true", witness.Values["BATON_PRIVATE_NETWORK"]);
+        Assert.Equal("owner=data", witness.Values["BATON_TAGS"]);
+        Assert.Equal("owner=network", steps.Single(step => step.Id == "name").Values["BATON_TAGS"]);
+    }
+
+    [Fact]
+    public void A_new_witness_is_public_unless_both_clusters_are_private()
+    {
+        var file = PairFileTests.Parse("");
+        var facts = Facts(file, "single BATON_PRIVATE_NETWORK=true", "new") with { Witness = null };
+
+        var steps = PairPlanner.Plan(file, facts, PairFileTests.Checkout).Steps.OfType<AzdStep>();
+
+        Assert.Equal("false", steps.Single(step => step.Id == "witness").Values["BATON_PRIVATE_NETWORK"]);
+    }
+
     private static DeployPlan Plan(string a, string b, string keys = "")
     {
         var file = PairFileTests.Parse(keys);
-        var facts = new PairFacts(
-            Cluster(file.First, "a", "b", a.Split(' ')),
-            Cluster(file.Second, "b", "a", b.Split(' ')),
-            file.Witness is null ? null : new("id", WitnessUrl, ["principal-a", "principal-b"]),
-            file.PairName is null ? null : new(Name, ["gateway.a.test", "gateway.b.test"]));
-        return PairPlanner.Plan(file, facts, PairFileTests.Checkout);
+        return PairPlanner.Plan(file, Facts(file, a, b), PairFileTests.Checkout);
     }
+
+    private static PairFacts Facts(PairFile file, string a, string b) => new(
+        Cluster(file.First, "a", "b", a.Split(' ')),
+        Cluster(file.Second, "b", "a", b.Split(' ')),
+        file.Witness is null ? null : new("id", WitnessUrl, ["principal-a", "principal-b"]),
+        file.PairName is null ? null : new(Name, ["gateway.a.test", "gateway.b.test"]));
 
     private static ClusterFacts Cluster(ClusterEntry entry, string id, string other, string[] state)
     {
