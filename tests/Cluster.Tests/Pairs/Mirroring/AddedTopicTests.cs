@@ -4,14 +4,18 @@ using Baton.Cluster.Tests.Harness.Clusters;
 using Baton.Cluster.Tests.Harness.Interception;
 using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Cluster.Tests.Log.Import;
+using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Pairs.Mirroring;
 using Baton.Core.Pairs.Protection;
 using Baton.Core.Pairs.Status;
 using Baton.Core.Promotion;
+using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;
+using Microsoft.AspNetCore.Http;
 using static Baton.Cluster.Tests.Pairs.Mirroring.KeptCutTests;
 using static Baton.Cluster.Tests.Pairs.Mirroring.SyncTopicsTests;
 
@@ -24,6 +28,8 @@ public sealed class AddedTopicTests
     private const string RpoZero = "rpo 0 --yes -c a";
 
     private static readonly TimeSpan AWhile = TimeSpan.FromSeconds(15);
+
+    private static readonly ClusterPlan TwoNodes = Pair.Plan with { Nodes = 2 };
 
     [Fact]
     public Task A_promotion_keeps_all_commits_in_the_other_topics() => RunAsync(async (cluster, a, b) =>
@@ -147,6 +153,39 @@ public sealed class AddedTopicTests
         resumeMetadata();
 
         await AssertJoinsOnlyAfterAsync(cluster, resumeRecords);
+    });
+
+    [Fact]
+    public Task It_is_not_protected_until_every_node_knows_that_its_writes_wait() => Pair.RunAsync(TwoNodes, async pair =>
+    {
+        var cluster = pair.Cluster;
+        await cluster.ExpectAsync(Exclude);
+        await pair.Primary.RunAsync(new CreateTopic("extra", 1));
+        var leader = await pair.Primary.LeaderAsync(MetadataChannel.Name);
+        var behind = Tap.Intercept(cluster.A.Nodes.Single(node => node != leader), "POST /mirror/barrier", async (http, next) =>
+        {
+            var request = await http.Request.ReadFromJsonAsync<BarrierRequest>(BatonJson.Options, http.RequestAborted);
+            http.Request.Body.Position = 0;
+            await (request!.MetadataLsn > 0 ? ResponseFaults.RejectAsync(http, ApiErrorCode.Unavailable) : next(http));
+        });
+
+        await cluster.ExpectAsync(Include);
+
+        await AssertJoinsOnlyAfterAsync(cluster, behind.Remove);
+    });
+
+    [Fact]
+    public Task It_has_not_caught_up_by_an_acknowledgement_from_before_it_was_left_out() => RunAsync(async (cluster, a, _) =>
+    {
+        await a.AppendAsync("extra-0", "old");
+        await cluster.Pair.UntilEqualAsync();
+        await StallTopicAsync(cluster.A, "extra");
+        await cluster.ExpectAsync(Exclude);
+
+        await cluster.ExpectAsync(Include);
+
+        await cluster.AdvanceAsync(AWhile / 3);
+        Assert.Equal(new AddedTopics(["extra"], []), AddedAt(cluster.A));
     });
 
     [Fact]

@@ -9,6 +9,7 @@ using Baton.Core.Metadata;
 using Baton.Core.Promotion.Witness;
 using Baton.Core.Runtime.Json;
 using Baton.Functions.Promotion.Witness;
+using Baton.Node.Pairs.Mirroring;
 using static Baton.Cluster.Tests.Promotion.Witness.WitnessedPair;
 
 namespace Baton.Cluster.Tests.Promotion.Witness;
@@ -62,6 +63,36 @@ public sealed class ListingTests
         });
 
         await AssertListedOnlyAfterAsync(pair, arrival.SetResult);
+    });
+
+    [Fact]
+    public Task The_secondary_is_not_listed_until_its_cut_is_synchronous() => ProtectedAsync(async pair =>
+    {
+        Tap? olderCut = null;
+
+        await ReturnSecondaryAsync(pair, beforeJoining: () =>
+        {
+            olderCut = MirrorTap.ChangeMetadata(
+                pair.A.Nodes[0], request => request with { Cut = request.Cut is { } cut ? cut with { IsSynchronous = false } : null });
+            return Task.CompletedTask;
+        });
+
+        await AssertListedOnlyAfterAsync(pair, olderCut!.Remove);
+    });
+
+    [Fact]
+    public Task A_proof_holds_only_for_the_present_configuration_and_its_witness() => ProtectedAsync(async pair =>
+    {
+        var prover = pair.A.Nodes[0].Service<SyncProver>();
+        var version = (await pair.A.StoredAsync()).Meta.Version;
+        await pair.Cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
+        Assert.Equal(new SyncProof(version, IsClose: true, IsInSync: false), await prover.ProveAsync(version, default));
+        Assert.False((await prover.ProveAsync(version - 1, default)).IsClose);
+
+        MirrorTap.ChangeMetadata(pair.A.Nodes[0], request => request with { WitnessUri = "https://other.test/witness/pair" });
+        await pair.Cluster.AdvanceAsync(TimeSpan.FromSeconds(3));
+
+        Assert.False((await prover.ProveAsync(version, default)).IsClose);
     });
 
     /// <summary>Loses and restarts the secondary. <paramref name="beforeJoining"/> delays the first proof that it is close again.</summary>
