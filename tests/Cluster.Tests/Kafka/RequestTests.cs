@@ -1,7 +1,6 @@
 using Baton.Cluster.Tests.Harness.Clients;
 using Baton.Cluster.Tests.Harness.Interception;
 using Baton.Cluster.Tests.Harness.Scenarios;
-using Baton.Core.Http.Messages;
 using Baton.Core.Runtime.Errors;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

@@ -3,7 +3,6 @@ using Baton.Cluster.Tests.Harness.Clients;
 using Baton.Cluster.Tests.Harness.Interception;
 using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Access;
-using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
 using Baton.Core.Runtime.Errors;
 using Baton.Edge.Bodies;

@@ -2,7 +2,6 @@ using Baton.Cluster.Tests.Cluster;
 using Baton.Cluster.Tests.Harness.Clusters;
 using Baton.Cluster.Tests.Harness.Interception;
 using Baton.Cluster.Tests.Harness.Scenarios;
-using Baton.Core.Metadata;
 using Baton.Core.Pairs.Mirroring;
 using Baton.Core.Restore;
 using Baton.Node.Cluster;

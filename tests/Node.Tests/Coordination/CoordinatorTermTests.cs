@@ -1,5 +1,4 @@
 using Baton.Core.Cluster;
-using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
 using Baton.Core.Runtime.Errors;
 using Baton.Kafka;

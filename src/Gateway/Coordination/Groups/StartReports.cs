@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Threading.Channels;
-using Baton.Core.Http.Messages;
 using Baton.Core.Http.Routes;
 using Baton.Core.Monitoring.Lag;
 using Baton.Core.Runtime.Errors;

@@ -1,4 +1,3 @@
-using Baton.Core.Http.Messages;
 using Baton.Core.Runtime.Errors;
 using Baton.Node.Cluster;
 using Baton.Node.Coordination.Groups;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Baton.Core.Http.Messages;
 using Baton.Core.Http.Routes;
 using Baton.Core.Monitoring.Lag;
 using Baton.Core.Runtime.Errors;
