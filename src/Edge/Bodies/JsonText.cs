@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text;
+using System.Text.Unicode;
 using Baton.Core.Runtime.Errors;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
@@ -46,7 +47,10 @@ public static class JsonText
     public static ReadOnlyMemory<byte> ToUtf8(ReadOnlyMemory<byte> body, string? contentType)
     {
         var encoding = EncodedText.EncodingOf(body.Span, CharsetOf(contentType) ?? Encoding.UTF8);
-        if (encoding.CodePage == Encoding.UTF8.CodePage)
+
+        // Clients label UTF-8 as ISO-8859-1. Any bytes are valid in that, so their text would be stored wrongly without an error.
+        var isMislabelled = encoding.IsSingleByte && Utf8.IsValid(body.Span);
+        if (isMislabelled || encoding.CodePage == Encoding.UTF8.CodePage)
         {
             return body[EncodedText.MarkLength(body.Span, encoding)..];
         }

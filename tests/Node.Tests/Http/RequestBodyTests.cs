@@ -28,6 +28,7 @@ public sealed class RequestBodyTests
     [InlineData("application/json", "utf-16", true, false)]
     [InlineData("application/json; charset=utf-8", "utf-16", true, false)]
     [InlineData("application/json; charset=iso-8859-1", "utf-8", true, false)]
+    [InlineData("application/json; charset=iso-8859-1", "utf-8", false, false)]
     [InlineData("application/json", "utf-16BE", true, true)]
     [InlineData("application/json; charset=utf-16", "utf-16BE", true, false)]
     [InlineData("application/json; charset=\"utf-16BE\"", "utf-16BE", false, false)]
