@@ -23,9 +23,11 @@ public sealed class WitnessFaultTests
     public Task When_the_link_is_cut_the_primary_goes_on_alone_and_lists_the_secondary_again_once_it_heals() =>
         RunAsync(promotes: false, async (pair, load) =>
         {
+            var secondaryActsAt = pair.Cluster.Now + Delay;
             var healsAt = Cut(pair, "b");
 
             await UntilAloneAsync(pair.Primary);
+            Assert.InRange(pair.Cluster.Now, TimeSpan.Zero, secondaryActsAt);
             await load.MoreAsync();
 
             Assert.Empty((await RecordAsync(pair.Primary)).InSync);
