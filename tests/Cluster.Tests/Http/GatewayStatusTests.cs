@@ -5,8 +5,8 @@ using Baton.Core.Runtime.Errors;
 using Baton.Edge.Jobs;
 using Baton.Gateway.Monitoring.Status;
 using Microsoft.Extensions.DependencyInjection;
-using static Baton.Cluster.Tests.Http.HttpScenario;
 using static Baton.Cluster.Tests.Harness.Interception.ResponseFaults;
+using static Baton.Cluster.Tests.Http.HttpScenario;
 
 namespace Baton.Cluster.Tests.Http;
 

@@ -5,8 +5,8 @@ using Baton.Core.Http.Messages;
 using Baton.Core.Runtime.Errors;
 using Baton.Gateway.Log.Producers;
 using Microsoft.Extensions.DependencyInjection;
-using static Baton.Cluster.Tests.Http.HttpScenario;
 using static Baton.Cluster.Tests.Harness.Interception.ResponseFaults;
+using static Baton.Cluster.Tests.Http.HttpScenario;
 
 namespace Baton.Cluster.Tests.Http;
 

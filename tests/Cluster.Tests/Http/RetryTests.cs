@@ -6,8 +6,8 @@ using Baton.Core.Runtime.Errors;
 using Baton.Gateway.Failover.Forwarding;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using static Baton.Cluster.Tests.Http.HttpScenario;
 using static Baton.Cluster.Tests.Harness.Interception.ResponseFaults;
+using static Baton.Cluster.Tests.Http.HttpScenario;
 
 namespace Baton.Cluster.Tests.Http;
 

@@ -9,8 +9,8 @@ using Baton.Core.Runtime.Errors;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;
-using static Baton.Cluster.Tests.Log.Import.ImportedTopic;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;
+using static Baton.Cluster.Tests.Log.Import.ImportedTopic;
 
 namespace Baton.Cluster.Tests.Log.Import;
 

@@ -2,8 +2,8 @@ using Baton.Core.Pairs.Configuration;
 using Baton.Core.Pairs.Roles;
 using Baton.Core.Promotion;
 using Baton.Core.Promotion.Witness;
-using static Baton.Core.Tests.Promotion.Witness.WitnessPair;
 using static Baton.Core.Promotion.Witness.WitnessPhase;
+using static Baton.Core.Tests.Promotion.Witness.WitnessPair;
 
 namespace Baton.Core.Tests.Promotion.Witness;
 
