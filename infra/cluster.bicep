@@ -72,7 +72,7 @@ var programs = ['nodes', 'gateways']
 var nodeContainers = ['wal', 'snapshots']
 var nodeTables = [
   { name: 'WalManifests', role: roles['Storage Table Data Contributor'] }
-  // Empty without the low-latency mode. A node that runs without it may take over from one that ran with it.
+  // Empty without Wal:LowLatency. A node that runs without that may take over from one that ran with it.
   { name: 'WalJournals', role: roles['Storage Table Data Contributor'] }
   { name: 'Nodes', role: roles['Storage Table Data Contributor'] }
   { name: 'ClusterState', role: roles['Storage Table Data Reader'] }

@@ -21,7 +21,7 @@ param deployerId string
 param clusterId string
 
 @allowed(['standard', 'trial'])
-@description('Chooses the defaults of nodes, gateways and lowLatency: sizes.json.')
+@description('Chooses the defaults of nodes and gateways: sizes.json.')
 param size string
 
 @description('How many nodes, each on a machine of its own.')
@@ -40,9 +40,9 @@ param defaultTopicConfigs string = ''
 @description('Whether one node leads all partitions, which is faster, or all nodes lead some, which carries more.')
 param leaderPolicy string
 
-@allowed(['true', 'false', ''])
+@allowed(['true', 'false'])
 @description('Whether lightly loaded nodes write their journals to a table: faster acknowledgements, and cheaper calls.')
-param lowLatency string = ''
+param lowLatency string
 
 @description('Brokers that all Kafka clients see, 1 to 64. Empty shows several only to the producers that need them.')
 param kafkaBrokerIds string = ''
@@ -476,7 +476,7 @@ output BATON_KAFKA_BROKER_IDS string = kafkaBrokerIds
 output BATON_KAFKA_HOST string = kafkaHost
 output BATON_LEADER_POLICY string = leaderPolicy
 output BATON_LOCK_STORAGE string = lockStorage
-output BATON_LOW_LATENCY string = empty(lowLatency) ? sizeDefaults.BATON_LOW_LATENCY : lowLatency
+output BATON_LOW_LATENCY string = lowLatency
 output BATON_MACHINE_SIZE string = machineSize
 output BATON_MAINTENANCE_DAY string = maintenanceDay
 output BATON_NETWORK string = networkNumber

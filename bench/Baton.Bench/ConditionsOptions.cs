@@ -23,9 +23,14 @@ internal sealed class ConditionsOptions(string whenPaced)
         Description = $"Placement:LeaderPolicy. Default: {Conditions.Deployed.LeaderPolicy} {whenPaced}.",
     });
 
+    public Option<bool> BlobJournal { get; } = YieldsTo("Wal__LowLatency", new Option<bool>("--blob-journal")
+    {
+        Description = "Keeps the journals in blobs at any load, also with --as-deployed.",
+    });
+
     public Option<bool> AsDeployed { get; } = new("--as-deployed")
     {
-        Description = "Uses TLS, and makes --storage-profile azure and the templates' write budget and leader policy the defaults.",
+        Description = "Uses TLS, and makes --storage-profile azure and the templates' journal and leader policy the defaults.",
     };
 
     /// <summary>Gives a command all the options. One that <paramref name="isPaced"/> uses <see cref="Conditions.Paced"/>.</summary>
@@ -35,6 +40,7 @@ internal sealed class ConditionsOptions(string whenPaced)
         command.Options.Add(options.Pace);
         command.Options.Add(options.Policy);
         command.Options.Add(options.Profile);
+        command.Options.Add(options.BlobJournal);
         command.Options.Add(options.AsDeployed);
         return options;
     }
@@ -54,6 +60,7 @@ internal sealed class ConditionsOptions(string whenPaced)
         {
             Storage = parsed.GetResult(Profile) is { Implicit: false } ? parsed.GetValue(Profile) : defaults.Storage,
             PaceMs = parsed.GetValue(Pace) ?? defaults.PaceMs,
+            UsesTableJournal = defaults.UsesTableJournal && !parsed.GetValue(BlobJournal),
             LeaderPolicy = parsed.GetValue(Policy) ?? defaults.LeaderPolicy,
         };
     }

@@ -14,19 +14,18 @@ internal static class BillCommand
         ("nodes with their disks, gateways, load balancers, images", b => b.Hosts),
         ("[premium ingress](#the-ingress)", b => b.Ingress),
         ("control plane", b => b.ControlPlane),
-        ("blob writes", b => b.Calls),
+        ("writes to blobs and tables", b => b.Calls),
         ("stored data", b => b.StoredData),
         ("clients' traffic", b => b.ClientTraffic),
         ("metrics and logs", b => b.Telemetry),
         ("**one cluster**", b => b.Total),
-        ("one cluster in low-latency mode", b => b.Total - b.LowLatencySaving),
+        ("one cluster with [journals in blobs](#the-journal)", b => (b with { UsesTableJournal = false }).Total),
         ("one [trial cluster](#a-trial-cluster)", AsTrial),
         ("Event Hubs Standard", b => EventHubsBill.Standard(b.Load)),
         ("Event Hubs Premium or Dedicated", b => EventHubsBill.PremiumOrDedicated(b.Load)),
         ("a secondary, and both ready for a promotion", b => b.Secondary),
         ("traffic between the regions", b => b.Peering),
         ("**a pair**", b => b.Pair),
-        ("a pair in low-latency mode", b => b.Pair - (2 * b.LowLatencySaving)),
         ("Event Hubs with geo-replication", b => EventHubsBill.GeoReplicated(b.Load)),
     ];
 
@@ -42,7 +41,7 @@ internal static class BillCommand
     {
         var size = ClusterSize.Of(new AzdSettings([new("BATON_SIZE", "trial")]));
         var trial = new ClusterBill(standard.Load, size.Nodes, size.MachineCores, size.Gateways, size.GatewayCores);
-        return trial.Total - trial.LowLatencySaving;
+        return trial.IsJournalInTable ? trial.Total : null;
     }
 
     private static void Print(int days)

@@ -10,7 +10,7 @@ namespace Baton.Bench.Bill;
 /// <summary>US dollars a month for a workload on a cluster of some size. docs/operate/cost.md says where each figure comes from.</summary>
 internal sealed record ClusterBill(Workload Load, int Nodes, int NodeCores, int Gateways, double GatewayCores)
 {
-    // Counted by "cost" with and without --low-latency.
+    // Counted by "cost" with and without --blob-journal.
     private const double TableJournalCalls = 77;
 
     // Assumed: the headers of batches and records, and the record of one partition's offset.
@@ -29,6 +29,11 @@ internal sealed record ClusterBill(Workload Load, int Nodes, int NodeCores, int 
 
     private static readonly WalOptions Deployed = new() { WritesPerSecond = Conditions.Deployed.WritesPerSecond ?? 0 };
     private static readonly long SegmentBytes = Deployed.MaxSegmentBytes;
+
+    /// <summary><c>BATON_LOW_LATENCY</c>.</summary>
+    public bool UsesTableJournal { get; init; } = Conditions.Deployed.UsesTableJournal;
+
+    public bool IsJournalInTable => UsesTableJournal && LogBytes / Leaders <= MaxTableJournalBytes;
 
     /// <summary>The nodes that lead partitions.</summary>
     public int Leaders => Load.BytesPerSecond <= MaxOneLeaderBytes ? 1 : Nodes;
@@ -57,7 +62,7 @@ internal sealed record ClusterBill(Workload Load, int Nodes, int NodeCores, int 
 
     public double ControlPlane => FixedCosts.ControlPlane(Nodes);
 
-    public double Calls => Price.BlobWrites.Of(Writes * Price.MonthSeconds);
+    public double Calls => Price.BlobWrites.Of(Writes * Price.MonthSeconds) + Price.Tables.Of(TableCalls * Price.MonthSeconds);
 
     /// <summary>
     /// The restore window keeps a further day. Soft delete keeps one of the partitions' logs, and one of the journals. On average, half a
@@ -81,12 +86,9 @@ internal sealed record ClusterBill(Workload Load, int Nodes, int NodeCores, int 
 
     public double Pair => Total + Secondary + Peering;
 
-    /// <summary>What journals in a table save one cluster; null where its nodes are too busy for them.</summary>
-    public double? LowLatencySaving => LogBytes / Leaders <= MaxTableJournalBytes
-        ? Price.BlobWrites.Of(JournalWrites * Price.MonthSeconds) - Price.Tables.Of(Leaders * TableJournalCalls * Price.MonthSeconds)
-        : null;
+    private double TableCalls => IsJournalInTable ? Leaders * TableJournalCalls : 0;
 
-    private double JournalWrites => Leaders / WritePace.OfJournal(Deployed, Leaders).Interval.TotalSeconds;
+    private double JournalWrites => IsJournalInTable ? 0 : Leaders / WritePace.OfJournal(Deployed, Leaders).Interval.TotalSeconds;
 
     /// <summary>The roll of a journal with its sweep, and for each 64 MiB a partition's snapshot with its flush and sweep.</summary>
     private double UpkeepWritesPerByte => (4.0 / JournalBudget.SegmentBytes(Leaders)) + (6.0 / (64 * 1024 * 1024));

@@ -35,7 +35,6 @@ internal static class CostBench
         };
         var linger = DevHost.Commands.WholeNumber.Optional(
             "--linger-ms", "The producer's linger.ms, 0 to 1000. Default: librdkafka's 5.", least: 0, most: 1_000);
-        var lowLatency = new Option<bool>("--low-latency") { Description = "Run the nodes with Wal:LowLatency." };
         var sharing = new Option<bool>("--sharing")
         {
             Description = "Instead of the applications: many small topics, backlogs, and an application beside bulk producers and replays.",
@@ -47,7 +46,7 @@ internal static class CostBench
         var floor = new Option<bool>("--floor") { Description = "Afterwards, measures a bare .NET relay with TLS over the same two hops." };
         var command = new Command("cost", "Storage calls, their bill in Azure, CPU, connections and latency of Kafka applications.")
         {
-            names, partitions, rate, consumers, seconds, warmUp, idempotent, linger, brokerIds, lowLatency, sharing, quotas, floor,
+            names, partitions, rate, consumers, seconds, warmUp, idempotent, linger, brokerIds, sharing, quotas, floor,
         };
         command.Validators.Add(result =>
         {
@@ -71,7 +70,6 @@ internal static class CostBench
                 TimeSpan.FromSeconds(parsed.GetValue(seconds)),
                 text => Console.WriteLine($"{clock.Elapsed.TotalSeconds,6:0} s  {text}"))
             {
-                IsLowLatency = parsed.GetValue(lowLatency),
                 HasFloor = parsed.GetValue(floor),
             };
             if (parsed.GetValue(sharing) || parsed.GetValue(quotas))
@@ -133,8 +131,7 @@ internal static class CostBench
         }
 
         var brokers = plan.BrokerIds is { } ids ? $", Kafka:BrokerIds {ids}" : "";
-        var mode = plan.IsLowLatency ? ", low-latency mode" : "";
-        Console.WriteLine($"{plan.Conditions}{brokers}{mode}, librdkafka {Library.VersionString}, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
+        Console.WriteLine($"{plan.Conditions}{brokers}, librdkafka {Library.VersionString}, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
         return hasFailed ? 1 : 0;
     }
 

@@ -30,8 +30,8 @@ internal static class CostGoals
         var moreFlushes = Math.Max(0, partitions - FewPartitions) * 1_000.0 / new WalOptions().FlushAfterMs;
         yield return ("blob writes a second", Math.Round(result.Bill.Writes - moreFlushes), application.IsCompacted ? 41 : 31);
 
-        // The other goals are for the default broker ids and linger, and for a journal in blobs.
-        if (plan.BrokerIds is not null || plan.IsLowLatency || application.LingerMs is not null)
+        // The other goals are for the default broker ids and linger.
+        if (plan.BrokerIds is not null || application.LingerMs is not null)
         {
             yield break;
         }

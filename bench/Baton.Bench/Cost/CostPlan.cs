@@ -14,18 +14,11 @@ namespace Baton.Bench.Cost;
 internal sealed record CostPlan(
     Conditions Conditions, int? BrokerIds, int Rate, int Consumers, TimeSpan WarmUp, TimeSpan Counted, Action<string> Say)
 {
-    /// <summary>The nodes' <c>Wal:LowLatency</c>.</summary>
-    public bool IsLowLatency { get; init; }
-
     /// <summary>The run ends with the <see cref="RelayFloor"/>.</summary>
     public bool HasFloor { get; init; }
 
     public LocalClusterOptions Apply(LocalMachine machine, LocalClusterOptions options) => Conditions.Apply(machine, options) with
     {
-        NodeSettings = new Dictionary<string, string>(options.NodeSettings, StringComparer.Ordinal)
-        {
-            ["Wal__LowLatency"] = IsLowLatency.ToString(),
-        },
         GatewaySettings = BrokerIds is { } ids
             ? new Dictionary<string, string>(options.GatewaySettings, StringComparer.Ordinal)
             {

@@ -26,19 +26,15 @@ internal sealed class LoopsBench(ReplicatedTopic topic, CallCounter counter, Cos
     {
         var seconds = WholeNumber.Option("--seconds", "Seconds that each loop is measured", 1, 60, () => 10);
         var quiet = WholeNumber.Option("--quiet", "Seconds without load before the burst of sends", 0, 3_600, () => 60);
-        var lowLatency = new Option<bool>("--low-latency") { Description = "Run the nodes with Wal:LowLatency." };
         var command = new Command("loops", "Latency of an awaited send, a commit, a transaction and an exactly-once step, one at a time.")
         {
-            seconds, quiet, lowLatency,
+            seconds, quiet,
         };
         var conditions = ConditionsOptions.AddTo(command, isPaced: true);
         command.SetAction(async (parsed, ct) =>
         {
             var counted = TimeSpan.FromSeconds(parsed.GetValue(seconds));
-            var plan = new CostPlan(conditions.Read(parsed).Paced(), null, 0, 1, TimeSpan.FromSeconds(3), counted, Console.WriteLine)
-            {
-                IsLowLatency = parsed.GetValue(lowLatency),
-            };
+            var plan = new CostPlan(conditions.Read(parsed).Paced(), null, 0, 1, TimeSpan.FromSeconds(3), counted, Console.WriteLine);
             var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
             try
             {
@@ -67,8 +63,7 @@ internal sealed class LoopsBench(ReplicatedTopic topic, CallCounter counter, Cos
             await topic.Cluster.KillEverythingAsync();
         }
 
-        var mode = plan.IsLowLatency ? ", low-latency mode" : "";
-        Console.WriteLine($"{plan.Conditions}{mode}, librdkafka {Library.VersionString}, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
+        Console.WriteLine($"{plan.Conditions}, librdkafka {Library.VersionString}, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
     }
 
     private async Task MeasureAllAsync(TimeSpan quiet)

@@ -64,7 +64,7 @@ internal static class FailoverBench
         var command = new Command("failover", "Failover times, compared with etcd.")
         {
             kills, freezes, stops, secondKills, blackHoles, partitions, seed, seconds, routine, pause, delay, only, etcd, age, firstAge,
-            history, plot, conditions.Pace, conditions.Policy, conditions.Profile, conditions.AsDeployed,
+            history, plot, conditions.Pace, conditions.Policy, conditions.Profile, conditions.BlobJournal, conditions.AsDeployed,
         };
         command.Validators.Add(given => RefuseUnused(given, only, age, [firstAge, stops, secondKills, plot], conditions));
         command.Validators.Add(given => RefuseNoKills(given, only, kills));

@@ -19,6 +19,7 @@ public sealed record Conditions(StorageProfile? Storage, int? PaceMs = null, boo
     public static Conditions Deployed { get; } = new(StorageProfile.Azure, UsesTls: true)
     {
         WritesPerSecond = 30,
+        UsesTableJournal = true,
         LeaderPolicy = Core.Cluster.Balancing.LeaderPolicy.PreferCoordinator,
         WarmsUp = true,
         KafkaMaxIdleMs = 200_000,
@@ -26,6 +27,9 @@ public sealed record Conditions(StorageProfile? Storage, int? PaceMs = null, boo
 
     /// <summary>The nodes' <c>Wal:WritesPerSecond</c>; null leaves it unset.</summary>
     public int? WritesPerSecond { get; init; }
+
+    /// <inheritdoc cref="LocalClusterOptions.UsesTableJournal"/>
+    public bool UsesTableJournal { get; init; }
 
     /// <summary>The control plane's <c>Placement:LeaderPolicy</c>; null keeps that of the cluster's options.</summary>
     public LeaderPolicy? LeaderPolicy { get; init; }
@@ -53,6 +57,7 @@ public sealed record Conditions(StorageProfile? Storage, int? PaceMs = null, boo
         PaceMs = PaceMs ?? options.PaceMs,
         WritesPerSecond = WritesPerSecond ?? options.WritesPerSecond,
         LeaderPolicy = LeaderPolicy ?? options.LeaderPolicy,
+        UsesTableJournal = UsesTableJournal || options.UsesTableJournal,
         WarmsUp = WarmsUp || options.WarmsUp,
         KafkaMaxIdleMs = KafkaMaxIdleMs ?? options.KafkaMaxIdleMs,
         Tls = UsesTls ? machine.Certificates : options.Tls,
@@ -70,6 +75,7 @@ public sealed record Conditions(StorageProfile? Storage, int? PaceMs = null, boo
     public override string ToString() => $"{Environment.ProcessorCount} cores, .NET {Environment.Version}, Azurite in memory"
         + (Storage is null ? "" : $", storage profile {Storage.Name}")
         + ((PaceMs ?? WritesPerSecond) > 0 ? $", {DescribePace()}" : "")
+        + (UsesTableJournal ? ", table journal" : "")
         + (LeaderPolicy is null ? "" : $", {LeaderPolicy}")
         + (UsesTls ? ", TLS" : "");
 }

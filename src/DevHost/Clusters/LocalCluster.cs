@@ -401,6 +401,7 @@ public sealed class LocalCluster : IAsyncDisposable
         SetUnlessInherited(environment, "DOTNET_GCgen0size", _options.WarmsUp ? "4000000" : null);
         SetUnlessInherited(environment, "Wal__PaceMs", _options.PaceMs?.ToString(CultureInfo.InvariantCulture));
         SetUnlessInherited(environment, "Wal__WritesPerSecond", _options.WritesPerSecond?.ToString(CultureInfo.InvariantCulture));
+        SetUnlessInherited(environment, "Wal__LowLatency", _options.UsesTableJournal ? "true" : null);
         _options.Tls?.ConfigureNode(environment);
         var own = _options.NodeSettingsOf?.Invoke(index) ?? new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var (key, value) in _options.NodeSettings.Concat(own))

@@ -56,6 +56,9 @@ public sealed record LocalClusterOptions
     /// <summary>The nodes' <c>Wal:WritesPerSecond</c>, unless the environment has one.</summary>
     public int? WritesPerSecond { get; init; }
 
+    /// <summary>The nodes' <c>Wal:LowLatency</c>, unless the environment has one.</summary>
+    public bool UsesTableJournal { get; init; }
+
     /// <summary>The gateways' <c>Kafka:MaxIdleMs</c>, unless the environment has one.</summary>
     public int? KafkaMaxIdleMs { get; init; }
 

@@ -16,4 +16,7 @@ internal static class CallFailures
         AggregateException several => several.InnerExceptions.All(IsUncertain),
         _ => false,
     };
+
+    /// <summary>Whether the service has turned the request away: for lack of permission, or because it is throttling.</summary>
+    public static bool IsRefusal(RequestFailedException failure) => failure.Status is 403 or 429 or 503;
 }

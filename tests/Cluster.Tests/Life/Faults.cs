@@ -45,6 +45,8 @@ internal static class Faults
             EventKind.ReplaceLiveLeader => () => HideFailover(cluster, region.BusiestNode, gateway, duration),
             EventKind.StorageOutage => () => network.Isolate(p => p.Host == region.Storage.Host, duration),
             EventKind.TableOutage or EventKind.BlobOutage => () => Throttle(blobs: fault.Kind == EventKind.BlobOutage),
+            EventKind.JournalTableThrottled => () => AddStorageFaults(cluster, region.Storage, duration, (_, request) =>
+                StorageService.IsJournalWrite(request) ? StorageFault.Throttled : StorageFault.None),
             EventKind.FlakyStorage => () => MakeFlaky(cluster, region.Storage, duration),
             EventKind.QueueOutage => () => network.Isolate(p => p.Host == region.Queues.Host, duration),
             EventKind.LoseRegion => LoseRegion,

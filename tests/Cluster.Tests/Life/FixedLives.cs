@@ -47,14 +47,15 @@ internal static class FixedLives
             Event(CutWitness, lasts: 3, wait: 4), Event(ZombieMembers), Event(PauseRegion, lasts: 24, wait: 5), Event(RecreateTopic),
             Event(Settle), Event(CutRegionsApart, lasts: 35, wait: 18), Event(LoseRegion, lasts: 18),
         ]) with { SetUp = Features.ChosenTopics },
-        Life(4, Shape.OneRegion, [Spread, "Wal:LowLatency=true"],
+        Life(4, Shape.OneRegion, [Spread, LifePlan.TableJournal],
         [
             Event(AddMember, wait: 4), Event(PauseClient, lasts: 20), Event(KillNodeAndControlPlane, lasts: 8, choice: 1),
             Event(ConnectionStorm, wait: 10), Event(IsolateNode, lasts: 5, wait: 6), Event(SwitchGroupProtocol, choice: 1),
             Event(CutNodeFromStorage, lasts: 6, wait: 4), Event(PauseGateway, lasts: 12), Event(CutNodeFromPeers, lasts: 5, wait: 6),
             Event(StorageOutage, lasts: 4, wait: 5), Event(QueueOutage, lasts: 3), Event(PauseControlPlane, lasts: 3, wait: 4),
             Event(KillControlPlane, lasts: 2, wait: 5), Event(ReplaceLiveLeader, lasts: 8, wait: 10, choice: 1), Event(StopMember),
-            Event(RollingRestart), Event(Settle), Event(BulkLoad, wait: 0), Event(KillNode, lasts: 3),
+            Event(RollingRestart), Event(Settle), Event(BulkLoad, wait: 0), Event(KillNode, lasts: 3, wait: 8),
+            Event(JournalTableThrottled, lasts: 10, wait: 4), Event(KillNode, lasts: 3),
         ]),
         Life(5, Shape.Asynchronous, [Spread],
         [

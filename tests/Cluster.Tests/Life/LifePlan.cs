@@ -94,6 +94,9 @@ internal enum EventKind
     /// <summary>Table Storage throttles every call, while blobs work.</summary>
     TableOutage,
 
+    /// <summary>Table Storage throttles the writes of journals, and nothing else.</summary>
+    JournalTableThrottled,
+
     /// <summary>Blob Storage throttles every call, while tables work.</summary>
     BlobOutage,
     FlakyStorage,
@@ -188,6 +191,9 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
     /// <summary>With the defaults, no life writes enough for a snapshot, a flush of the journal or a second segment.</summary>
     public static string[] SmallLogs { get; } = ["Node:SnapshotEveryRecords=100", "Wal:FlushAfterMs=20000", "Wal:MaxSegmentBlocks=200"];
 
+    /// <summary>The setting with which a node chooses between the table and blobs by its load.</summary>
+    public static string TableJournal => "Wal:LowLatency=true";
+
     /// <summary>Each flush is a segment, so a busy partition soon has a page.</summary>
     public static string[] PagedLogs { get; } = ["Node:SnapshotEveryRecords=100", "Wal:FlushAfterMs=1000", "Wal:MaxSegmentBlocks=2"];
 
@@ -239,6 +245,9 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
         events.Insert(0, DrawEvent(random, EventKind.ZombieMembers));
         events.Add(new LifeEvent(0, EventKind.Settle, false, 0, TimeSpan.Zero, TimeSpan.Zero));
         string[] settings = random.Next(4) == 0 ? ["Placement:LeaderPolicy=Spread"] : [];
+
+        // As deployed, and in a third of the lives as a busy node has it.
+        settings = seed % 3 == 0 ? settings : [.. settings, TableJournal];
         var setUp = DrawSetUp(random, shape) | (routine.Contains(EventKind.LosePages) ? Features.Pages : Features.None);
         var hasPages = setUp.HasFlag(Features.Pages);
         var plan = new LifePlan(seed, shape, !hasPages && random.Next(2) == 0 ? [.. settings, .. SmallLogs] : settings, [])

@@ -172,9 +172,10 @@ public sealed partial class InfraTests
         Assert.Equal($"{local.KafkaMaxIdleMs}", gateway["Kafka__MaxIdleMs"]);
         Assert.True(local.KafkaMaxIdleMs < 240_000, "The gateway must close an idle connection before Azure drops it.");
         Assert.Equal(local.UsesTls, node.ContainsKey("Tls__Certificate"));
+        Assert.Equal(local.UsesTableJournal, bool.Parse(node["Wal__LowLatency"]));
 
-        // A local cluster sets neither.
-        Assert.Equal(("false", ""), (node["Wal__LowLatency"], gateway["Kafka__BrokerIds"]));
+        // A local cluster does not set it.
+        Assert.Equal("", gateway["Kafka__BrokerIds"]);
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]

@@ -9,8 +9,8 @@ namespace Baton.Functions.Tests.Deployment;
 /// <summary><c>BATON_SIZE</c>, AKS's limits and the price. Settings are written as for <c>azd env set</c>.</summary>
 public sealed class SizeTests
 {
-    private const string Standard = "BATON_NODES=3 BATON_GATEWAYS=2 BATON_LOW_LATENCY=false";
-    private const string Trial = "BATON_NODES=2 BATON_GATEWAYS=1 BATON_LOW_LATENCY=true";
+    private const string Standard = "BATON_NODES=3 BATON_GATEWAYS=2";
+    private const string Trial = "BATON_NODES=2 BATON_GATEWAYS=1";
     private const string Exists = "AZURE_AKS_CLUSTER_NAME=aks BATON_CONTROL_PLANE_URL=https://azure.invalid";
 
     [Theory]
@@ -74,7 +74,7 @@ public sealed class SizeTests
     [InlineData($"{Exists} {Standard} BATON_SIZE=trial", Trial)]
     [InlineData($"{Standard} BATON_PROVISIONED_SIZE=standard BATON_SIZE=trial", Trial)]
     [InlineData($"{Exists} {Trial} BATON_PROVISIONED_SIZE=trial BATON_SIZE=", Standard)]
-    [InlineData($"{Exists} {Trial} BATON_PROVISIONED_SIZE=trial BATON_NODES=5", "BATON_GATEWAYS=2 BATON_LOW_LATENCY=false")]
+    [InlineData($"{Exists} {Trial} BATON_PROVISIONED_SIZE=trial BATON_NODES=5", "BATON_GATEWAYS=2")]
     public void Another_size_is_refused_while_the_former_ones_values_would_win_and_passes_after_the_advised_command(
         string settings, string advised)
     {

@@ -22,7 +22,6 @@ public sealed class TrialInfraTests
 
         Assert.Equal(2, (int)kubernetes["agentPoolProfiles"]![0]!["count"]!);
         Assert.Equal("2", (string?)(await azd.ManifestsAsync())["StatefulSet"]["replicas"]);
-        Assert.Equal("true", (await DeployedProgram.NodeAsync(azd)).Environment["Wal__LowLatency"]);
         Assert.Equal(1, (int)gateway["template"]!["scale"]!["minReplicas"]!);
         Assert.EndsWith("nodes < 2", (string?)missing["query"], StringComparison.Ordinal);
     }

@@ -37,7 +37,7 @@ internal static class ClusterSettings
     ];
 
     /// <summary>They would win over a <c>BATON_SIZE</c> of the file.</summary>
-    private static readonly string[] OfSize = ["BATON_NODES", "BATON_GATEWAYS", "BATON_LOW_LATENCY"];
+    private static readonly string[] OfSize = ["BATON_NODES", "BATON_GATEWAYS"];
 
     /// <summary>The rest of a sentence about the setting; null if the file may have it.</summary>
     public static string? WhyNotInFile(string name, bool isShared, Checkout checkout) => name switch

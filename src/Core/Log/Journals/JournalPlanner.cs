@@ -19,6 +19,7 @@ namespace Baton.Core.Log.Journals;
 /// it has a full block, memory is short, or batches were dropped       required
 /// a snapshot or cleanup needs the flush                               required
 /// its oldest unflushed batch is Wal:FlushAfterMs old                  due
+/// that batch is in a table that has failed since                      due
 /// it was taken over, or closed                                        due; more urgent after many takeovers without a flush
 /// the journal is SpanBytes beyond its oldest unflushed batch          overdue, and required at 1.5 times that
 /// </code>
@@ -114,8 +115,16 @@ public sealed class JournalPlanner
     }
 
     /// <summary>Negative if it is not due. Inherited and closed channels are due at once.</summary>
-    private TimeSpan DueFor(WriterView channel) =>
-        channel.EarlierTerms > 0 || channel.State == WriterState.Closed ? channel.InState : channel.Age - _budget.FlushAfter;
+    private TimeSpan DueFor(WriterView channel)
+    {
+        if (channel.EarlierTerms > 0 || channel.State == WriterState.Closed)
+        {
+            return channel.InState;
+        }
+
+        var byAge = channel.Age - _budget.FlushAfter;
+        return _journal.SinceTableFailed is { } since && channel.Age > since && since > byAge ? since : byAge;
+    }
 
     private bool HasFullBlock(WriterView channel) => channel.Bytes >= _budget.FullBlockBytes;
 
@@ -219,6 +228,7 @@ public sealed class JournalPlanner
 
         // Deleted records must not stay in a quiet journal for ever.
         _ when _journal.SegmentAge >= _budget.FlushAfter => JournalMaintenance.CheckpointInNewSegment,
+        { HasCheckpointInFailedTable: true } => JournalMaintenance.Checkpoint,
         _ when _journal.Debt.IsDue(_journal.Journals) => JournalMaintenance.Checkpoint,
         _ when _journal.SinceMaintenance >= MinTailInterval && _journal.Channels.Any(NeedsTail) => JournalMaintenance.Tail,
         { HasUnusedTenures: true } => JournalMaintenance.Trim,

@@ -132,6 +132,12 @@ public sealed record JournalView(IReadOnlyList<WriterView> Channels)
 
     /// <summary>Openings have failed, and the next takeover would keep their tenures.</summary>
     public bool HasUnusedTenures { get; init; }
+
+    /// <summary>The time since the journal left the table for a fault; null if it never has.</summary>
+    public TimeSpan? SinceTableFailed { get; init; }
+
+    /// <summary>It has had no full checkpoint since then, so a successor would need that table to open any channel.</summary>
+    public bool HasCheckpointInFailedTable { get; init; }
 }
 
 /// <summary>The blocks and bytes of batches since a journal's last full checkpoint, and the size of that checkpoint.</summary>

@@ -1,7 +1,9 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Azure;
 using Azure.Data.Tables;
 using Azure.Data.Tables.Models;
+using Baton.Storage.Retries;
 
 namespace Baton.Storage.Wal.Calls;
 
@@ -150,6 +152,9 @@ internal sealed class AzureTableSegments(BatonStorage storage) : IAppendBlobs
     private static TableEntity HeaderWith(string blob, string property, object value) =>
         new(PartitionOf(blob), HeaderRow) { [property] = value };
 
+    private static bool IsRefused(Task attempt) =>
+        attempt.Exception?.InnerException is RequestFailedException failure && CallFailures.IsRefusal(failure);
+
     private static AppendOutcome? Refusal(Header? header, long position) => header switch
     {
         null => AppendOutcome.Missing,
@@ -174,24 +179,21 @@ internal sealed class AzureTableSegments(BatonStorage storage) : IAppendBlobs
             row[DataProperty(at / PropertyBytes)] = block[at..Math.Min(at + PropertyBytes, block.Length)].ToArray();
         }
 
-        var attempts = 0;
+        TableTransactionAction[] actions =
+        [
+            new(TableTransactionActionType.UpdateReplace, HeaderWith(blob, Length, end), header!.ETag),
+            new(TableTransactionActionType.Add, row),
+        ];
+        var attempts = new ConcurrentQueue<Task>();
         try
         {
-            TableTransactionAction[] actions =
-            [
-                new(TableTransactionActionType.UpdateReplace, HeaderWith(blob, Length, end), header!.ETag),
-                new(TableTransactionActionType.Add, row),
-            ];
-            var responses = await HedgeAsync(
-                token =>
-                {
-                    attempts++;
-                    return _singleAttempt.SubmitTransactionAsync(actions, token);
-                },
-                block.Length,
-                ct).ConfigureAwait(false);
+            var responses = await HedgeAsync(token => SubmitAsync(actions, attempts, token), block.Length, ct).ConfigureAwait(false);
             _lastWritten = responses.Value[0].Headers.ETag is { } etag ? new Header(blob, end, IsSealed: false, etag) : null;
             return AppendOutcome.Appended;
+        }
+        catch (RequestFailedException failure) when (attempts.All(IsRefused))
+        {
+            throw new WalAppendRefusedException(failure);
         }
         catch (RequestFailedException failure) when (failure.Status is 404 or 409 or 412)
         {
@@ -199,9 +201,26 @@ internal sealed class AzureTableSegments(BatonStorage storage) : IAppendBlobs
 
             // Another attempt may have stored the block before the blob was deleted, and it can no longer be read back.
             return Refusal(await ReadHeaderAsync(blob, ct).ConfigureAwait(false), position) is { } outcome
-                && (outcome != AppendOutcome.Missing || attempts == 1)
+                && (outcome != AppendOutcome.Missing || attempts.Count == 1)
                 ? outcome
                 : throw new WalStorageUncertainException($"append to table {TableName}", failure);
+        }
+    }
+
+    // The hedge cancels the other attempts when this one ends, which would leave their outcomes unknown. So a refusal waits for them.
+    private async Task<Response<IReadOnlyList<Response>>> SubmitAsync(
+        TableTransactionAction[] actions, ConcurrentQueue<Task> attempts, CancellationToken ct)
+    {
+        var attempt = _singleAttempt.SubmitTransactionAsync(actions, ct);
+        attempts.Enqueue(attempt);
+        try
+        {
+            return await attempt.ConfigureAwait(false);
+        }
+        catch (RequestFailedException failure) when (CallFailures.IsRefusal(failure))
+        {
+            await Task.WhenAll(attempts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
         }
     }
 

@@ -55,6 +55,10 @@ internal sealed record VersionedManifest(WalManifest Manifest, ETag ETag);
 internal sealed class WalStorageUncertainException(string call, Exception? innerException = null)
     : Exception($"The outcome of storage call '{call}' is unknown.", innerException);
 
+/// <summary>The table has refused an append, and has not stored it. So the block may go elsewhere.</summary>
+internal sealed class WalAppendRefusedException(RequestFailedException refusal)
+    : Exception($"The table refused an append with status {refusal.Status}.", refusal);
+
 /// <summary>A blob is not there.</summary>
 internal sealed class WalBlobMissingException(string blob, Exception? innerException = null)
     : Exception($"Blob '{blob}' does not exist.", innerException);

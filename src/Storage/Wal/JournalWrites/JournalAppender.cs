@@ -9,11 +9,18 @@ using Microsoft.Extensions.Logging;
 
 namespace Baton.Storage.Wal.JournalWrites;
 
+/// <summary>A journal's segment in the table, and the timestamp at which the journal left it for a fault.</summary>
+internal sealed record FailedSegment(long Number, long LeftAt);
+
 /// <summary>
 /// Appends blocks to one journal, one at a time. A seal does not end it: it rolls, and resends what it still holds.
 /// <para>
 /// While tables are down, a full or old segment is kept for at most 192 MiB beyond its length, and 49,980 appends. It is not kept if a
-/// takeover has sealed it, or if low-latency mode changes its kind.
+/// takeover has sealed it, or if the journal moves between the table and blobs.
+/// </para>
+/// <para>
+/// A block that the table has refused goes to a blob. One whose outcome is unknown cannot: it might then be in both, or reach the table
+/// after a successor has read it. The way back is prepared beside the open blob, so no block waits for a table that is still down.
 /// </para>
 /// </summary>
 /// <remarks>
@@ -34,12 +41,15 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
     /// <summary>Each seal is one hand-over, which takes longer than a roll.</summary>
     private const int MaxSealsPerBlock = 32;
 
+    private const string NoTableSegment = "no segment could be created in the table";
+
     private readonly SegmentChoice _choice = new(id, wal, budget);
     private readonly TaskCompletionSource _hasChannel = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private WalSegmentAppender? _segment;
     private volatile string? _listedBlob;
     private Task<WalSegmentAppender>? _first;
     private Task? _tableCheck;
+    private Task<WalSegmentAppender>? _returning;
     private bool _isInTable;
     private volatile JournalPlace _end = new(0, 1, 0);
     private long _leastSegment = 1;
@@ -62,21 +72,26 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
     /// <summary>The last segment that an append found deleted; 0 for none.</summary>
     public long MissedSegment { get; private set; }
 
-    /// <inheritdoc cref="SegmentChoice.PrefersTable"/>
-    public bool PrefersTable => _choice.PrefersTable;
+    /// <summary>The next block goes to the table, unless it gives a reason to leave.</summary>
+    public bool PrefersTable => _choice.PrefersTable && (!HasOpenBlob || _returning is { IsCompletedSuccessfully: true });
+
+    /// <summary>The last one; null if the table has never failed under this journal.</summary>
+    public FailedSegment? Failed { get; private set; }
 
     public JobHealth LowLatencyHealth => _choice.Health;
 
     /// <summary>What the next block may hold beside its headers.</summary>
-    public int MaxBodyBytes => PrefersTable ? SegmentChoice.MaxTableBodyBytes : WalSegmentAppender.MaxBodyBytes(wal.Options);
+    public int MaxBodyBytes => _choice.PrefersTable ? SegmentChoice.MaxTableBodyBytes : WalSegmentAppender.MaxBodyBytes(wal.Options);
 
     /// <summary>Completes when no call of <see cref="CreateFirstSegment"/> is in flight. Its failure is that of the first block.</summary>
     public Task FirstSegmentCreated => _first ?? Task.CompletedTask;
 
+    private bool HasOpenBlob => _segment is not null && !_isInTable;
+
     /// <summary>Begins to create the first segment. It is listed after <see cref="ListFirstSegment"/>.</summary>
     public void CreateFirstSegment(CancellationToken ct)
     {
-        // In low-latency mode the first block decides between a table and a blob.
+        // Otherwise the first block decides between the table and a blob.
         if (!wal.Options.LowLatency)
         {
             _first = CreateFirstAsync(ct);
@@ -103,7 +118,7 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
     /// <exception cref="WalFaultedException">Whether they are durable is unknown. Nothing may be appended after this.</exception>
     public async Task<(List<JournalEntry> Written, long Segment)> AppendAsync(IReadOnlyList<JournalEntry> entries, CancellationToken ct)
     {
-        var toTable = _choice.ChoosesTable(entries);
+        var toTable = _choice.ChoosesTable(entries) && (!HasOpenBlob || IsReadyToReturn(ct));
         for (var seals = 0; seals <= MaxSealsPerBlock;)
         {
             // After a roll this is at least the revision that listed the segment, so it has every hand-over that will not seal it.
@@ -127,6 +142,12 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
                 await RollAsync(toTable, ct).ConfigureAwait(false);
                 toTable = _isInTable;
             }
+            catch (WalAppendRefusedException refusal)
+            {
+                _choice.Retried(refusal);
+                toTable = _choice.PrefersTable;
+                await (toTable ? wal.Retry.AfterConflictAsync(0, ct) : Task.CompletedTask).ConfigureAwait(false);
+            }
             catch (WalFencedException refused) when (_segment is not null)
             {
                 MissedSegment = refused.IsBlobMissing ? _end.Segment : MissedSegment;
@@ -141,6 +162,26 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
         }
 
         throw new WalFaultedException($"Journal {id} was sealed {MaxSealsPerBlock} times while one block was written.");
+    }
+
+    private bool IsReadyToReturn(CancellationToken ct)
+    {
+        _returning ??= PrepareReturnAsync(_end.Segment + 1, ct);
+        if (_returning.Exception?.InnerException is { } failure)
+        {
+            _choice.Leave(NoTableSegment, failure);
+            _returning = null;
+        }
+
+        return _returning is { IsCompletedSuccessfully: true };
+    }
+
+    // The roll will write the directory, which is in another table.
+    private async Task<WalSegmentAppender> PrepareReturnAsync(long number, CancellationToken ct)
+    {
+        var segment = await CreateInTableAsync(number, ct).ConfigureAwait(false);
+        await directory.RefreshAsync(ct).ConfigureAwait(false);
+        return segment;
     }
 
     private bool TakesBlock(WalSegmentAppender segment, int journals, CancellationToken ct)
@@ -198,7 +239,8 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
         _listedBlob = null;
         _tableCheck = null;
         var (number, first) = (_end.Segment + 1, Interlocked.Exchange(ref _first, null));
-        var inTable = toTable && first is null ? await TryCreateInTableAsync(number, ct).ConfigureAwait(false) : null;
+        var returning = Interlocked.Exchange(ref _returning, null);
+        var inTable = toTable && first is null ? await TryCreateInTableAsync(number, returning, ct).ConfigureAwait(false) : null;
         var next = inTable ?? await (first ?? CreateAsync(wal.Storage, number, wal.Retry, ct)).ConfigureAwait(false);
         if (directory.Known.Find(id)?.LastSegment != number)
         {
@@ -207,7 +249,12 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
 
         if (inTable is not null && !_isInTable)
         {
-            wal.Logger.LogInformation("Journal {Journal} is in low-latency mode from segment {Segment}", id, number);
+            wal.Logger.LogInformation("Journal {Journal} is in the table from segment {Segment}", id, number);
+        }
+
+        if (inTable is null && _isInTable && _choice.Health.IsFailing)
+        {
+            Failed = new FailedSegment(_end.Segment, wal.Time.GetTimestamp());
         }
 
         (_segment, _isInTable, _end) = (next, inTable is not null, new JournalPlace(number, 1, 0));
@@ -232,18 +279,23 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
     }
 
     // What a failure leaves in the table has no entry and is not listed. It is swept with the blob of the same number.
-    private async Task<WalSegmentAppender?> TryCreateInTableAsync(long number, CancellationToken ct)
+    private async Task<WalSegmentAppender?> TryCreateInTableAsync(long number, Task<WalSegmentAppender>? begun, CancellationToken ct)
     {
         try
         {
-            var once = new WalRetry(new WalOptions { MaxAttempts = 1 }, wal.Time);
-            return await CreateAsync(SegmentRouter.ToTable(wal.Storage), number, once, ct).ConfigureAwait(false);
+            return await (begun ?? CreateInTableAsync(number, ct)).ConfigureAwait(false);
         }
-        catch (WalFaultedException failure)
+        catch (Exception failure) when (failure is WalFaultedException or WalAppendRefusedException)
         {
-            _choice.Leave("no segment could be created in the table", failure);
+            _choice.Leave(NoTableSegment, failure);
             return null;
         }
+    }
+
+    private Task<WalSegmentAppender> CreateInTableAsync(long number, CancellationToken ct)
+    {
+        var once = new WalRetry(new WalOptions { MaxAttempts = 1 }, wal.Time);
+        return CreateAsync(SegmentRouter.ToTable(wal.Storage), number, once, ct);
     }
 
     private async Task<WalSegmentAppender> CreateAsync(IWalStorage storage, long number, WalRetry createRetry, CancellationToken ct)

@@ -6,11 +6,11 @@ using Microsoft.Extensions.Logging;
 namespace Baton.Storage.Wal.JournalWrites;
 
 /// <summary>
-/// Chooses between the table and a blob for a journal in <see cref="WalOptions.LowLatency"/> mode. It leaves the table at once, and returns
+/// Chooses between the table and a blob for a journal with <see cref="WalOptions.LowLatency"/>. It leaves the table at once, and returns
 /// after a minute without a reason to leave: sooner after a large batch, and later if the table keeps being slow. Only the append loop
 /// calls it.
 /// <para>The table's default interval of 5 ms is less than a call takes, and at worst costs as much as 1.2 blob writes a second.</para>
-/// <para>A write in flight to the table cannot move to a blob, so an outage of tables stops the journal even while blobs work.</para>
+/// <para>A move lists a segment in the directory, which is a row too. So an outage of all tables stops a journal that is in one.</para>
 /// </summary>
 internal sealed class SegmentChoice(long journal, WalDependencies wal, WriteBudget budget)
 {
@@ -94,12 +94,12 @@ internal sealed class SegmentChoice(long journal, WalDependencies wal, WriteBudg
         return prefersTable;
     }
 
-    /// <summary>An append to the table had to be sent again.</summary>
-    public void Retried()
+    /// <summary>An append to the table had to be sent again. The third in a row always leaves the table.</summary>
+    public void Retried(Exception? failure = null)
     {
         if (++_retries > ToleratedRetries)
         {
-            Leave("the table is throttled or does not respond");
+            Leave("the table is throttled or does not respond", failure);
         }
     }
 
@@ -139,7 +139,7 @@ internal sealed class SegmentChoice(long journal, WalDependencies wal, WriteBudg
             wal.Logger.Log(
                 failure is null ? LogLevel.Information : LogLevel.Warning,
                 failure,
-                "Journal {Journal} leaves low-latency mode for at least {Seconds} s: {Reason}",
+                "Journal {Journal} leaves the table for at least {Seconds} s: {Reason}",
                 journal,
                 (int)absence.TotalSeconds,
                 reason);

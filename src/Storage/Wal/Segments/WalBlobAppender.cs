@@ -25,6 +25,7 @@ internal sealed class WalBlobAppender(IAppendBlobs blobs, WalRetry retry, string
     /// </summary>
     /// <returns>The outcome, and whether no call failed, so that nothing can still be reading from the block.</returns>
     /// <exception cref="WalFaultedException">Whether it is in the blob could not be found out.</exception>
+    /// <exception cref="WalAppendRefusedException">It is not in the table and never will be. It may be sent again.</exception>
     public Task<(AppendOutcome Outcome, bool SentOnce)> AppendAsync(ReadOnlyMemory<byte> block, CancellationToken cancellationToken) =>
         AppendPiecesAsync(SplitBlocks.Cut(block), cancellationToken);
 
@@ -55,14 +56,7 @@ internal sealed class WalBlobAppender(IAppendBlobs blobs, WalRetry retry, string
         long position, ReadOnlyMemory<byte> block, CancellationToken cancellationToken)
     {
         var calls = 0;
-        var outcome = await retry.RunAsync(
-            "append a block",
-            token =>
-            {
-                calls++;
-                return blobs.AppendAsync(blob, position, block, token);
-            },
-            cancellationToken).ConfigureAwait(false);
+        var outcome = await retry.RunAsync("append a block", SendAsync, cancellationToken).ConfigureAwait(false);
         if (outcome == AppendOutcome.Missing && calls > 1)
         {
             // A later opener has deleted it, with or without the block in its history.
@@ -73,6 +67,20 @@ internal sealed class WalBlobAppender(IAppendBlobs blobs, WalRetry retry, string
         var wasStored = outcome is AppendOutcome.PositionMoved or AppendOutcome.Sealed
             && await IsThereAsync(position, block, cancellationToken).ConfigureAwait(false);
         return (wasStored ? AppendOutcome.Appended : outcome, calls == 1);
+
+        async Task<AppendOutcome> SendAsync(CancellationToken token)
+        {
+            calls++;
+            try
+            {
+                return await blobs.AppendAsync(blob, position, block, token).ConfigureAwait(false);
+            }
+            catch (WalAppendRefusedException refusal) when (calls > 1)
+            {
+                // An earlier call may have stored the block, or may still do so.
+                throw new WalStorageUncertainException("append a block", refusal.InnerException);
+            }
+        }
     }
 
     private Task<bool> IsThereAsync(long position, ReadOnlyMemory<byte> block, CancellationToken cancellationToken) => retry.RunAsync(

@@ -124,7 +124,7 @@ public sealed class NodeJournal : IAsyncDisposable
         return OpenAsync(request);
     }
 
-    /// <summary>The work behind the acknowledgements: the spill, and the present journal's trims and low-latency mode.</summary>
+    /// <summary>The work behind the acknowledgements: the spill, and the present journal's trims and use of the table.</summary>
     public IEnumerable<JobHealth> Health()
     {
         JobHealth[] ofJournal = Current is { Stop.IsCancellationRequested: false } journal && Upkeep is { } upkeep

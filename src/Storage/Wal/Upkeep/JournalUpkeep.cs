@@ -1,5 +1,6 @@
 using Baton.Core.Log.Journals;
 using Baton.Core.Monitoring.Status;
+using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.Logging;
 
@@ -20,6 +21,7 @@ internal sealed class JournalUpkeep
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
 
     private readonly Journal _journal;
+    private readonly DirectoryClient _directory;
     private readonly bool _isLowLatency;
     private readonly ClientWaits _waits;
     private readonly Func<bool> _isOpening;
@@ -38,6 +40,7 @@ internal sealed class JournalUpkeep
     public JournalUpkeep(Journal journal, JournalDependencies shared, Func<bool> isOpening)
     {
         _journal = journal;
+        _directory = shared.Directory;
         _isLowLatency = shared.Wal.Options.LowLatency;
         _waits = shared.Waits;
         _isOpening = isOpening;
@@ -64,6 +67,8 @@ internal sealed class JournalUpkeep
 
     /// <summary>How many plans were made.</summary>
     public long Plans { get; private set; }
+
+    private long CheckpointSegment => _directory.Known.Find(_journal.Id)?.Checkpoint?.Segment ?? 0;
 
     private async Task RunAsync()
     {
@@ -112,7 +117,7 @@ internal sealed class JournalUpkeep
         {
             MemoryBytes = _journal.UnflushedBytes,
 
-            // A successor must read the journal, so the disk lengthens it only on a node that is busy or in low-latency mode.
+            // A successor must read the journal, so the disk lengthens it only on a node that is busy or may use the table.
             DiskBytes = _isLowLatency || _journal.Spill.HasSpilled ? _journal.Spill.BudgetBytes : 0,
             HasDiskRoom = _journal.Spill.HasRoom,
             ClientsWait = _waits.AreRecent,
@@ -128,6 +133,8 @@ internal sealed class JournalUpkeep
             SegmentAge = _journal.Growth.SegmentAge,
             HasMissedSegment = Rescue.IsDue,
             HasUnusedTenures = _journal.Trims.HasUnusedTenures,
+            SinceTableFailed = _journal.Appender.Failed is { } failed ? _time.GetElapsedTime(failed.LeftAt, now) : null,
+            HasCheckpointInFailedTable = _journal.Appender.Failed?.Number >= CheckpointSegment,
         };
 
     private void Start(JournalPlan plan, JournalledWriter[] writers)

@@ -69,6 +69,18 @@ internal sealed class StorageService
 
     public static bool IsTable(HttpRequestMessage request) => request.RequestUri!.Port == TablePort;
 
+    /// <summary>A transaction names its table only in its body.</summary>
+    public static bool IsJournalWrite(HttpRequestMessage request)
+    {
+        if (!IsTable(request) || request.Method != HttpMethod.Post)
+        {
+            return false;
+        }
+
+        var body = request.Content!.ReadAsStringAsync().GetAwaiter().GetResult();
+        return $"{request.RequestUri} {body}".Contains("/WalJournals", StringComparison.Ordinal);
+    }
+
     public static bool IsAppend(HttpRequestMessage request) =>
         request.RequestUri!.Query.Contains("comp=appendblock", StringComparison.Ordinal);
 

@@ -148,6 +148,24 @@ public sealed class JournalPlannerTests
     }
 
     [Theory]
+    [InlineData(59, "flush")]
+    [InlineData(61, "")]
+    public void A_batch_is_due_if_it_is_older_than_the_failure_of_the_table(int secondsSinceFailure, string expected)
+    {
+        var journal = new JournalView([Young]) { Calls = 1, SinceTableFailed = TimeSpan.FromSeconds(secondsSinceFailure) };
+
+        Assert.Equal(expected, Plan(journal));
+    }
+
+    [Fact]
+    public void A_checkpoint_in_a_failed_table_is_replaced_at_once()
+    {
+        var journal = new JournalView([Young]) { HasCheckpointInFailedTable = true };
+
+        Assert.Equal(JournalMaintenance.Checkpoint, JournalPlanner.Plan(journal, Budget).Maintenance);
+    }
+
+    [Theory]
     [InlineData(3, 64)]
     [InlineData(6, 128)]
     [InlineData(24, 256)]

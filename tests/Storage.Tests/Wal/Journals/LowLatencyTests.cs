@@ -37,13 +37,16 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
         await using var first = NewNode(new AzureWalStorage(account));
         await first.Store.PrepareAsync(default);
         var log = await first.OpenAsync("ch", 1);
-        string[] texts = ["table", "blob", "table"];
+        List<string> texts = ["table", "blob"];
         foreach (var text in texts)
         {
             first.Store.Wal.Options.LowLatency = text == "table";
             await log.Append(text).Durable;
             Assert.Equal(text == "table", IsInTable(first));
         }
+
+        first.Store.Wal.Options.LowLatency = true;
+        texts.AddRange(await AppendUntilInTableAsync(first, text => log.Append(text).Durable));
 
         var verifier = new WalVerifier(account, new WalOptions(), TestMachine.Time);
         var manifest = (await verifier.ReadJournalsAsync([(await verifier.ReadManifestAsync("ch", default))!], default))[0];
@@ -79,11 +82,11 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
         await logs[0].Append(new string('x', AzureTableSegments.MaxBlockBytes)).Durable;
         await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(4));
         await logs[0].Append("a").Durable;
+        await logs[0].Append("b").Durable;
         Assert.False(IsInTable(node));
 
         await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(1));
-        await logs[0].Append("b").Durable;
-        Assert.True(IsInTable(node));
+        await AppendUntilInTableAsync(node, text => logs[0].Append(text).Durable);
     }
 
     [Fact]
@@ -223,9 +226,23 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
 
         _storage.Failures = 0;
         await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(1));
-        await log.Append("b").Durable;
+        await AppendUntilInTableAsync(node, text => log.Append(text).Durable);
 
         Assert.Empty(node.FailingJobs);
+    }
+
+    // The return is prepared beside the open blob, which takes the blocks until then.
+    private static async Task<List<string>> AppendUntilInTableAsync(JournalNode node, Func<string, Task> appendAsync)
+    {
+        var texts = new List<string>();
+        while (!IsInTable(node) && texts.Count < 1_000)
+        {
+            texts.Add($"return {texts.Count}");
+            await appendAsync(texts[^1]);
+        }
+
+        Assert.True(IsInTable(node));
+        return texts;
     }
 
     private static JournalNode NewNode(IWalStorage storage) =>
