@@ -51,7 +51,7 @@ internal sealed class JournalReader(IWalStorage storage, WalRetry retry, Directo
     /// <summary>The tails of channels that this process need not hold. See <c>JournalSurvey</c>.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
     public async Task<IReadOnlyList<JournalTail>> ReadAsync(
-        IEnumerable<WalManifest> manifests, long afterLsn, BatchBudget budget, CancellationToken ct)
+        IEnumerable<WalManifest> manifests, long afterLsn, Func<string, long> flushedLsnOf, BatchBudget budget, CancellationToken ct)
     {
         var now = await directory.ReadAsync(ct).ConfigureAwait(false);
         JournalTail[] tails =
@@ -62,6 +62,7 @@ internal sealed class JournalReader(IWalStorage storage, WalRetry retry, Directo
                 Math.Max(afterLsn, m.FirstLsnAfterSealed - 1))
             {
                 Budget = budget,
+                FlushedLsn = flushedLsnOf(m.Channel),
             }),
         ];
         await ScanAsync(tails, startOf: null, skipsTrimmed: true, ct).ConfigureAwait(false);

@@ -30,6 +30,9 @@ internal sealed class JournalTail(string channel, IReadOnlyList<Tenure> tenures,
     /// <summary>The memory for <see cref="Batches"/>. Null for a caller that reads one segment or less at a time.</summary>
     public BatchBudget? Budget { get; init; }
 
+    /// <summary>The channel's own segments should have the batches through this LSN, so they are noted and not kept.</summary>
+    public long FlushedLsn { get; init; }
+
     /// <summary>In order of their LSNs.</summary>
     public List<WalRawBatch> Batches { get; } = [];
 
@@ -178,6 +181,11 @@ internal sealed class JournalTail(string channel, IReadOnlyList<Tenure> tenures,
         }
 
         _lastLsnBySegment[(window.Journal, window.Start.Segment)] = entry.LastLsn;
+        if (entry.LastLsn <= FlushedLsn)
+        {
+            return;
+        }
+
         var batch = new WalRawBatch(entry.Term, entry.FirstLsn, entry.LastLsn, entry.Body);
         if (IsOverBudget || Budget?.TryTake(batch.MemoryBytes) == false)
         {

@@ -26,7 +26,7 @@ internal sealed class JournalSurvey(WalLogReader logs, JournalPass pass, IEnumer
     public IAsyncEnumerable<WalRawBatch> BatchesAsync(string channel, long fromLsn, SemaphoreSlim? slots, CancellationToken ct)
     {
         var tail = TailOf(channel);
-        return tail.IsOverBudget
+        return tail.IsOverBudget || fromLsn <= tail.FlushedLsn
             ? ReadAgainAsync(tail, fromLsn, slots, ct)
             : tail.Batches.Where(b => b.LastLsn >= fromLsn).ToAsyncEnumerable();
     }

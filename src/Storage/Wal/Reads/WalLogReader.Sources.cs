@@ -64,12 +64,17 @@ internal sealed partial class WalLogReader
     /// <summary>Reads the journals once for the batches of these logs after an LSN. The token also ends the survey's later reads.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
     public Task<JournalSurvey> SurveyAsync(IEnumerable<WalManifest> manifests, long afterLsn, CancellationToken ct) =>
-        SurveyAsync(journals, manifests, afterLsn, options.MaxScannedBytes / SurveysAtOnce, ct);
+        SurveyAsync(journals, manifests, afterLsn, _ => 0, options.MaxScannedBytes / SurveysAtOnce, ct);
 
     /// <summary>The same in parallel, and with the whole budget. A node runs one repair at a time, and clients wait for it.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
-    public Task<JournalSurvey> SurveyForRepairAsync(IEnumerable<WalManifest> manifests, CancellationToken ct) =>
-        SurveyAsync(journals.InParallel(JournalSegmentScan.UrgentReadsAtOnce), manifests, afterLsn: 0, options.MaxScannedBytes, ct);
+    public Task<JournalSurvey> SurveyForRepairAsync(IEnumerable<WalManifest> manifests, CancellationToken ct) => SurveyAsync(
+        journals.InParallel(JournalSegmentScan.UrgentReadsAtOnce),
+        manifests,
+        afterLsn: 0,
+        channel => _held.GetValueOrDefault(channel)?.StoredLsn ?? 0,
+        options.MaxScannedBytes,
+        ct);
 
     /// <summary>Verified batches from the one that holds <paramref name="fromLsn"/>, as far as the log goes now.</summary>
     /// <exception cref="WalTrimmedException">The next record is below the retained history.</exception>
@@ -197,9 +202,10 @@ internal sealed partial class WalLogReader
     }
 
     private async Task<JournalSurvey> SurveyAsync(
-        JournalReader reader, IEnumerable<WalManifest> manifests, long afterLsn, long keptBytes, CancellationToken ct)
+        JournalReader reader, IEnumerable<WalManifest> manifests, long afterLsn, Func<string, long> flushedLsnOf, long keptBytes,
+        CancellationToken ct)
     {
-        var tails = await reader.ReadAsync(manifests, afterLsn, new BatchBudget(keptBytes), ct).ConfigureAwait(false);
+        var tails = await reader.ReadAsync(manifests, afterLsn, flushedLsnOf, new BatchBudget(keptBytes), ct).ConfigureAwait(false);
         return new JournalSurvey(this, new JournalPass(reader, skipsTrimmed: true, logger: null, ct), tails);
     }
 

@@ -54,6 +54,26 @@ public sealed class JournalSurveyTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_leaders_repair_scan_does_not_read_the_journal_again_for_what_it_has_flushed()
+    {
+        var storage = LongJournal.Empty();
+        await using var leader = new JournalNode(storage, LongJournal.SmallMemory);
+        var log = await leader.OpenAsync("ch", 1);
+        for (var n = 0; n < LongJournal.Batches; n++)
+        {
+            await log.Append(new string('x', LongJournal.BatchBytes)).Durable;
+        }
+
+        await log.Writer.FlushAsync(default);
+        await log.Append("unflushed").Durable;
+        var remains = (await (await leader.Store.Damaged.ReadRemainsAsync(["ch"], null, default))("ch"))!;
+        storage.Reset();
+
+        Assert.Equal([.. AllLsns, LongJournal.Batches + 1], await LsnsAsync(remains));
+        Assert.Equal(0, storage.ReadBytes);
+    }
+
+    [Fact]
     public async Task A_verification_keeps_no_long_journal_and_its_channels_share_a_second_pass()
     {
         var verifier = new WalVerifier(_storage, LongJournal.SmallMemory, TestMachine.Time);

@@ -56,6 +56,8 @@ internal sealed class LongJournal : InterceptedStorage, ICheckpointRows
     /// <summary>The most bytes that were read since the last <see cref="Reset"/>, and neither taken nor freed.</summary>
     public long MostHeldBytes { get; private set; }
 
+    public static LongJournal Empty() => new();
+
     /// <summary>Returns the journal's writer too, which is still alive.</summary>
     public static async Task<(LongJournal Storage, JournalNode Leader)> WriteAsync(bool writesStates)
     {
