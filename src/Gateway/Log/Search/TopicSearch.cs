@@ -31,6 +31,7 @@ internal sealed class TopicSearch(
             while (page is not null)
             {
                 var (before, bytesBefore) = (at, selector.SearchedBytes);
+                ReadAheadInPartition(at, page, deadline.Token);
                 at = await SelectAsync(at, page, ct);
                 if (at.Partition > lastPartition || selector.IsFull || deadline.IsCancellationRequested)
                 {
@@ -50,6 +51,19 @@ internal sealed class TopicSearch(
         return selector.PageOf([.. _partitions.Values], _unsearched, at.Partition > lastPartition ? null : at.Format(topicId));
     }
 
+    // The leader reads the next page while this one is filtered.
+    private void ReadAheadInPartition(SearchCursor at, ScanPage page, CancellationToken ct)
+    {
+        var next = new SearchCursor(at.Partition, page.NextOffset, EndOf(at, page));
+        if (next.Offset < next.End && !ct.IsCancellationRequested)
+        {
+            _reads[next] = scanAsync(next, ct);
+        }
+    }
+
+    // A promotion may have lost the end that the cursor names.
+    private static long EndOf(SearchCursor at, ScanPage page) => Math.Min(at.End ?? long.MaxValue, page.EndOffset);
+
     private async Task<ScanPage?> TryReadAsync(SearchCursor at, int partitions, CancellationToken ct)
     {
         var wanted = Enumerable.Range(at.Partition, partitions).Select(partition => at with { Partition = partition });
@@ -66,8 +80,7 @@ internal sealed class TopicSearch(
 
     private async Task<SearchCursor> SelectAsync(SearchCursor at, ScanPage page, CancellationToken ct)
     {
-        // A promotion may have lost the end that the cursor names.
-        var end = Math.Min(at.End ?? long.MaxValue, page.EndOffset);
+        var end = EndOf(at, page);
         List<TopicMessage> matches = [.. _partitions.GetValueOrDefault(at.Partition)?.Messages ?? []];
         var next = await selector.SelectAsync(page.Messages.TakeWhile(message => message.Offset < end), matches, ct)
             ?? page.Messages.FirstOrDefault(message => message.Offset >= end)?.Offset
