@@ -73,6 +73,15 @@ public sealed class InputLinesTests
     }
 
     [Fact]
+    public void A_line_and_its_end_may_lie_across_reads()
+    {
+        string[] lines = [.. Enumerable.Range(16_380, 10).Select(length => new string('x', length)), "", "last"];
+        using var input = new MemoryStream(Encoding.UTF8.GetBytes(string.Join("\r\n", lines)));
+
+        Assert.Equal(lines, new InputLines(input).Read().Select(Encoding.UTF8.GetString));
+    }
+
+    [Fact]
     public async Task Each_question_of_a_command_gets_the_next_line()
     {
         using var terminal = new Terminal("a\nb\n");

@@ -25,9 +25,6 @@ namespace Baton.Gateway.Http;
 /// </summary>
 internal static class MessageEndpoints
 {
-    /// <summary>Messages and headers of one request. It bounds the memory of the parsed body.</summary>
-    private const int MaxObjects = 16 * 1024;
-
     /// <summary>The query names that the gateway handles itself.</summary>
     private static readonly string[] DecodingNames = ["decode", .. MessageFilter.QueryNames];
 
@@ -114,9 +111,9 @@ internal static class MessageEndpoints
         }
 
         var body = await RequestBody.ReadAsync(request);
-        if (RequestJson.HasMoreObjects(body.Span, MaxObjects))
+        if (RequestJson.HasMoreObjects(body.Span, ProduceMessagesRequest.MaxObjects))
         {
-            throw Invalid($"the body has more than {MaxObjects} messages and headers: split the request");
+            throw Invalid($"the body has more than {ProduceMessagesRequest.MaxObjects} messages and headers: split the request");
         }
 
         return RequestJson.Parse<ProduceMessagesRequest>(body.Span);

@@ -1,10 +1,12 @@
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Baton.Cluster.Tests.Harness.Clusters;
 using Baton.Cluster.Tests.Harness.Interception;
 using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Cluster.Tests.Kafka.Transactions;
 using Baton.Core.Http.Messages;
+using Baton.Core.Runtime.Json;
 
 namespace Baton.Cluster.Tests.Commands;
 
@@ -52,6 +54,34 @@ public sealed class MessageCommandTests
         Assert.EndsWith("0x00000186a1ff (key: schema id 7) (value: schema id 100001)", rows[1], StringComparison.Ordinal);
         Assert.DoesNotContain("schema", rows[2], StringComparison.Ordinal);
         Assert.Equal("7 100001 AAABhqH/", $"{json["keySchemaId"]} {json["valueSchemaId"]} {json["value"]}");
+    });
+
+    [Theory]
+    [InlineData(0, 1_100)]
+    [InlineData(20, 1)]
+    public Task Full_batches_stay_within_the_gateways_limits(int headers, int valueBytes) => KafkaScenario.RunAsync(async s =>
+    {
+        await s.Cluster.ExpectAsync("topics create t");
+        var record = new { Partition = 0, Value = new byte[valueBytes], Headers = Enumerable.Repeat(new MessageHeader("h"), headers) };
+        var line = JsonSerializer.Serialize(record, BatonJson.Options);
+        s.Cluster.Operator.Input = Encoding.UTF8.GetBytes(string.Join('\n', Enumerable.Repeat(line, 2_000)));
+
+        await s.Cluster.ExpectAsync("topics produce t --json", 0, "\"messages\":2000");
+    });
+
+    [Fact]
+    public Task Tail_decodes_a_topic_whose_first_schema_id_is_on_a_later_page_and_in_a_header() => KafkaScenario.RunAsync(async s =>
+    {
+        NewMessage[][] batches = [[.. Enumerable.Repeat(new NewMessage([1]), 1_000)], [new([1], Headers: [new("schemaId", [(byte)'7'])])]];
+        foreach (var request in batches.Select(batch => new ProduceMessagesRequest(batch)))
+        {
+            Assert.True((await s.Gateway.PostAsync<ProducedMessages>("topics/t/partitions/0/messages", request)).IsSuccess);
+        }
+
+        var rows = (await s.Cluster.Operator.RunAsync("topics tail t --from earliest --json")).Rows;
+
+        Assert.Equal(Enumerable.Range(0, 1_001), rows.Select(row => (int)JsonNode.Parse(row)!["offset"]!));
+        Assert.Contains("in the header 'schemaId'", (string)JsonNode.Parse(rows[^1])!["valueDecodeError"]!, StringComparison.Ordinal);
     });
 
     [Fact]

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using Baton.Cli.Runtime.Connections;
 using Baton.Cli.Runtime.Text;
 using Baton.Core.Coordination.Groups;
@@ -13,6 +12,9 @@ namespace Baton.Cli.Log.Messages;
 /// <summary>Prints a line for each message: columns for people, and with <c>--json</c> an object.</summary>
 internal sealed class MessagePrinter(Asked asked, string topic)
 {
+    /// <summary>The default encoder writes ASCII, which survives a shell that decodes a redirected output by its code page.</summary>
+    private static readonly JsonSerializerOptions AsciiOptions = new(BatonJson.Options) { Encoder = null };
+
     private readonly SortedDictionary<int, HeldOffsets> _held = [];
     private bool _hasPrinted;
     private bool _hasStopped;
@@ -30,12 +32,7 @@ internal sealed class MessagePrinter(Asked asked, string topic)
     {
         if (asked.Json)
         {
-            var json = JsonSerializer.SerializeToNode(message with { Text = null }, BatonJson.Options)!.AsObject();
-            json.Insert(0, "partition", partition);
-            AddSchema(json, "key", message.Key, message.Text?.Key);
-            AddSchema(json, "value", message.Value, message.Text?.Value);
-            json["topic"] = topic;
-            asked.Output.Line(json.ToJsonString());
+            asked.Output.Line(JsonSerializer.Serialize(new JsonLine(topic, partition, message), AsciiOptions));
             return;
         }
 
@@ -102,24 +99,6 @@ internal sealed class MessagePrinter(Asked asked, string topic)
     private static int? SchemaIdOf(byte[]? bytes, PayloadText? text) =>
         PayloadText.MayBeInt64(bytes) && text?.SchemaId is null ? null : PayloadText.SchemaIdOf(bytes);
 
-    private static void AddSchema(JsonObject json, string part, byte[]? bytes, PayloadText? text)
-    {
-        if (SchemaIdOf(bytes, text) is { } id)
-        {
-            json[$"{part}SchemaId"] = id;
-        }
-
-        if (text?.TypeName is { } type)
-        {
-            json[$"{part}Type"] = type;
-        }
-
-        if ((text?.Reason ?? text?.DecodedText()) is { } result)
-        {
-            json[text!.Reason is null ? $"{part}Decoded" : $"{part}DecodeError"] = result;
-        }
-    }
-
     // A missing registry is named once, and not in each row.
     private static string SchemaNote(string part, byte[]? bytes, PayloadText? text) =>
         (SchemaIdOf(bytes, text) is { } id ? $"  ({part}: schema id {Lines.Number(id)})" : "")
@@ -136,4 +115,40 @@ internal sealed class MessagePrinter(Asked asked, string topic)
 
     private void Row(string partition, string offset, string time, string key, string value) =>
         asked.Output.Line($"{partition,-9}  {offset,-8}  {time,-24}  {key,-12}  {value}");
+
+    /// <summary>What <see cref="RecordLine"/> reads.</summary>
+    private sealed class JsonLine(string topic, int partition, TopicMessage message)
+    {
+        private readonly PayloadText? _key = message.Text?.Key, _value = message.Text?.Value;
+
+        public int Partition => partition;
+
+        public long Offset => message.Offset;
+
+        public DateTimeOffset Timestamp => message.Timestamp;
+
+        public byte[]? Key => message.Key;
+
+        public byte[]? Value => message.Value;
+
+        public IReadOnlyList<MessageHeader> Headers => message.Headers;
+
+        public int? KeySchemaId => SchemaIdOf(Key, _key);
+
+        public string? KeyType => _key?.TypeName;
+
+        public string? KeyDecoded => _key?.DecodedText();
+
+        public string? KeyDecodeError => _key?.Reason;
+
+        public int? ValueSchemaId => SchemaIdOf(Value, _value);
+
+        public string? ValueType => _value?.TypeName;
+
+        public string? ValueDecoded => _value?.DecodedText();
+
+        public string? ValueDecodeError => _value?.Reason;
+
+        public string Topic => topic;
+    }
 }

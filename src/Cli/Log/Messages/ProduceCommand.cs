@@ -127,7 +127,6 @@ internal static class ProduceCommand
         var given = Array.ConvertAll(asked.Parsed.GetValue(Values) ?? [], BytesOf);
         var found = (await TopicListing.FindAsync(asked.Cluster, topic, ct))?.Topics[0];
         var partition = asked.Parsed.GetValue(Partition) ?? await ChoosePartitionAsync(asked.Cluster, topic, found, key, ct);
-        var batchLimit = MessageBatch.LimitOf(found);
         var client = new MessageClient(asked.Cluster, topic);
         var result = new ProducedPartition(topic, partition);
         try
@@ -136,7 +135,7 @@ internal static class ProduceCommand
             var lines = InputQueue.Start(input, MessageBatch.MaxMessages, ct);
             while (await lines.WaitToReadAsync(ct))
             {
-                var batch = TakeBatch(lines, template, batchLimit);
+                var batch = TakeBatch(lines, template, found);
                 result = result.With(batch.Count, await client.ProduceAsync(partition, batch, ct));
             }
         }
@@ -191,9 +190,9 @@ internal static class ProduceCommand
             "Give such a message on standard input, and such a key or header with a Kafka client.")
         : Encoding.UTF8.GetBytes(argument);
 
-    private static IReadOnlyList<NewMessage> TakeBatch(ChannelReader<byte[]> lines, NewMessage template, int limit)
+    private static IReadOnlyList<NewMessage> TakeBatch(ChannelReader<byte[]> lines, NewMessage template, TopicView? topic)
     {
-        var batch = new MessageBatch(limit);
+        var batch = new MessageBatch(topic);
         while (lines.TryPeek(out var line) && batch.TryAdd(template with { Value = line }))
         {
             lines.TryRead(out _);

@@ -124,7 +124,7 @@ internal sealed class RecordProducer(Asked asked, IReadOnlyList<RecordRecovery> 
             var place = (Topic: KafkaNames.Of(topic), Partition: PartitionOf(line, message, topic));
             if (!_targets.TryGetValue(place, out var target))
             {
-                target = new Target(asked.Cluster, place.Topic, place.Partition, MessageBatch.LimitOf(topic));
+                target = new Target(asked.Cluster, place.Topic, place.Partition, topic);
                 _targets.Add(place, target);
             }
 
@@ -177,9 +177,10 @@ internal sealed class RecordProducer(Asked asked, IReadOnlyList<RecordRecovery> 
     }
 
     /// <summary>A partition, and its batches of the current window with their last lines.</summary>
-    private sealed class Target(ClusterApi cluster, string topic, int partition, int batchLimit)
+    private sealed class Target(ClusterApi cluster, string topic, int partition, TopicView view)
     {
         private readonly MessageClient _client = new(cluster, topic);
+        private readonly int _batchLimit = MessageBatch.LimitOf(view);
         private readonly List<(MessageBatch Batch, long LastLine)> _pending = [];
 
         public ProducedPartition Produced { get; private set; } = new(topic, partition);
@@ -190,16 +191,16 @@ internal sealed class RecordProducer(Asked asked, IReadOnlyList<RecordRecovery> 
         public void Add(NewMessage message, long line)
         {
             // Its producer may have compressed it.
-            if (MessageBatch.SizeOf(message) is var bytes && bytes > batchLimit)
+            if (MessageBatch.SizeOf(message) is var bytes && bytes > _batchLimit)
             {
                 throw new RefusedException(
                     $"line {line} needs over {bytes} bytes without compression, and the max.message.bytes of topic {topic} is "
-                    + $"{batchLimit}. Raise that, to {ChannelLimits.LargestKafkaBatchBytes} at most, or leave the line out.");
+                    + $"{_batchLimit}. Raise that, to {ChannelLimits.LargestKafkaBatchBytes} at most, or leave the line out.");
             }
 
             while (_pending is [] || !_pending[^1].Batch.TryAdd(message))
             {
-                _pending.Add((new MessageBatch(batchLimit), line));
+                _pending.Add((new MessageBatch(view), line));
             }
 
             _pending[^1] = _pending[^1] with { LastLine = line };

@@ -204,13 +204,14 @@ internal static class TailCommand
             {
                 var page = first;
                 var limit = ends?[partition] ?? long.MaxValue;
-                printer.Print(partition, [.. page.Messages.Where(message => message.Offset < limit)]);
                 while (page.NextOffset < Math.Min(ends?[partition] ?? first.EndOffset, page.EndOffset))
                 {
-                    page = await client.ReadAsync(partition, Lines.Number(page.NextOffset), PageSize, ct);
+                    var next = client.ReadAsync(partition, Lines.Number(page.NextOffset), PageSize, ct);
                     printer.Print(partition, [.. page.Messages.Where(message => message.Offset < limit)]);
+                    page = await next;
                 }
 
+                printer.Print(partition, [.. page.Messages.Where(message => message.Offset < limit)]);
                 printer.Reached(partition, page);
                 positions[partition] = Lines.Number(page.NextOffset);
             }

@@ -73,9 +73,10 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
     {
         var route = PairRoutes.UpdateReplicateConfiguration.Sending(request).As<JsonElement>();
         var answer = await ControlPlaneAsync(route, TimeSpan.FromMilliseconds(request.WaitMs), cancellationToken);
+        var body = JsonSerializer.SerializeToUtf8Bytes(answer);
         return answer.TryGetProperty("outcome", out _)
-            ? (Parse<UpdateReplicateConfigurationResponse>(answer.GetRawText(), ControlPlane), null)
-            : (null, Parse<OperationAccepted>(answer.GetRawText(), ControlPlane).OperationId);
+            ? (Parse<UpdateReplicateConfigurationResponse>(body, ControlPlane), null)
+            : (null, Parse<OperationAccepted>(body, ControlPlane).OperationId);
     }
 
     /// <summary>Reads the route as another cluster does, and throws if the control plane rejects <paramref name="secret"/>.</summary>
@@ -100,7 +101,7 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
 
     /// <summary><c>GET /metrics</c> of a node.</summary>
     public Task<string> MetricsAsync(Uri node, CancellationToken cancellationToken) =>
-        ClientAsync(node, StatusRoutes.ReadMetrics, (text, _) => text, cancellationToken);
+        ClientAsync(node, StatusRoutes.ReadMetrics, (body, _) => Encoding.UTF8.GetString(body), cancellationToken);
 
     /// <summary>A GET without a key, for a caller that tells failures apart itself.</summary>
     public Task<HttpResponseMessage> GetAnonymousAsync(Uri address, CancellationToken cancellationToken) =>
@@ -128,7 +129,7 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
-    private async Task<T> ClientAsync<T>(Uri server, HttpRoute route, Func<string, string, T> parse, CancellationToken cancellationToken)
+    private async Task<T> ClientAsync<T>(Uri server, HttpRoute route, Func<byte[], string, T> parse, CancellationToken cancellationToken)
     {
         var (authorization, name) = await AuthorizationAsync(server, cancellationToken);
         var request = RequestOf(server, route);
@@ -229,7 +230,7 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
         string who,
         string key,
         TimeSpan patience,
-        Func<string, string, T> parse,
+        Func<byte[], string, T> parse,
         CancellationToken cancellationToken)
     {
         using var limit = new Deadline(patience, Machine.Time, cancellationToken);
@@ -238,9 +239,9 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
             using (request)
             using (var response = await _http.SendAsync(request, limit.Token))
             {
-                var text = await response.Content.ReadAsStringAsync(limit.Token);
+                var body = await response.Content.ReadAsByteArrayAsync(limit.Token);
                 Now = response.Headers.Date ?? Now;
-                return response.IsSuccessStatusCode ? parse(text, who) : throw Refusal(response, text, who, key);
+                return response.IsSuccessStatusCode ? parse(body, who) : throw Refusal(response, body, who, key);
             }
         }
         catch (HttpRequestException e) when (ConnectFaults.IsTlsRejection(e))
@@ -259,11 +260,11 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
         }
     }
 
-    private static T Parse<T>(string text, string who)
+    private static T Parse<T>(byte[] body, string who)
     {
         try
         {
-            return JsonSerializer.Deserialize<T>(text, BatonJson.Options) ?? throw new JsonException();
+            return JsonSerializer.Deserialize<T>(body, BatonJson.Options) ?? throw new JsonException();
         }
         catch (JsonException)
         {
@@ -272,15 +273,15 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
         }
     }
 
-    private Exception Refusal(HttpResponseMessage response, string text, string who, string key)
+    private Exception Refusal(HttpResponseMessage response, byte[] body, string who, string key)
     {
         var status = (int)response.StatusCode;
         if (response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
-            && ProblemIn(text) is null or { Code: nameof(ApiErrorCode.Unauthorized) })
+            && ProblemIn(body) is null or { Code: nameof(ApiErrorCode.Unauthorized) })
         {
             var advice = key switch
             {
-                AccessToken => $"Get a new one, and check the cluster's Oidc settings. The response: {ProblemIn(text)?.Detail ?? "none"}.",
+                AccessToken => $"Get a new one, and check the cluster's Oidc settings. The response: {ProblemIn(body)?.Detail ?? "none"}.",
                 Password => "Check the user's name and password, and run `baton login` again.",
                 ClientSecret => $"Replace it with the correct one. {OrToken}",
                 _ => "Replace it with the correct one.",
@@ -291,7 +292,7 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
             };
         }
 
-        return (ProblemIn(text), status) switch
+        return (ProblemIn(body), status) switch
         {
             (_, >= 300 and < 400) => new CannotLookException(
                 $"{who} redirected to {Printable.Plain($"{response.Headers.Location}")}.",
@@ -319,11 +320,11 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
         _ => Cluster.Secrets.Origin,
     };
 
-    private static Problem? ProblemIn(string text)
+    private static Problem? ProblemIn(byte[] body)
     {
         try
         {
-            return JsonSerializer.Deserialize<Problem>(text, BatonJson.Options) is { Detail: not null, Code: not null } problem
+            return JsonSerializer.Deserialize<Problem>(body, BatonJson.Options) is { Detail: not null, Code: not null } problem
                 ? problem with { Detail = Printable.Plain(problem.Detail) }
                 : null;
         }

@@ -13,8 +13,15 @@ namespace Baton.Cli.Runtime.Text;
 internal sealed class InputLines(Stream input, bool isRaw = false, int maxLength = ChannelLimits.LargestKafkaBatchBytes)
 #pragma warning restore CA1001
 {
+    /// <summary>More than a pipe holds. A reader whose buffer was filled reads on, and would hold complete lines back.</summary>
+    private const int BufferBytes = 2 * 1024 * 1024;
+
     // Latin-1 has one character for each byte, so it returns any input unchanged.
-    private readonly StreamReader _reader = new(input, Encoding.Latin1, detectEncodingFromByteOrderMarks: !isRaw, leaveOpen: true);
+    private readonly StreamReader _reader =
+        new(input, Encoding.Latin1, detectEncodingFromByteOrderMarks: !isRaw, BufferBytes, leaveOpen: true);
+
+    private readonly char[] _block = new char[16 * 1024];
+    private ReadOnlyMemory<char> _unread;
     private long _number;
 
     /// <summary>Blocks for each line, and waits for nothing after its end.</summary>
@@ -22,9 +29,18 @@ internal sealed class InputLines(Stream input, bool isRaw = false, int maxLength
     public IEnumerable<byte[]> Read()
     {
         var line = new StringBuilder();
-        while (_reader.Read() is >= 0 and var next)
+        while (TryFill())
         {
-            if (next == '\n')
+            var end = _unread.Span.IndexOf('\n');
+            line.Append(end < 0 ? _unread : _unread[..end]);
+            _unread = end < 0 ? default : _unread[(end + 1)..];
+            if (line.Length > maxLength)
+            {
+                throw new CannotLookException(
+                    $"Line {_number + 1} of standard input has over {maxLength} bytes.", "Check what is redirected.");
+            }
+
+            if (end >= 0)
             {
                 if (!isRaw && line is [.., '\r'])
                 {
@@ -34,21 +50,22 @@ internal sealed class InputLines(Stream input, bool isRaw = false, int maxLength
                 yield return Encode(line.ToString());
                 line.Clear();
             }
-            else if (line.Length < maxLength)
-            {
-                line.Append((char)next);
-            }
-            else
-            {
-                throw new CannotLookException(
-                    $"Line {_number + 1} of standard input has over {maxLength} bytes.", "Check what is redirected.");
-            }
         }
 
         if (line.Length > 0)
         {
             yield return Encode(line.ToString());
         }
+    }
+
+    private bool TryFill()
+    {
+        if (_unread.IsEmpty)
+        {
+            _unread = _block.AsMemory(0, _reader.Read(_block));
+        }
+
+        return !_unread.IsEmpty;
     }
 
     private byte[] Encode(string line)

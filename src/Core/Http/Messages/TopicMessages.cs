@@ -34,6 +34,12 @@ public sealed record TopicMessage(long Offset, DateTimeOffset Timestamp, byte[]?
 {
     /// <summary>Set by a search, and by a read that asks for it.</summary>
     public MessageText? Text { get; init; }
+
+    /// <summary>Whether its key or its value seems to have a schema id. A gateway decodes no other message.</summary>
+    public bool HasSchemaId() => HasSchemaId(Key, isKey: true) || HasSchemaId(Value, isKey: false);
+
+    private bool HasSchemaId(byte[]? bytes, bool isKey) =>
+        bytes is not null && (PayloadText.SchemaIdOf(bytes) is not null || ForeignSchemaId.Of(bytes, Headers, isKey) is not null);
 }
 
 /// <summary>A header of a message. Several may have one key.</summary>
@@ -49,7 +55,11 @@ public sealed record MessageHeader(string Key, byte[]? Value = null)
 /// <param name="Producer">Makes a retry safe.</param>
 /// <schema name="messages">minItems: 1, maxItems: 1000</schema>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-public sealed record ProduceMessagesRequest(IReadOnlyList<NewMessage> Messages, ProducerStamp? Producer = null) : IRequestBody;
+public sealed record ProduceMessagesRequest(IReadOnlyList<NewMessage> Messages, ProducerStamp? Producer = null) : IRequestBody
+{
+    /// <summary>The most messages and headers, with the request and its producer. It bounds the memory of the parsed body.</summary>
+    public const int MaxObjects = 16 * 1024;
+}
 
 /// <summary>A message to produce.</summary>
 /// <param name="Value">Absent for null, which deletes the key in a compacted topic.</param>

@@ -3,10 +3,9 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using Baton.Core.Http.Messages;
 using Baton.Core.Runtime.Text;
 
-namespace Baton.Gateway.Log.Schemas;
+namespace Baton.Core.Http.Messages;
 
 /// <summary>
 /// A schema id outside Confluent's wire format. The data then has no prefix, and must not be decoded even if it seems to have one: an
@@ -14,12 +13,13 @@ namespace Baton.Gateway.Log.Schemas;
 /// </summary>
 /// <param name="Id">Set if it is a 32-bit integer.</param>
 /// <param name="Reason">What the reader is told.</param>
-internal sealed partial record ForeignSchemaId(int? Id, string Reason)
+public sealed partial record ForeignSchemaId(int? Id, string Reason)
 {
     private const int MaxHeaderLength = 256, AzurePreambleBytes = 36;
 
     private static readonly SearchValues<byte> HexDigits = SearchValues.Create("0123456789abcdef"u8);
 
+    /// <summary>The id of a key or a value; null if it has none.</summary>
     public static ForeignSchemaId? Of(byte[] bytes, IReadOnlyList<MessageHeader> headers, bool isKey)
     {
         var contentTypes = 0;
