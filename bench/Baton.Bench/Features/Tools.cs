@@ -39,6 +39,7 @@ internal sealed class Tools(string folder, CancellationToken ct)
     {
         var start = new ProcessStartInfo(program, arguments)
         {
+            UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
