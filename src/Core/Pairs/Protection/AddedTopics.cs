@@ -7,12 +7,15 @@ namespace Baton.Core.Pairs.Protection;
 
 /// <summary>
 /// Topics that new patterns have added, and that do not have the pair's guarantees yet. They are part of the <see cref="MirrorState"/>, so
-/// they reach the secondaries. The primary's metadata leader writes each step as one record, and its successor continues from there. <code>
-/// a topic is its writes a cut waits a promotion keeps it goes on to not mirrored do not wait no nothing copying, in the record that has
-/// the new patterns copying do not wait no what has arrived joining, when every secondary is seconds behind joining follow the RPO yes what
-/// has arrived protected, when every secondary and its cut have the rest protected follow the RPO yes what the RPO promises not mirrored,
-/// by new patterns </code> A protected topic is in neither list. It stays so when it is restored or copied anew, and then holds the cut:
-/// see <see cref="KeptCut"/>.
+/// they reach the secondaries. The primary's metadata leader writes each step as one record, and its successor continues from there.
+/// <code>
+/// a topic is     its writes       a cut waits   a promotion keeps       it goes on to
+/// not mirrored   do not wait      no            nothing                 copying, in the record that has the new patterns
+/// copying        do not wait      no            what has arrived        joining, when every secondary is seconds behind
+/// joining        follow the RPO   yes           what has arrived        protected, when every secondary and its cut have the rest
+/// protected      follow the RPO   yes           what the RPO promises   not mirrored, by new patterns
+/// </code>
+/// A protected topic is in neither list. It stays so when it is restored or copied anew, and then holds the cut: see <see cref="KeptCut"/>.
 /// </summary>
 /// <param name="Copying">Nothing waits for these.</param>
 /// <param name="Joining">These have caught up, and their writes follow the RPO.</param>
