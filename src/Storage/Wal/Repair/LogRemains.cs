@@ -89,6 +89,11 @@ public sealed class LogRemains
         {
             if (batch is not null)
             {
+                await foreach (var flushed in InHoleOfOpenSegmentAsync(part, lastLsn + 1, batch.FirstLsn - 1, ct).ConfigureAwait(false))
+                {
+                    yield return flushed;
+                }
+
                 lastLsn = batch.LastLsn;
                 yield return (segment.RecordTerm, batch);
             }
@@ -129,7 +134,7 @@ public sealed class LogRemains
         }
     }
 
-    /// <summary>As <see cref="ReadAsync"/>, with those batches of a damaged segment that a journal still has.</summary>
+    /// <summary>As <see cref="ReadAsync"/>, with what a journal still has of a damaged sealed segment. That takes another pass.</summary>
     public async IAsyncEnumerable<(long Term, WalBatch Batch)> ReadWithFlushedAsync(
         LogPart part, [EnumeratorCancellation] CancellationToken ct)
     {
@@ -151,10 +156,22 @@ public sealed class LogRemains
         }
     }
 
+    private IAsyncEnumerable<(long Term, WalBatch Batch)> InHoleOfOpenSegmentAsync(
+        LogPart part, long fromLsn, long throughLsn, CancellationToken ct)
+    {
+        if (fromLsn > throughLsn || part.Segment.Sealed || !_journalled.FoundIn(fromLsn, throughLsn).Any())
+        {
+            return AsyncEnumerable.Empty<(long, WalBatch)>();
+        }
+
+        var batches = _survey.RetainedBatchesAsync(Manifest.Channel, fromLsn, _slots, ct).TakeWhile(batch => batch.LastLsn <= throughLsn);
+        return batches.Select(batch => (batch.Term, WalBatchCodec.Decode(batch.Bytes)));
+    }
+
     private async IAsyncEnumerable<(long Term, WalBatch Batch)> JournalledAsync(
         LogPart part, long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken ct)
     {
-        if (!part.IsSegmentDamaged || fromLsn > throughLsn)
+        if (!part.Segment.Sealed || !part.IsSegmentDamaged || fromLsn > throughLsn)
         {
             yield break;
         }

@@ -73,6 +73,29 @@ public sealed class JournalSurveyTests : IAsyncLifetime
         Assert.Equal(0, storage.ReadBytes);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Damage_inside_an_open_segment_loses_nothing_that_the_journal_still_has(bool scansAtLeader)
+    {
+        var model = new ModelWalStorage();
+        await using var leader = new JournalNode(model.Direct(), LongJournal.SmallMemory);
+        var log = await leader.OpenAsync("ch", 1);
+        for (var n = 0; n < LongJournal.Batches; n++)
+        {
+            await log.Append(new string('x', 1_000)).Durable;
+        }
+
+        await log.Writer.FlushAsync(default);
+        model.Tamper(log.Writer.Manifest.Tail!.BlobName("ch"), bytes => [.. bytes[..5_500], .. new byte[40], .. bytes[5_540..]]);
+        var store = scansAtLeader ? leader.Store : TestWalStore.On(model.Direct(), LongJournal.SmallMemory);
+
+        var remains = (await (await store.Damaged.ReadRemainsAsync(["ch"], null, default))("ch"))!;
+
+        Assert.Equal(AllLsns, await LsnsAsync(remains));
+        Assert.True(remains.Parts[^1].IsDamaged);
+    }
+
     [Fact]
     public async Task A_verification_keeps_no_long_journal_and_its_channels_share_a_second_pass()
     {
