@@ -18,7 +18,7 @@ internal sealed class FailoverCalls : IDisposable
         proxy.Answered = call =>
         {
             _calls.Enqueue(call);
-            if (Has(call, Journals) && Has(call, "comp=seal"))
+            if (IsSeal(call))
             {
                 _fenced.TrySetResult(call.Ended);
             }
@@ -44,12 +44,16 @@ internal sealed class FailoverCalls : IDisposable
     {
         var writes = _calls.Where(c => c.Method != "GET" && c.Ended <= ended).OrderBy(c => c.Ended).ToList();
         var decided = writes.Find(c => Has(c, "/ClusterState("));
-        var seal = writes.Find(c => Has(c, Journals) && Has(c, "comp=seal"));
+        var seal = writes.Find(IsSeal);
 
         // A new segment is created and gets its header first.
-        var oldJournal = seal?.Target[..(seal.Target.LastIndexOf('/') + 1)] ?? "";
-        var ofSuccessor = writes.FindAll(c => Has(c, Journals) && !c.Target.StartsWith(oldJournal, StringComparison.Ordinal));
-        var written = ofSuccessor.ElementAtOrDefault(ofSuccessor.Exists(c => !Has(c, "comp=")) ? 2 : 0);
+        var oldJournal = seal is not null && Has(seal, Journals) ? seal.Target[..(seal.Target.LastIndexOf('/') + 1)] : null;
+        var ofSuccessor = writes.FindAll(c => Has(c, Journals) && (oldJournal is null || !Has(c, oldJournal)));
+        var inBlob = ofSuccessor.ElementAtOrDefault(ofSuccessor.Exists(c => !Has(c, "comp=")) ? 2 : 0);
+
+        // A transaction's address names no table, so another table's may be taken for the journal's.
+        var inTable = writes.SkipWhile(c => !Has(c, "/WalJournals?")).Where(c => Has(c, "/$batch")).ElementAtOrDefault(1);
+        var written = new[] { inBlob, inTable }.OfType<StorageCall>().MinBy(c => c.Ended);
         if (decided is null || seal is null || written is null)
         {
             return [];
@@ -74,6 +78,10 @@ internal sealed class FailoverCalls : IDisposable
     }
 
     public void Dispose() => _proxy.Answered = null;
+
+    // In the table, a seal changes the segment's header row outside a transaction.
+    private static bool IsSeal(StorageCall call) =>
+        (Has(call, Journals) && Has(call, "comp=seal")) || (call.Method != "GET" && Has(call, "/WalJournals("));
 
     private static bool Has(StorageCall call, string text) => Uri.UnescapeDataString(call.Target).Contains(text, StringComparison.Ordinal);
 }
