@@ -50,6 +50,7 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
     private Task<WalSegmentAppender>? _first;
     private Task? _tableCheck;
     private Task<WalSegmentAppender>? _returning;
+    private bool _isFirstInTable;
     private bool _isInTable;
     private volatile JournalPlace _end = new(0, 1, 0);
     private long _leastSegment = 1;
@@ -89,13 +90,12 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
     private bool HasOpenBlob => _segment is not null && !_isInTable;
 
     /// <summary>Begins to create the first segment. It is listed after <see cref="ListFirstSegment"/>.</summary>
-    public void CreateFirstSegment(CancellationToken ct)
+    /// <param name="followsBlob">The last leader wrote to a blob, so its load was high or the table has failed.</param>
+    /// <param name="ct">Gives up.</param>
+    public void CreateFirstSegment(bool followsBlob, CancellationToken ct)
     {
-        // Otherwise the first block decides between the table and a blob.
-        if (!wal.Options.LowLatency)
-        {
-            _first = CreateFirstAsync(ct);
-        }
+        _isFirstInTable = wal.Options.LowLatency && !followsBlob;
+        _first = CreateFirstAsync(ct);
     }
 
     /// <summary>A channel is open, and its first block must need no table. Until now, a crash has left only empty tenures.</summary>
@@ -140,7 +140,7 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
                 }
 
                 await RollAsync(toTable, ct).ConfigureAwait(false);
-                toTable = _isInTable;
+                toTable &= _isInTable;
             }
             catch (WalAppendRefusedException refusal)
             {
@@ -240,8 +240,12 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
         _tableCheck = null;
         var (number, first) = (_end.Segment + 1, Interlocked.Exchange(ref _first, null));
         var returning = Interlocked.Exchange(ref _returning, null);
-        var inTable = toTable && first is null ? await TryCreateInTableAsync(number, returning, ct).ConfigureAwait(false) : null;
-        var next = inTable ?? await (first ?? CreateAsync(wal.Storage, number, wal.Retry, ct)).ConfigureAwait(false);
+
+        // The first segment may be listed already, so it is taken as it is.
+        toTable = first is null ? toTable : _isFirstInTable;
+        var inTable = toTable ? await TryCreateInTableAsync(number, first ?? returning, ct).ConfigureAwait(false) : null;
+        var firstBlob = toTable ? null : first;
+        var next = inTable ?? await (firstBlob ?? CreateAsync(wal.Storage, number, wal.Retry, ct)).ConfigureAwait(false);
         if (directory.Known.Find(id)?.LastSegment != number)
         {
             await directory.ChangeAsync(d => d.WithSegment(id, number, inTable is not null), ct).ConfigureAwait(false);
@@ -263,11 +267,11 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
 
     private async Task<WalSegmentAppender> CreateFirstAsync(CancellationToken ct)
     {
-        var first = await CreateAsync(wal.Storage, 1, wal.Retry, ct).ConfigureAwait(false);
+        var first = await (_isFirstInTable ? CreateInTableAsync(1, ct) : CreateAsync(wal.Storage, 1, wal.Retry, ct)).ConfigureAwait(false);
         await _hasChannel.Task.WaitAsync(ct).ConfigureAwait(false);
         try
         {
-            await directory.ChangeAsync(d => d.WithSegment(id, 1), ct).ConfigureAwait(false);
+            await directory.ChangeAsync(d => d.WithSegment(id, 1, _isFirstInTable), ct).ConfigureAwait(false);
             _listedBlob = first.Segment.BlobName(JournalFormat.NameOf(id));
         }
         catch (WalFaultedException failure)

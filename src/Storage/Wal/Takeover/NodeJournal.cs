@@ -353,13 +353,18 @@ public sealed class NodeJournal : IAsyncDisposable
             if (Current?.Id != id)
             {
                 await ReplaceAsync(new Journal(id, _shared)).ConfigureAwait(false);
-                Current!.Appender.CreateFirstSegment(Current.Stop);
+                var followsBlob = taken[true].Any(request => EndedInBlob(directory, request.Channel));
+                Current!.Appender.CreateFirstSegment(followsBlob, Current.Stop);
             }
 
             var takeover = new JournalTakeover(_shared, _recovery, this, Current, directory);
             _ = Task.Run(() => takeover.RunAsync([.. taken[true]]), CancellationToken.None);
         }
     }
+
+    private static bool EndedInBlob(JournalDirectory directory, string channel) =>
+        directory.Channels[channel].SkipLast(1).LastOrDefault(tenure => !tenure.IsEmpty()) is { LastSegment: { } segment } last
+        && directory.Find(last.Journal)?.TableSegments?.Contains(segment) != true;
 
     private async Task ReplaceAsync(Journal? next)
     {

@@ -89,6 +89,25 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
         await AppendUntilInTableAsync(node, text => logs[0].Append(text).Durable);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_successor_lists_a_segment_of_the_last_leaders_kind_before_its_first_block(bool wasInTable)
+    {
+        await using var first = NewNode(_storage);
+        var log = await first.OpenAsync("ch", 1, writesState: false);
+        await log.Append(new string('x', wasInTable ? 1 : AzureTableSegments.MaxBlockBytes)).Durable;
+        await using var second = NewNode(_storage);
+
+        var taken = await second.OpenAsync("ch", 2, writesState: false);
+        await second.Current.Appender.FirstSegmentCreated;
+
+        Assert.Equal((wasInTable, wasInTable), (IsInTable(first), IsInTable(second)));
+        Assert.Equal(1, second.Store.Directory.Known.Find(second.Current.Id)!.LastSegment);
+        await taken.Append(new string('y', AzureTableSegments.MaxBlockBytes)).Durable;
+        Assert.Equal(2, (await first.OpenAsync("ch", 3)).State.Texts.Count);
+    }
+
     [Fact]
     public void A_high_load_leaves_the_table_and_only_a_clearly_lower_one_returns()
     {
