@@ -9,6 +9,9 @@ namespace Baton.DevHost.Clusters;
 /// <summary>The storage service, the queues and whatever clusters are started on it: everything Baton needs, on this machine.</summary>
 public sealed class LocalMachine : IAsyncDisposable
 {
+    /// <summary>Azurite saves all tables as one string, which cannot exceed 512 MiB, and responds to nothing meanwhile.</summary>
+    private const int MaxKeptTableBytes = 128 * 1024 * 1024;
+
     private static readonly string[] Queues =
         [QueueNames.Urgent, QueueNames.UrgentDeadLetter, QueueNames.Routine, QueueNames.RoutineDeadLetter];
 
@@ -120,6 +123,7 @@ public sealed class LocalMachine : IAsyncDisposable
             StorageConnectionString = StorageConnectionString(clusterId),
             LogFolder = _data.Logs,
             ReplicaFolder = _data.Replicas,
+            MaxTableBytes = _keepsData ? MaxKeptTableBytes : null,
         };
         var cluster = await LocalCluster.StartAsync(configure?.Invoke(options) ?? options, cancellationToken);
         lock (_clusters)

@@ -40,6 +40,9 @@ public sealed class WalOptions
     /// <summary>Writes a lightly loaded journal to a table, where a call costs 1/170 of a blob's.</summary>
     public bool LowLatency { get; set; }
 
+    /// <summary>A journal writes to blobs while it needs more than this of the table. For an emulator: Azure has no such limit.</summary>
+    public long? MaxTableBytes { get; set; }
+
     /// <summary>Replaces a slower pace in the table. At 5 ms, a journal costs little more than one blob write a second.</summary>
     public int TablePaceMs { get; set; } = 5;
 
@@ -123,6 +126,7 @@ public sealed class WalOptions
         Require(LingerMs, 0, 10_000, nameof(LingerMs));
         Require(PaceMs ?? 0, 0, 1_000, nameof(PaceMs));
         Require(WritesPerSecond, WritesPerSecond == 0 ? 0 : WritePace.MaxShares, 1_000, nameof(WritesPerSecond));
+        Require(MaxTableBytes ?? 1, 1, long.MaxValue, nameof(MaxTableBytes));
         Require(TablePaceMs, 0, 1_000, nameof(TablePaceMs));
         Require(FlushAfterMs, 1_000, 86_400_000, nameof(FlushAfterMs));
         Require(MaxUnflushedBytes, 1024 * 1024, 64L * 1024 * 1024 * 1024, nameof(MaxUnflushedBytes));

@@ -45,6 +45,7 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
 
     private readonly SegmentChoice _choice = new(id, wal, budget);
     private readonly TaskCompletionSource _hasChannel = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TableFootprint? _footprint = wal.Options.MaxTableBytes is { } maxBytes ? new(id, maxBytes) : null;
     private WalSegmentAppender? _segment;
     private volatile string? _listedBlob;
     private Task<WalSegmentAppender>? _first;
@@ -118,6 +119,11 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
     /// <exception cref="WalFaultedException">Whether they are durable is unknown. Nothing may be appended after this.</exception>
     public async Task<(List<JournalEntry> Written, long Segment)> AppendAsync(IReadOnlyList<JournalEntry> entries, CancellationToken ct)
     {
+        if (_footprint?.IsAboveLimit(directory.Known) == true)
+        {
+            _choice.TableIsFull();
+        }
+
         var toTable = _choice.ChoosesTable(entries) && (!HasOpenBlob || IsReadyToReturn(ct));
         for (var seals = 0; seals <= MaxSealsPerBlock;)
         {
@@ -223,6 +229,7 @@ internal sealed class JournalAppender(long id, WalDependencies wal, DirectoryCli
         if (_isInTable)
         {
             _choice.Appended(beganAt);
+            _footprint?.Note(_end.Segment, segment.Length);
         }
 
         budget.CountBlock(entries.Sum(e => e.Kind == JournalEntryKind.Batch ? e.Body.Length : 0));

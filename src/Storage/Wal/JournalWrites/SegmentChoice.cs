@@ -94,6 +94,9 @@ internal sealed class SegmentChoice(long journal, WalDependencies wal, WriteBudg
         return prefersTable;
     }
 
+    /// <summary>The journal needs more of the table than <see cref="WalOptions.MaxTableBytes"/>.</summary>
+    public void TableIsFull() => StayAway("it has more than Wal:MaxTableBytes there", MinAbsence, failure: null);
+
     /// <summary>An append to the table had to be sent again. The third in a row always leaves the table.</summary>
     public void Retried(Exception? failure = null)
     {

@@ -109,6 +109,28 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
     }
 
     [Fact]
+    public async Task A_journal_with_too_much_in_the_table_stays_in_blobs_until_that_is_trimmed()
+    {
+        await using var node = new JournalNode(_storage, new WalOptions { LowLatency = true, MaxTableBytes = 100_000 });
+        var log = await node.OpenAsync("ch", 1);
+        await log.Append(new string('x', 100_000)).Durable;
+        Assert.True(IsInTable(node));
+
+        for (var minute = 0; minute < 4; minute++)
+        {
+            await log.Append("a").Durable;
+            Assert.False(IsInTable(node));
+            await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(1));
+        }
+
+        await log.Writer.FlushAsync(default);
+        await node.Current.CheckpointAsync(rolls: true);
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(1));
+        await AppendUntilInTableAsync(node, text => log.Append(text).Durable);
+        Assert.Empty(node.FailingJobs);
+    }
+
+    [Fact]
     public void A_high_load_leaves_the_table_and_only_a_clearly_lower_one_returns()
     {
         var choice = ChoiceOf(NewIdleStore(new WalOptions { LowLatency = true }));
