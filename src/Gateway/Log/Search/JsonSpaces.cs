@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 
 namespace Baton.Gateway.Log.Search;
@@ -5,10 +6,10 @@ namespace Baton.Gateway.Log.Search;
 /// <summary>Producers and the page put different spaces between JSON's tokens. So JSON is compared without them.</summary>
 internal static class JsonSpaces
 {
-    /// <summary>What JSON has outside its strings, beside spaces.</summary>
-    private const string Tokens = "{}[]:,0123456789+-.Etruefalsn";
-
     private const string Punctuation = "{}[]:,";
+
+    /// <summary>What JSON has outside its strings, beside spaces.</summary>
+    private static readonly SearchValues<char> Tokens = SearchValues.Create($"{Punctuation}0123456789+-.Etruefalsn");
 
     public static bool LooksLikeJson(string text) => text.AsSpan().TrimStart(" \t\r\n\uFEFF") is ['{' or '[' or '"', ..];
 
@@ -32,6 +33,9 @@ internal static class JsonSpaces
         return forms.OfType<string>().Where(form => form.Length > 0);
     }
 
+    /// <summary>What a text must contain for its compact form to contain this piece. Spaces are dropped only beside punctuation.</summary>
+    public static string[] UnbrokenPartsOf(string piece) => piece.Split([.. Punctuation], StringSplitOptions.RemoveEmptyEntries);
+
     /// <summary>Null if what would lie outside the strings is no JSON.</summary>
     private static string? Compact(string text, bool isInString)
     {
@@ -48,7 +52,7 @@ internal static class JsonSpaces
                 isAfterSpace = true;
                 continue;
             }
-            else if ((character != '"' && !Tokens.Contains(character, StringComparison.Ordinal)) || JoinsValues(character))
+            else if ((character != '"' && !Tokens.Contains(character)) || JoinsValues(character))
             {
                 return null;
             }

@@ -26,6 +26,7 @@ internal sealed partial class SearchTerm
     private readonly long? _number;
     private readonly bool _mayBeInHex;
     private readonly string[] _inJson;
+    private readonly string[][] _partsInJson;
     private readonly byte[][] _inOtherEncodings;
     private readonly SearchTerm? _withSingleSpaces;
 
@@ -35,6 +36,7 @@ internal sealed partial class SearchTerm
         _number = long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) ? number : null;
         _mayBeInHex = text.All(character => char.IsAsciiHexDigit(character) || character == 'x');
         _inJson = [.. JsonSpaces.FormsOf(text).Select(VisibleText.Of).Distinct(StringComparer.Ordinal)];
+        _partsInJson = Array.ConvertAll(_inJson, JsonSpaces.UnbrokenPartsOf);
         Encoding[] encodings = [Encoding.Latin1, Encoding.Unicode, Encoding.BigEndianUnicode];
         _inOtherEncodings = [.. encodings.Where(CanWriteText).Select(encoding => encoding.GetBytes(text))];
         var folded = Spaces().Replace(text, " ");
@@ -114,8 +116,9 @@ internal sealed partial class SearchTerm
 
     private MatchExcerpt? FindWithSameSpaces(string shown)
     {
-        var found = Find(shown, _text) ?? Find(VisibleText.Of(shown), VisibleText.Of(_text));
-        if (found is null && JsonSpaces.LooksLikeJson(shown))
+        var visible = VisibleText.Of(shown);
+        var found = Find(shown, _text) ?? Find(visible, VisibleText.Of(_text));
+        if (found is null && JsonSpaces.LooksLikeJson(shown) && MayBeInCompact(visible))
         {
             var compact = VisibleText.Of(JsonSpaces.Compact(shown));
             found = _inJson.Select(form => Find(compact, form)).FirstOrDefault(excerpt => excerpt is not null);
@@ -126,6 +129,10 @@ internal sealed partial class SearchTerm
 
         static string CharacterOf(Match escape) => $"{(char)int.Parse(escape.ValueSpan[^4..], NumberStyles.HexNumber, null)}";
     }
+
+    // Compacting every message would take most of a search's time.
+    private bool MayBeInCompact(string visible) =>
+        Array.Exists(_partsInJson, parts => Array.TrueForAll(parts, part => visible.Contains(part, StringComparison.Ordinal)));
 
     private static MatchExcerpt? Find(string text, string part)
     {
