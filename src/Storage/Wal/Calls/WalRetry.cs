@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using Baton.Core.Runtime;
+using Baton.Core.Runtime.Text;
 using Baton.Storage.Retries;
 using Polly;
 
@@ -61,7 +62,7 @@ internal sealed class WalRetry(WalOptions options, TimeProvider time, Random? ra
             throw new WalFaultedException(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"Failed to {what}: no storage response in {attempts} attempts and {elapsedMs:0} ms.{cause}"),
+                    $"Failed to {what}: storage did not complete it in {InWords.Count(attempts, "attempt")} and {elapsedMs:0} ms.{cause}"),
                 failure);
         }
         finally
