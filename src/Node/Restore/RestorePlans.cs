@@ -73,11 +73,11 @@ internal sealed class RestorePlans(
     public async Task<RestorePreviews> ExamineAsync(RestorePlan plan, CancellationToken ct)
     {
         var at = plan.Restore.Request.At ?? plan.Restore.Moment;
-        var earliest = await history.EarliestAsync(ct);
-        var then = plan.Sources.Count > 0 ? plan.Sources[0].Then : await ThenOfUndoAsync(at, earliest, ct);
+        var then = plan.Sources.Count > 0 ? plan.Sources[0].Then : await ThenOfUndoAsync(at, ct);
         var links = new ApplicationLinks();
         if (plan.Restore.Request.NewName is null && !plan.Now.Transactions.Producers.IsEmpty)
         {
+            var earliest = await history.EarliestAsync(ct);
             await history.ScanAsync(at < earliest ? earliest : at, links.Add, ct);
             links.AddOpen(then ?? MetadataState.Empty, plan.Restore.Moment);
         }
@@ -101,8 +101,8 @@ internal sealed class RestorePlans(
     }
 
     // Replaced topics are kept for longer than the history. A leader with a faster clock may have dated the swap.
-    private async Task<MetadataState?> ThenOfUndoAsync(DateTimeOffset at, DateTimeOffset earliest, CancellationToken ct) =>
-        at < earliest || at > time.GetUtcNow() ? null : await history.TryAtAsync(at, ct);
+    private async Task<MetadataState?> ThenOfUndoAsync(DateTimeOffset at, CancellationToken ct) =>
+        at < await history.EarliestAsync(ct) || at > time.GetUtcNow() ? null : await history.TryAtAsync(at, ct);
 
     private async Task<IReadOnlyDictionary<string, long>> ReadStartsAsync(RestorePlan plan, CancellationToken ct)
     {

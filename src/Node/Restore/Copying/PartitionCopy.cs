@@ -17,7 +17,7 @@ internal delegate Task<long> AppendRestored(IReadOnlyList<ImportedBatch> batches
 
 /// <summary>
 /// One step of a restore: copies the plan's committed records, from the target's end on. It holds one write in memory.
-/// <para>A node runs two steps at a time, so its memory does not depend on the topic's size.</para>
+/// <para><see cref="PastLogs"/> limits the steps at a time, so a node's memory does not depend on the topic's size.</para>
 /// </summary>
 /// <param name="source">The source's records that are not void.</param>
 /// <param name="start">Where the source started.</param>

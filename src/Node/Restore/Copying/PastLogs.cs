@@ -29,20 +29,23 @@ internal sealed class PastLogs(WalStore store, ILogEnds ends) : IDisposable
     /// <summary>How far a probe reads on. That is fetched ahead anyway, and another probe may have to scan its segment again.</summary>
     private const int ProbeBytes = 8 * 1024 * 1024;
 
-    private readonly SemaphoreSlim _copies = new(2);
-    private readonly SemaphoreSlim _plans = new(8);
+    /// <summary>A copy of this size holds no more than a plan does, and mostly waits for storage.</summary>
+    private const int SmallCopyBytes = 2 * 1024 * 1024;
+
+    private readonly SemaphoreSlim _largeCopies = new(2);
+    private readonly SemaphoreSlim _smallReads = new(8);
 
     /// <summary>The earliest time that can be restored; the Unix epoch if the log lacks nothing.</summary>
     public Task<DateTimeOffset> EarliestAsync(string channel, CancellationToken ct) =>
-        ReadAsync(_plans, channel, DateTimeOffset.MaxValue, past => Task.FromResult(past.Earliest), ct);
+        ReadAsync(_smallReads, channel, DateTimeOffset.MaxValue, past => Task.FromResult(past.Earliest), ct);
 
     /// <summary>The first offset that the log has now.</summary>
     public Task<long> StartOffsetAsync(string channel, CancellationToken ct) =>
-        ReadAsync(_plans, channel, DateTimeOffset.MaxValue, past => Task.FromResult(past.Manifest.FirstWantedLsn - 1), ct);
+        ReadAsync(_smallReads, channel, DateTimeOffset.MaxValue, past => Task.FromResult(past.Manifest.FirstWantedLsn - 1), ct);
 
     /// <summary>The next offset that the log would give.</summary>
     public Task<long> EndOffsetAsync(string channel, CancellationToken ct) =>
-        ReadAsync(_plans, channel, DateTimeOffset.MaxValue, async _ => (await ends.ReadAsync(channel, ct)).LastLsn, ct);
+        ReadAsync(_smallReads, channel, DateTimeOffset.MaxValue, async _ => (await ends.ReadAsync(channel, ct)).LastLsn, ct);
 
     /// <summary>
     /// Finds what the partition had at a time. Call it at the partition's leader, if there is one. That flushes the log, whereas any other
@@ -54,7 +57,7 @@ internal sealed class PastLogs(WalStore store, ILogEnds ends) : IDisposable
     public Task<PastPartition> PlanAsync(RestorePlanStep step, MetadataState then, CancellationToken ct)
     {
         var (channel, at) = step;
-        return ReadAsync(_plans, channel, at, FindAsync, ct);
+        return ReadAsync(_smallReads, channel, at, FindAsync, ct);
 
         async Task<PastPartition> FindAsync(PastLog past)
         {
@@ -91,7 +94,7 @@ internal sealed class PastLogs(WalStore store, ILogEnds ends) : IDisposable
     /// <inheritdoc cref="CopyAsync(PastPartition, Partition, CancellationToken)"/>
     public Task<CopyProgress> CopyAsync(PastPartition source, AppendRestored appendAsync, CancellationToken ct)
     {
-        return ReadAsync(_copies, source.Channel, source.At, StepAsync, ct);
+        return ReadAsync(source.Bytes > SmallCopyBytes ? _largeCopies : _smallReads, source.Channel, source.At, StepAsync, ct);
 
         Task<CopyProgress> StepAsync(PastLog past)
         {
@@ -103,8 +106,8 @@ internal sealed class PastLogs(WalStore store, ILogEnds ends) : IDisposable
 
     public void Dispose()
     {
-        _copies.Dispose();
-        _plans.Dispose();
+        _largeCopies.Dispose();
+        _smallReads.Dispose();
     }
 
     private static ReadLog WithoutVoids(PastLog past, IReadOnlyList<LsnRange> voids) =>
