@@ -131,6 +131,7 @@ internal static class Composition
         services.AddSingleton<ExpiredCdcTasks>();
         services.AddSingleton<OperationStarter>();
         services.AddSingleton<OperationWait>();
+        services.AddSingleton<FinishOperation>();
         services.AddSingleton<IAbandonedOperation, AbandonedRemoval>();
         services.AddSingleton<IAbandonedOperation, AbandonedRebalance>();
         services.AddSingleton<IAbandonedOperation, AdvanceRestore>();

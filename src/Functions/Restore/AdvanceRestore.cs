@@ -14,10 +14,16 @@ internal sealed record RestoreOutcome(bool HasAdvanced = false, bool IsOver = fa
 
 /// <summary>
 /// Activity: works on a restore for a few seconds. It has the record created, copies the records, and then follows what the metadata
-/// leader does. The record has the restore's state, and the operation's notes have only the progress of the copy.
+/// leader does. The record has the restore's state, and the operation's notes have only the progress of the copy. It also finishes the
+/// operation: an activity for that would take two more queue hops.
 /// </summary>
 internal sealed class AdvanceRestore(
-    OperationStore operations, ClusterStateStore states, NodeClient nodes, TimelineStore timeline, TimeProvider time) : IAbandonedOperation
+    OperationStore operations,
+    ClusterStateStore states,
+    NodeClient nodes,
+    TimelineStore timeline,
+    FinishOperation finish,
+    TimeProvider time) : IAbandonedOperation
 {
     /// <summary>With the last round, it stays below <see cref="OperationSweep.FirstStallTimeout"/>.</summary>
     private static readonly TimeSpan Slice = TimeSpan.FromSeconds(3);
@@ -27,6 +33,24 @@ internal sealed class AdvanceRestore(
 
     [Function(nameof(AdvanceRestore))]
     public async Task<RestoreOutcome> RunAsync([ActivityTrigger] RestoreAttempt attempt, CancellationToken ct)
+    {
+        var outcome = await RunSliceAsync(attempt, ct);
+        if (outcome.IsOver)
+        {
+            await finish.RunAsync(new OperationEnd(attempt.Input.OperationId, attempt.InstanceId, outcome.Error), ct);
+        }
+
+        return outcome;
+    }
+
+    /// <inheritdoc/>
+    public async Task<string?> UndoAsync(string operationId, CancellationToken cancellationToken)
+    {
+        var status = await TryEndAsync(operationId, "Its operation was abandoned.", cancellationToken);
+        return status?.View.State is RestoreState.Swapped or RestoreState.Done ? "The restore has swapped, and finishes by itself." : null;
+    }
+
+    private async Task<RestoreOutcome> RunSliceAsync(RestoreAttempt attempt, CancellationToken ct)
     {
         var began = time.GetTimestamp();
         if (await operations.ReadHeadAsync(attempt.Input.OperationId, ct) is not { Running: true } head
@@ -62,13 +86,6 @@ internal sealed class AdvanceRestore(
             await log.WaitAsync(e.Error, ct);
             return new();
         }
-    }
-
-    /// <inheritdoc/>
-    public async Task<string?> UndoAsync(string operationId, CancellationToken cancellationToken)
-    {
-        var status = await TryEndAsync(operationId, "Its operation was abandoned.", cancellationToken);
-        return status?.View.State is RestoreState.Swapped or RestoreState.Done ? "The restore has swapped, and finishes by itself." : null;
     }
 
     private async Task<RestoreStatus> AdvanceAsync(

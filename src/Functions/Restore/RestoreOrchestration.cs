@@ -58,8 +58,6 @@ internal static class RestoreOrchestration
             var outcome = await context.CallActivityAsync<RestoreOutcome>(nameof(AdvanceRestore), attempt, Backoff.Storage);
             if (outcome.IsOver)
             {
-                var end = new OperationEnd(input.OperationId, context.InstanceId, outcome.Error);
-                await context.CallActivityAsync<bool>(nameof(FinishOperation), end, Backoff.Storage);
                 return;
             }
 
