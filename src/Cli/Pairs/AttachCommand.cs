@@ -90,8 +90,9 @@ internal static class AttachCommand
 
         await OverrideRisk.WarnAsync(asked);
         using var other = new ClusterApi(NamedCluster.Of(asked.Parsed.GetValue(Other)!)) { Reason = asked.Cluster.Reason };
-        var mine = await AttachedCluster.ReadAsync(asked.Cluster, cancellationToken);
-        var theirs = await AttachedCluster.ReadAsync(other, cancellationToken);
+        var both = await Task.WhenAll(
+            AttachedCluster.ReadAsync(asked.Cluster, cancellationToken), AttachedCluster.ReadAsync(other, cancellationToken));
+        var (mine, theirs) = (both[0], both[1]);
         if (CommandRules.CheckAttach(mine.View, theirs.View, asked.Parsed.GetValue(Discard)) is { } refusal)
         {
             throw new RefusedException(Printable.Plain(refusal));

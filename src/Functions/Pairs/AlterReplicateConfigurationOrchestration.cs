@@ -83,8 +83,10 @@ internal static class AlterReplicateConfigurationOrchestration
 
     private static async Task<OperationEnd?> BroadcastAsync(TaskOrchestrationContext context, AlterInput input, long broadcastId)
     {
-        await context.CallActivityAsync(nameof(RecordStep), new StepToRecord(input.OperationId, 2, "Broadcast"), Backoff.Storage);
+        // Beside the delivery, since each activity takes two queue hops, and a switchover's writers wait.
+        var recording = context.CallActivityAsync(nameof(RecordStep), new StepToRecord(input.OperationId, 2, "Broadcast"), Backoff.Storage);
         var delivered = await BroadcastOrchestration.DeliverAsync(context, new BroadcastInput(input.OperationId, broadcastId), "Broadcast");
+        await recording;
         return delivered ? new OperationEnd(input.OperationId, context.InstanceId) : null;
     }
 
