@@ -14,16 +14,11 @@
 
 const { randomUUID } = require('crypto');
 const fs = require('fs');
+const snapshotFile = require('./snapshot-file.cjs');
 
-const shortLogBytes = 4 * 1024 * 1024;
+const minGarbageBytes = 4 * 1024 * 1024;
 const renameAttempts = 30;
 const renameBackoffMs = 100;
-
-function* wholeLines(bytes) {
-  for (let start = 0, end; (end = bytes.indexOf('\n', start)) >= 0; start = end + 1) {
-    yield bytes.toString('utf8', start, end);
-  }
-}
 
 // Windows does not replace a file that a virus scanner or a backup has open. This blocks, since no request may run during a save.
 function replace(draft, file) {
@@ -40,6 +35,23 @@ function replace(draft, file) {
   }
 }
 
+// About how much of the snapshot and the log a save would keep.
+class LiveRows {
+  bytes = 0;
+  #collections = new Map();
+
+  set(name, id, bytes) {
+    const rows = this.#collections.getOrInsertComputed(name, () => new Map());
+    this.bytes += bytes - (rows.get(id) ?? 0);
+    rows.set(id, bytes);
+  }
+
+  drop(name) {
+    this.#collections.get(name)?.forEach(bytes => (this.bytes -= bytes));
+    this.#collections.delete(name);
+  }
+}
+
 module.exports = class ChangeLog {
   #database;
   #file;
@@ -48,6 +60,7 @@ module.exports = class ChangeLog {
   #bytes = 0;
   #entryBytes = 0;
   #snapshotBytes = 0;
+  #live = new LiveRows();
 
   // An append blob's row lists up to 50,000 blocks. Azurite only pushes to a row's list or replaces it, so an entry has the new blocks.
   #storedBlocks = new WeakMap();
@@ -61,20 +74,25 @@ module.exports = class ChangeLog {
     return this.#entryBytes > 0;
   }
 
-  // A save then writes no more than the log did, and a start replays no more than it loads.
-  get isLong() {
-    return this.#entryBytes > Math.max(shortLogBytes, this.#snapshotBytes);
+  // No request runs during a save, so a database that only grows gets none. A save writes no more than it frees.
+  get isMostlyGarbage() {
+    const garbageBytes = this.#snapshotBytes + this.#entryBytes - this.#live.bytes;
+    return this.hasEntries && garbageBytes > Math.max(minGarbageBytes, this.#live.bytes);
   }
 
   collectionAdded(collection, options) {
     const { name } = collection;
     this.#record({ type: 'create', name, options });
     collection.on(['insert', 'update'], rows => [rows].flat().forEach(row => this.#recordRow(name, row)));
-    collection.on('delete', row => this.#record({ type: 'delete', name, id: row.$loki }));
+    collection.on('delete', row => {
+      this.#record({ type: 'delete', name, id: row.$loki });
+      this.#live.set(name, row.$loki, 0);
+    });
   }
 
   collectionRemoved(name) {
     this.#record({ type: 'drop', name });
+    this.#live.drop(name);
   }
 
   // Appends all changes since the last commit as one line, so that a kill keeps all of them or none.
@@ -89,24 +107,18 @@ module.exports = class ChangeLog {
   save() {
     const { filename, options, collections } = this.#database;
     options.snapshotId = randomUUID();
-    const snapshot = Buffer.from(this.#database.serialize());
-    const draft = fs.openSync(`${filename}~`, 'w');
-    try {
-      fs.writeFileSync(draft, snapshot);
-      fs.fsyncSync(draft); // else a power loss could leave an empty database
-    } finally {
-      fs.closeSync(draft);
-    }
-
+    const live = new LiveRows();
+    const bytes = snapshotFile.write(`${filename}~`, this.#database, ({ name }, row, length) => live.set(name, row.$loki, length));
     replace(`${filename}~`, filename);
-    this.#snapshotBytes = snapshot.length;
+    this.#snapshotBytes = bytes;
+    this.#live = live;
     this.#reset(options.snapshotId);
     collections.forEach(collection => collection.data.forEach(row => this.#noteBlocks(row)));
   }
 
   // Applies the log to the database, which has just loaded the snapshot with this id.
   replay(snapshotId) {
-    const lines = wholeLines(fs.existsSync(this.#file) ? fs.readFileSync(this.#file) : Buffer.alloc(0));
+    const lines = snapshotFile.wholeLines(fs.existsSync(this.#file) ? fs.readFileSync(this.#file) : Buffer.alloc(0));
     if (snapshotId === undefined || lines.next().value !== snapshotId) {
       return;
     }
@@ -171,10 +183,15 @@ module.exports = class ChangeLog {
     collection.maxId = Math.max(collection.maxId, row.$loki);
   }
 
+  // Returns the length of the change.
   #record(change) {
-    if (this.#descriptor !== undefined) {
-      this.#pending.push(JSON.stringify(change));
+    if (this.#descriptor === undefined) {
+      return 0;
     }
+
+    const text = JSON.stringify(change);
+    this.#pending.push(text);
+    return text.length;
   }
 
   #recordRow(name, row) {
@@ -183,7 +200,7 @@ module.exports = class ChangeLog {
       const committedBlocksInOrder = stored.blocks.slice(stored.count);
       this.#record({ type: 'put', name, row: { ...row, committedBlocksInOrder }, keptBlocks: true });
     } else {
-      this.#record({ type: 'put', name, row });
+      this.#live.set(name, row.$loki, this.#record({ type: 'put', name, row }));
     }
 
     this.#noteBlocks(row);

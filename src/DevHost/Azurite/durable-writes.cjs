@@ -8,6 +8,7 @@ const path = require('path');
 const Loki = require('lokijs');
 const FSExtentStore = require('azurite/dist/src/common/persistence/FSExtentStore').default;
 const ChangeLog = require('./change-log.cjs');
+const snapshotFile = require('./snapshot-file.cjs');
 
 const logs = new Map();
 
@@ -50,6 +51,9 @@ patch(Loki, 'autosaveEnable', function (enable, ...args) {
   enable(...args);
 });
 
+// LokiJS takes the database or an error.
+patch(Loki.LokiFsAdapter, 'loadDatabase', (_, file, callback) => Promise.try(snapshotFile.read, file).then(callback, callback));
+
 patch(Loki, 'loadJSONObject', function (load, snapshot, options) {
   load(snapshot, options);
   logs.get(this)?.replay(snapshot.options?.snapshotId);
@@ -72,7 +76,7 @@ patch(Loki, 'removeCollection', function (remove, name) {
 
 // LokiJS asks every five seconds, so it also repeats a save that has failed.
 patch(Loki, 'autosaveDirty', function () {
-  return logs.get(this).isLong;
+  return logs.get(this).isMostlyGarbage;
 });
 
 patch(Loki, 'saveDatabaseInternal', function (saveUnlogged, callback) {

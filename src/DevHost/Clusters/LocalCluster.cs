@@ -402,8 +402,7 @@ public sealed class LocalCluster : IAsyncDisposable
         SetUnlessInherited(environment, "Wal__PaceMs", _options.PaceMs?.ToString(CultureInfo.InvariantCulture));
         SetUnlessInherited(environment, "Wal__WritesPerSecond", _options.WritesPerSecond?.ToString(CultureInfo.InvariantCulture));
         SetUnlessInherited(environment, "Wal__LowLatency", _options.UsesTableJournal ? "true" : null);
-        var maxTableBytes = _options.UsesTableJournal ? _options.MaxTableBytes : null;
-        SetUnlessInherited(environment, "Wal__MaxTableBytes", maxTableBytes?.ToString(CultureInfo.InvariantCulture));
+        SetUnlessInherited(environment, "Wal__MaxTableBytes", _options.MaxTableBytes?.ToString(CultureInfo.InvariantCulture));
         _options.Tls?.ConfigureNode(environment);
         var own = _options.NodeSettingsOf?.Invoke(index) ?? new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var (key, value) in _options.NodeSettings.Concat(own))

@@ -59,7 +59,7 @@ public sealed record LocalClusterOptions
     /// <summary>The nodes' <c>Wal:LowLatency</c>, unless the environment has one.</summary>
     public bool UsesTableJournal { get; init; }
 
-    /// <summary>The nodes' <c>Wal:MaxTableBytes</c> with <see cref="UsesTableJournal"/>, unless the environment has one.</summary>
+    /// <summary>The nodes' <c>Wal:MaxTableBytes</c>, unless the environment has one.</summary>
     public int? MaxTableBytes { get; init; }
 
     /// <summary>The gateways' <c>Kafka:MaxIdleMs</c>, unless the environment has one.</summary>

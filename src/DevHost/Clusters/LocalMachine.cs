@@ -9,7 +9,7 @@ namespace Baton.DevHost.Clusters;
 /// <summary>The storage service, the queues and whatever clusters are started on it: everything Baton needs, on this machine.</summary>
 public sealed class LocalMachine : IAsyncDisposable
 {
-    /// <summary>Azurite saves all tables as one string, which cannot exceed 512 MiB, and responds to nothing meanwhile.</summary>
+    /// <summary>Azurite keeps all tables in its heap, and responds to nothing while it saves them.</summary>
     private const int MaxKeptTableBytes = 128 * 1024 * 1024;
 
     private static readonly string[] Queues =

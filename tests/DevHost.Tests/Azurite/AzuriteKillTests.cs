@@ -216,15 +216,9 @@ public sealed class AzuriteKillTests : IAsyncLifetime
     public async Task A_long_log_is_emptied_by_the_first_save_that_succeeds()
     {
         var obstacle = Directory.CreateDirectory($"{TableSnapshot}~");
-        var large = new TableEntity("p", "large");
-        for (var property = 0; property < 20; property++)
+        for (var i = 0; i < 14; i++)
         {
-            large[$"Text{property}"] = new string('x', 20_000);
-        }
-
-        for (var i = 0; i < 12; i++)
-        {
-            await Rows.UpsertEntityAsync(large);
+            await Rows.UpsertEntityAsync(LargeRow("large", 'x'));
         }
 
         await _azurite.Process.WaitForLineAsync(
@@ -236,6 +230,49 @@ public sealed class AzuriteKillTests : IAsyncLifetime
         await RestartAsync();
 
         Assert.Equal(["after the failure", "after the save", "large"], RowKeys(), StringComparer.Ordinal);
+    }
+
+    // All databases' timers have one period, so the tables have had their turn between two saves of the blobs.
+    [Fact]
+    public async Task Growing_tables_are_saved_only_once_most_of_their_rows_are_deleted()
+    {
+        var keys = Enumerable.Range(0, 30).Select(n => $"row{n}").ToList();
+        var snapshotBytes = LengthOf(TableSnapshot);
+        foreach (var key in keys)
+        {
+            await Rows.AddEntityAsync(LargeRow(key, 'x'));
+        }
+
+        await ForceSaveOfBlobsAsync();
+        await ForceSaveOfBlobsAsync();
+        Assert.Equal(snapshotBytes, LengthOf(TableSnapshot));
+
+        foreach (var key in keys.Skip(1))
+        {
+            await Rows.DeleteEntityAsync("p", key);
+        }
+
+        await UntilAsync("only one row is on disk", () => LengthOf(TableSnapshot) + LengthOf(TableLog) < 1_000_000);
+        await RestartAsync();
+        Assert.Equal(keys[0], Assert.Single(RowKeys()));
+    }
+
+    // A control character takes six bytes in JSON.
+    [Fact]
+    [Tier(Tier.Nightly)]
+    public async Task Tables_open_again_with_more_than_a_string_can_hold()
+    {
+        const int Count = 240;
+        for (var n = 0; n < Count; n++)
+        {
+            await Rows.AddEntityAsync(LargeRow($"row{n}", '\u0001'));
+        }
+
+        await RestartAsync();
+        Assert.InRange(LengthOf(TableSnapshot), 512L * 1024 * 1024, long.MaxValue);
+        await RestartAsync();
+
+        Assert.Equal(Count, Rows.Query<TableEntity>(select: ["RowKey"]).Count());
     }
 
     [Fact]
@@ -293,6 +330,17 @@ public sealed class AzuriteKillTests : IAsyncLifetime
         return RandomAccess.GetLength(handle);
     }
 
+    private static TableEntity LargeRow(string key, char content)
+    {
+        var row = new TableEntity("p", key);
+        for (var property = 0; property < 20; property++)
+        {
+            row[$"Text{property}"] = new string(content, 20_000);
+        }
+
+        return row;
+    }
+
     private static Task UntilAsync(string what, Func<bool> holds) =>
         ClusterClient.UntilAsync(what, () => Task.FromResult(holds()), OneCluster.Patience, CancellationToken.None);
 
@@ -307,6 +355,18 @@ public sealed class AzuriteKillTests : IAsyncLifetime
         whileDead?.Invoke();
         await StartAsync();
         await killed.DisposeAsync();
+    }
+
+    private async Task ForceSaveOfBlobsAsync()
+    {
+        var log = Path.Combine(_folder, "__azurite_db_blob__.json.log");
+        var metadata = new Dictionary<string, string>(StringComparer.Ordinal) { ["text"] = new string('x', 8_000) };
+        for (var i = 0; i < 600; i++)
+        {
+            await Blobs.SetMetadataAsync(metadata);
+        }
+
+        await UntilAsync("the blobs are saved", () => LengthOf(log) < 3_000_000);
     }
 
     private TableClient Table(string name) => new(Connection, name, new TableClientOptions { Retry = { MaxRetries = 0 } });
