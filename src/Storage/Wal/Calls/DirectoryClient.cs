@@ -87,7 +87,8 @@ internal sealed class DirectoryClient(IWalStorage storage, WalRetry retry)
 
     private async Task SweepAsync(IAppendBlobs segments, CancellationToken ct)
     {
-        var blobs = await retry.RunAsync("list blobs", token => segments.ListAsync(JournalFormat.Folder, token), ct).ConfigureAwait(false);
+        var blobs = await retry.RunAsync("list the journals' segments", token => segments.ListAsync(JournalFormat.Folder, token), ct)
+            .ConfigureAwait(false);
         foreach (var journal in blobs.Select(b => JournalFormat.ParseBlobName(b)?.Journal).OfType<long>().Distinct())
         {
             // Before the segments, by which the next sweep would find it again.

@@ -49,9 +49,11 @@ internal sealed class SegmentChoice(long journal, WalDependencies wal, WriteBudg
     // The last absence because of a slow table.
     private (TimeSpan Length, TimeSpan EndsAt) _slowAbsence;
 
-    /// <summary>Fails when the table is left for a fault of its own. To leave it for a large block or a high load is no failure.</summary>
+    /// <summary>Fails when the table is left because it fails, or is slow again. A large block or a high load is no failure.</summary>
     public JobHealth Health { get; } = new(
-        "low-latency", "Check the table WalJournals and its permissions. Writes go to blobs, and try the table again later.", wal.Time)
+        "low-latency",
+        "Check the latency and the permissions of the table WalJournals. Writes go to blobs, which cost more, and try the table later.",
+        wal.Time)
     {
         ForgetAfter = 2 * MaxAbsence,
     };
@@ -124,15 +126,20 @@ internal sealed class SegmentChoice(long journal, WalDependencies wal, WriteBudg
         var isRelapse = _slowAbsence.Length > TimeSpan.Zero && Now - _slowAbsence.EndsAt < MaxAbsence;
         var absence = isRelapse ? TimeSpan.FromTicks(Math.Min(2 * _slowAbsence.Length.Ticks, MaxAbsence.Ticks)) : MinAbsence;
         _slowAbsence = (absence, Now + absence);
-        Leave(FormattableString.Invariant($"appends to the table take {mean.TotalMilliseconds:0} ms"), absence, failure: null);
+        var reason = FormattableString.Invariant($"appends to the table take {mean.TotalMilliseconds:0} ms");
+        StayAway(reason, absence, failure: null);
+
+        // One minute in blobs needs no operator.
+        if (isRelapse)
+        {
+            Health.Failed(reason);
+        }
     }
 
-    public void Leave(string reason, Exception? failure = null) => Leave(reason, MinAbsence, failure);
-
-    private void Leave(string reason, TimeSpan absence, Exception? failure)
+    public void Leave(string reason, Exception? failure = null)
     {
         Health.Failed(failure is null ? reason : $"{reason}: {JobHealth.ReasonOf(failure)}");
-        StayAway(reason, absence, failure);
+        StayAway(reason, MinAbsence, failure);
     }
 
     private void StayAway(string reason, TimeSpan absence, Exception? failure)

@@ -16,7 +16,8 @@ namespace Baton.Storage.Wal.Upkeep;
 /// </remarks>
 internal sealed class JournalUpkeep
 {
-    private const string Fix = "Check that the node may write and delete in the container wal. The journal grows meanwhile.";
+    private const string Fix =
+        "Check that the node may write and delete in the container wal and the table WalJournals. The journal grows meanwhile.";
 
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
 

@@ -184,8 +184,21 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
         }
 
         Assert.Equal(stays, IsInTable(node));
-        Assert.Equal(stays ? [] : ["low-latency"], node.FailingJobs);
+        Assert.Empty(node.FailingJobs);
         Assert.Equal(10, (await node.OpenAsync("ch", 2)).State.Texts.Count);
+    }
+
+    [Fact]
+    public void A_slow_table_is_a_problem_only_if_it_is_slow_again_after_the_return()
+    {
+        var choice = ChoiceOf(NewIdleStore(new WalOptions { LowLatency = true }));
+        Append(choice, 1_900, count: 8);
+        Assert.Equal((false, null), (choice.PrefersTable, choice.Health.Problem));
+
+        _idleTime.Advance(TimeSpan.FromMinutes(1));
+        Append(choice, 1_900, count: 8);
+
+        Assert.Equal("appends to the table take 1900 ms", choice.Health.Problem);
     }
 
     [Theory]
