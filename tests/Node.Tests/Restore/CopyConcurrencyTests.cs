@@ -9,6 +9,8 @@ namespace Baton.Node.Tests.Restore;
 /// <summary>How many steps of restores a node runs at a time.</summary>
 public sealed class CopyConcurrencyTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+
     [Fact]
     public async Task Small_partitions_are_copied_side_by_side_while_a_third_large_one_waits()
     {
@@ -21,7 +23,7 @@ public sealed class CopyConcurrencyTests(NodeFixture fixture) : IClassFixture<No
         var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
         var copies = plans.Zip(begun, (plan, signal) => logs.CopyAsync(plan, (_, end, _) => AppendAsync(signal, end), default)).ToList();
-        await Task.WhenAll(begun.Where((_, index) => index != 2).Select(signal => signal.Task)).WaitAsync(TimeSpan.FromMinutes(1));
+        await Task.WhenAll(begun.Where((_, index) => index != 2).Select(signal => signal.Task)).WaitAsync(Timeout, TestMachine.Time);
 
         Assert.False(begun[2].Task.IsCompleted);
         released.SetResult();
