@@ -36,6 +36,12 @@ public sealed class LifeTests
         Assert.True(summary.StandbyRecords > 0 || FixedLives.All[seed].SetUp.HasFlag(Features.Pages));
     });
 
+    [Theory, Tier(Tier.Gate)]
+    [InlineData(6)]
+    [ExtraData(7)]
+    public Task A_pair_with_aged_logs_keeps_every_promise_through_two_promotions_with_its_journals_in_tables(int seed) =>
+        AssertKeptAsync(FixedLives.All[seed] with { Settings = [LifePlan.TableJournal] }, summary => Assert.Empty(summary.Skipped));
+
     [Fact, Tier(Tier.Gate)]
     public Task A_rebalance_while_the_regions_are_apart_is_not_undone_by_a_lossless_promotion()
     {
