@@ -92,7 +92,8 @@ internal static class AttachCommand
         using var other = new ClusterApi(NamedCluster.Of(asked.Parsed.GetValue(Other)!)) { Reason = asked.Cluster.Reason };
         var both = await Task.WhenAll(
             AttachedCluster.ReadAsync(asked.Cluster, cancellationToken), AttachedCluster.ReadAsync(other, cancellationToken));
-        var (mine, theirs) = (both[0], both[1]);
+        var mine = both[0];
+        var theirs = both[1];
         if (CommandRules.CheckAttach(mine.View, theirs.View, asked.Parsed.GetValue(Discard)) is { } refusal)
         {
             throw new RefusedException(Printable.Plain(refusal));
