@@ -247,11 +247,9 @@ public sealed class AzuriteKillTests : IAsyncLifetime
         await ForceSaveOfBlobsAsync();
         Assert.Equal(snapshotBytes, LengthOf(TableSnapshot));
 
-        foreach (var key in keys.Skip(1))
-        {
-            await Rows.DeleteEntityAsync("p", key);
-        }
-
+        // Together: after a save in between, too little might become obsolete for another.
+        await Rows.SubmitTransactionAsync(
+            keys.Skip(1).Select(key => new TableTransactionAction(TableTransactionActionType.Delete, new TableEntity("p", key), ETag.All)));
         await UntilAsync("only one row is on disk", () => LengthOf(TableSnapshot) + LengthOf(TableLog) < 1_000_000);
         await RestartAsync();
         Assert.Equal(keys[0], Assert.Single(RowKeys()));
