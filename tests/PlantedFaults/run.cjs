@@ -7,7 +7,7 @@ const { build, filterFor, runTests } = require('./dotnet.cjs');
 const { faults, plant } = require('./plant.cjs');
 
 // The quickest first.
-const SEARCH_ORDER = ['Kafka', 'Core', 'Gateway', 'Storage', 'Node', 'Functions', 'Simulation', 'Cli', 'Cluster', 'DevHost'];
+const SEARCH_ORDER = ['Kafka', 'Core', 'Gateway', 'Storage', 'Node', 'Functions', 'Cli', 'Cluster', 'DevHost'];
 
 // These tests read the source, and so fail in the copy: it has the faults already, and the switch lies outside every layer.
 const SEARCH_FILTER = 'FullyQualifiedName!~.PlantedFaultTests.&FullyQualifiedName!~.Layers.&Tier!=Lint';

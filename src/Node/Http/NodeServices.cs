@@ -100,7 +100,7 @@ internal static class NodeServices
         StdinWatch.Add(services, builder.Configuration);
     }
 
-    /// <summary>Every part of a node. The simulation runs them with another clock, storage, network and disk.</summary>
+    /// <summary>Every part of a node, without its host.</summary>
     public static void Add(IServiceCollection services)
     {
         services.AddMachine();
@@ -236,7 +236,7 @@ internal static class NodeServices
     {
         services.AddSingleton<MirrorRole>();
         services.AddSingleton<PeerClusters>();
-        services.AddSingleton<IPeerRoles, SharedPeerRoles>();
+        services.AddSingleton<SharedPeerRoles>();
         services.AddSingleton<MirrorFetchHandler>();
         services.AddSingleton<MirrorMetadataHandler>();
         services.AddSingleton<Barriers>();

@@ -16,7 +16,7 @@ internal sealed class ChannelDependencies(
     WalStore store,
     LeaderHints hints,
     MirrorRole role,
-    IPeerRoles peers,
+    SharedPeerRoles peers,
     MetadataCopy metadata,
     HistoryRetention history,
     TopicPolicies policies,
@@ -39,7 +39,7 @@ internal sealed class ChannelDependencies(
 
     public MirrorRole Role => role;
 
-    public IPeerRoles Peers => peers;
+    public SharedPeerRoles Peers => peers;
 
     public MetadataCopy Metadata => metadata;
 

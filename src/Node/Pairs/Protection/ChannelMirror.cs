@@ -18,7 +18,7 @@ internal sealed class ChannelMirror : IChannelObserver
     private readonly MirrorRole _role;
     private long? _missedAtVersion;
 
-    public ChannelMirror(ChannelLog log, PendingCommits pending, MirrorRole role, IPeerRoles peers, TimeProvider time)
+    public ChannelMirror(ChannelLog log, PendingCommits pending, MirrorRole role, SharedPeerRoles peers, TimeProvider time)
     {
         (_log, _role) = (log, role);
         Secondaries = new SecondaryProgress(log, role, peers, time);

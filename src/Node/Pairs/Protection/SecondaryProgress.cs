@@ -49,7 +49,7 @@ internal sealed record SecondaryAck(long Lsn, long Version, long HeardAt, long S
 /// the limit.
 /// </para>
 /// </summary>
-internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRoles peers, TimeProvider time)
+internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, SharedPeerRoles peers, TimeProvider time)
 {
     /// <summary>Silence after which the other cluster counts as away. A secondary reports twice a second.</summary>
     public static readonly TimeSpan AwayAfter = TimeSpan.FromSeconds(5);
