@@ -3,8 +3,8 @@ using System.Diagnostics;
 using System.Globalization;
 using Baton.Core.Cluster.Balancing;
 using Baton.DevHost.Chaos;
-using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
+using Baton.DevHost.Tests.Chaos.Partitions;
 using Spectre.Console;
 
 namespace Baton.Bench.Partitions;

@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using Baton.DevHost.Chaos;
-using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
+using Baton.DevHost.Tests.Chaos.Partitions;
 using Spectre.Console;
 
 namespace Baton.Bench.Partitions;

@@ -4,9 +4,9 @@ using Baton.Bench.Node;
 using Baton.Core.Http.Messages;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Chaos.Network;
-using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
+using Baton.DevHost.Tests.Chaos.Partitions;
 using Spectre.Console;
 
 namespace Baton.Bench.Promotion;

@@ -6,8 +6,9 @@ using Baton.DevHost.Chaos.Checks;
 using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Chaos.Load;
 using Baton.DevHost.Clusters;
+using Baton.DevHost.Tests.Chaos.Clients;
 
-namespace Baton.DevHost.Chaos.Partitions;
+namespace Baton.DevHost.Tests.Chaos.Partitions;
 
 /// <summary>Writers of topics' partitions, two for each: one through the gateway, and one that sends to a node that may or may not lead the partition.</summary>
 public sealed class PartitionLoad : IAsyncDisposable

@@ -4,7 +4,7 @@ using System.Text.Json;
 using Baton.Core.Http.Routes;
 using Baton.DevHost.Clusters;
 
-namespace Baton.DevHost.Chaos.Clients;
+namespace Baton.DevHost.Tests.Chaos.Clients;
 
 /// <summary>
 /// One client's requests, to whichever node it happens to know, leader or not. Through the gateway each is sent once, without a stamp: whatever is no success is an error. Straight to a node, which may be killed at any moment, it has

@@ -2,7 +2,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Http.Messages;
 using Baton.DevHost.Clusters;
 
-namespace Baton.DevHost.Chaos.Partitions;
+namespace Baton.DevHost.Tests.Chaos.Partitions;
 
 /// <summary>Looks at the topology again and again, and keeps the fewest copies that any of the channels had on live nodes. What lies between two looks is not seen.</summary>
 public sealed class ReplicaWatch : IAsyncDisposable

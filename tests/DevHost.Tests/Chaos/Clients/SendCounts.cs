@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Baton.DevHost.Chaos.Clients;
+namespace Baton.DevHost.Tests.Chaos.Clients;
 
 /// <summary>What went wrong for the clients of one load.</summary>
 public sealed class SendCounts

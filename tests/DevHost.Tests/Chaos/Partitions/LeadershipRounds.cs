@@ -3,7 +3,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Http.Routes;
 using Baton.DevHost.Clusters;
 
-namespace Baton.DevHost.Chaos.Partitions;
+namespace Baton.DevHost.Tests.Chaos.Partitions;
 
 /// <summary>
 /// Leaders of partitions killed by SIGKILL one after the other under load, in turn the coordinator and whoever leads most beside it, and what becomes of the partitions: each must have another leader that takes

@@ -1,6 +1,7 @@
+using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Clusters;
 
-namespace Baton.DevHost.Chaos.Clients;
+namespace Baton.DevHost.Tests.Chaos.Clients;
 
 /// <summary>The running clients of one load: starts them, waits for their progress, ends them.</summary>
 internal sealed class ClientsUnderWay(CancellationToken cancellationToken) : IAsyncDisposable

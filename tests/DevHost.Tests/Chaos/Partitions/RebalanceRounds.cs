@@ -4,7 +4,7 @@ using Baton.Core.Http.Messages;
 using Baton.Core.Http.Routes;
 using Baton.DevHost.Clusters;
 
-namespace Baton.DevHost.Chaos.Partitions;
+namespace Baton.DevHost.Tests.Chaos.Partitions;
 
 /// <summary>What a change of the nodes has moved.</summary>
 /// <param name="PlannedLeaders">Leaderships that the dry run said would move; null where there was none.</param>

@@ -3,7 +3,7 @@ using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
 using Baton.DevHost.Clusters;
 
-namespace Baton.DevHost.Chaos.Partitions;
+namespace Baton.DevHost.Tests.Chaos.Partitions;
 
 /// <summary>Topics for a load to write to.</summary>
 public static class Topics
