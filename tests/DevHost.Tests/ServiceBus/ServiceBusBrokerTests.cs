@@ -28,9 +28,9 @@ public sealed class ServiceBusBrokerTests : IAsyncLifetime
         _client = Connect(_broker.ConnectionString);
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _client.DisposeAsync();
         await _broker.DisposeAsync();
@@ -298,18 +298,21 @@ public sealed class ServiceBusBrokerTests : IAsyncLifetime
         return processor.StartProcessingAsync();
     }
 
+    // One at a time. A receive of several ends 20 ms after its first message, and the client releases those that arrive before the next
+    // receive. They then come again behind later ones.
     private async Task<List<string>> ReceiveAllAsync(int count, ServiceBusReceiverOptions options)
     {
         await using var receiver = _client.CreateReceiver(Queue, options);
         var bodies = new List<string>();
+        var completions = new List<Task>();
         while (bodies.Count < count)
         {
-            var messages = await receiver.ReceiveMessagesAsync(count, Patience);
-            Assert.NotEmpty(messages);
-            bodies.AddRange(messages.Select(m => m.Body.ToString()));
-            await Task.WhenAll(messages.Select(m => receiver.CompleteMessageAsync(m)));
+            var message = await ReceiveAsync(receiver);
+            bodies.Add(message.Body.ToString());
+            completions.Add(receiver.CompleteMessageAsync(message));
         }
 
+        await Task.WhenAll(completions);
         Assert.Equal(0, _broker.Count(Queue));
         return bodies;
     }
