@@ -1,4 +1,4 @@
-// Reads the TRX files in a folder. Prints where the time went, the failed tests, and "N passed, N failed, N skipped".
+// Reads the TRX files in a folder. Prints where the time went, the skipped and the failed tests, and "N passed, N failed, N skipped".
 // Further arguments name failed steps. Unless a test failed, each counts as one.
 const fs = require('fs');
 const path = require('path');
@@ -6,8 +6,12 @@ const path = require('path');
 const SLOWEST = 20;
 const [folder, ...failedSteps] = process.argv.slice(2);
 
-const results = fs.readdirSync(folder, { recursive: true }).filter((file) => file.endsWith('.trx')).flatMap((file) =>
-  fs.readFileSync(path.join(folder, file), 'utf8').split('<UnitTestResult').slice(1).map((element) => {
+const reports = fs.readdirSync(folder, { recursive: true })
+  .filter((file) => file.endsWith('.trx'))
+  .map((file) => fs.readFileSync(path.join(folder, file), 'utf8'));
+
+const results = reports.flatMap((report) =>
+  report.split('<UnitTestResult').slice(1).map((element) => {
     const attribute = (name) => element.slice(0, element.indexOf('>')).match(` ${name}="([^"]*)"`)?.[1];
     const seconds = (attribute('duration') ?? '0').split(':').reduce((sum, part) => 60 * sum + Number(part), 0);
     const message = element.match(/<ErrorInfo>\s*<Message>([^<]{0,500})/)?.[1].replace(/\s+/g, ' ') ?? '';
@@ -28,7 +32,9 @@ printTimes('The slowest classes:', (method) => method.slice(0, method.lastIndexO
 
 const ran = results.filter((result) => result.outcome !== 'NotExecuted');
 const failed = ran.filter((result) => result.outcome !== 'Passed').map((result) => `${result.name}: ${result.message}`);
+const skipped = results.filter((result) => result.outcome === 'NotExecuted');
 
+skipped.forEach((result) => console.log(`  Skipped ${result.name}: ${result.message}`));
 [...failed, ...failedSteps].forEach((name) => console.log(`  Failed ${name}`));
-console.log(`${ran.length - failed.length} passed, ${failed.length || failedSteps.length} failed, ${results.length - ran.length} skipped`);
+console.log(`${ran.length - failed.length} passed, ${failed.length || failedSteps.length} failed, ${skipped.length} skipped`);
 process.exitCode = failed.length + failedSteps.length > 0 || ran.length === 0 ? 1 : 0;

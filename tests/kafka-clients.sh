@@ -47,14 +47,5 @@ if [ "${1:-}" = jars ]; then
   exit
 fi
 
-missing=
-[ -e /usr/bin/kcat ] || missing="$missing kcat"
-[ -d /usr/lib/python3/dist-packages/kafka ] || missing="$missing python3-kafka"
-command -v javac >/dev/null || missing="$missing default-jdk-headless"
-if [ -n "$missing" ]; then
-  root=$([ "$(id -u)" = 0 ] || echo sudo)
-  $root apt-get update
-  $root apt-get install --yes --no-install-recommends $missing
-fi
-
+.ci/tools >/dev/null
 BATON_TESTS=all dotnet test --filter "FullyQualifiedName~Kafka"

@@ -121,10 +121,8 @@ jobs:
         env:
           KUBERNETES: ${{ steps.kubernetes.outputs.environment-path }}/bin
         run: |
-          sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends kcat python3-kafka prometheus
-          jars=$(tests/kafka-clients.sh jars)
-          printf 'BATON_KAFKA_JARS=%s\nBATON_KUBERNETES=%s\n' "$jars" "$KUBERNETES" >>"$GITHUB_ENV"
+          .ci/tools >>"$GITHUB_ENV"
+          echo "BATON_KUBERNETES=$KUBERNETES" >>"$GITHUB_ENV"
 
       - name: Install micromamba
         if: matrix.part == 'wine'
