@@ -5,9 +5,11 @@ using Confluent.Kafka;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Xunit;
+using Xunit.Sdk;
+using Xunit.v3;
 
 // Two clusters at once would starve each other on a small machine.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+[assembly: Parallelization(Mode = ParallelMode.None)]
 
 namespace Orders.Tests;
 

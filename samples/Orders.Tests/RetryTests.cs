@@ -215,9 +215,9 @@ public sealed class RetryTests(RetryTests.Cluster cluster) : IClassFixture<Retry
 
         public string Servers => _baton!.BootstrapServers;
 
-        public async Task InitializeAsync() => _baton = await BatonCluster.StartAsync(new BatonOptions { Nodes = 1 });
+        public async ValueTask InitializeAsync() => _baton = await BatonCluster.StartAsync(new BatonOptions { Nodes = 1 });
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             if (_baton is not null)
             {

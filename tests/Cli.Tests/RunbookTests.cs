@@ -4,7 +4,6 @@ using Baton.Core.Log.Wal;
 using Baton.Core.Metadata;
 using Baton.Core.Pairs.Configuration;
 using Baton.DevHost.Clusters;
-using Xunit.Abstractions;
 using Clusters = Baton.DevHost.Chaos.TwoClusters;
 
 namespace Baton.Cli.Tests;
@@ -22,9 +21,9 @@ public sealed class RunbookTests(ITestOutputHelper output) : IAsyncLifetime
     /// <summary>Its own, since they have gateways, and keep a topic.</summary>
     private readonly TwoClusters _clusters = new() { HasGateways = true };
 
-    public Task InitializeAsync() => _clusters.InitializeAsync();
+    public ValueTask InitializeAsync() => _clusters.InitializeAsync();
 
-    public Task DisposeAsync() => _clusters.DisposeAsync();
+    public ValueTask DisposeAsync() => _clusters.DisposeAsync();
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Unix)]
     public async Task Its_ten_steps_print_what_the_page_shows_and_leave_both_clusters_at_work()

@@ -31,7 +31,7 @@ public sealed class TwoClusters : IAsyncLifetime
         (await A.Client.ReplicateConfigurationAsync(CancellationToken.None)).Role,
         (await B.Client.ReplicateConfigurationAsync(CancellationToken.None)).Role);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         int? kafkaPort = HasKafka ? 0 : null;
         if (HasKafka)
@@ -60,7 +60,7 @@ public sealed class TwoClusters : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_machine is not null)
         {

@@ -5,10 +5,11 @@ using Baton.Cluster.Tests.Life;
 using Baton.Cluster.Tests.Repair;
 using Baton.Cluster.Tests.Throughput;
 using Microsoft.Extensions.Logging;
+using Xunit.Runner.InProc.SystemConsole;
 
 namespace Baton.Cluster.Tests;
 
-/// <summary>Long runs of the life test, the replay of one life, and the throughput benchmark.</summary>
+/// <summary>The tests, long runs of the life test, the replay of one life, and the throughput benchmark.</summary>
 internal static class Program
 {
     private const int MaxShrinkLives = 30;
@@ -30,6 +31,8 @@ internal static class Program
         VirtualClock.LimitThreadPool(1);
         switch (args)
         {
+            case [['-' or '@', ..], ..]:
+                return await ConsoleRunner.Run(args);
             case ["run", var first, var count, .. var step]:
                 return await RunAsync(Number(first), Number(count), step is [var given] ? Number(given) : 1);
             case [var command and ("trace" or "debug"), var seed, .. var events]:
@@ -47,12 +50,18 @@ internal static class Program
                 Console.WriteLine($"{repair.Duration.TotalSeconds:F0} s, {repair.Passes:F1} passes over {repair.JournalBytes / 1e6:F0} MB");
                 return 0;
             case ["trace-as-child", var seed]:
-                VirtualRunner.ExitWithParent();
+                new Thread(ExitAtEndOfInput) { IsBackground = true }.Start();
                 return await TraceAsync(PlanOf(seed, []), LogLevel.Information);
             default:
                 await Console.Error.WriteLineAsync(Usage);
                 return 2;
         }
+    }
+
+    private static void ExitAtEndOfInput()
+    {
+        Console.In.ReadToEnd();
+        Environment.Exit(1);
     }
 
     private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);

@@ -14,13 +14,13 @@ public class StorageFixture : IAsyncLifetime
 
     public string ConnectionString { get; private protected set; } = "";
 
-    public virtual async Task InitializeAsync()
+    public virtual async ValueTask InitializeAsync()
     {
         await _accounts.InitializeAsync();
         ConnectionString = _accounts.NewAccount();
     }
 
-    public Task DisposeAsync() => _accounts.DisposeAsync();
+    public ValueTask DisposeAsync() => _accounts.DisposeAsync();
 
     public BatonStorage Open(Action<TableClientOptions>? tables = null, Action<BlobClientOptions>? blobs = null) =>
         BatonStorage.Open(new StorageOptions { ConnectionString = ConnectionString }, Connect + tables, Connect + blobs);
@@ -64,7 +64,7 @@ public sealed class AzuriteStorageFixture : StorageFixture
         return fixture;
     }
 
-    public override async Task InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         var azurite = new AzuriteFixture();
         await azurite.InitializeAsync();

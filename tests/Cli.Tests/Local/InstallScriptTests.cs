@@ -31,12 +31,12 @@ public sealed class InstallScriptTests : IAsyncLifetime
     public InstallScriptTests() =>
         _user = new Newcomer(_root, $"{Path.Combine(_root, "programs")}:{Environment.GetEnvironmentVariable("PATH")}");
 
-    public Task InitializeAsync() => _user.DoAsync("sh", "-c", Setup);
+    public async ValueTask InitializeAsync() => await _user.DoAsync("sh", "-c", Setup);
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         Directory.Delete(_root, recursive: true);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
     [Theory]

@@ -33,7 +33,7 @@ public sealed class InstalledTool : IAsyncLifetime
     /// <summary>A folder for somebody who uses it.</summary>
     public string NewFolder() => Directory.CreateDirectory(Path.Combine(_root, Guid.NewGuid().ToString("N"))).FullName;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var path = Environment.GetEnvironmentVariable("PATH")!;
         var developer = new Newcomer(_root, path);
@@ -48,10 +48,10 @@ public sealed class InstalledTool : IAsyncLifetime
         SearchPathWithSlowNpm = $"{Npm("mkdir node_modules && exec cat")}:{Programs}:{path}";
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         Directory.Delete(_root, recursive: true);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
     private string Npm(string script)

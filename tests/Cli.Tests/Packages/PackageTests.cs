@@ -1,7 +1,6 @@
 using System.IO.Compression;
 using System.Xml.Linq;
 using Baton.Cli.Tests.Local;
-using Xunit.Abstractions;
 
 namespace Baton.Cli.Tests.Packages;
 

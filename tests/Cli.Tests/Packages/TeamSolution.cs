@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Baton.Cli.Tests.Local;
-using Xunit.Abstractions;
 
 namespace Baton.Cli.Tests.Packages;
 

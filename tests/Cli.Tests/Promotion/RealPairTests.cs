@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Baton.Core.Http.Messages;
 using Baton.DevHost.Clusters;
-using Xunit.Abstractions;
 using Clusters = Baton.DevHost.Chaos.TwoClusters;
 
 namespace Baton.Cli.Tests.Promotion;
@@ -13,9 +12,9 @@ public sealed class RealPairTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly TwoClusters _clusters = new() { HasGateways = true, HasKafka = true };
 
-    public Task InitializeAsync() => _clusters.InitializeAsync();
+    public ValueTask InitializeAsync() => _clusters.InitializeAsync();
 
-    public Task DisposeAsync() => _clusters.DisposeAsync();
+    public ValueTask DisposeAsync() => _clusters.DisposeAsync();
 
     [Fact, Tier(Tier.Nightly)]
     public async Task The_drill_reads_at_the_secondary_also_without_its_primary_and_fails_without_its_gateway()

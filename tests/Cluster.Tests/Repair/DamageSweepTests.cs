@@ -1,5 +1,4 @@
 using Baton.Cluster.Tests.Harness.Clusters;
-using Xunit.Abstractions;
 
 namespace Baton.Cluster.Tests.Repair;
 

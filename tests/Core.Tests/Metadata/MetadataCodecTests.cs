@@ -192,7 +192,7 @@ public sealed class MetadataCodecTests
     [Fact]
     public void Every_type_of_command_has_golden_bytes() => Assert.Equal(
         typeof(MetadataCommand).Assembly.GetTypes().Where(t => t.IsSubclassOf(typeof(MetadataCommand))).Select(t => t.Name).Order(StringComparer.Ordinal),
-        Golden.Select(g => g[1].GetType().Name).Distinct().Order(StringComparer.Ordinal));
+        Golden.Select(g => g.Data.Item2.GetType().Name).Distinct().Order(StringComparer.Ordinal));
 
     [Theory]
     [InlineData("""{"v":2,"type":"CreateTopic","name":"orders"}""", "CreateTopic", 2)]
@@ -225,7 +225,7 @@ public sealed class MetadataCodecTests
     [Fact]
     public void Every_prefix_of_every_command_is_damaged()
     {
-        foreach (var bytes in Golden.Select(g => Encoding.UTF8.GetBytes((string)g[0])))
+        foreach (var bytes in Golden.Select(g => Encoding.UTF8.GetBytes(g.Data.Item1)))
         {
             for (var length = 0; length < bytes.Length; length++)
             {
@@ -237,7 +237,7 @@ public sealed class MetadataCodecTests
     [Fact]
     public void A_flipped_bit_gives_a_command_or_one_of_the_two_errors()
     {
-        foreach (var bytes in Golden.Select(g => Encoding.UTF8.GetBytes((string)g[0])))
+        foreach (var bytes in Golden.Select(g => Encoding.UTF8.GetBytes(g.Data.Item1)))
         {
             for (var bit = 0; bit < bytes.Length * 8; bit += 7)
             {
@@ -272,5 +272,5 @@ public sealed class MetadataCodecTests
             "SetMirrorState", "SetPartitionLeader", "SetTransactionReport", "SoftDeleteTopic", "StageCommand", "UpdateIsr",
             "UpdateModernGroup", "UpdateNodeStatus",
         ],
-        Golden.Select(g => (MetadataCommand)g[1]).Where(c => c.IsInternal).Select(c => c.GetType().Name).Distinct().Order(StringComparer.Ordinal));
+        Golden.Select(g => g.Data.Item2).Where(c => c.IsInternal).Select(c => c.GetType().Name).Distinct().Order(StringComparer.Ordinal));
 }

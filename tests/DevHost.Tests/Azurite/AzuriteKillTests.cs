@@ -33,14 +33,14 @@ public sealed class AzuriteKillTests : IAsyncLifetime
 
     private string TableLog => $"{TableSnapshot}.log";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await StartAsync();
         await Blobs.CreateAsync();
         await Rows.CreateAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _azurite.DisposeAsync();
         Directory.Delete(_folder, recursive: true);

@@ -19,7 +19,7 @@ public sealed class StorageProfileTests(AzuriteFixture azurite) : IClassFixture<
     private AppendBlobClient _direct = null!;
     private AppendBlobClient _blob = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var account = azurite.NewAccount();
         _proxy = await FlakyStorage.StartAsync(account, CancellationToken.None);
@@ -30,7 +30,7 @@ public sealed class StorageProfileTests(AzuriteFixture azurite) : IClassFixture<
         await _blob.CreateAsync();
     }
 
-    public async Task DisposeAsync() => await _proxy.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _proxy.DisposeAsync();
 
     [Theory]
     [InlineData(StorageService.Blob, 0, 0.5, 10)]

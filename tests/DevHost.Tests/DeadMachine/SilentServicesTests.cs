@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Baton.Core.Http.Messages;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.DeadMachine;
 
@@ -38,7 +37,7 @@ public sealed class SilentServicesTests(ITestOutputHelper output) : OneCluster("
         await FailOverAsync(Silent.Tokens | Silent.CertificateAuthority | Silent.Telemetry);
     }
 
-    public override async Task InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         _cloud = await CloudServices.StartAsync();
         _resolver = await PrivateResolver.StartAsync(Folder, CloudServices.Hosts);
@@ -46,7 +45,7 @@ public sealed class SilentServicesTests(ITestOutputHelper output) : OneCluster("
         await base.InitializeAsync();
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await _resolver.DisposeAsync();
         await base.DisposeAsync();

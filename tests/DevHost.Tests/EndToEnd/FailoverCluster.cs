@@ -1,7 +1,6 @@
 using Baton.Core.Http.Messages;
 using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Clusters;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.EndToEnd;
 
@@ -20,7 +19,7 @@ public sealed class FailoverCluster() : OneCluster("failover")
     /// <summary>Gets the metrics and traces of all processes.</summary>
     internal OtlpReceiver Collector => _collector ?? throw new InvalidOperationException("The fixture has not started.");
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         if (_collector is not null)

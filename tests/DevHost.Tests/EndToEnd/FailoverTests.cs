@@ -2,7 +2,6 @@ using System.Text;
 using Baton.Core.Http.Messages;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.FunctionsHost;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.EndToEnd;
 

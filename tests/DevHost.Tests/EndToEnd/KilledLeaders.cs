@@ -1,6 +1,5 @@
-using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
-using Xunit.Abstractions;
+using Baton.DevHost.Tests.Chaos.Partitions;
 
 namespace Baton.DevHost.Tests.EndToEnd;
 

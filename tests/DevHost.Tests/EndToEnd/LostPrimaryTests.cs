@@ -1,6 +1,5 @@
 using Baton.DevHost.Chaos.Rounds;
 using Baton.DevHost.Clusters;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.EndToEnd;
 

@@ -12,7 +12,6 @@ using Baton.Core.Runtime.Json;
 using Baton.Core.Runtime.Time;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.EndToEnd;
 

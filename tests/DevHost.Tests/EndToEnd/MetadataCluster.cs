@@ -13,7 +13,7 @@ public sealed class MetadataCluster() : OneCluster("metadata")
 
     public Catalogue Catalogue => _catalogue ?? throw new InvalidOperationException("The fixture has not started.");
 
-    public override async Task InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         await base.InitializeAsync();
         _catalogue = new Catalogue(Cluster);

@@ -1,6 +1,5 @@
 using Baton.Core.Metadata;
 using Baton.DevHost.Tests.Chaos.Metadata;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.EndToEnd;
 

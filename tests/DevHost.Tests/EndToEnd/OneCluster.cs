@@ -25,13 +25,13 @@ public abstract class OneCluster(string name) : IAsyncLifetime
     /// <summary>How close to a deployment it runs.</summary>
     protected virtual Conditions Conditions => Conditions.Plain;
 
-    public virtual async Task InitializeAsync()
+    public virtual async ValueTask InitializeAsync()
     {
         _machine = await LocalMachine.StartAsync(Folder, ["a"], keepData: false, Conditions.Storage, CancellationToken.None);
         _cluster = await _machine.StartClusterAsync("a", o => Options(Conditions.Apply(_machine, o)), CancellationToken.None);
     }
 
-    public virtual async Task DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
         if (_cluster is not null)
         {

@@ -168,13 +168,13 @@ public sealed class SharedPromotableCluster : IAsyncLifetime
 
     public PromotableCluster Cluster => _cluster ?? throw new InvalidOperationException("The fixture has not started.");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _hooks = await HookReceiver.StartAsync();
         _cluster = await PromotableCluster.StartAsync(Nodes, ("Hooks__Url", _hooks.Url), ("Hooks__Secret", HookReceiver.Secret));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_cluster is not null)
         {

@@ -4,9 +4,9 @@ using System.Net.Http.Headers;
 using Baton.Core.Metadata;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Chaos.Clients;
-using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
+using Baton.DevHost.Tests.Chaos.Partitions;
 using Baton.DevHost.Tests.Mirror;
 using Confluent.Kafka;
 

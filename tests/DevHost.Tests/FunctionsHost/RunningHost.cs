@@ -11,14 +11,14 @@ public sealed class RunningHost : IAsyncLifetime
 
     internal HostUnderTest Host => _host ?? throw new InvalidOperationException("The fixture has not started.");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _azurite.InitializeAsync();
         _host = await HostUnderTest.StartAsync(
             _azurite.NewAccount(), Queues, ("TickSchedule", "* * * * * *"), ("FUNCTIONS_REQUEST_BODY_SIZE_LIMIT", $"{BodyLimit}"));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_host is not null)
         {

@@ -12,9 +12,9 @@ public sealed class StoppedHostTests(AzuriteFixture azurite) : IClassFixture<Azu
     private readonly string _storage = azurite.NewAccount();
     private readonly TestQueues _queues = TestQueues.Start();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => _queues.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _queues.DisposeAsync();
 
     [Fact, Tier(Tier.Nightly)]
     public async Task An_app_that_ended_is_started_again_and_the_third_end_stops_the_host()

@@ -4,7 +4,6 @@ using Baton.Core.Metadata;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Tests.Mirror;
 using Confluent.Kafka;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Kafka;
 

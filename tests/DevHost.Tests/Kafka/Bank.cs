@@ -5,7 +5,6 @@ using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Kafka;
 

@@ -3,7 +3,6 @@ using System.Text;
 using Baton.Core.Cluster;
 using Baton.DevHost.Clusters;
 using Confluent.Kafka;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Kafka;
 

@@ -94,7 +94,7 @@ public sealed class GrowingIdsTests() : OneCluster("growing-ids")
         }
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_gateways.Select(g => g.DisposeAsync().AsTask()));
         await _balancer.DisposeAsync();

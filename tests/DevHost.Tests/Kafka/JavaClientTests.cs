@@ -3,11 +3,9 @@ using Confluent.Kafka.Admin;
 
 namespace Baton.DevHost.Tests.Kafka;
 
-/// <summary>Three nodes, started only where Java's client is.</summary>
+/// <summary>Three nodes.</summary>
 public sealed class JavaCluster : KafkaCluster
 {
-    public override Task InitializeAsync() => Tools.Has(Tool.Java) ? base.InitializeAsync() : Task.CompletedTask;
-
     protected override LocalClusterOptions Options(LocalClusterOptions options) => base.Options(options) with { Nodes = 3 };
 }
 

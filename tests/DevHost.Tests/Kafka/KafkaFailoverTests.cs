@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Baton.DevHost.Clusters;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Kafka;
 

@@ -3,12 +3,11 @@ using System.Text;
 using Baton.Core.Cluster;
 using Baton.Core.Cluster.Operations;
 using Baton.Core.Metadata;
-using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
+using Baton.DevHost.Tests.Chaos.Partitions;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.DevHost.Tests.Mirror;
 using Confluent.Kafka;
-using Xunit.Abstractions;
 using static Baton.DevHost.Tests.Kafka.ProducerLoad;
 
 namespace Baton.DevHost.Tests.Kafka;

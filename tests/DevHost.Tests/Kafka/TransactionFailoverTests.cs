@@ -4,7 +4,6 @@ using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Kafka;
 

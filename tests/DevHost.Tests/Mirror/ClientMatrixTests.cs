@@ -7,7 +7,6 @@ using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Kafka;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Mirror;
 
@@ -38,9 +37,9 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
         Network,
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_followers.Select(f => f.DisposeAsync().AsTask()));
         await Task.WhenAll(_pair.A.KillEverythingAsync(), _pair.B.KillEverythingAsync());

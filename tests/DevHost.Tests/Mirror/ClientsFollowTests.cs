@@ -1,5 +1,4 @@
 using Baton.DevHost.Mirror;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Mirror;
 

@@ -1,9 +1,9 @@
 using Baton.Core.Metadata;
 using Baton.Core.Pairs.Roles;
 using Baton.DevHost.Chaos;
-using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
+using Baton.DevHost.Tests.Chaos.Partitions;
 using Baton.Storage;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Verification;

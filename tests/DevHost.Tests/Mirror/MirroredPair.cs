@@ -23,7 +23,7 @@ public class MirroredPair : IAsyncLifetime
 
     protected virtual bool NeedsLogin => true;
 
-    public virtual async Task InitializeAsync()
+    public virtual async ValueTask InitializeAsync()
     {
         var clientSecret = ClusterSecrets.Create("clients").ClientSecret;
         _clusters = await TwoClusters.StartAsync(
@@ -78,7 +78,7 @@ public class MirroredPair : IAsyncLifetime
         Assert.Equal(maxLagMs, status.Value.MaxLagMs);
     }
 
-    public virtual async Task DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
         if (_clusters is not null)
         {

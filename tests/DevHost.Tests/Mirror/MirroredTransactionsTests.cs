@@ -8,7 +8,6 @@ using Baton.DevHost.Chaos;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Kafka;
 using Confluent.Kafka;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Mirror;
 

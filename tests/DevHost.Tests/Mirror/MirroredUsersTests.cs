@@ -21,9 +21,9 @@ public sealed class MirroredUsersTests : IAsyncLifetime
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-users-").FullName;
     private readonly MirroredPair _pair = new();
 
-    public Task InitializeAsync() => _pair.InitializeAsync();
+    public ValueTask InitializeAsync() => _pair.InitializeAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _pair.DisposeAsync();
         Directory.Delete(_folder, recursive: true);

@@ -24,7 +24,7 @@ public class OpenPair : MirroredPair
         }
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         await StorageOfB.DisposeAsync();

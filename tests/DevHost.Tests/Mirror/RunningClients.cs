@@ -1,6 +1,5 @@
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Mirror;
 

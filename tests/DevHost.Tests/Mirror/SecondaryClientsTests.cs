@@ -17,14 +17,14 @@ public sealed class SecondaryClientsTests(OpenPair pair) : IClassFixture<OpenPai
 
     private string Channel => $"{_topic}-0";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await pair.Primary.RunAsync(new CreateTopic(_topic, 1, 1));
         await pair.Primary.AppendAsync(Channel, "first");
         await MirrorClient.UntilAsync("the secondary has the message", async () => await pair.Secondary.TextsAsync(Channel) == "first");
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Fact, Tier(Tier.Gate)]
     public Task Librdkafka_with_a_rack_fetches_at_the_secondary_and_goes_on_at_the_primary_when_that_gateway_dies() =>

@@ -7,13 +7,12 @@ using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Kafka;
 using Baton.DevHost.Tests.ReleasedPrograms;
 using Confluent.Kafka;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Mirror;
 
 /// <summary>An application that restores its state up to an end offset loses updates if that offset is a slow secondary's.</summary>
 [Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
-public sealed class StatefulApplicationTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
+public sealed class StatefulApplicationTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Clicks = "clicks";
     private const string Counts = "counts";
@@ -24,12 +23,11 @@ public sealed class StatefulApplicationTests(ITestOutputHelper output) : IAsyncL
     private readonly LogLines _warnings = new();
     private readonly Stopwatch _clock = Stopwatch.StartNew();
 
-    public Task InitializeAsync() => _pair.InitializeAsync();
+    public ValueTask InitializeAsync() => _pair.InitializeAsync();
 
-    public Task DisposeAsync() => _pair.DisposeAsync();
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await _pair.DisposeAsync();
         output.WriteLine(string.Join('\n', _warnings.All.Select(line => line.Split('\n')[0]).Distinct(StringComparer.Ordinal)));
         _warnings.Dispose();
     }
@@ -125,7 +123,7 @@ public sealed class StatefulApplicationTests(ITestOutputHelper output) : IAsyncL
 
         protected override Conditions Conditions => PacedPair.DeployedWithoutTls;
 
-        public override async Task InitializeAsync()
+        public override async ValueTask InitializeAsync()
         {
             await base.InitializeAsync();
             await Task.WhenAll(_gateways["a"].StartSecondAsync(Primary), _gateways["b"].StartSecondAsync(Secondary));
@@ -133,7 +131,7 @@ public sealed class StatefulApplicationTests(ITestOutputHelper output) : IAsyncL
 
         public Task KillPrimaryAsync() => Task.WhenAll(Primary.KillEverythingAsync(), _gateways[Primary.ClusterId].KillSecondAsync());
 
-        public override async Task DisposeAsync()
+        public override async ValueTask DisposeAsync()
         {
             await Task.WhenAll(_gateways.Values.Select(gateways => gateways.DisposeAsync().AsTask()));
             await base.DisposeAsync();

@@ -24,7 +24,7 @@ public sealed class TokenClientsTests : IAsyncLifetime
     private TwoClusters _clusters = null!;
     private Operator _operator = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _issuer = await TestIssuer.StartAsync();
         var settings = _issuer.Settings.Append((Key: "Cluster:AcceptClientSecret", Value: "false"))
@@ -52,7 +52,7 @@ public sealed class TokenClientsTests : IAsyncLifetime
         _operator.Environment["BATON_TOKEN"] = token;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_clusters.A.KillEverythingAsync(), _clusters.B.KillEverythingAsync());
         await _clusters.DisposeAsync();

@@ -2,7 +2,6 @@ using Baton.Core.Promotion.Witness;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Kafka;
 using Confluent.Kafka;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Mirror;
 

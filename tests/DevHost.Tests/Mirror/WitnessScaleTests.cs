@@ -3,7 +3,6 @@ using Baton.Core.Promotion.Witness;
 using Baton.DevHost.Mirror;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Mirror;
 

@@ -2,7 +2,6 @@ using Baton.Core.Cluster;
 using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Partitions;
 

@@ -25,7 +25,7 @@ public sealed class ReleasedClusters : IAsyncLifetime
     /// <summary>What was said of the data when it was written.</summary>
     public Manifest Manifest => _manifest ?? throw new InvalidOperationException("The fixture has not started.");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _manifest = await ReleasedArchive.UnpackAsync(Release, _folder);
         Assert.NotEmpty(ReleasedReplicaFiles());
@@ -38,7 +38,7 @@ public sealed class ReleasedClusters : IAsyncLifetime
         (_a, _b) = (await a, await b);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_a?.KillEverythingAsync() ?? Task.CompletedTask, _b?.KillEverythingAsync() ?? Task.CompletedTask);
         if (_machine is not null)

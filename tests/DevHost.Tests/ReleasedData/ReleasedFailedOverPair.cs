@@ -50,7 +50,7 @@ public sealed class ReleasedFailedOverPair() : ReleasedPair("8e89aab5", FirstPor
         }
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         if (_witness is not null)
         {

@@ -1,7 +1,7 @@
 using Baton.Core.Metadata;
 using Baton.Core.Pairs.Roles;
 using Baton.Core.Restore;
-using Baton.DevHost.Chaos.Partitions;
+using Baton.DevHost.Tests.Chaos.Partitions;
 using Baton.DevHost.Tests.Kafka;
 using Baton.DevHost.Tests.Mirror;
 using Baton.ReleasedData;

@@ -50,7 +50,7 @@ public abstract class ReleasedPair(string release, int lockPort) : IAsyncLifetim
     public IReadOnlyList<KafkaRecord> Recorded(LocalCluster cluster, TopicPartition partition) =>
         Fact<List<KafkaRecord>>(KafkaPair.RecordsFact(cluster, partition));
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _manifest = await ReleasedArchive.UnpackAsync(release, Folder);
         _portLock = await ReleasedArchive.LockPortsAsync(lockPort);
@@ -58,7 +58,7 @@ public abstract class ReleasedPair(string release, int lockPort) : IAsyncLifetim
         _clusters = await StartAsync(_machine);
     }
 
-    public virtual async Task DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_clusters.Select(c => c.KillEverythingAsync()));
         if (_machine is not null)

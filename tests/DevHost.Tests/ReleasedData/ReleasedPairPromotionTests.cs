@@ -11,9 +11,9 @@ public sealed class ReleasedPairPromotionTests : IAsyncLifetime
 {
     private readonly ReleasedPairWithWitness _pair = new();
 
-    public Task InitializeAsync() => _pair.InitializeAsync();
+    public ValueTask InitializeAsync() => _pair.InitializeAsync();
 
-    public Task DisposeAsync() => _pair.DisposeAsync();
+    public ValueTask DisposeAsync() => _pair.DisposeAsync();
 
     [Fact, Tier(Tier.Nightly)]
     public async Task The_secondary_promotes_itself_without_loss_and_the_former_primary_returns_as_its_secondary()

@@ -52,7 +52,7 @@ public sealed class ReleasedPairWithWitness() : ReleasedPair("799176bb", FirstPo
         }
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         if (_witness is not null)
         {

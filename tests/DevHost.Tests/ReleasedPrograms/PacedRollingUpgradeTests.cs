@@ -1,7 +1,7 @@
 using Baton.Core.Cluster.Operations;
 using Baton.Core.Runtime;
-using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
+using Baton.DevHost.Tests.Chaos.Partitions;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.DevHost.Tests.Kafka;
 
@@ -85,7 +85,7 @@ public sealed class PacedRollingUpgradeTests() : OneCluster("paced-upgrade")
         }
     }
 
-    public override async Task InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         _released = await ReleasedProgram.PutAllTogetherAsync(Folder, Release);
         await base.InitializeAsync();

@@ -4,7 +4,6 @@ using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.Kafka;
 using Baton.DevHost.Tests.Mirror;
 using Confluent.Kafka;
-using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 

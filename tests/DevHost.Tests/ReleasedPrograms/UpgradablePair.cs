@@ -26,14 +26,14 @@ internal sealed class UpgradablePair(string release, string releasedVersion, boo
 
     protected override bool NeedsLogin => false;
 
-    public override async Task InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         _released = await ReleasedProgram.PutAllTogetherAsync(Folder, release);
         await base.InitializeAsync();
         await Task.WhenAll(GatewaysOf(Primary).StartSecondAsync(Primary), GatewaysOf(Secondary).StartSecondAsync(Secondary));
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_gateways.Values.Select(gateways => gateways.DisposeAsync().AsTask()));
         await base.DisposeAsync();

@@ -46,7 +46,7 @@ public abstract class UpgradeWithStopTests(string release, bool isSecondaryFirst
         topic.AssertWhole(Primary);
     }
 
-    public override async Task InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         _released = await ReleasedProgram.PutAllTogetherAsync(Folder, release);
         await base.InitializeAsync();

@@ -40,7 +40,7 @@ public sealed class WrongMixTests() : OneCluster("wrong-mix")
         topic.AssertWhole(Cluster);
     }
 
-    public override async Task InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         _released = await ReleasedProgram.PutAllTogetherAsync(Folder, "a4d97aa0");
         await base.InitializeAsync();

@@ -62,13 +62,13 @@ public sealed class ManagedIdentitySampleTests(ManagedIdentitySampleTests.TokenC
 
         protected override Conditions Conditions => Conditions.Deployed;
 
-        public override async Task DisposeAsync()
+        public override async ValueTask DisposeAsync()
         {
             await base.DisposeAsync();
             await (_issuer?.DisposeAsync() ?? ValueTask.CompletedTask);
         }
 
-        public override async Task InitializeAsync()
+        public override async ValueTask InitializeAsync()
         {
             _issuer = await TestIssuer.StartAsync();
             await base.InitializeAsync();

@@ -4,7 +4,6 @@ using Baton.Core.Runtime.Json;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
 using Baton.DevHost.ServiceBus;
-using Xunit.Abstractions;
 
 namespace Baton.Functions.Tests.Deployment;
 

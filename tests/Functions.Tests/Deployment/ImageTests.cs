@@ -26,12 +26,12 @@ public sealed class ImageTests : IAsyncLifetime
 
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-images-").FullName;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         Directory.Delete(_folder, recursive: true);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
     [Fact, Tier(Tier.Nightly)]

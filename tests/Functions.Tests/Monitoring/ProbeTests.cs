@@ -19,13 +19,13 @@ public sealed class ProbeTests(ModelAccounts storage) : IClassFixture<ModelAccou
     private ControlPlane _http = null!;
     private ControlPlane _handlers = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _http = await ControlPlane.StartAsync(storage.NewAccount());
         _handlers = await ControlPlane.StartAsync(_http.Account);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _http.DisposeAsync();
         await _handlers.DisposeAsync();

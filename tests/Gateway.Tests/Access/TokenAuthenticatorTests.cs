@@ -24,13 +24,13 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
 
     private KeyRefresh Keys => _services!.GetRequiredService<KeyRefresh>();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _issuer = await TestIssuer.StartAsync();
         Configure();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _services!.DisposeAsync();
         await _issuer.DisposeAsync();

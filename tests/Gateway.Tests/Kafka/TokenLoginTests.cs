@@ -17,9 +17,9 @@ public sealed class TokenLoginTests : IAsyncLifetime
     private TestIssuer _issuer = null!;
     private TestGateway _gateway = null!;
 
-    public async Task InitializeAsync() => _issuer = await TestIssuer.StartAsync();
+    public async ValueTask InitializeAsync() => _issuer = await TestIssuer.StartAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _clients.ForEach(c => c.Dispose());
         await _gateway.DisposeAsync();

@@ -16,7 +16,7 @@ public sealed class HiddenRecordsTests(NodeFixture fixture) : IClassFixture<Node
     private TestIssuer _issuer = null!;
     private CatalogueScene _scene = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _issuer = await TestIssuer.StartAsync();
         _scene = await CatalogueScene.StartAsync(fixture, nodes: 1, _issuer.Settings);
@@ -26,7 +26,7 @@ public sealed class HiddenRecordsTests(NodeFixture fixture) : IClassFixture<Node
         await TestNode.OkAsync<DeletedMessages>(_scene.Leader.PostAsync($"{Messages}/delete", new { beforeLsn = 2 }));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _scene.DisposeAsync();
         await _issuer.DisposeAsync();

@@ -18,7 +18,7 @@ public sealed class TokenAccessTests(NodeFixture fixture) : IClassFixture<NodeFi
     private TestIssuer _issuer = null!;
     private CatalogueScene _scene = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _issuer = await TestIssuer.StartAsync();
         _scene = await CatalogueScene.StartAsync(fixture, nodes: 1, _issuer.Settings);
@@ -26,7 +26,7 @@ public sealed class TokenAccessTests(NodeFixture fixture) : IClassFixture<NodeFi
         await _scene.Leader.LeadsAsync("t-0", 1);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _scene.DisposeAsync();
         await _issuer.DisposeAsync();

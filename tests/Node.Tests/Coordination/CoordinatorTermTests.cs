@@ -24,7 +24,7 @@ public sealed class CoordinatorTermTests(NodeFixture fixture) : IClassFixture<No
 
     private TestNode Node => _scene.Node("n1");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var calls = new CallRecorder(_ownCalls);
         _scene = await CatalogueScene.StartAsync(fixture, nodes: 0);
@@ -32,7 +32,7 @@ public sealed class CoordinatorTermTests(NodeFixture fixture) : IClassFixture<No
         await _scene.KnownByAllAsync();
     }
 
-    public async Task DisposeAsync() => await _scene.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
     [Fact]
     public async Task A_heartbeat_makes_no_storage_call_and_a_confirmed_read_makes_one()

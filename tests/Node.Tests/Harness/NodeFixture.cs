@@ -21,14 +21,14 @@ public class NodeFixture : IAsyncLifetime
 
     public string ConnectionString { get; private set; } = "";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _accounts.InitializeAsync();
         ConnectionString = _accounts.NewAccount();
         await (Logs() is AzureWalStorage azure ? azure.PrepareAsync(CancellationToken.None) : Task.CompletedTask);
     }
 
-    public Task DisposeAsync() => _accounts.DisposeAsync();
+    public ValueTask DisposeAsync() => _accounts.DisposeAsync();
 
     /// <summary>A channel name that no other test uses.</summary>
     internal static string NewChannel() => $"ch-{TestMachine.Ids.NewGuid():N}"[..15];

@@ -27,9 +27,9 @@ public sealed class BatchValidationTests(NodeFixture fixture) : IClassFixture<No
 
     private TestNode Node => _scene.Leader;
 
-    public async Task InitializeAsync() => _scene = await CatalogueScene.StartAsync(fixture, nodes: 1);
+    public async ValueTask InitializeAsync() => _scene = await CatalogueScene.StartAsync(fixture, nodes: 1);
 
-    public async Task DisposeAsync() => await _scene.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
     [Fact]
     public async Task The_stored_max_timestamp_is_that_of_the_records_whatever_the_header_said()

@@ -16,14 +16,14 @@ public sealed class FetchSessionTests(NodeFixture fixture) : IClassFixture<NodeF
     private TestControlPlane _plane = null!;
     private TestNode _node = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _plane = await TestControlPlane.StartAsync(fixture);
         _node = await TestNode.LeadingAsync(fixture, _plane, _channel);
         await _node.AppendAsync(_channel, new string('x', 1_000));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _node.DisposeAsync();
         await _plane.DisposeAsync();

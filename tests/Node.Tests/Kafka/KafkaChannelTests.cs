@@ -21,13 +21,13 @@ public sealed class KafkaChannelTests(NodeFixture fixture) : IClassFixture<NodeF
     private TestControlPlane _plane = null!;
     private TestNode _node = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _plane = await TestControlPlane.StartAsync(fixture);
         _node = await TestNode.LeadingAsync(fixture, _plane, _channel);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _node.DisposeAsync();
         await _plane.DisposeAsync();

@@ -14,7 +14,7 @@ public sealed class NewProducerTests(NodeFixture fixture) : IClassFixture<NodeFi
     private readonly VirtualProcess _time = TestMachine.NewProcess();
     private CatalogueScene _scene = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _scene = await CatalogueScene.StartAsync(fixture, nodes: 0);
         await _scene.AddAsync("n1", _time);
@@ -22,7 +22,7 @@ public sealed class NewProducerTests(NodeFixture fixture) : IClassFixture<NodeFi
         await _scene.KnownByAllAsync();
     }
 
-    public async Task DisposeAsync() => await _scene.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
     [Fact]
     public async Task A_new_producer_starts_at_sequence_0_although_it_is_older_than_its_topic()

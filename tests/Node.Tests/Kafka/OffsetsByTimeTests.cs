@@ -14,7 +14,7 @@ public sealed class OffsetsByTimeTests(NodeFixture fixture) : IClassFixture<Node
     private readonly List<Message> _written = [];
     private PartitionScene _scene = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _scene = await PartitionScene.StartAsync(fixture);
         var (random, value) = (new Random(4), new string('x', 1_000));
@@ -29,7 +29,7 @@ public sealed class OffsetsByTimeTests(NodeFixture fixture) : IClassFixture<Node
         }
     }
 
-    public async Task DisposeAsync() => await _scene.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
     [Theory]
     [InlineData("the journal")]

@@ -29,7 +29,7 @@ public sealed class ChannelLogTests(NodeFixture fixture) : IClassFixture<NodeFix
 
     private LogDependencies Dependencies => _node.Services.GetRequiredService<ChannelDependencies>().Log;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _plane = await TestControlPlane.StartAsync(fixture);
         _node = await TestNode.LeadingAsync(fixture, _plane, NodeFixture.NewChannel());
@@ -38,7 +38,7 @@ public sealed class ChannelLogTests(NodeFixture fixture) : IClassFixture<NodeFix
         _log.Start([this], this);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _log.DisposeAsync();
         await _node.DisposeAsync();

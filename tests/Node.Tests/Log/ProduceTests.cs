@@ -25,13 +25,13 @@ public sealed class ProduceTests(NodeFixture fixture) : IClassFixture<NodeFixtur
 
     private BodyBudget Budget => _node.Services.GetRequiredService<BodyBudget>();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _plane = await TestControlPlane.StartAsync(fixture);
         _node = await TestNode.LeadingAsync(fixture, _plane, _channel, settings: Settings);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _node.DisposeAsync();
         await _plane.DisposeAsync();

@@ -24,7 +24,7 @@ public sealed class SharedWritesTests(NodeFixture fixture) : IClassFixture<NodeF
 
     private MetadataState Durable => _scene.Leader.Services.GetRequiredService<MetadataCopy>().State;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _scene = await CatalogueScene.StartAsync(fixture, nodes: 0);
         await _scene.AddConfiguredAsync(
@@ -35,7 +35,7 @@ public sealed class SharedWritesTests(NodeFixture fixture) : IClassFixture<NodeF
         await _scene.KnownByAllAsync();
     }
 
-    public async Task DisposeAsync() => await _scene.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
     [Theory]
     [InlineData(false)]

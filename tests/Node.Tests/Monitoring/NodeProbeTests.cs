@@ -18,13 +18,13 @@ public sealed class NodeProbeTests(NodeFixture fixture) : IClassFixture<NodeFixt
 
     private NodeProbeRequest Request => new(new MirrorPeer("b", $"{_b.Plane.Address}", Token, null));
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _a = await CatalogueScene.StartAsync(fixture, nodes: 1, ("Cluster:Id", "a"));
         _b = await CatalogueScene.StartAsync(fixture, nodes: 1, ("Cluster:ReplicationSecret", Token));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _b.DisposeAsync();
         await _a.DisposeAsync();

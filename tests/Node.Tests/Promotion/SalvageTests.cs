@@ -30,7 +30,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
 
     private StoredRole AsPrimary => new(TopicFilter.All, null, Only("b", _b));
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         (_a, _b) = (await StartAsync("a"), await StartAsync("b"));
         await TellAsync(_a, 1, AsPrimary);
@@ -40,7 +40,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         _producer = await new TestProducer(() => _a.Leader).InitAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _b.DisposeAsync();
         await _a.DisposeAsync();

@@ -14,9 +14,9 @@ public sealed class RestoreWindowTests(NodeFixture fixture) : IClassFixture<Node
 {
     private PartitionScene _scene = null!;
 
-    public async Task InitializeAsync() => _scene = await PartitionScene.StartAsync(fixture, ("Wal:RetryDelayMs", "0"));
+    public async ValueTask InitializeAsync() => _scene = await PartitionScene.StartAsync(fixture, ("Wal:RetryDelayMs", "0"));
 
-    public async Task DisposeAsync() => await _scene.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
     [Theory]
     [InlineData("retention.ms=-1")]

@@ -28,7 +28,7 @@ public sealed class TopicRestoreTests(NodeFixture fixture) : IClassFixture<NodeF
 
     private ChannelTable Channels => Leader.Services.GetRequiredService<ChannelTable>();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _scene = await CatalogueScene.StartAsync(fixture, nodes: 0);
         await _scene.AddAsync("n1", _time, ("Node:CleanupIntervalMs", "100"));
@@ -37,7 +37,7 @@ public sealed class TopicRestoreTests(NodeFixture fixture) : IClassFixture<NodeF
         _restore = new RestoreTopic("t", State.Topics["t"].TopicId);
     }
 
-    public async Task DisposeAsync() => await _scene.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
     [Fact]
     public async Task A_topic_replaces_the_one_that_took_its_name_and_that_one_can_be_restored_too()

@@ -4,7 +4,6 @@ using Baton.Core.Cluster.Balancing;
 using Baton.Core.Failover;
 using Baton.Core.Runtime.Errors;
 using Baton.Storage.Tables;
-using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Tables;
 

@@ -1,5 +1,4 @@
 using Baton.KilledWriters;
-using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 

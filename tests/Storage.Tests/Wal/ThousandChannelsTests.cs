@@ -6,7 +6,6 @@ using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Store;
 using Baton.Storage.Wal.Takeover;
-using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -31,6 +31,8 @@ internal static class TestMachine
     /// <summary>Rows that are written at one virtual instant are ordered by their ids. So on one thread the seed decides them.</summary>
     public static IdSource Ids { get; private set; } = IdSource.Secure;
 
+    public static bool IsVirtual => _clock is not null;
+
     public static ITransport Transport => _clock is null ? new TcpTransport() : Loopback.Shared;
 
     private static VirtualClock Clock => _clock ?? throw new InvalidOperationException("This test runs in real time.");
@@ -103,7 +105,7 @@ internal static class TestMachine
     }
 
     /// <summary>Runs the tests of one class, with their fixtures.</summary>
-    public static Task RunAsync(Func<Task> tests)
+    public static async Task RunAsync(Func<Task> tests)
     {
         _clock = new VirtualClock(isExact: true);
         var process = NewProcess();
@@ -111,7 +113,16 @@ internal static class TestMachine
         Ids = VirtualClock.HasOneThread ? IdSource.Seeded(Seeds.First) : IdSource.Secure;
         BeginTest();
         WatchDeadline();
-        return _clock.RunAsync(tests, process.Kill);
+        try
+        {
+            await _clock.RunAsync(tests, process.Kill);
+        }
+        finally
+        {
+            _clock = null;
+            Time = TimeProvider.System;
+            Ids = IdSource.Secure;
+        }
     }
 
     public static void BeginTest() => _deadline = (_clock?.Elapsed ?? default) + TestTimeout;

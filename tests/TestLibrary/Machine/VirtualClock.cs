@@ -52,6 +52,16 @@ internal sealed class VirtualClock(bool isExact)
         }
     }
 
+    /// <summary>Ends the limit. No clock can run afterwards.</summary>
+    public static void ReleaseThreadPool(int minThreads)
+    {
+        _threads = 0;
+        if (!ThreadPool.SetMaxThreads(short.MaxValue, short.MaxValue) || !ThreadPool.SetMinThreads(minThreads, 1))
+        {
+            throw new InvalidOperationException($"The thread pool cannot have {minThreads} threads.");
+        }
+    }
+
     /// <summary>The elapsed time, for code that may watch it in a loop.</summary>
     public TimeSpan Read()
     {
@@ -87,7 +97,7 @@ internal sealed class VirtualClock(bool isExact)
     {
         if (_threads == 0)
         {
-            throw new InvalidOperationException("Virtual time needs a process of its own: add [assembly: VirtualTime].");
+            throw new InvalidOperationException("Virtual time needs the thread pool to itself: add [assembly: VirtualTime].");
         }
 
         // Networks in virtual time are in memory, and do not have the real machine's proxy.

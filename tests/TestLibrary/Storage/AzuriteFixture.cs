@@ -35,8 +35,8 @@ public sealed class AzuriteFixture : IAsyncLifetime
         return index < AccountCount ? Accounts[index] : throw new InvalidOperationException($"More than {AccountCount} accounts asked for: raise AccountCount.");
     }
 
-    public async Task InitializeAsync() => _server = await Shared.Value;
+    public async ValueTask InitializeAsync() => _server = await Shared.Value;
 
     /// <summary>Others may be using the service.</summary>
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 }

@@ -16,7 +16,8 @@ public sealed class ModelAccounts : IAsyncLifetime
 {
     private static readonly ConcurrentDictionary<string, ModelAccount> ByName = new(StringComparer.Ordinal);
     private static readonly ConcurrentDictionary<string, ModelAccount> ByConnectionString = new(StringComparer.Ordinal);
-    private static readonly Lazy<Task<Uri>> Server = new(() => Task.Run(StartAsync));
+    private static readonly Lazy<Task<Uri>> RealServer = new(() => Task.Run(StartAsync));
+    private static readonly Lazy<Task<Uri>> VirtualServer = new(() => Task.Run(StartAsync));
     private static int _created;
 
     private readonly ConcurrentBag<string> _connectionStrings = [];
@@ -39,9 +40,9 @@ public sealed class ModelAccounts : IAsyncLifetime
             ? new HttpClientTransport(new ModelAccountHandler(account))
             : null;
 
-    public async Task InitializeAsync() => _address = await Server.Value;
+    public async ValueTask InitializeAsync() => _address = await (TestMachine.IsVirtual ? VirtualServer : RealServer).Value;
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         foreach (var connectionString in _connectionStrings)
         {
@@ -51,7 +52,7 @@ public sealed class ModelAccounts : IAsyncLifetime
             }
         }
 
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
     private static async Task<Uri> StartAsync()

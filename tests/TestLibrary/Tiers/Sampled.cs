@@ -1,4 +1,6 @@
+using System.Reflection;
 using Xunit.Sdk;
+using Xunit.v3;
 
 namespace Baton.TestLibrary;
 
@@ -23,5 +25,8 @@ internal static class Sampled
 [AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
 public sealed class ExtraDataAttribute(params object?[] data) : DataAttribute
 {
-    public override IEnumerable<object?[]> GetData(System.Reflection.MethodInfo testMethod) => Sampled.All ? [data] : [];
+    public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(MethodInfo testMethod, DisposalTracker disposalTracker) =>
+        new(Sampled.All ? [ConvertDataRow(data)] : []);
+
+    public override bool SupportsDiscoveryEnumeration() => true;
 }

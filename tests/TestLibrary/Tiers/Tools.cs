@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Runtime.InteropServices;
 
 namespace Baton.TestLibrary;
@@ -26,6 +27,13 @@ public enum Tool
 public sealed class NeedsAttribute(params Tool[] tools) : Attribute
 {
     public Tool[] Tools => tools;
+
+    /// <summary>Why the test is skipped here; null where it runs.</summary>
+    internal static string? SkipReasonOf(Type type, MethodInfo method) =>
+        type.GetCustomAttributes<NeedsAttribute>().Concat(method.GetCustomAttributes<NeedsAttribute>())
+            .SelectMany(need => need.Tools)
+            .Select(TestLibrary.Tools.Missing)
+            .FirstOrDefault(reason => reason is not null);
 }
 
 /// <summary>Finds the tools. A variable that names a wrong program fails its tests.</summary>

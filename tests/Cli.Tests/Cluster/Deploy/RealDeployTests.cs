@@ -50,13 +50,13 @@ public sealed class RealDeployTests : IClusterHosts, IAsyncLifetime
         Assert.Contains("The pair is protected.", await RunAsync(azd, "witness", "--cluster", "a"), StringComparison.Ordinal);
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _certificates = LocalCertificates.Create(PathOf("tls"));
         _witness = await LocalWitness.StartAsync(PathOf("witness"), CancellationToken.None);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_machines.Values.Select(machine => machine.DisposeAsync().AsTask()));
         await _witness.DisposeAsync();

@@ -5,7 +5,6 @@ using Baton.Cluster.Tests.Harness.Platform;
 using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Metadata;
 using Baton.Core.Pairs.Mirroring;
-using Xunit.Abstractions;
 
 namespace Baton.Cluster.Tests.Pairs.Mirroring;
 

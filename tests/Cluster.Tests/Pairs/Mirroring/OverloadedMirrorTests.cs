@@ -6,7 +6,6 @@ using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Xunit.Abstractions;
 
 namespace Baton.Cluster.Tests.Pairs.Mirroring;
 

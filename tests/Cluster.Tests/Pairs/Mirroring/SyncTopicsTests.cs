@@ -8,7 +8,6 @@ using Baton.Core.Runtime.Errors;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;
 using Microsoft.Extensions.DependencyInjection;
-using Xunit.Abstractions;
 
 namespace Baton.Cluster.Tests.Pairs.Mirroring;
 

@@ -1,4 +1,3 @@
-using Xunit.Abstractions;
 using static Baton.Core.Tests.Pairs.Exploration.Starts;
 
 namespace Baton.Core.Tests.Pairs.Exploration;

@@ -1,6 +1,5 @@
 using Baton.Core.Pairs.Configuration;
 using Baton.Core.Pairs.Roles;
-using Xunit.Abstractions;
 using static Baton.Core.Tests.Pairs.Exploration.Starts;
 
 namespace Baton.Core.Tests.Pairs.Exploration;

@@ -4,6 +4,7 @@ using Baton.Core.Http.Routes;
 using Baton.Core.Metadata;
 using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Chaos.Load;
+using Baton.DevHost.Tests.Chaos.Clients;
 
 namespace Baton.DevHost.Tests.Chaos.Metadata;
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Clusters;
+using Baton.DevHost.Tests.Chaos.Clients;
 
 namespace Baton.DevHost.Tests.Chaos.Metadata;
 

@@ -3,7 +3,7 @@ namespace Baton.Functions.Tests.Deployment.Kubernetes;
 /// <summary>The nodes' manifest as azd renders it, on Kubernetes' own API server and scheduler, with the default VM's size.</summary>
 [Collection(AzdEnvironment.Collection)]
 [RealTime("child processes")]
-public sealed class NodeSchedulingTests : IAsyncLifetime, IAsyncDisposable
+public sealed class NodeSchedulingTests : IAsyncDisposable
 {
     /// <summary>What the Key Vault add-on installs, reduced to the fields that the manifest may use.</summary>
     private const string SecretProviderClasses = """
@@ -31,11 +31,7 @@ public sealed class NodeSchedulingTests : IAsyncLifetime, IAsyncDisposable
 
     private readonly LocalKubernetes _kubernetes = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
     public ValueTask DisposeAsync() => _kubernetes.DisposeAsync();
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep, Tool.Kubernetes)]
     public async Task Each_machine_takes_a_node_beside_all_system_pods_and_so_does_the_one_that_replaces_it()

@@ -20,7 +20,7 @@ public sealed class PromotedGroupTests(NodeFixture fixture) : IClassFixture<Node
     private CoordinatorScene _b = null!;
     private JoinGroupResponse _member = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _a = await CoordinatorScene.StartAsync(fixture, 1, ("Cluster:Id", "a"));
         _b = await CoordinatorScene.StartAsync(fixture, 1, ("Cluster:Id", "b"));
@@ -30,7 +30,7 @@ public sealed class PromotedGroupTests(NodeFixture fixture) : IClassFixture<Node
         await Eventually.HoldsAsync(() => _b.State.BestMode() == PromotionMode.Lossless, "b relies on RPO 0");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _b.DisposeAsync();
         await _a.DisposeAsync();

@@ -26,7 +26,7 @@ public sealed class ConsistentCutTests(NodeFixture fixture) : IClassFixture<Node
 
     private MetadataState OfB => StateOf(_b.Leader);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         (_a, _b) = (await CatalogueScene.StartAsync(fixture, 2, Of("a")), await CatalogueScene.StartAsync(fixture, 2, Of("b")));
         Tell(_b, 1, new(TopicFilter.All, "a", Only("a", _a)));
@@ -41,7 +41,7 @@ public sealed class ConsistentCutTests(NodeFixture fixture) : IClassFixture<Node
         await Eventually.HoldsAsync(() => OfB is { OffsetCount: 1, Transactions.ById.IsEmpty: true }, "the cut has the commit");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _b.DisposeAsync();
         await _a.DisposeAsync();

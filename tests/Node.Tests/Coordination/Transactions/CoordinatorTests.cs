@@ -25,9 +25,9 @@ public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFi
 
     private CoordinatorState Table => _scene.Leader.Services.GetRequiredService<MetadataCopy>().State.Transactions;
 
-    public async Task InitializeAsync() => _scene = await CatalogueScene.StartAsync(fixture, nodes: 0);
+    public async ValueTask InitializeAsync() => _scene = await CatalogueScene.StartAsync(fixture, nodes: 0);
 
-    public async Task DisposeAsync() => await _scene.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
     [Theory]
     [InlineData(true, "CompleteCommit", "0:a=1 |1", 41)]

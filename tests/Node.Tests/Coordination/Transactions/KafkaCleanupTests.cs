@@ -17,14 +17,14 @@ public sealed class KafkaCleanupTests(NodeFixture fixture) : IClassFixture<NodeF
     private PartitionScene _scene = null!;
     private TestPartition _log = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _scene = await PartitionScene.StartAsync(fixture);
         _scene.Configure("cleanup.policy=compact segment.ms=1 min.cleanable.dirty.ratio=0");
         _log = new TestPartition(() => _scene.Leader, _scene.Channel);
     }
 
-    public async Task DisposeAsync() => await _scene.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
     [Fact]
     public async Task An_aborted_batch_replaces_nothing_and_goes_and_nothing_is_compacted_behind_an_open_one()

@@ -16,13 +16,13 @@ public sealed class KafkaReaderTests(NodeFixture fixture) : IClassFixture<NodeFi
     private PartitionScene _scene = null!;
     private TestPartition _log = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _scene = await PartitionScene.StartAsync(fixture);
         _log = new TestPartition(() => _scene.Leader, _scene.Channel);
     }
 
-    public async Task DisposeAsync() => await _scene.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
     [Theory]
     [InlineData("stays")]

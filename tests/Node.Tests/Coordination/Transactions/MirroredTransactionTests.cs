@@ -28,7 +28,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
     private TestPartition _atB = null!;
     private TestProducer _producer = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         (_a, _b) = (await StartAsync("a"), await StartAsync("b"));
         Tell(_b, 1, new(TopicFilter.All, "a", Only("a", _a)));
@@ -39,7 +39,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
         _producer = await new TestProducer(() => _a.Leader).InitAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _b.DisposeAsync();
         await _a.DisposeAsync();

@@ -16,7 +16,7 @@ public sealed class TransactionCasesTests(NodeFixture fixture) : IClassFixture<N
     private TestControlPlane _plane = null!;
     private TestNode _node = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _plane = await TestControlPlane.StartAsync(fixture);
         _plane.Assign("node-1", term: 1, _channel);
@@ -24,7 +24,7 @@ public sealed class TransactionCasesTests(NodeFixture fixture) : IClassFixture<N
         await _node.LeadsAsync(_channel, 1);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _node.DisposeAsync();
         await _plane.DisposeAsync();

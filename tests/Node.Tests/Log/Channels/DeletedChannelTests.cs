@@ -23,7 +23,7 @@ public sealed class DeletedChannelTests(NodeFixture fixture) : IClassFixture<Nod
 
     private ReplicaTable Replicas => _node.Services.GetRequiredService<ReplicaTable>();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _plane = await TestControlPlane.StartAsync(fixture);
         _plane.AddNode(Other);
@@ -31,7 +31,7 @@ public sealed class DeletedChannelTests(NodeFixture fixture) : IClassFixture<Nod
         await _node.JoinedAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _node.DisposeAsync();
         await _plane.DisposeAsync();

@@ -10,13 +10,13 @@ public sealed class CompactionTests(AzureNodeFixture fixture) : IClassFixture<Az
 
     private PartitionScene _scene = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _scene = await PartitionScene.StartAsync(fixture);
         _scene.Configure(Eager);
     }
 
-    public async Task DisposeAsync() => await _scene.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
     [Fact]
     public async Task A_default_topic_keeps_every_change_for_a_week_through_failovers_and_is_then_compacted_although_it_is_idle()

@@ -17,13 +17,13 @@ public sealed class SegmentReuseTests(NodeFixture fixture) : IClassFixture<NodeF
 
     private CleanupLimits Limits => _scene.Leader.Services.GetRequiredService<CleanupLimits>();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _scene = await PartitionScene.StartAsync(fixture, ("Node:MaxCompactionKeys", "10"));
         _scene.Configure(Eager);
     }
 
-    public async Task DisposeAsync() => await _scene.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
     [Fact]
     public async Task Forty_passes_over_distinct_keys_write_each_about_twice_and_leave_few_segments()

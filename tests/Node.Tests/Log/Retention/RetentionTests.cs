@@ -8,9 +8,9 @@ public sealed class RetentionTests(AzureNodeFixture fixture) : IClassFixture<Azu
 {
     private PartitionScene _scene = null!;
 
-    public async Task InitializeAsync() => _scene = await PartitionScene.StartAsync(fixture);
+    public async ValueTask InitializeAsync() => _scene = await PartitionScene.StartAsync(fixture);
 
-    public async Task DisposeAsync() => await _scene.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
     [Fact]
     public async Task A_quiet_partition_expires_its_bytes_are_erased_and_the_next_leader_goes_on_behind_them()

@@ -7,9 +7,9 @@ public sealed class UpgradedLogTests(AzureNodeFixture fixture) : IClassFixture<A
 {
     private PartitionScene _scene = null!;
 
-    public async Task InitializeAsync() => _scene = await PartitionScene.StartAsync(fixture);
+    public async ValueTask InitializeAsync() => _scene = await PartitionScene.StartAsync(fixture);
 
-    public async Task DisposeAsync() => await _scene.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
     [Fact]
     public async Task Records_of_an_earlier_version_count_their_age_from_the_upgrade()

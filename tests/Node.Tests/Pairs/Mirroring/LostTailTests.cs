@@ -17,7 +17,7 @@ public sealed class LostTailTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     private TestPartition _atA = null!;
     private TestPartition _atB = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _pair = await StartAsync(fixture);
         _atA = (await TestProducer.CreateTopicAsync(_pair.A, partitions: 1))[0];
@@ -26,7 +26,7 @@ public sealed class LostTailTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         await EqualAsync();
     }
 
-    public async Task DisposeAsync() => await _pair.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _pair.DisposeAsync();
 
     [Fact]
     public async Task No_reader_gets_the_tail_on_the_first_return_or_a_later_one()

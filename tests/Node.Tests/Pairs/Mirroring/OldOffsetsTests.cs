@@ -17,7 +17,7 @@ public sealed class OldOffsetsTests(NodeFixture fixture) : IClassFixture<NodeFix
     private PairScene _pair = null!;
     private TestProducer _atA = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _pair = await StartAsync(fixture);
         await TestProducer.CreateTopicAsync(_pair.A, partitions: 1);
@@ -27,7 +27,7 @@ public sealed class OldOffsetsTests(NodeFixture fixture) : IClassFixture<NodeFix
         await Eventually.HoldsAsync(() => RoleOf(_pair.B.Leader).Metadata.BestMode() == PromotionMode.Lossless, "b relies on RPO 0");
     }
 
-    public async Task DisposeAsync() => await _pair.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _pair.DisposeAsync();
 
     [Fact]
     public async Task A_replaced_primary_that_does_not_know_it_serves_no_old_offset()

@@ -14,7 +14,7 @@ public sealed class RemovedUserTests(NodeFixture fixture) : IClassFixture<NodeFi
 {
     private PairScene _pair = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _pair = await StartAsync(fixture);
         var acl = TestUsers.OnTopic("ann", AclOperation.Read, "t");
@@ -22,7 +22,7 @@ public sealed class RemovedUserTests(NodeFixture fixture) : IClassFixture<NodeFi
         await Eventually.HoldsAsync(() => RoleOf(_pair.B.Leader).Metadata.Topics.ContainsKey("t"), "b has the user and the topic");
     }
 
-    public async Task DisposeAsync() => await _pair.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _pair.DisposeAsync();
 
     [Fact]
     public async Task A_former_primary_sends_named_users_to_the_new_one_until_it_has_its_users()

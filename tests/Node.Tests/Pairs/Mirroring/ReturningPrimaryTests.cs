@@ -16,7 +16,7 @@ public sealed class ReturningPrimaryTests(NodeFixture fixture) : IClassFixture<N
 
     private MirrorRole B => RoleOf(_pair.B.Leader);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _pair = await StartAsync(fixture);
         await Eventually.HoldsAsync(() => B.Metadata.Mirror is { IsCopy: true }, "b has the metadata of a");
@@ -25,7 +25,7 @@ public sealed class ReturningPrimaryTests(NodeFixture fixture) : IClassFixture<N
         await _pair.ServeAsync(_pair.B);
     }
 
-    public async Task DisposeAsync() => await _pair.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _pair.DisposeAsync();
 
     [Theory]
     [InlineData(1, "a")]

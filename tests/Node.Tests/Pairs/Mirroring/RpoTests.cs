@@ -38,7 +38,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
 
     private LedChannel MetadataLog => _scene.Leader.Services.GetRequiredService<ChannelTable>().Led(MetadataChannel.Name);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _scene = await CatalogueScene.StartAsync(fixture, nodes: 0);
         await _scene.AddAsync("n1", _time, ("Metadata:HighWatermarkIntervalMs", "100"));
@@ -46,7 +46,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
         _log = (await TestProducer.CreateTopicAsync(_scene, partitions: 1))[0];
     }
 
-    public async Task DisposeAsync() => await _scene.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
     [Fact]
     public async Task Readers_get_a_record_and_a_commit_only_once_the_secondary_has_them()

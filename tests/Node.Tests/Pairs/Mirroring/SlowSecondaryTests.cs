@@ -23,7 +23,7 @@ public sealed class SlowSecondaryTests(NodeFixture fixture) : IClassFixture<Node
 
     private long Version => _scene.Plane.Replication!.Version;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _scene = await CatalogueScene.StartAsync(fixture, nodes: 0, ("Cluster:Id", "a"));
         await _scene.AddAsync("n1");
@@ -31,7 +31,7 @@ public sealed class SlowSecondaryTests(NodeFixture fixture) : IClassFixture<Node
         _log = (await TestProducer.CreateTopicAsync(_scene, partitions: 1))[0];
     }
 
-    public async Task DisposeAsync() => await _scene.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
     [Fact]
     public async Task Writes_that_keep_timing_out_on_one_partition_are_reported_as_a_loss_although_the_lag_stays_small()

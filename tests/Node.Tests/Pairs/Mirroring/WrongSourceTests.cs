@@ -26,7 +26,7 @@ public sealed class WrongSourceTests(NodeFixture fixture) : IClassFixture<NodeFi
     private CatalogueScene _a = null!;
     private CatalogueScene _b = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         (_a, _b) = (await StartAsync("a"), await StartAsync("b"));
         await CatalogueScene.WriteAsync(
@@ -37,7 +37,7 @@ public sealed class WrongSourceTests(NodeFixture fixture) : IClassFixture<NodeFi
         await CopiedAsync(1);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _b.DisposeAsync();
         await _a.DisposeAsync();

@@ -2,7 +2,6 @@ using Baton.Core.Log.Wal;
 using Baton.Storage.Tests.Cache;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
-using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 

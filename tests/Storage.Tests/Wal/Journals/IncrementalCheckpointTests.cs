@@ -4,7 +4,6 @@ using Baton.Storage.Wal;
 using Baton.Storage.Wal.Calls;
 using Baton.Storage.Wal.JournalFormats;
 using Baton.Storage.Wal.JournalReads;
-using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 

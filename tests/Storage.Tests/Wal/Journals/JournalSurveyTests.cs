@@ -15,13 +15,13 @@ public sealed class JournalSurveyTests : IAsyncLifetime
     private JournalNode _leader = null!;
     private WalStore _reader = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         (_storage, _leader) = await LongJournal.WriteAsync(writesStates: true);
         _reader = TestWalStore.On(_storage, LongJournal.SmallMemory);
     }
 
-    public async Task DisposeAsync() => await _leader.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _leader.DisposeAsync();
 
     [Theory]
     [InlineData(null)]
