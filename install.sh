@@ -4,7 +4,7 @@ set -eu
 
 # Releases have no tags.
 releases='0.1.0=b6cc148 0.2.0=cdb49c6 0.3.0=bea6c7c 0.4.0=799176bb 0.5.0=28618c5a 0.6.0=8e89aab5 0.7.0=ef99eb71 0.8.0=54813cd6'
-releases="$releases 0.9.0=a4d97aa0 0.10.0=06424340"
+releases="$releases 0.9.0=a4d97aa0 0.10.0=06424340 0.11.0=21ec0913"
 
 case "${1-}" in -h | --help)
   echo "usage: install.sh [--output FOLDER] [GIT-URL-OR-FOLDER] [VERSION]"

@@ -6,7 +6,7 @@ info:
   license:
     name: MIT
     identifier: MIT
-  version: 0.11.0
+  version: 0.12.0
 servers:
   - url: http://127.0.0.1:7071
     description: control plane
@@ -5990,7 +5990,7 @@ paths:
       tags:
         - replication
       summary: Fetches all partitions that this node leads. For a node of a secondary.
-      description: '503 if this cluster is not that secondary''s primary in that epoch, or the secondary runs 0.9.0 or older.'
+      description: '503 if this cluster is not that secondary''s primary in that epoch, or the secondary runs 0.10.0 or older.'
       operationId: mirrorFetch
       requestBody:
         content:

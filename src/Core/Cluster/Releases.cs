@@ -15,10 +15,10 @@ namespace Baton.Core.Cluster;
 public static class Releases
 {
     /// <summary>The level with which a node of this release joins.</summary>
-    public const int Current = 11;
+    public const int Current = 12;
 
     /// <summary>The oldest release that runs beside this one.</summary>
-    public const int Previous = 10;
+    public const int Previous = 11;
 
     /// <summary>What an operator can do about old servers.</summary>
     public static readonly string WaysUp =

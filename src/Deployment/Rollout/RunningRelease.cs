@@ -10,7 +10,7 @@ namespace Baton.Deployment.Rollout;
 /// </summary>
 internal static class RunningRelease
 {
-    private static readonly Version Previous = new(0, 10, 0);
+    private static readonly Version Previous = new(0, 11, 0);
 
     // The last node to stop is not marked failed, so its heartbeat decides.
     private static readonly TimeSpan StoppedAfter = TimeSpan.FromMinutes(1);

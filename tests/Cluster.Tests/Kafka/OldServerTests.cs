@@ -12,11 +12,11 @@ public sealed class OldServerTests
     private static readonly ClusterPlan Plan = new() { Nodes = 2, Gateways = 1 };
 
     [Theory]
-    [InlineData("0.11.0", "0.10.0", "0.10.0", null)]
-    [InlineData("0.9.0", "0.9.0", "0.9.0", "Too old for Baton 0.11.0: the control plane (0.9.0)")]
-    [InlineData("0.11.0", "0.9.0", "0.10.0", "Too old for Baton 0.11.0: node a-node1 (0.9.0)")]
-    [InlineData("0.11.0", "0.11.0", "0.9.0", "Too old for Baton 0.11.0: the gateway (0.9.0)")]
-    [InlineData("0.10.0", "0.11.0", null, "Too old for Baton 0.11.0: the gateway (no version)")]
+    [InlineData("0.12.0", "0.11.0", "0.11.0", null)]
+    [InlineData("0.10.0", "0.10.0", "0.10.0", "Too old for Baton 0.12.0: the control plane (0.10.0)")]
+    [InlineData("0.12.0", "0.10.0", "0.11.0", "Too old for Baton 0.12.0: node a-node1 (0.10.0)")]
+    [InlineData("0.12.0", "0.12.0", "0.10.0", "Too old for Baton 0.12.0: the gateway (0.10.0)")]
+    [InlineData("0.11.0", "0.12.0", null, "Too old for Baton 0.12.0: the gateway (no version)")]
     public Task Status_names_the_servers_that_are_too_old(string controlPlane, string nodes, string? gateway, string? problem) =>
         TestCluster.RunAsync(Plan, async cluster =>
         {

@@ -7,7 +7,7 @@ namespace Baton.Core.Tests.Cluster;
 public sealed class ReleasesTests
 {
     private static readonly NodeState Old =
-        new(new Uri("http://old"), Incarnation: 3, Instance: "first") { Level = 9, KnowsJournal = true };
+        new(new Uri("http://old"), Incarnation: 3, Instance: "first") { Level = 10, KnowsJournal = true };
 
     [Theory]
     [InlineData("old", "first", 3, true)]
@@ -23,26 +23,26 @@ public sealed class ReleasesTests
     }
 
     [Theory]
-    [InlineData(null, 10, "version 0.4.0 or older, which is too old for a node of 0.11.0")]
-    [InlineData("0.9.0", 10, "version 0.9.0, which is too old for a node of 0.11.0")]
-    [InlineData("0.10.0", 9, "Node old is too old to run beside a node of 0.11.0")]
+    [InlineData(null, 11, "version 0.4.0 or older, which is too old for a node of 0.12.0")]
+    [InlineData("0.10.0", 11, "version 0.10.0, which is too old for a node of 0.12.0")]
+    [InlineData("0.11.0", 10, "Node old is too old to run beside a node of 0.12.0")]
     public void A_node_refuses_a_control_plane_that_cannot_keep_old_nodes_out(string? version, int level, string reason) => Assert.Contains(
         reason, Releases.CheckControlPlane(version, With(Old with { Level = level }))?.Detail, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("0.10.0", 10)]
-    [InlineData("0.11.0", 9)]
-    [InlineData("0.12.0-preview", 10)]
-    [InlineData("1.0.0", 10)]
+    [InlineData("0.11.0", 11)]
+    [InlineData("0.12.0", 10)]
+    [InlineData("0.13.0-preview", 11)]
+    [InlineData("1.0.0", 11)]
     public void A_node_asks_any_other_control_plane(string version, int level) =>
         Assert.Null(Releases.CheckControlPlane(version, With(Old with { Level = level })));
 
     [Theory]
     [InlineData(null, false)]
     [InlineData("", false)]
-    [InlineData("0.9.0", false)]
-    [InlineData("0.10.0", true)]
-    [InlineData("0.12.0-preview", true)]
+    [InlineData("0.10.0", false)]
+    [InlineData("0.11.0", true)]
+    [InlineData("0.13.0-preview", true)]
     [InlineData("1.0.0", true)]
     public void A_peer_must_name_the_previous_release_or_a_later_one(string? version, bool isAccepted) =>
         Assert.Equal(isAccepted, Releases.Accepts(version));

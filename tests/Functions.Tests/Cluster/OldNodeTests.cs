@@ -7,11 +7,11 @@ namespace Baton.Functions.Tests.Cluster;
 /// <summary>Joins of, and beside, nodes that are older than the previous release.</summary>
 public sealed class OldNodeTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
-    private const int Old = 9;
+    private const int Old = 10;
 
     [Theory]
     [InlineData(null, "0.4.0 or older")]
-    [InlineData(Old, "0.9.0")]
+    [InlineData(Old, "0.10.0")]
     public async Task An_old_node_is_refused_and_nothing_is_written(int? level, string version)
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
@@ -54,7 +54,7 @@ public sealed class OldNodeTests(ModelAccounts storage) : IClassFixture<ModelAcc
         plane.Network.TimesOut = request => request.NodeId == "n2";
         var before = await plane.StateAsync();
 
-        AssertRefused(await JoinAsync(plane, "n3", Releases.Current), "No node can join while node n2 runs 0.9.0");
+        AssertRefused(await JoinAsync(plane, "n3", Releases.Current), "No node can join while node n2 runs 0.10.0");
         Assert.Equal(before.Version, (await plane.StateAsync()).Version);
 
         await TestMachine.AdvanceAsync(plane.Get<FailoverOptions>().HeartbeatTimeout);

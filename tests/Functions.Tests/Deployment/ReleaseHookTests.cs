@@ -27,9 +27,9 @@ public sealed class ReleaseHookTests : IDisposable
     public void Dispose() => _host.Dispose();
 
     [Theory]
-    [InlineData("0.10.0", "0.9.0", "0.10.0", "but node node-0 runs 0.9.0.")]
-    [InlineData("0.9.0", "0.10.0", "0.10.0", "but the control plane runs 0.9.0.")]
-    [InlineData("0.11.0", "0.11.0", "0.4.0", "but the gateway runs 0.4.0.")]
+    [InlineData("0.11.0", "0.10.0", "0.11.0", "but node node-0 runs 0.10.0.")]
+    [InlineData("0.10.0", "0.11.0", "0.11.0", "but the control plane runs 0.10.0.")]
+    [InlineData("0.12.0", "0.12.0", "0.4.0", "but the gateway runs 0.4.0.")]
     [InlineData(null, null, null, "node-0 runs 0.3.0 or older, the control plane runs 0.3.0 or older, the gateway runs 0.3.0 or older.")]
     public async Task An_old_server_stops_provisioning_and_deployment(string? controlPlane, string? node, string? gateway, string expected)
     {

@@ -12,7 +12,7 @@ namespace Baton.Core.Http.Routes;
 public static class MirrorRoutes
 {
     /// <summary>Fetches all partitions that this node leads. For a node of a secondary.</summary>
-    /// <remarks>503 if this cluster is not that secondary's primary in that epoch, or the secondary runs 0.9.0 or older.</remarks>
+    /// <remarks>503 if this cluster is not that secondary's primary in that epoch, or the secondary runs 0.10.0 or older.</remarks>
     /// <response code="200">
     /// One or more frames. Each is a four-byte length, that many bytes of JSON, then batches in the log's format.
     /// </response>

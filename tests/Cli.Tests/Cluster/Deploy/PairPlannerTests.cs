@@ -238,7 +238,7 @@ public sealed class PairPlannerTests
 
     private static RunningFacts Running(string id, string other, string[] state)
     {
-        var version = state[^1] switch { "ancient" => "0.9.0", "old" => "0.10.0", "newer" => "7.0.0", _ => ProgramVersion.Number };
+        var version = state[^1] switch { "ancient" => "0.10.0", "old" => "0.11.0", "newer" => "7.0.0", _ => ProgramVersion.Number };
         var mirror = new MirrorStatus(TopicFilter.All, 1, true, 1, 1, 0, [new(other, IsConnected: true, IsEqual: true, 0, 0)], [])
         {
             Witness = state[0] == "primary" ? new(WitnessUrl, 30_000, IsProtected: !state.Contains("unprotected")) : null,

@@ -102,7 +102,7 @@ public sealed class DeployCommandTests
     public Task The_secondary_is_upgraded_first_also_after_a_switchover() => DeployedAsync(async s =>
     {
         RunOldControlPlanes(s);
-        await s.DeployAsync(0, $"upgrade 0.10.0 to {ProgramVersion.Number}");
+        await s.DeployAsync(0, $"upgrade 0.11.0 to {ProgramVersion.Number}");
         Assert.Equal([$"up {B}", $"up {A}"], s.Azd.Changes);
 
         await s.Operator.InsistAsync("switchover b -c a --yes");
@@ -278,7 +278,7 @@ public sealed class DeployCommandTests
         var taps = s.Cluster.Regions.ToDictionary(
             region => region,
             region => Tap.Rewrite<TopologyView>(
-                region.ControlPlane, "GET /api/topology", (_, view) => view with { ProgramVersion = "0.10.0" }));
+                region.ControlPlane, "GET /api/topology", (_, view) => view with { ProgramVersion = "0.11.0" }));
         s.OnDeploy = region => taps[region].Remove();
     }
 

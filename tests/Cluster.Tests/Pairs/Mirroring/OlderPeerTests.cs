@@ -14,7 +14,7 @@ namespace Baton.Cluster.Tests.Pairs.Mirroring;
 public sealed class OlderPeerTests
 {
     private const string Route = "GET /mirror/route";
-    private const string Previous = "0.10.0";
+    private const string Previous = "0.11.0";
 
     /// <summary>A stream that is open goes on for a minute.</summary>
     private static readonly TimeSpan StreamAge = TimeSpan.FromSeconds(70);
@@ -22,8 +22,8 @@ public sealed class OlderPeerTests
     [Theory]
     [InlineData(true, null, "names no version")]
     [InlineData(false, null, "names no version")]
-    [InlineData(true, "0.9.0", "runs 0.9.0")]
-    [InlineData(false, "0.9.0", "runs 0.9.0")]
+    [InlineData(true, "0.10.0", "runs 0.10.0")]
+    [InlineData(false, "0.10.0", "runs 0.10.0")]
     public Task Mirroring_pauses_until_the_other_cluster_is_upgraded(bool isPrimaryOlder, string? version, string named) =>
         Pair.RunAsync(Pair.Plan, async pair =>
         {
