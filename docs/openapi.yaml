@@ -249,20 +249,6 @@ paths:
       security:
         - functionKey: [ ]
       x-baton-token-right: operate
-  /api/release/require:
-    post:
-      tags:
-        - nodes
-      summary: Makes the cluster refuse nodes of 0.9.0 or older for good.
-      description: A metadata leader of 0.10.0 calls it before it stores the first restore. 409 while such a node is a member.
-      operationId: requireRelease
-      responses:
-        '204':
-          description: Such nodes are refused.
-        default:
-          $ref: '#/components/responses/Problem'
-      security:
-        - functionKey: [ ]
   /api/pause:
     put:
       tags:
@@ -1170,12 +1156,6 @@ paths:
           schema:
             type: string
             format: date-time
-        - name: wholeTransactions
-          in: query
-          description: 'Has no effect from 0.11.0 on: transactions are always whole.'
-          schema:
-            type: boolean
-            default: false
       responses:
         '200':
           description: Its offsets then and now.
@@ -1965,36 +1945,6 @@ paths:
       security:
         - functionKey: [ ]
       x-baton-token-right: read
-  '/api/nodes/{nodeId}/repair':
-    post:
-      tags:
-        - clusters
-      summary: 'Scans or repairs channels that a node leads, without an operation. It advances only while the caller polls.'
-      operationId: repairNode
-      parameters:
-        - name: nodeId
-          in: path
-          required: true
-          schema:
-            $ref: '#/components/schemas/Id'
-      requestBody:
-        content:
-          application/json:
-            schema:
-              $ref: '#/components/schemas/RepairRequest'
-        required: true
-      responses:
-        '200':
-          description: The job.
-          content:
-            application/json:
-              schema:
-                $ref: '#/components/schemas/RepairView'
-        default:
-          $ref: '#/components/responses/Problem'
-      security:
-        - adminKey: [ ]
-      x-baton-token-right: operate
   /api/recovery/assignments:
     post:
       tags:
@@ -6980,7 +6930,7 @@ components:
           description: Superseded before it reached every channel. It is appended for the record and changes nothing.
         readOnly:
           type: boolean
-          description: The secondaries that it detaches keep rejecting writes. Only those of 0.10.0 need to be told.
+          description: 'Has no effect. Records of releases up to 0.11.0 have it, and it is part of their checksum.'
         isFailback:
           type: boolean
           description: A primary that knew it was replaced has sent it. A successor whose promotion is not stored yet must begin an epoch.
@@ -9783,10 +9733,6 @@ components:
         instance:
           type: string
           description: 'A random id chosen at process start. The same id shows that the process never stopped, so it was wrongly suspected. A new id shows that it restarted.'
-        knowsJournal:
-          type: boolean
-          description: It can lead journalled channels.
-          default: false
         level:
           type: integer
           description: 'The minor number of its release, such as 11. A node below the previous release is refused.'
@@ -9820,12 +9766,6 @@ components:
           type: integer
           description: How long the logs of deleted topics are retained.
           format: int64
-        waitsForPeer:
-          type: boolean
-          description: 'Always true: a primary that was down waits for its secondaries. Only nodes of 0.10.0 read it.'
-        usesJournal:
-          type: boolean
-          description: No node of the cluster has declined the journal. Only nodes of 0.10.0 read it.
         topicNames:
           type: object
           additionalProperties:
@@ -11232,7 +11172,7 @@ components:
           type: array
           items:
             $ref: '#/components/schemas/MirrorProblem'
-          description: The problems that have a reason for programs; null if none has. 0.10.0 sends none.
+          description: The problems that have a reason for programs; null if none has.
         excluded:
           type: array
           items:
@@ -12684,10 +12624,6 @@ components:
           items:
             type: string
           description: Topics that a partial cut does not cover. These are Kafka names; null if there is none.
-        partialId:
-          type: integer
-          description: 0 for a partial cut. A secondary of 0.10.0 recognises one by it.
-          format: int64
       description: A state of the primary's metadata whose records the secondary has.
     PortableGroup:
       required:
@@ -12789,7 +12725,7 @@ components:
           type: array
           items:
             $ref: '#/components/schemas/AuthorNote'
-          description: 'Who has made these changes and those of the cut, as far as the leader knows. Null from a primary of 0.10.0.'
+          description: 'Who has made these changes and those of the cut, as far as the leader knows.'
       description: 'The mirrored part of a primary''s metadata, or what has changed in it since an earlier state.'
     PortableOffset:
       required:
@@ -13744,7 +13680,7 @@ components:
         withoutSecondary:
           type: boolean
           description: 'With a scan: repair channels without a topic even if a secondary cannot be asked for its copy.'
-      description: '`POST /api/nodes/{nodeId}/repair`. With an id alone it asks how far the job is. Every request may be repeated.'
+      description: '`POST /repair`. With an id alone it asks how far the job is. Every request may be repeated.'
     RepairView:
       required:
         - running
@@ -14607,9 +14543,6 @@ components:
         at:
           type: string
           format: date-time
-        transactions:
-          type: string
-          description: 'Without it, a node of 0.10.0 tears transactions. Later ones ignore it.'
       description: Asks what a partition had at a time.
     RestorePosition:
       required:
@@ -16787,7 +16720,7 @@ components:
           description: They return to the same moment.
         wholeTransactions:
           type: boolean
-          description: 'Has no effect from 0.11.0 on: each transaction always returns whole or not at all.'
+          description: 'Has no effect, and goes in the next release. The `baton` of 0.11.0 sends it.'
           default: false
         withoutGroups:
           type: boolean
@@ -17934,7 +17867,7 @@ components:
   securitySchemes:
     functionKey:
       type: apiKey
-      description: 'A key of the function app. Joins, heartbeats, the channels of topics, CDC reports, broadcast acks and `/api/release/require` also need `controlSecret`.'
+      description: 'A key of the function app. Joins, heartbeats, the channels of topics, CDC reports and broadcast acks also need `controlSecret`.'
       name: x-functions-key
       in: header
     adminKey:

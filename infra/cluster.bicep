@@ -512,8 +512,6 @@ resource controlPlane 'Microsoft.Web/sites@2024-04-01' = {
       Cluster__AlternateReplicationSecret: replicationSecretValue.outputs.alternateReference
       Cluster__GatewaySecret: gatewaySecretValue.outputs.reference
       Cluster__AlternateGatewaySecret: gatewaySecretValue.outputs.alternateReference
-      // Only 0.10.0 needs it, and defaults to false. A rollback deploys that code under these settings.
-      Cluster__RequireNodeSecret: 'true'
     }
   }
 

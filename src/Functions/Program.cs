@@ -38,7 +38,7 @@ IHost Build()
     // These must follow the call above, which adds the environment variables again.
     builder.Configuration.TrimValues();
     builder.Configuration.RejectKeyVaultReferences();
-    builder.Configuration.RejectRemovedSettings(ServerKind.ControlPlane);
+    builder.Configuration.RejectUnknownSettings();
     builder.AddWorker();
     builder.Services.AddCapabilities(builder.Configuration);
     var app = builder.Build();

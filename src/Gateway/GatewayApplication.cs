@@ -47,7 +47,8 @@ internal static partial class GatewayApplication
         var builder = WebApplication.CreateSlimBuilder(Startup.WithoutFileWatcher(args));
         builder.Configuration.TrimValues();
         builder.Configuration.RejectKeyVaultReferences();
-        builder.Configuration.RejectRemovedSettings(ServerKind.Gateway);
+        builder.Configuration.RejectUnknownSettings();
+        RejectFunctionKey(builder.Configuration);
         LogOutput.Add(builder, $"{GatewaySettings.Section}:{nameof(GatewaySettings.LogFormat)}");
         AddSettings(builder);
         AddServices(builder.Services);
@@ -95,6 +96,17 @@ internal static partial class GatewayApplication
             LogListening(app.Logger, app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First()));
         KafkaDoor.SayWhere(app);
         return app;
+    }
+
+    // Clients reach a gateway, so it must not hold the key to the control plane's other routes.
+    private static void RejectFunctionKey(ConfigurationManager configuration)
+    {
+        const string name = "ControlPlane:Key";
+        if (!string.IsNullOrEmpty(configuration[name]))
+        {
+            throw new InvalidSettingException(
+                name, InvalidSettingException.Hidden, "a gateway takes only Cluster:GatewaySecret. Remove the key, and rotate it.");
+        }
     }
 
     private static void AddSettings(WebApplicationBuilder builder)

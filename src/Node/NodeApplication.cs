@@ -28,7 +28,7 @@ internal static class NodeApplication
         builder.Configuration.AddSecretsFolder();
         builder.Configuration.TrimValues();
         builder.Configuration.RejectKeyVaultReferences();
-        builder.Configuration.RejectRemovedSettings(ServerKind.Node);
+        builder.Configuration.RejectUnknownSettings();
         LogOutput.Add(builder, $"{NodeSettings.Section}:{nameof(NodeSettings.LogFormat)}");
         NodeServices.AddSettings(builder);
         NodeServices.Add(builder.Services);

@@ -23,9 +23,7 @@ public sealed class BatonPair : IAsyncDisposable
     /// One Kafka address that follows the primary, in place of <see cref="BootstrapServers"/>. It is for frameworks that restart their
     /// consumer when an address is down, such as MassTransit and CAP.
     /// </summary>
-    /// <exception cref="BatonException">The tool is older than 0.9.0.</exception>
-    public string PairName => (string?)_session.Ready["pairName"]
-        ?? throw new BatonException("This version of the baton tool gives a pair no name. Update it to 0.9.0 or later.");
+    public string PairName => (string)_session.Ready["pairName"]!;
 
     /// <summary>The cluster that started as the primary.</summary>
     public BatonEndpoints Primary { get; }

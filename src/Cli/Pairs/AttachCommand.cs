@@ -43,13 +43,6 @@ internal static class AttachCommand
         Description = "Only show how much there is to copy, and how long that takes.",
     };
 
-    private static readonly Option<bool> PChannels = new("--pchannels") { Hidden = true };
-
-    private static readonly Option<bool> Refill = new("--refill")
-    {
-        Description = "Has no effect: attach always converts a pair that lists partitions in pchannels.",
-    };
-
     private static readonly Option<bool> RotateTokens = new("--rotate-tokens")
     {
         Description = "Replace both clusters' tokens in the configuration with the replicationSecret of their secrets files.",
@@ -71,8 +64,6 @@ internal static class AttachCommand
         Exclude,
         Since,
         DryRun,
-        PChannels,
-        Refill,
         RotateTokens,
         Discard,
         WitnessCommand.Ignore,
@@ -81,13 +72,6 @@ internal static class AttachCommand
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken cancellationToken)
     {
-        if (asked.Parsed.GetValue(PChannels))
-        {
-            throw new RefusedException(
-                "--pchannels was removed in 0.11.0. Leave it out: `baton attach` then mirrors the topics. It converts a pair that lists "
-                + "partitions in pchannels, and copies the secondary's topics anew.");
-        }
-
         await OverrideRisk.WarnAsync(asked);
         using var other = new ClusterApi(NamedCluster.Of(asked.Parsed.GetValue(Other)!)) { Reason = asked.Cluster.Reason };
         var both = await Task.WhenAll(

@@ -104,9 +104,7 @@ internal static class DetachCommand
             return ExitCode.Wrong;
         }
 
-        // A primary of 0.10.0 leaves its secondaries read-only on request only.
-        var readOnly = asked.Parsed.GetValue(ReadOnly)
-            || (successor is null && view.Configuration.Topics is not null && detached.Count > 0);
+        var readOnly = asked.Parsed.GetValue(ReadOnly);
         var answer = await ConfigurationChange.ApplyAsync(
             asked, new(kept) { ReadOnly = readOnly, IgnoreWitness = asked.Parsed.GetValue(WitnessCommand.Ignore) }, cancellationToken);
         foreach (var gone in asked.Parsed.GetValue(Gone) ? detached : [])

@@ -6,7 +6,6 @@ using Baton.Core.Cluster;
 using Baton.Core.Http.Messages;
 using Baton.Core.Http.Routes;
 using Baton.Core.Repair;
-using Baton.Core.Runtime;
 using Baton.Core.Runtime.Errors;
 
 namespace Baton.Cli.Repair;
@@ -43,7 +42,7 @@ internal static class RepairCommand
 
         asked.Say($"Scanning {names.Count(channel is null ? topology.Channels.Select(c => c.Name) : [channel])}.");
         var request = new ScanLogsRequest(channel, asked.Parsed.GetValue(WithoutSecondary));
-        var scanning = await StartScanAsync(asked.Cluster, request, topology, ct);
+        var scanning = await asked.Cluster.CallAsync(RecoveryRoutes.ScanLogs.Sending(request), ct);
         var scan = await FollowAsync(asked, scanning, ct);
         report.ShowDamage(scan);
 
@@ -57,21 +56,6 @@ internal static class RepairCommand
 
         asked.Print(names, result, () => report.ShowResult(scan, result));
         return result.Channels.All(r => r.Status == RepairStatus.Repaired) ? ExitCode.Clean : ExitCode.Damaged;
-    }
-
-    private static async Task<OperationAccepted> StartScanAsync(
-        ClusterApi cluster, ScanLogsRequest request, TopologyView topology, CancellationToken ct)
-    {
-        try
-        {
-            return await cluster.CallAsync(RecoveryRoutes.ScanLogs.Sending(request), ct);
-        }
-        catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.NotFound) && topology.ProgramVersion != ProgramVersion.Number)
-        {
-            throw new CannotLookException(
-                $"The control plane runs {topology.ProgramVersion}, and has refused the scan: {e.Message}",
-                "Upgrade it, or repair with the baton of its version.");
-        }
     }
 
     private static async Task<RepairView> FollowAsync(Asked asked, OperationAccepted begun, CancellationToken ct)

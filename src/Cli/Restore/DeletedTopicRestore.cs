@@ -87,18 +87,14 @@ internal sealed class DeletedTopicRestore(Asked asked, string name, long? id, st
             asked.Say($"Earlier topics of that name can be restored with --id: see `baton topics {topic.KafkaName} --deleted`.");
         }
 
-        // A metadata leader of 0.10.0 stores no record.
-        var restoreId = written.Restores?[0];
+        var restoreId = written.Restores![0];
         await PrintAsync(restore.Target(), restoreId, ct);
-        if (restoreId is not null)
-        {
-            // Not on standard output, whose lines scripts read.
-            asked.Output.Flush();
-            var undo = UndoCommands.UndoRestore(restoreId) + asked.Cluster.Cluster.Argument;
-            var limit = asked.Cluster.Cluster.Profile.ControlPlane is null ? " That needs the control plane, which this login lacks." : "";
-            await ExitCode.SayAsync(Printable.Plain($"`{undo}` takes it back.{limit}"));
-        }
 
+        // Not on standard output, whose lines scripts read.
+        asked.Output.Flush();
+        var undo = UndoCommands.UndoRestore(restoreId) + asked.Cluster.Cluster.Argument;
+        var limit = asked.Cluster.Cluster.Profile.ControlPlane is null ? " That needs the control plane, which this login lacks." : "";
+        await ExitCode.SayAsync(Printable.Plain($"`{undo}` takes it back.{limit}"));
         return ExitCode.Clean;
     }
 
@@ -155,7 +151,7 @@ internal sealed class DeletedTopicRestore(Asked asked, string name, long? id, st
         return $"Another topic {KafkaNames.Of(present)} exists since {InWords.Time(present.CreatedAt)}. It will be deleted, {messages}.";
     }
 
-    private async Task PrintAsync(string stored, string? restoreId, CancellationToken ct)
+    private async Task PrintAsync(string stored, string restoreId, CancellationToken ct)
     {
         var (restored, defaults) = await TopicListing.FindStoredAsync(asked.Cluster, stored, ct)
             ?? throw new RefusedException("the restored topic has been deleted again. `baton timeline` shows by whom.");
@@ -165,11 +161,7 @@ internal sealed class DeletedTopicRestore(Asked asked, string name, long? id, st
         }
 
         var json = JsonSerializer.SerializeToNode(restored[0], BatonJson.Options)!;
-        if (restoreId is not null)
-        {
-            json["restoreId"] = restoreId;
-        }
-
+        json["restoreId"] = restoreId;
         asked.Print(json, () =>
         {
             if (asked.Parsed.GetValue(PartitionNamesReader.Internals))

@@ -35,11 +35,6 @@ internal static class RestoreCommand
         HelpName = "name",
     };
 
-    private static readonly Option<bool> WholeTransactions = new("--whole-transactions")
-    {
-        Description = "Has no effect: every transaction always returns whole or not at all.",
-    };
-
     private static readonly Option<string[]> Groups = new("--group")
     {
         Description = "With --at: also return this group to that moment in the topics that are not restored. May be repeated.",
@@ -88,7 +83,6 @@ internal static class RestoreCommand
         Id,
         Replace,
         Groups,
-        WholeTransactions,
         WithGroups,
         List,
         Follow,
@@ -195,9 +189,6 @@ internal static class RestoreCommand
             Groups = groups,
             WithoutGroups = isCopy && !parsed.GetValue(WithGroups),
             DryRun = parsed.GetValue(DryRun),
-
-            // A control plane of 0.10.0 must be asked for it.
-            WholeTransactions = true,
         };
         return parsed.GetValue(Id) is null
             ? new PointInTimeRestore(asked, request).RunAsync(ct)

@@ -24,10 +24,7 @@ internal sealed class RestoredPartitions(Asked asked, RestoreRequest request, Re
     /// <summary>Asks the leaders.</summary>
     public async Task ReadAsync(CallRetries retries, CancellationToken ct)
     {
-        // A control plane of 0.10.0 must be asked for whole transactions.
-        var route = RestoreRoutes.ReadPastPartition
-            .WithEscaped(InQuery.At, TimeText.Exact(request.At!.Value))
-            .WithFlag(InQuery.WholeTransactions);
+        var route = RestoreRoutes.ReadPastPartition.WithEscaped(InQuery.At, TimeText.Exact(request.At!.Value));
         foreach (var channels in preview.Channels.Chunk(PartitionsAtOnce))
         {
             _partitions.AddRange(await Task.WhenAll(channels.Select(channel => retries.RunAsync(

@@ -88,7 +88,7 @@ public sealed record ScramVerifier(ScramMechanism Mechanism, int Iterations, str
 
     /// <summary>
     /// Whether its current password was given for this mechanism alone, as through Kafka's API. Session ids say so: only that API has ever
-    /// set them, a rotation drops them, and nodes of 0.10.0 would reject a new field.
+    /// set them, a rotation drops them, and nodes of the previous release would reject a new field.
     /// </summary>
     public bool IsIndependent() => Current.SessionIds is not null;
 

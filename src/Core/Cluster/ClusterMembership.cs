@@ -28,7 +28,6 @@ public static class ClusterMembership
     /// <param name="capacity">Relative capacity; 1 when not given.</param>
     /// <param name="instance">The id that its process drew at its start, if it says one.</param>
     /// <param name="policy">Which of several equally good nodes leads a channel that was offline.</param>
-    /// <param name="knowsJournal">See <see cref="JoinNodeRequest"/>.</param>
     /// <param name="level">See <see cref="JoinNodeRequest.Level"/>.</param>
     /// <returns>The state; with a 409 where the node was removed and its process has not ended since.</returns>
     public static JoinResult Join(
@@ -39,7 +38,6 @@ public static class ClusterMembership
         int? capacity,
         string? instance = null,
         LeaderPolicy policy = LeaderPolicy.PreferCoordinator,
-        bool knowsJournal = false,
         int? level = null)
     {
         ArgumentNullException.ThrowIfNull(state);
@@ -56,7 +54,6 @@ public static class ClusterMembership
         var node = new NodeState(endpoint, (before?.Incarnation ?? 0) + 1, Failed: false, zone, capacity ?? 1, sameProcess ? before!.LastSuspectedAt : null, instance)
         {
             Draining = before is { RemovedAt: null, Draining: true },
-            KnowsJournal = knowsJournal,
             Level = level,
         };
         var joined = state with

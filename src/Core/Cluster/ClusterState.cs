@@ -35,10 +35,6 @@ public sealed record ClusterState(
     [JsonIgnore]
     public IEnumerable<KeyValuePair<string, ChannelState>> PChannels => Channels.Where(c => !MetadataChannel.Is(c.Key));
 
-    /// <summary>No member has declined the journal. Only nodes of 0.10.0 can, and only they read this.</summary>
-    [JsonIgnore]
-    public bool UsesJournal => Nodes.Count > 0 && Nodes.Values.All(n => n.KnowsJournal || n.RemovedAt is not null);
-
     /// <summary>The nodes that lead a channel of the clients, and so share the budget of journal writes.</summary>
     public IEnumerable<string> FindLeaders() => PChannels.Select(c => c.Value.Leader).OfType<string>().Distinct(StringComparer.Ordinal);
 
@@ -89,10 +85,6 @@ public sealed record NodeState(
     DateTimeOffset? RemovedAt = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Left = false)
 {
-    /// <summary>What its last join said.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool KnowsJournal { get; init; }
-
     /// <summary>The <see cref="JoinNodeRequest.Level"/> of its last join, or what <see cref="Releases.FailOldMembers"/> has set.</summary>
     public int? Level { get; init; }
 

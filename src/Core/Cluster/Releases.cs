@@ -27,9 +27,6 @@ public static class Releases
     /// <summary>Whether a peer that names this version may run beside this program. One that names none may not.</summary>
     public static bool Accepts(string? version) => LevelOf(version) >= Previous;
 
-    /// <summary>Whether this is a version of the previous release.</summary>
-    public static bool IsPrevious(string version) => LevelOf(version) == Previous;
-
     /// <summary>Whether a live member runs another release. Its metadata then has another hash for the same state.</summary>
     public static bool IsMixed(ClusterState? state) => state?.Nodes.Values.Any(n => n.IsLive && n.Level != Current) == true;
 
@@ -116,7 +113,7 @@ public static class Releases
 
     private static ClusterState FailOldMember(ClusterState state, string nodeId)
     {
-        var failed = state.Nodes[nodeId] with { Failed = true, HeldBack = null, Level = Previous, KnowsJournal = true };
+        var failed = state.Nodes[nodeId] with { Failed = true, HeldBack = null, Level = Previous };
         return state with
         {
             Nodes = new Dictionary<string, NodeState>(state.Nodes, StringComparer.Ordinal) { [nodeId] = failed },

@@ -12,7 +12,7 @@ namespace Baton.Core.Repair;
 /// <param name="WithoutSecondary">Repair channels without a topic even if a secondary cannot be asked for its copy.</param>
 public sealed record ScanLogsRequest(string? Channel = null, bool WithoutSecondary = false) : IRequestBody;
 
-/// <summary><c>POST /api/nodes/{nodeId}/repair</c>. With an id alone it asks how far the job is. Every request may be repeated.</summary>
+/// <summary><c>POST /repair</c>. With an id alone it asks how far the job is. Every request may be repeated.</summary>
 /// <param name="Id">The job, as the caller names it.</param>
 /// <param name="Scan">Starts the job: the channels to scan, which the node leads.</param>
 /// <param name="Apply">After the scan: the channels to repair. This accepts the losses that the scan has reported, and no others.</param>

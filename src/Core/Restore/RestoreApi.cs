@@ -22,7 +22,7 @@ public sealed record TopicRestoreRequest(string Topic, DateTimeOffset At, string
     /// <summary>They return to the same moment.</summary>
     public IReadOnlyList<string>? OtherTopics { get; init; }
 
-    /// <summary>Has no effect from 0.11.0 on: each transaction always returns whole or not at all.</summary>
+    /// <summary>Has no effect, and goes in the next release. The <c>baton</c> of 0.11.0 sends it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WholeTransactions { get; init; }
 

@@ -37,11 +37,7 @@ public sealed record RestoreStatus(RestoreView View, IReadOnlyList<RestoreCopy> 
 public sealed record RestoreCopy(long TopicId, TopicLogs Logs, RestoreLogs Source);
 
 /// <summary>Asks what a partition had at a time.</summary>
-public sealed record RestorePlanStep(string Channel, DateTimeOffset At) : IRequestBody
-{
-    /// <summary>Without it, a node of 0.10.0 tears transactions. Later ones ignore it.</summary>
-    public string Transactions { get; } = "whole";
-}
+public sealed record RestorePlanStep(string Channel, DateTimeOffset At) : IRequestBody;
 
 /// <summary>Copies the next part of <paramref name="Source"/> into a channel of the topic <paramref name="TopicId"/>.</summary>
 public sealed record RestoreCopyStep(string Channel, long TopicId, PastPartition Source) : IRequestBody;

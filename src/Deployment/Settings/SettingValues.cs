@@ -29,9 +29,6 @@ internal static class SettingValues
         ("BATON_KAFKA", "true|false", "Give true to open the Kafka port, or false."),
         ("BATON_KAFKA_HOST", Host, "Give a DNS name without scheme or port, such as kafka-a.example.com."),
         ("BATON_KAFKA_PAIR_HOST", Host, "Give a DNS name without scheme or port, such as kafka.example.com."),
-        ("BATON_ALLOW_RELEASED_PROGRAMS", "false",
-            "That setting was removed: programs no longer log in with the function key alone. "
-            + "Run: azd env set BATON_ALLOW_RELEASED_PROGRAMS false"),
         ("BATON_PAIRED", "true|false", "Give true if this cluster is one of a pair, or false."),
         ("BATON_SERVICE_BUS_EXTENSION", @"[0-9]+(\.[0-9]+){2}(-[0-9A-Za-z.-]+)?", "Give a package's version, such as 5.7.0."),
     ];

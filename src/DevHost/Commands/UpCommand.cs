@@ -123,7 +123,13 @@ internal static class UpCommand
         // The other cluster of a pair may hold the pair's port.
         EnsureFree(throwaway.IsPair ? all : ports, isThrowaway ? null : parsed.GetValue(Data));
         var fromFile = isThrowaway ? null : SettingsFile.Read(Environment.CurrentDirectory, Terminal.Warn);
-        WarnOfIgnoredOidc(fromFile);
+        if (ServerEnvironment.Current.Misspellings(fromFile) is { Count: > 0 } misspellings)
+        {
+            Console.Error.WriteLine(string.Join(Environment.NewLine, misspellings));
+            return Task.FromResult(Edge.Hosting.Startup.WrongSettings);
+        }
+
+        WarnOfIgnoredSettings(fromFile);
         return isThrowaway
             ? ThrowawayCommand.RunAsync(
                 id, o => Configure(o) with { KafkaPort = kafkaPort ?? 0 }, pairPort, ConditionsOf(parsed), throwaway, cancellationToken)
@@ -161,8 +167,13 @@ internal static class UpCommand
         }
     }
 
-    private static void WarnOfIgnoredOidc(Dictionary<string, string>? fromFile)
+    private static void WarnOfIgnoredSettings(Dictionary<string, string>? fromFile)
     {
+        if (ServerEnvironment.Current.ApplicationVariables() is { Count: > 0 } names)
+        {
+            Console.Error.WriteLine($"Ignoring these variables, which are not Baton's settings: {string.Join(", ", names)}.");
+        }
+
         if (ServerEnvironment.Current.OidcProblem(fromFile) is { } problem)
         {
             Console.Error.WriteLine($"Ignoring the Oidc settings, so access tokens are off. If they are meant for Baton: {problem}");

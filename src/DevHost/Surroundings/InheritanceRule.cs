@@ -14,7 +14,7 @@ internal static class InheritanceRule
     /// <summary>Azure's setting that stops one function's trigger. An application's own names none of Baton's functions.</summary>
     private const string DisabledFunction = "AzureWebJobs.*.Disabled";
 
-    /// <summary>The settings of nodes and gateways. The servers ignore an application's own keys in these sections.</summary>
+    /// <summary>The settings of nodes and gateways. An application may have keys of its own in these sections.</summary>
     private static readonly string[] Settings =
     [
         "Cdc:*", "Cluster:*", "Follow:*", "Gateway:*", "Kafka:*", "Metadata:*", "Mirror:*", "Node:*", "Oidc:*", "Replicas:*", "Tls:*",
@@ -24,7 +24,7 @@ internal static class InheritanceRule
     /// <summary>The control plane's settings, and the log levels, which every application's file has.</summary>
     private static readonly string[] SettingsOnlyInVariables =
     [
-        "Broadcasts:*", "Failover:*", "ForceUpdate:*", "History:*", "Hooks:*", "Placement:*", "Reconcile:*", "Recovery:*", "Replication:*",
+        "Broadcasts:*", "Failover:*", "ForceUpdate:*", "History:*", "Hooks:*", "Placement:*", "Reconcile:*", "Recovery:*",
         "Route:*", $"{LogLevels}*",
     ];
 
@@ -66,14 +66,17 @@ internal static class InheritanceRule
         var key = KeyOf(name);
         var hasSection = key.IndexOf(':', StringComparison.Ordinal) > 0;
         return hasSection
-            ? (Matches(Settings, key) || Matches(SettingsOnlyInVariables, key)) && !HidesReadiness(key, value)
+            ? (Matches(Settings, key) || Matches(SettingsOnlyInVariables, key)) && !IsApplicationKey(key) && !HidesReadiness(key, value)
             : !Matches(ApplicationVariables, key) && !Matches(ApplicationVariables.Select(pattern => $"DOTNET_{pattern}"), key);
     }
 
     /// <summary>Whether nodes and gateways get a value of the current folder's <c>appsettings.json</c>.</summary>
     public static bool TakesFromFile(string key, string value) =>
-        Matches(Settings, key) && !KeyVaultReferences.IsReference(value)
+        Matches(Settings, key) && !IsApplicationKey(key) && !KeyVaultReferences.IsReference(value)
         && key.Split(':') is [_, var name] && name.All(char.IsAsciiLetterOrDigit);
+
+    /// <summary>A key in one of Baton's sections that is like none of its settings. The servers would refuse to start with it.</summary>
+    public static bool IsApplicationKey(string key) => UnknownSettings.IsUnknown(key) && !UnknownSettings.IsMisspelt(key);
 
     /// <summary>Beside a setting that only clients have, a certificate is the client's and not the listener's.</summary>
     public static bool IsClientCertificate(string key, IEnumerable<string> keysOfFile) =>

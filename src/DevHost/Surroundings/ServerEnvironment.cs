@@ -22,12 +22,24 @@ internal sealed class ServerEnvironment(IReadOnlyDictionary<string, string> vari
     public string? OidcProblem(IReadOnlyDictionary<string, string>? fromFile = null)
     {
         var section = variables.Concat(fromFile?.ToList() ?? []).Where(v => IsOidc(v.Key))
-            .Select(v => KeyValuePair.Create(InheritanceRule.KeyOf(v.Key), (string?)v.Value.Trim()))
-            .DistinctBy(v => v.Key, StringComparer.OrdinalIgnoreCase);
+            .Select(AsSetting)
+            .DistinctBy(v => v.Key, StringComparer.OrdinalIgnoreCase)
+            .ToList();
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(section).Build();
         var settings = configuration.ReadUncheckedSettings<OidcSettings>(OidcSettings.Section);
-        return new OidcSettingsCheck().Validate(name: null, settings).FailureMessage;
+        return UnknownSettings.Problems(section.Where(v => UnknownSettings.IsMisspelt(v.Key))) is [var misspelt, ..]
+            ? misspelt
+            : new OidcSettingsCheck().Validate(name: null, settings).FailureMessage;
     }
+
+    /// <summary>The lines with which the servers would refuse the user's misspelt settings.</summary>
+    /// <param name="fromFile">What <see cref="SettingsFile"/> has.</param>
+    public IReadOnlyList<string> Misspellings(IReadOnlyDictionary<string, string>? fromFile) =>
+        UnknownSettings.Problems(With(new Dictionary<string, string>(StringComparer.Ordinal), fromFile).Select(AsSetting));
+
+    /// <summary>The variables in Baton's sections that are taken for an application's.</summary>
+    public IReadOnlyList<string> ApplicationVariables() =>
+        [.. variables.Keys.Where(name => InheritanceRule.IsApplicationKey(InheritanceRule.KeyOf(name))).Order(StringComparer.Ordinal)];
 
     /// <summary>The whole environment of a server.</summary>
     /// <param name="own">What the cluster sets. It wins over the user's variables.</param>
@@ -54,6 +66,9 @@ internal sealed class ServerEnvironment(IReadOnlyDictionary<string, string> vari
             environment[name] = value;
         }
     }
+
+    private static KeyValuePair<string, string?> AsSetting(KeyValuePair<string, string> variable) =>
+        new(InheritanceRule.KeyOf(variable.Key), variable.Value.Trim());
 
     private static bool IsSame(string name, string other) =>
         InheritanceRule.KeyOf(name).Equals(InheritanceRule.KeyOf(other), StringComparison.OrdinalIgnoreCase);

@@ -16,6 +16,16 @@ public sealed class ControlPlaneSettings
     public string Key { get; set; } = "";
 }
 
+/// <summary>A program that calls the control plane.</summary>
+public enum ServerKind
+{
+    /// <summary>A node.</summary>
+    Node,
+
+    /// <summary>A gateway.</summary>
+    Gateway,
+}
+
 /// <summary>Checks <see cref="ControlPlaneSettings"/>.</summary>
 public sealed class ControlPlaneSettingsCheck(ServerKind server) : IValidateOptions<ControlPlaneSettings>
 {

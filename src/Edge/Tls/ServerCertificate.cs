@@ -71,8 +71,7 @@ public sealed class ServerCertificate : IDisposable
                 : file.Invalid($"give a PEM file with a certificate, and its key in the same file or in {key.Name}. {e.Message}");
         }
 
-        // Gateways of 0.10.0 start with a lone Kafka:KeyFile.
-        return key.IsSet && section == TlsSetting.Section ? throw key.Invalid($"give {file.Name} too, or neither.") : null;
+        return key.IsSet ? throw key.Invalid($"give {file.Name} too, or neither.") : null;
     }
 
     /// <summary>Starts reloading. A certificate that is not valid now never replaces another.</summary>

@@ -73,7 +73,6 @@ internal sealed class NodeJoin(
         var response = new JoinNodeResponse(nodeId, incarnation, assignments, replicationStatus)
         {
             Metadata = MetadataChannel.LeaderIn(state),
-            UsesJournal = state.UsesJournal,
             TopicNames = state.TopicNames,
             RetainDeletedMs = (long)deletedLogs.Retention.TotalMilliseconds,
             Watch = watch,
@@ -118,7 +117,6 @@ internal sealed class NodeJoin(
             join.Capacity,
             join.Instance,
             placement.LeaderPolicy,
-            join.KnowsJournal,
             join.Level);
         var joined = result.Error is { } error
             ? throw error.ToException()

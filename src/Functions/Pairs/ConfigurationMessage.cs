@@ -19,7 +19,6 @@ internal static class ConfigurationMessage
         var named = configuration.Find(clusterId)?.PChannels;
         var change = new AlterReplicateConfig(configuration)
         {
-            ReadOnly = true,
             IsFailback = isFailback,
             By = author?.By,
             Reason = author?.Reason,

@@ -85,7 +85,7 @@ internal sealed class TopicHandover(
         }
     }
 
-    /// <summary>The problems other than the pause itself. A status of 0.10.0 has no reasons, so the pause is among its problems.</summary>
+    /// <summary>The problems other than the pause itself.</summary>
     private static string CauseIn(MirrorStatus paused)
     {
         var pauses = (paused.Reasons ?? []).Where(p => p.Reason.Code == ErrorReason.WritesPaused).Select(p => p.Detail);

@@ -10,7 +10,7 @@ namespace Baton.Functions.Repair;
 
 /// <summary>A request to a node's job. <paramref name="Scanned"/> has channels that the job is known to scan.</summary>
 internal sealed record RepairCall(
-    string NodeId, RepairRequest Request, IReadOnlyList<string>? Scanned, OrderNote? Author, string? OperationId);
+    string NodeId, RepairRequest Request, IReadOnlyList<string>? Scanned, OrderNote? Author, string OperationId);
 
 /// <summary>
 /// Calls a node's job, and grants the terms for which its repairs wait. The timeline is written first, so no record is given up without an

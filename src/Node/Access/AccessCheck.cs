@@ -37,7 +37,7 @@ internal static class AccessCheck
             null => ownSecret ?? Author.Client(caller, "HTTP"),
             var principal when ownSecret is not null || secrets.IsSignedByGateway(headers) => principal,
 
-            // It may be true: a gateway of 0.10.0 does not sign.
+            // It may be true: a node without Cluster:GatewaySecret cannot verify the signature.
             var claim => $"{Author.Client(caller, "HTTP")} (unverified: {Author.Claim(claim)})",
         });
     }

@@ -43,9 +43,9 @@ internal sealed class Coordinator
         Transactions = Create<TransactionDecisions>(Store);
         Finisher = Create<TransactionFinisher>(Store, Transactions);
         TransactionAdmin = Create<TransactionAdmin>(Store, Transactions, Finisher);
-        var secondaries = Create<RestoreSecondaries>(_cutover, log);
+        var secondaries = Create<RestoreSecondaries>(_cutover);
         RestoreRunner = Create<RestoreRunner>(Store, Commands, initializer, skipper, fence, secondaries, GroupAdmin);
-        Restores = Create<RestoreRequests>(Store, Commands, RestoreRunner, secondaries);
+        Restores = Create<RestoreRequests>(Store, Commands, RestoreRunner);
 
         T Create<T>(params object[] ofThisTerm) => ActivatorUtilities.CreateInstance<T>(services, ofThisTerm);
     }

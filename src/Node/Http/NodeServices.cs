@@ -216,12 +216,10 @@ internal static class NodeServices
         services.AddSingleton(s =>
         {
             var (options, log) = (s.GetRequiredService<IOptions<ReplicaLogOptions>>().Value, s.GetRequiredService<ILogger<ReplicaStore>>());
-            var (cluster, node) = (s.GetRequiredService<IOptions<ClusterSettings>>(), s.GetRequiredService<IOptions<NodeSettings>>());
             var spillDisk = s.GetKeyedService<IReplicaDisk>(SpillFiles.FolderName)
                 ?? new ReplicaDisk(Path.Combine(options.Folder, SpillFiles.FolderName));
             return new ReplicaStore(s.GetRequiredService<IReplicaDisk>(), options, s.GetRequiredService<TimeProvider>(), log)
             {
-                Import = new ReleasedReplicas(options.Folder, $"{cluster.Value.Id}/{node.Value.Id}", log).Take(),
                 Spill = new SpillFiles(spillDisk, s.GetRequiredService<TimeProvider>(), log),
             };
         });

@@ -13,7 +13,6 @@ internal sealed class RestoreRequests(
     MetadataStore store,
     CommandWriter commands,
     RestoreRunner runner,
-    RestoreSecondaries secondaries,
     RestorePlans plans,
     MirrorRole role,
     TimeProvider time)
@@ -38,7 +37,6 @@ internal sealed class RestoreRequests(
         }
 
         var plan = await plans.MakeAsync(state, begin, ct);
-        secondaries.ThrowIfTooOld(plan.Restore);
         return (await plans.ExamineAsync(plan, ct)).ToPreview();
     }
 
@@ -55,7 +53,6 @@ internal sealed class RestoreRequests(
             }
 
             var plan = await plans.MakeAsync(state, step, ct);
-            secondaries.ThrowIfTooOld(plan.Restore);
             plan = (await plans.ExamineAsync(plan, ct)).ToStore();
             await commands.WriteAsync(plan.Commands(ClusterId), producer: null, author: null, ct, CheckUnchanged);
             runner.Wake();

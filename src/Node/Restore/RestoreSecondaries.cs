@@ -1,9 +1,7 @@
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Restore;
 using Baton.Core.Runtime.Errors;
 using Baton.Node.Cluster;
-using Baton.Node.Metadata;
 using Baton.Node.Metadata.Topics;
 
 namespace Baton.Node.Restore;
@@ -12,33 +10,12 @@ namespace Baton.Node.Restore;
 /// Holds a restore's swap and its opening back until the secondaries can complete them after a promotion. Only <see cref="RestoreRunner"/>
 /// waits. Each wait throws <see cref="ApiException"/> while it is not over, and returns the secondaries that it has not waited for.
 /// </summary>
-internal sealed class RestoreSecondaries(ImportCutover cutover, MetadataLog log, MirrorRole role, TimeProvider time)
+internal sealed class RestoreSecondaries(ImportCutover cutover, MirrorRole role, TimeProvider time)
 {
     /// <summary>Outlasts a failover at a secondary.</summary>
     private static readonly TimeSpan AbsentWait = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<string, Awaited> _awaited = new(StringComparer.Ordinal);
-
-    /// <summary>A secondary of 0.10.0 fetches a copy only if the patterns match its temporary name. The swap would wait in vain.</summary>
-    /// <exception cref="ApiException">Conflict: there is such a secondary.</exception>
-    public void ThrowIfTooOld(RestoreRecord restore)
-    {
-        var old = SecondariesOf(restore)
-            .FirstOrDefault(id => log.Mirror.Secondaries.Of(id)?.ProgramVersion is { } version && Releases.IsPrevious(version));
-        if (old is null || role.Mirror?.Topics is not { } topics)
-        {
-            return;
-        }
-
-        var copies = restore.Topics.Where(member => member.Logs is not null).Select(restore.RunOf).Select(RestoreTarget.CopyName);
-        if (copies.FirstOrDefault(copy => topics.Matches(copy) && !topics.MatchesLiterally(copy)) is { } unmatched)
-        {
-            throw new ApiException(
-                ApiErrorCode.Conflict,
-                $"Cluster {old} runs the previous release, which would not mirror the temporary copy {unmatched}. Upgrade {old} first, "
-                + $"or run `baton attach {old}` with patterns that also match {RestoreRun.StagingPrefix}*. Now they are: {topics}.");
-        }
-    }
 
     /// <summary>Forgets the other restores.</summary>
     public void Keep(IEnumerable<RestoreRecord> running)

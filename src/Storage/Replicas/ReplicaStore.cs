@@ -37,9 +37,6 @@ public sealed partial class ReplicaStore(IReplicaDisk disk, ReplicaLogOptions op
     private Task? _opening;
     private volatile bool _isDisposed;
 
-    /// <summary>Batches that opening adds. One that does not follow its replica's last one restarts that replica.</summary>
-    public IEnumerable<(string Channel, WalRawBatch Batch)> Import { get; init; } = [];
-
     /// <summary>The other user of the disk. It may take half of the budget, and the store maintains and disposes of it.</summary>
     public SpillFiles? Spill { get; init; }
 
@@ -271,16 +268,6 @@ public sealed partial class ReplicaStore(IReplicaDisk disk, ReplicaLogOptions op
 
         _logs.Values.ToList().ForEach(log => log.Evict(file: 0));
         Measure();
-        foreach (var (channel, batch) in Import.TakeWhile(_ => !_isDisposed))
-        {
-            var log = Log(channel);
-            if (batch.FirstLsn != log.LastLsn + 1)
-            {
-                log.Reset(batch.FirstLsn);
-            }
-
-            Append([(log, batch)], rejections: []);
-        }
     }
 
     private void Replay(BlockEntry entry)

@@ -51,7 +51,6 @@ public sealed class AttachTests
     public Task Attach_changes_nothing_where_its_options_are_wrong() => RunAsync(async () =>
     {
         await AssertRefusedAsync("attach b --include orders/1", "orders/1");
-        await AssertRefusedAsync("attach b --pchannels", "Leave it out");
 
         _cluster.Operator.SaveSecrets(_cluster.A, secrets => secrets with { ReplicationSecret = null });
         await AssertRefusedAsync("attach b --rotate-tokens", "replicationSecret of a");

@@ -46,16 +46,14 @@ public sealed class PairConversionTests
         }
     });
 
-    [Theory]
-    [InlineData("")]
-    [InlineData(" --refill")]
-    public Task Attach_converts_it_after_a_confirmation(string option) => RunAsync(async (cluster, a, b) =>
+    [Fact]
+    public Task Attach_converts_it_after_a_confirmation() => RunAsync(async (cluster, a, b) =>
     {
-        await cluster.ExpectAsync($"attach b{option} -c a", 1, "copied anew");
-        await cluster.ExpectAsync($"attach b{option} --dry-run -c a");
+        await cluster.ExpectAsync("attach b -c a", 1, "copied anew");
+        await cluster.ExpectAsync("attach b --dry-run -c a");
         Assert.Equal(ClusterRole.Secondary, await RoleAsync(b));
 
-        await cluster.ExpectAsync($"attach b{option} --yes -c a");
+        await cluster.ExpectAsync("attach b --yes -c a");
 
         await AssertMirroredAsync(cluster, a, b, "one");
     });

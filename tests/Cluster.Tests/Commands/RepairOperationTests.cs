@@ -25,15 +25,6 @@ public sealed class RepairOperationTests
     private static readonly ClusterPlan Plan = new() { Nodes = 1, Gateways = 1, Settings = LogDamage.Settings };
 
     [Fact]
-    public Task A_control_plane_of_the_previous_release_is_named_with_the_way_out() => TestCluster.RunAsync(Plan, async c =>
-    {
-        Tap.Rewrite<TopologyView>(c.A.ControlPlane, "GET /api/topology", (_, view) => view with { ProgramVersion = "0.10.0" });
-        Tap.Reject(c.A.ControlPlane, "POST /api/repairs/scan", new ApiError(ApiErrorCode.NotFound, "No function has this path."));
-
-        await c.ExpectAsync("repair --yes", 2, "runs 0.10.0");
-    });
-
-    [Fact]
     public Task A_repair_goes_on_without_its_terminal_and_shows_its_result_as_an_operation() => TestCluster.RunAsync(Plan, async c =>
     {
         var a = await DamagedAsync(c);

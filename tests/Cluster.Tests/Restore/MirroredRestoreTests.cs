@@ -1,5 +1,4 @@
 using Baton.Cluster.Tests.Harness.Clusters;
-using Baton.Cluster.Tests.Harness.Interception;
 using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Cluster.Tests.Pairs.Mirroring;
 using Baton.Core.Metadata;
@@ -108,19 +107,6 @@ public sealed class MirroredRestoreTests
         Assert.DoesNotContain("Now stop applications", report, StringComparison.Ordinal);
         await cluster.ExpectEventuallyAsync("topics restore --list -c b", 0, "done");
         Assert.Equal("a b c", await cluster.B.Client.TextsAsync("orders-0"));
-    });
-
-    [Fact]
-    public Task A_secondary_of_the_previous_release_needs_a_pattern_for_the_copy() => TestCluster.RunAsync(Pair.Plan, async cluster =>
-    {
-        MirrorTap.ChangeMetadata(cluster.A.Nodes[0], request => request with { ProgramVersion = "0.10.0" });
-        await cluster.Pair.AttachAsync("--include orders");
-        var orders = await Orders.CreateAndSpoilAsync(cluster);
-
-        await cluster.ExpectAsync(orders.Restore("--replace"), 1, "Upgrade b first");
-
-        await cluster.Pair.AttachAsync($"--include orders --include {RestoreRun.StagingPrefix}*");
-        await cluster.ExpectAsync(orders.Restore("--replace"));
     });
 
     [Fact]

@@ -39,7 +39,7 @@ public sealed class WholeRestoreTests
         await cluster.ExpectAsync($"topics restore pay --at {at} --replace --yes");
 
         Assert.Equal("1:quick", await orders.ReadAsync("pay"));
-        await cluster.ExpectAsync($"topics restore pay --at {at} --replace --whole-transactions --yes", 0, "Nothing was changed");
+        await cluster.ExpectAsync($"topics restore pay --at {at} --replace --yes", 0, "Nothing was changed");
     });
 
     [Fact]

@@ -7,7 +7,7 @@ namespace Baton.Core.Tests.Cluster;
 public sealed class ReleasesTests
 {
     private static readonly NodeState Old =
-        new(new Uri("http://old"), Incarnation: 3, Instance: "first") { Level = 10, KnowsJournal = true };
+        new(new Uri("http://old"), Incarnation: 3, Instance: "first") { Level = 10 };
 
     [Theory]
     [InlineData("old", "first", 3, true)]
@@ -56,10 +56,9 @@ public sealed class ReleasesTests
     [InlineData(8)]
     public void An_old_member_that_has_stopped_can_return_with_the_previous_release(int? level)
     {
-        var state = Releases.FailOldMembers(With(Old with { Level = level, KnowsJournal = false }));
+        var state = Releases.FailOldMembers(With(Old with { Level = level }));
 
         Assert.True(state.Nodes["old"].Failed);
-        Assert.True(state.UsesJournal);
         Assert.Empty(Releases.FindOldMembers(state));
     }
 

@@ -1,9 +1,7 @@
-using System.Text.Json;
 using Baton.Core.Coordination.Groups;
 using Baton.Core.Coordination.Transactions;
 using Baton.Core.Metadata;
 using Baton.Core.Restore;
-using Baton.Core.Runtime.Json;
 using Baton.Core.Runtime.Text;
 using Baton.Core.Tests.Coordination.Transactions;
 using Baton.Core.Tests.Metadata;
@@ -268,16 +266,6 @@ public sealed class RestorePlannerTests
         Assert.False(done.Restores[0].Request.IsWhole);
         Assert.Equal(Id, new RestoreTable(done, "a").FindDone(Request)?.Id);
         Assert.True(new RestoreTable(done.With(new ForgetRestore(Id)), "a").HasResultsOf(Request, StartedAt));
-    }
-
-    [Fact]
-    public void Nodes_of_the_previous_release_are_asked_for_whole_transactions()
-    {
-        var request = new TopicRestoreRequest("out", StartedAt).ToRequest();
-
-        Assert.Contains("\"isWhole\":true", JsonSerializer.Serialize(request, BatonJson.Options), StringComparison.Ordinal);
-        var step = JsonSerializer.Serialize(new RestorePlanStep("out-0", StartedAt), BatonJson.Options);
-        Assert.Contains("\"transactions\":\"whole\"", step, StringComparison.Ordinal);
     }
 
     [Fact]

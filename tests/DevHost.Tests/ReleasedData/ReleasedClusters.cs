@@ -51,7 +51,7 @@ public sealed class ReleasedClusters : IAsyncLifetime
     }
 
     /// <summary>The replicas' files that are still in the format of the release.</summary>
-    public string[] ReleasedReplicaFiles() => Directory.GetFiles(Path.Combine(_folder, "replicas"), "*.seg", SearchOption.AllDirectories);
+    private string[] ReleasedReplicaFiles() => Directory.GetFiles(Path.Combine(_folder, "replicas"), "*.seg", SearchOption.AllDirectories);
 
     /// <summary>Whether any node of <see cref="A"/> has a record on its disk.</summary>
     public async Task<bool> AnyReplicaHoldsAsync(string channel, long lsn) =>

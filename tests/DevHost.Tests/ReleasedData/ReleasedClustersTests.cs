@@ -92,14 +92,13 @@ public sealed class ReleasedClustersTests(ReleasedClusters fixture) : IClassFixt
 
     // The files under Replicas:Folder, table Recovery.
     [Fact, Tier(Tier.Gate)]
-    public async Task Copies_come_in_sync_and_keep_what_they_had()
+    public async Task Replicas_come_in_sync_beside_the_files_of_the_release()
     {
         await UntilAsync(
             "every copy is in sync",
             async () => (await fixture.A.Client.TopologyAsync(CancellationToken.None)).PChannels.All(
                 c => c.Replicas is [{ State: ReplicaProgress.InSync, Following: FollowState.Following }]));
 
-        Assert.Empty(fixture.ReleasedReplicaFiles());
         Assert.True(await fixture.AnyReplicaHoldsAsync("a-ch0", 27));
     }
 

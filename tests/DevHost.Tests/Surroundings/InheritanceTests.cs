@@ -28,8 +28,21 @@ public sealed class InheritanceTests : IDisposable
     [InlineData("Logging__LogLevel__Default=warning Logging__LogLevel__Baton=None Logging__Console__LogLevel__Default=None")]
     [InlineData("Oidc__Authority=https://issuer.example Oidc__Audience=shop")]
     [InlineData("Oidc__Issuer=https://issuer.example Oidc__ClientId=shop")]
+    [InlineData("Oidc__Authority=https://issuer.example Oidc__Scope=openid")]
+    [InlineData("Kafka__BootstrapServers=x Kafka__Host=x Kafka__Key=x Kafka__CaFile=x Kafka__Password=x Gateway__Url=x Cluster__Name=x")]
     public void Servers_do_not_get_an_applications_variables(string variables) =>
         Assert.Empty(new ServerEnvironment(Parse(variables)).With(Parse("")));
+
+    [Fact]
+    public void Misspelt_settings_are_told_from_an_applications_keys()
+    {
+        var user = new ServerEnvironment(Parse("Wal__LowLatancy=true Wal__PaceMs=5 Kafka__GroupId=shop"));
+
+        string[] expected =
+            ["Kafka:Prot is not a setting. Did you mean Kafka:Port?", "Wal:LowLatancy is not a setting. Did you mean Wal:LowLatency?"];
+        Assert.Equal(expected, user.Misspellings(Parse("Kafka__Prot=1")));
+        Assert.Equal("Kafka__GroupId", Assert.Single(user.ApplicationVariables()));
+    }
 
     [Fact]
     public void The_cluster_wins_over_variables_and_those_over_the_file_in_any_spelling()
@@ -62,7 +75,8 @@ public sealed class InheritanceTests : IDisposable
     [InlineData("""{ /* ours */ "Wal": {"PaceMs": 5}, "AllowedHosts": "x", }""", "Wal__PaceMs=5", "Using")]
     [InlineData("""{"Kafka": {"Consumer": {"a": 1}, "group.id": "x"}}""", "", "")]
     [InlineData("""{"Kafka": {"CertificateFile": "x"}, "Oidc": {"Issuer": "x"}}""", "Kafka__CertificateFile=x Oidc__Issuer=x", "Using")]
-    [InlineData("""{"Kafka": {"BootstrapServers": "x", "CertificateFile": "x", "KeyFile": "x"}}""", "Kafka__BootstrapServers=x", "Using")]
+    [InlineData("""{"Kafka": {"BootstrapServers": "x", "CertificateFile": "x", "KeyFile": "x"}}""", "", "")]
+    [InlineData("""{"Kafka": {"Topic": "x", "Prot": 1}}""", "Kafka__Prot=1", "Using")]
     [InlineData("""{"Logging": {"LogLevel": {"Default": "Trace"}}, "APPLICATIONINSIGHTS_CONNECTION_STRING": "x"}""", "", "")]
     [InlineData("""{"a": 1, "A": 2}""", "", "Ignoring")]
     [InlineData("not JSON, with a password", "", "Ignoring")]

@@ -30,9 +30,6 @@ public sealed partial class InfraTests
             .. app.Read.Where(name => name.StartsWith("Cluster:", StringComparison.Ordinal)),
             "Storage:BlobServiceUri", "Storage:TableServiceUri", "Storage:ClientId",
 
-            // A rollback runs 0.10.0 under these settings.
-            "Cluster:RequireNodeSecret",
-
             // The host's.
             "APPLICATIONINSIGHTS_CONNECTION_STRING",
             "AzureWebJobsStorage:accountName", "AzureWebJobsStorage:credential", "AzureWebJobsStorage:clientId",
@@ -133,13 +130,12 @@ public sealed partial class InfraTests
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
-    public async Task Gateways_cannot_read_the_function_key_and_a_rolled_back_control_plane_still_requires_the_node_secret()
+    public async Task Gateways_cannot_read_the_function_key()
     {
         var azd = await AzdEnvironment.Plain.Value;
 
         Assert.DoesNotContain(azd.Main.Assignments, a => a is { Who: "gateways", Scope: "function-key" });
         Assert.DoesNotContain("function-key", (await DeployedProgram.GatewayAsync(azd)).Secrets, StringComparer.Ordinal);
-        Assert.Equal("true", AppSettings(azd)["Cluster:RequireNodeSecret"]);
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]

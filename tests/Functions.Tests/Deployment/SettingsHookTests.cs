@@ -36,7 +36,6 @@ public sealed class SettingsHookTests
     [InlineData("BATON_ALERT_ACTION_GROUP_ID", "on-call", "resource id")]
     [InlineData("BATON_ALERT_ACTION_GROUP_ID", $"{TeamNetwork.ActionGroup}2", "does not have")]
     [InlineData("BATON_SECRET_EXPIRY_DAYS", "90d", "1 to 999")]
-    [InlineData("BATON_ALLOW_RELEASED_PROGRAMS", "true", "azd env set BATON_ALLOW_RELEASED_PROGRAMS false")]
     [InlineData("BATON_HELD_NODES", "true", "Give 1")]
     [InlineData("BATON_NODES", "1", "No node would be upgraded")]
     [InlineData("BATON_ALTERNATE_CLUSTER_SECRET", "new", "lock it out")]

@@ -174,7 +174,7 @@ internal sealed class ControlPlane : IAsyncDisposable
     public Task<Answer> ApplyAsync(string nodeId, Uri endpoint, string? instance = null, int? level = Releases.Current) =>
         CallAsync<Functions.Cluster.NodeJoin>(
             (f, r) => f.RunAsync(r, default),
-            new JoinNodeRequest(endpoint, Instance: instance, KnowsJournal: true) { Level = level },
+            new JoinNodeRequest(endpoint, Instance: instance) { Level = level },
             ("nodeId", nodeId));
 
     /// <summary>Writes a node's heartbeat row, and returns what that node then reads from the state.</summary>

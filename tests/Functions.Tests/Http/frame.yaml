@@ -27,8 +27,8 @@ components:
       in: header
       name: x-functions-key
       description: >-
-        A key of the function app. Joins, heartbeats, the channels of topics, CDC reports,
-        broadcast acks and `/api/release/require` also need `controlSecret`.
+        A key of the function app. Joins, heartbeats, the channels of topics, CDC reports
+        and broadcast acks also need `controlSecret`.
     adminKey:
       type: apiKey
       in: header

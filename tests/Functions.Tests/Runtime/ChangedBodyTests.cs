@@ -30,7 +30,7 @@ public sealed class ChangedBodyTests(ModelAccounts storage) : IClassFixture<Mode
         ["PUT pause"] = """{"forMs":3600000}""",
         ["POST topics/channels"] = """{"metadataTerm":1,"channels":[{"name":"orders-0","topicId":5,"replicationFactor":1}]}""",
         ["DELETE topics/channels"] = """{"metadataTerm":1,"channels":[{"name":"orders-0","topicId":5}]}""",
-        ["PUT nodes/n3"] = """{"endpoint":"http://127.0.0.1:9/","zone":"z1","capacity":1,"instance":"i1","level":10}""",
+        ["PUT nodes/n3"] = """{"endpoint":"http://127.0.0.1:9/","zone":"z1","capacity":1,"instance":"i1","level":12}""",
         ["POST nodes/n1/heartbeat"] = """
             {"incarnation":1,"leaving":true,"channels":[{"name":"ch1","term":1,"role":"leader","flushedLsn":1,"committedLsn":1,
               "lastTerm":1,"lastCrc":1,"state":"following","awayMs":1,
@@ -45,7 +45,6 @@ public sealed class ChangedBodyTests(ModelAccounts storage) : IClassFixture<Mode
         ["POST witness/reports"] = """{"reportedBy":"n1","isRoutine":true}""",
         ["POST supersession"] = """{"version":1,"by":"a","broadcastId":5}""",
         ["POST nodes/n1/drill"] = """{"outageMs":5000,"dryRun":true}""",
-        ["POST nodes/n1/repair"] = """{"id":"r1","scan":["ch1"],"apply":["ch1"]}""",
         ["POST repairs/scan"] = """{"channel":"ch1"}""",
         ["POST mirror/sync-topics"] = """{"patterns":["orders"],"isChosen":true}""",
         ["POST topics/restore"] = """{"topic":"orders","at":"2026-01-01T00:00:00Z","newName":"before","replace":true,"dryRun":true}""",
@@ -92,8 +91,8 @@ public sealed class ChangedBodyTests(ModelAccounts storage) : IClassFixture<Mode
 
         var first = await SendAsync(plane, request, whole, number: 1);
 
-        // A repair request is accepted when it is passed on to the node. A choice of topics would go to a metadata leader.
-        var isForNode = plane.Network.RequestsTo("n1", "/repair").Count == 1 || (request, first.Status) is ("POST mirror/sync-topics", 503);
+        // A choice of topics would go to a metadata leader.
+        var isForNode = (request, first.Status) is ("POST mirror/sync-topics", 503);
         var needsTopics = (request, first.Status) is ("PUT mirror/suspended", 409) or ("POST topics/restore", 409 or 503);
         Assert.True(first.Status < 300 || isForNode || needsTopics, $"{first.Status}: {first.Body}");
         var number = 1;
@@ -110,7 +109,7 @@ public sealed class ChangedBodyTests(ModelAccounts storage) : IClassFixture<Mode
         var withBody = HttpRoutes.All
             .Where(f => f.Verb is "POST" or "PUT" || f.Name == "TopicChannelsDelete")
             .Where(f => f.Name is not ("NodeDrain" or "ProbeStart" or "MirrorProbe" or "PrimaryConfirm"))
-            .Where(f => f.Name is not ("RestoreCancel" or "RestoreUndo" or "ReleaseRequire" or "RepairConfirm"))
+            .Where(f => f.Name is not ("RestoreCancel" or "RestoreUndo" or "RepairConfirm"))
             .Select(f => f.Name);
         var tried = Bodies.Keys.Select(request => HttpRoutes.Find(request).Name);
         Assert.Equal(withBody.Order(StringComparer.Ordinal), tried.Order(StringComparer.Ordinal));

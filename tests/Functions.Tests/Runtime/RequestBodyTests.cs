@@ -163,7 +163,6 @@ public sealed partial class RequestBodyTests
         ["ReplicateEdge.target"] = "refused by the validator, which names it",
         ["JoinNodeRequest.zone"] = "no failure domain",
         ["JoinNodeRequest.capacity"] = "1, as of any other node",
-        ["JoinNodeRequest.knowsJournal"] = "a node of 0.10.0 that declines the journal",
         ["JoinNodeRequest.instance"] = "nothing says that the process is another than before",
         ["HeartbeatRequest.leaving"] = "refused",
         ["HeartbeatChannel.lastTerm"] = "a leader's",

@@ -37,7 +37,7 @@ public sealed class RouteAccessTests(ModelAccounts storage) : IClassFixture<Mode
         [
             "PUT nodes/{nodeId}", "POST nodes/{nodeId}/heartbeat", "POST topics/channels", "DELETE topics/channels",
             "POST broadcasts/{id}/acks", "POST cdc-tasks/{channel}/{targetCluster}/report", "POST witness/reports",
-            "POST supersession", "POST release/require",
+            "POST supersession",
         ],
         [Who.Operator] =
         [
@@ -53,7 +53,7 @@ public sealed class RouteAccessTests(ModelAccounts storage) : IClassFixture<Mode
         [Who.Admin] =
         [
             "PUT replicate-configuration", "PUT switchover", "DELETE switchover", "PUT pause", "DELETE pause", "DELETE nodes/{nodeId}",
-            "POST nodes/{nodeId}/drill", "POST nodes/{nodeId}/repair", "DELETE cdc-tasks/{targetCluster}", "POST mirror/sync-topics",
+            "POST nodes/{nodeId}/drill", "DELETE cdc-tasks/{targetCluster}", "POST mirror/sync-topics",
             "PUT mirror/suspended", "POST mirror/confirm-primary", "POST topics/restore", "POST restores/{id}/cancel",
             "POST restores/{id}/undo", "POST repairs/scan", "POST repairs/{id}/confirm",
         ],

@@ -79,7 +79,6 @@ internal sealed partial class TestControlPlane
             nodeId,
             new NodeState(endpoint ?? ClosedPort.Address, Incarnation: 1)
             {
-                KnowsJournal = true,
                 Level = Releases.Current,
             }),
     });

@@ -34,7 +34,6 @@ internal sealed class ControlPlane(World world, Region region)
         capacity: null,
         node.Instance,
         world.Policy,
-        knowsJournal: true,
         Releases.Current).State;
 
     public Task<NodeState?> JoinAsync(SimNode node) => world.Network.CallAsync(node.Actor, Actor, async () =>

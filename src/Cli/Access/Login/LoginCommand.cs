@@ -3,7 +3,6 @@ using Baton.Cli.Runtime.Connections;
 using Baton.Cli.Runtime.Text;
 using Baton.Core.Access;
 using Baton.Core.Http.Routes;
-using Baton.Core.Runtime.Errors;
 using Baton.Core.Runtime.Settings;
 
 namespace Baton.Cli.Access.Login;
@@ -166,11 +165,6 @@ internal static class LoginCommand
             catch (CannotLookException e) when (e is NoAnswerException || e.IsSecretRejected)
             {
                 failures.Add((e, e.IsSecretRejected ? "it mirrors the primary's users" : "it is back"));
-            }
-            catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.NotFound))
-            {
-                var advice = "Give the gateway's address, and upgrade a cluster of 0.10.0 first.";
-                failures.Add((new($"{cluster.Profile.Gateway} does not serve logins.", advice), "it is upgraded"));
             }
         }
 

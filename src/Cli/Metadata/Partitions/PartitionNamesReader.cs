@@ -38,12 +38,7 @@ internal static class PartitionNamesReader
     public static async Task<string> InTextAsync(ClusterApi cluster, string text, CancellationToken ct) =>
         (await ForTextsAsync(cluster, [text], ct)).InText(text);
 
-    // During an upgrade the control plane has not been told of restored topics, and goes by their channels' names.
-    private static bool HasAllNames(TopologyView topology)
-    {
-        var isUpgraded = topology.Nodes.All(n => n.Failed || n.ProgramVersion == topology.ProgramVersion);
-        return topology.Channels.All(c => c.TopicId is null || (c.Topic is not null && isUpgraded));
-    }
+    private static bool HasAllNames(TopologyView topology) => topology.Channels.All(c => c.TopicId is null || c.Topic is not null);
 
     private static async Task<PartitionNames> ReadMetadataAsync(ClusterApi cluster, TopologyView? topology, CancellationToken ct)
     {

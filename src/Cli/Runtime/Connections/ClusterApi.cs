@@ -304,8 +304,6 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
                 },
             (null, 408 or 429 or >= 500) => new NoAnswerException(
                 $"{who} returned HTTP {status}.", "Try again, or see its log for the cause."),
-            (null, 404) when key == AccessToken && who == ControlPlane => new CannotLookException(
-                $"{who} takes no access tokens.", "Check the address. A cluster of 0.10.0 needs its keys: see `baton connect --help`."),
             ({ } problem, _) => new RefusedException(problem.Detail) { Code = problem.Code },
             _ => new CannotLookException(
                 $"{who} returned HTTP {status} with an unexpected body.",

@@ -279,11 +279,8 @@ public sealed record RouteEntry(Uri Endpoint, string NodeId, long Term, long? In
 /// A random id chosen at process start. The same id shows that the process never stopped, so it was wrongly suspected. A new id shows that
 /// it restarted.
 /// </param>
-/// <param name="KnowsJournal">It can lead journalled channels.</param>
 /// <schema name="capacity">minimum: 1, maximum: 1000, default: 1</schema>
-/// <schema name="knowsJournal">default: false</schema>
-public sealed record JoinNodeRequest(
-    Uri Endpoint, string? Zone = null, int? Capacity = null, string? Instance = null, bool KnowsJournal = false) : IRequestBody
+public sealed record JoinNodeRequest(Uri Endpoint, string? Zone = null, int? Capacity = null, string? Instance = null) : IRequestBody
 {
     /// <summary>The minor number of its release, such as 11. A node below the previous release is refused.</summary>
     public int? Level { get; init; }
@@ -300,12 +297,6 @@ public sealed record JoinNodeResponse(string NodeId, long Incarnation, IReadOnly
 
     /// <summary>How long the logs of deleted topics are retained.</summary>
     public long? RetainDeletedMs { get; init; }
-
-    /// <summary>Always true: a primary that was down waits for its secondaries. Only nodes of 0.10.0 read it.</summary>
-    public bool WaitsForPeer { get; } = true;
-
-    /// <summary>No node of the cluster has declined the journal. Only nodes of 0.10.0 read it.</summary>
-    public bool UsesJournal { get; init; }
 
     /// <summary>As in the route. A node opens channels before it reads the state or the metadata.</summary>
     public IReadOnlyDictionary<string, string>? TopicNames { get; init; }

@@ -385,10 +385,4 @@ public static class InQuery
         Maximum = 60000,
         Default = 0,
     };
-
-    public static RouteParameter<bool> WholeTransactions { get; } = new("wholeTransactions", ParameterPlace.Query)
-    {
-        Description = "Has no effect from 0.11.0 on: transactions are always whole.",
-        Default = false,
-    };
 }

@@ -12,7 +12,6 @@ public static class RecoveryRoutes
     public const string ScanLogsPath = "repairs/scan";
     public const string ConfirmRepairPath = "repairs/{id}/confirm";
     public const string ReadRepairPath = "repairs/{id}";
-    public const string RepairNodePath = "nodes/{nodeId}/repair";
     public const string AssignRecoveryPath = "recovery/assignments";
     public const string ReadRecoveriesPath = "recovery/replicas";
     public const string ReadRecoveryLogPath = "recovery/log";
@@ -40,14 +39,6 @@ public static class RecoveryRoutes
         HttpMethod.Get, HttpRoute.Api(ReadRepairPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Clusters)
     {
         Parameters = [InPath.Id],
-    };
-
-    /// <summary>Scans or repairs channels that a node leads, without an operation. It advances only while the caller polls.</summary>
-    /// <response code="200">The job.</response>
-    public static HttpRoute<RepairRequest, RepairView> RepairNode { get; } = new(
-        HttpMethod.Post, HttpRoute.Api(RepairNodePath, TokenRight.Operate), Caller.AdminKey, RouteTag.Clusters)
-    {
-        Parameters = [InPath.NodeId],
     };
 
     /// <summary>Assigns the replicas of a channel that are to be recovered.</summary>

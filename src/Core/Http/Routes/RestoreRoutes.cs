@@ -67,6 +67,6 @@ public static class RestoreRoutes
     public static HttpRoute<PastPartition> ReadPastPartition { get; } = new(
         HttpMethod.Get, HttpRoute.Api(ReadPastPartitionPath, TokenRight.Read), Caller.FunctionKey, RouteTag.Clusters)
     {
-        Parameters = [InPath.Name with { Description = "The channel.", Schema = "$ref: Id" }, InQuery.At, InQuery.WholeTransactions],
+        Parameters = [InPath.Name with { Description = "The channel.", Schema = "$ref: Id" }, InQuery.At],
     };
 }

@@ -14,7 +14,6 @@ public static class TopologyRoutes
     public const string MoveChannelPath = "channels/{name}/move";
     public const string RebalancePath = "rebalance";
     public const string CancelRebalancePath = "rebalance";
-    public const string RequireReleasePath = "release/require";
     public const string PauseFailoverPath = "pause";
     public const string ResumeFailoverPath = "pause";
     public const string CreateTopicChannelsPath = "topics/channels";
@@ -97,15 +96,6 @@ public static class TopologyRoutes
         HttpMethod.Delete, HttpRoute.Api(CancelRebalancePath, TokenRight.Operate), Caller.FunctionKey, RouteTag.Clusters)
     {
         Responses = [RouteResponse.Accepted],
-    };
-
-    /// <summary>Makes the cluster refuse nodes of 0.9.0 or older for good.</summary>
-    /// <remarks>A metadata leader of 0.10.0 calls it before it stores the first restore. 409 while such a node is a member.</remarks>
-    /// <response code="204">Such nodes are refused.</response>
-    public static HttpRoute<NoBody> RequireRelease { get; } = new(
-        HttpMethod.Post, HttpRoute.Api(RequireReleasePath, TokenRight.None), Caller.FunctionKey, RouteTag.Nodes)
-    {
-        Responses = [new(204)],
     };
 
     /// <summary>Pauses automatic failover for a given time.</summary>

@@ -61,7 +61,7 @@ public sealed record BroadcastMessage(
 /// <param name="Ignored">Superseded before it reached every channel. It is appended for the record and changes nothing.</param>
 public sealed record AlterReplicateConfig(Pairs.Configuration.ReplicateConfiguration Configuration, bool Forced = false, bool Ignored = false)
 {
-    /// <summary>The secondaries that it detaches keep rejecting writes. Only those of 0.10.0 need to be told.</summary>
+    /// <summary>Has no effect. Records of releases up to 0.11.0 have it, and it is part of their checksum.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ReadOnly { get; init; }
 

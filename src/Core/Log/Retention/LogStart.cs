@@ -7,16 +7,18 @@ namespace Baton.Core.Log.Retention;
 /// A consumer that stands on one of them has missed nothing, and continues at the start instead of being out of range.
 /// </summary>
 /// <param name="Lsn">The first LSN that is not deleted.</param>
-/// <param name="LastDeletedLsn">Counts aborted messages too. Nothing reads it, but 0.10.0 requires it in what it parses.</param>
 /// <param name="LastDeletedCommittedLsn">No deleted message is above this, except aborted ones.</param>
-public sealed record LogStart(long Lsn, long LastDeletedLsn, long LastDeletedCommittedLsn)
+public sealed record LogStart(long Lsn, long LastDeletedCommittedLsn)
 {
+    /// <summary>Only written: 0.11.0 requires it in a gap's record. This release does not, so the next one can drop it.</summary>
+    public long LastDeletedLsn => LastDeletedCommittedLsn;
+
     /// <summary>The records below it were left out when this cluster was attached. Nobody has deleted them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPartial { get; init; }
 
     /// <summary>A start below which every LSN may have been a message.</summary>
-    public static LogStart At(long lsn) => new(lsn, lsn - 1, lsn - 1);
+    public static LogStart At(long lsn) => new(lsn, lsn - 1);
 
     /// <summary>Whether a consumer whose next LSN is <paramref name="lsn"/> has missed a message.</summary>
     public bool HasMissed(long lsn) => lsn <= LastDeletedCommittedLsn;
@@ -31,5 +33,5 @@ public sealed record LogStart(long Lsn, long LastDeletedLsn, long LastDeletedCom
     /// <summary>This start for a secondary whose log ends at <paramref name="lastLsn"/>.</summary>
     public LogStart Within(long lastLsn) => Lsn <= lastLsn + 1
         ? this
-        : new(lastLsn + 1, Math.Min(LastDeletedLsn, lastLsn), Math.Min(LastDeletedCommittedLsn, lastLsn));
+        : new(lastLsn + 1, Math.Min(LastDeletedCommittedLsn, lastLsn));
 }

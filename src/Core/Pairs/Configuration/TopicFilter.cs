@@ -28,10 +28,11 @@ public sealed record TopicFilter(IReadOnlyList<string> Include, IReadOnlyList<st
 
     /// <summary>Whether the topic that Kafka clients call <paramref name="name"/> is mirrored.</summary>
     /// <remarks>The temporary copy of a restore is mirrored exactly if its target is, so that the swap has nothing left to copy.</remarks>
-    public bool Matches(string name) => MatchesLiterally(IsCopy(name) ? name[RestoreRun.StagingPrefix.Length..] : name);
-
-    /// <summary>Whether the patterns choose this very name.</summary>
-    public bool MatchesLiterally(string name) => MatchesAny(Include, name) && !MatchesAny(Exclude, name);
+    public bool Matches(string name)
+    {
+        var target = IsCopy(name) ? name[RestoreRun.StagingPrefix.Length..] : name;
+        return MatchesAny(Include, target) && !MatchesAny(Exclude, target);
+    }
 
     /// <summary>Whether <paramref name="name"/> matches one of the patterns.</summary>
     public static bool MatchesAny(IReadOnlyList<string> patterns, string name) => patterns.Any(p => Matches(p, name));

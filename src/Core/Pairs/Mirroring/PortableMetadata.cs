@@ -62,9 +62,6 @@ public sealed record PortableCut(PortableMetadata Changes, long TakenAfterMs)
 {
     /// <summary>Topics that a partial cut does not cover. These are Kafka names; null if there is none.</summary>
     public IReadOnlyList<string>? IncompleteTopics { get; init; }
-
-    /// <summary>0 for a partial cut. A secondary of 0.10.0 recognises one by it.</summary>
-    public long? PartialId => IncompleteTopics is null ? null : 0;
 }
 
 /// <summary>The mirrored part of a primary's metadata, or what has changed in it since an earlier state.</summary>
@@ -103,7 +100,7 @@ public sealed record PortableMetadata(
     [System.Text.Json.Serialization.JsonPropertyName("starts")]
     public FirstCommits? FirstCommits { get; init; }
 
-    /// <summary>Who has made these changes and those of the cut, as far as the leader knows. Null from a primary of 0.10.0.</summary>
+    /// <summary>Who has made these changes and those of the cut, as far as the leader knows.</summary>
     public IReadOnlyList<AuthorNote>? Authors { get; init; }
 
     /// <summary>Whether a secondary has nothing to do about it.</summary>

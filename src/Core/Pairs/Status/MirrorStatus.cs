@@ -29,7 +29,7 @@ public sealed record MirrorStatus(
     IReadOnlyList<MirrorLink> Links,
     IReadOnlyList<string> Problems)
 {
-    /// <summary>The problems that have a reason for programs; null if none has. 0.10.0 sends none.</summary>
+    /// <summary>The problems that have a reason for programs; null if none has.</summary>
     public IReadOnlyList<MirrorProblem>? Reasons { get; init; }
 
     /// <summary>This cluster's topics that the filter leaves out; null if there is none.</summary>

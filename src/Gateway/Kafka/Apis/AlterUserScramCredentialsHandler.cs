@@ -12,8 +12,7 @@ namespace Baton.Gateway.Kafka.Apis;
 
 /// <summary>
 /// AlterUserScramCredentials. The changes of one user are made all or not at all, and this gateway enforces them before it responds.
-/// As in Kafka, a new password ends no session. The metadata leader removes <see cref="PasswordTwins"/>, but one of 0.10.0 does not, and
-/// gateways may be upgraded first.
+/// As in Kafka, a new password ends no session. The metadata leader removes <see cref="PasswordTwins"/>.
 /// </summary>
 internal sealed class AlterUserScramCredentialsHandler(Catalogue catalogue, UserCache users)
     : IKafkaHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>
@@ -98,8 +97,7 @@ internal sealed class AlterUserScramCredentialsHandler(Catalogue catalogue, User
                 return await SetAsync(name, [.. upsertions.Select(VerifierOf)], ct);
             }
 
-            var known = (await users.ReadAsync(ct)).Users;
-            await catalogue.WriteAsync(PasswordTwins.Complete(known, [.. deletions.Select(m => new DeleteUser(name, m))]), ct);
+            await catalogue.WriteAsync([.. deletions.Select(m => new DeleteUser(name, m))], ct);
             return AdminResult.Ok;
         }
         catch (ApiException e)
@@ -120,7 +118,7 @@ internal sealed class AlterUserScramCredentialsHandler(Catalogue catalogue, User
             var put = new PutUser(name, [.. verifiers.Zip(replaced, (v, old) => v.KeepingSessionsOf(old))], IfStoredKey: condition);
             try
             {
-                await catalogue.WriteAsync(PasswordTwins.Complete(known, [put]), ct);
+                await catalogue.WriteAsync([put], ct);
                 return AdminResult.Ok;
             }
             catch (ApiException e) when (condition is not null && e.Error.Code is ApiErrorCode.Conflict or ApiErrorCode.NotFound)

@@ -229,7 +229,7 @@ internal sealed partial class Membership(
                 await PrepareStorageAsync(ct);
                 await CheckControlPlaneAsync(ct);
                 var endpoint = settings.Value.Endpoint ?? BoundAddress();
-                var join = new JoinNodeRequest(endpoint, settings.Value.Zone, settings.Value.Capacity, Instance, KnowsJournal: true)
+                var join = new JoinNodeRequest(endpoint, settings.Value.Zone, settings.Value.Capacity, Instance)
                 {
                     Level = Releases.Current,
                 };

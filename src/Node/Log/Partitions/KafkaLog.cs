@@ -248,7 +248,7 @@ internal sealed class KafkaLog(
             var confirmed = log.ConfirmedLsn;
             var found = await ReaderOf(Isolation.Committed).LastMessageAsync(old.Lsn, lsn - 1, confirmed, ct);
             var last = found ?? old.LastDeletedCommittedLsn;
-            start = new LogStart(lsn, last, last);
+            start = new LogStart(lsn, last);
         }
         catch (Exception e) when (e is WalDamagedException or WalTrimmedException or KafkaFormatException)
         {

@@ -27,7 +27,7 @@ internal static class ConfigurationRecord
     }
 
     /// <summary>
-    /// The payload without the clusters' tokens and the author, which are for CDC alone. So its checksum is the one that 0.10.0 computes.
+    /// The payload without the clusters' tokens and the author, which are for CDC alone. All releases must compute the same checksum of it.
     /// </summary>
     public static ReadOnlyMemory<byte> WithoutTokens(WalRecord record)
     {

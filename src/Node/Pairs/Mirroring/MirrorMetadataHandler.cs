@@ -180,7 +180,6 @@ internal sealed class MirrorMetadataHandler(
             lsn,
             request.Coverage == CutCoverage.SomeTopics ? 0 : version,
             cut: awaitsCut ? CutBounds.Nothing : CutBounds.All,
-            coverage: request.Coverage,
-            programVersion: request.ProgramVersion);
+            coverage: request.Coverage);
     }
 }

@@ -24,9 +24,6 @@ internal sealed record SecondaryAck(long Lsn, long Version, long HeardAt, long S
     /// <summary>Only for the metadata: the topics of its cut.</summary>
     public CutCoverage Coverage { get; init; }
 
-    /// <summary>Only for the metadata: the version of its leader there.</summary>
-    public string? ProgramVersion { get; init; }
-
     /// <summary>See <see cref="PartitionPosition.IsPartial"/>.</summary>
     public bool IsPartial { get; init; }
 
@@ -101,8 +98,7 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
         string? problem = null,
         CutBounds? cut = null,
         bool isPartial = false,
-        CutCoverage coverage = CutCoverage.None,
-        string? programVersion = null)
+        CutCoverage coverage = CutCoverage.None)
     {
         lock (_gate)
         {
@@ -117,7 +113,6 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
             {
                 IsPartial = isPartial,
                 Coverage = coverage,
-                ProgramVersion = programVersion,
                 EarlierKeptLsn = _acks.GetValueOrDefault(secondary)?.HighestKeptLsn ?? 0,
             };
         }

@@ -1,7 +1,6 @@
 using Baton.Cluster.Tests.Harness.Interception;
 using Baton.Cluster.Tests.Harness.Platform;
 using Baton.Cluster.Tests.Harness.Scenarios;
-using Baton.Core.Runtime.Errors;
 using static Baton.Cluster.Tests.Commands.Login.LoginScene;
 
 namespace Baton.Cluster.Tests.Commands.Login;
@@ -95,18 +94,6 @@ public sealed class PairLoginTests
     });
 
     [Fact]
-    public Task A_login_warns_of_a_cluster_that_is_not_upgraded() => RunAsync(2, async s =>
-    {
-        await AddAnnAsync(s);
-        Tap.Reject(s.Cluster.A.Gateways[0], "GET /metadata/login", new ApiError(ApiErrorCode.NotFound, "no such path"));
-
-        var login = await s.ExpectAsync($"{Both} --user ann", 0, "when it is upgraded");
-
-        Assert.DoesNotContain("Give its gateway", login.Output, StringComparison.Ordinal);
-        await s.ExpectAsync($"login {GatewayA} --user ann", 2, "does not serve logins");
-    });
-
-    [Fact]
     public Task A_cluster_of_the_same_id_in_another_pair_is_not_taken_for_the_successor() => RunAsync(2, async s =>
     {
         await LogInAsync(s);
@@ -149,21 +136,6 @@ public sealed class PairLoginTests
         await s.ExpectAsync("promote --force --primary-timeout 1 --yes -c b");
 
         Assert.Equal(requests, user.Requests);
-    });
-
-    [Fact]
-    public Task A_control_plane_without_bearer_routes_is_named_as_such() => RunAsync(async s =>
-    {
-        s.Person.Credential = new SignedInUser(s.Issuer, "ann", Reader);
-        await s.ExpectAsync($"login {GatewayA} {Entra} --url {PlaneA}");
-
-        Tap.Intercept(s.Cluster.A.ControlPlane, "GET /api/bearer/timeline", (http, _) =>
-        {
-            http.Response.StatusCode = 404;
-            return Task.CompletedTask;
-        });
-
-        await s.ExpectAsync("timeline", 2, "takes no access tokens");
     });
 
     private static async Task AddAnnAsync(LoginScene s)

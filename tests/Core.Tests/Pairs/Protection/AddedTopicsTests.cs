@@ -147,17 +147,6 @@ public sealed class AddedTopicsTests
         Assert.Equal(1, b.Transactions.Recovery.Aborted);
     }
 
-    [Fact]
-    public void A_partial_cut_has_the_field_by_which_the_previous_release_recognises_it()
-    {
-        var cut = new PortableCut(PortableMetadata.Between(null, _a.State, "a"), 0);
-
-        Assert.Null(PartialIdOf(cut));
-        Assert.Equal(0, PartialIdOf(cut with { IncompleteTopics = ["added"] }));
-
-        static long? PartialIdOf(PortableCut sent) => (long?)JsonSerializer.SerializeToNode(sent, BatonJson.Options)!["partialId"];
-    }
-
     private void SetPatterns(TopicFilter topics)
     {
         var next = _a.State.Mirror! with { Topics = topics };

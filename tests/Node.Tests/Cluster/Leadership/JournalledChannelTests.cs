@@ -13,22 +13,19 @@ public sealed class JournalledChannelTests(AzureNodeFixture fixture) : IClassFix
     private readonly string _channel = NodeFixture.NewChannel();
 
     [Fact]
-    public async Task A_node_takes_a_log_into_its_journal_although_another_member_declines_the_journal()
+    public async Task A_node_takes_a_log_of_an_earlier_release_into_its_journal()
     {
         var released = new UnjournalledLog(fixture.Logs(), _channel, 1);
         var record = new WalRecord { Type = WalRecordType.Message, TimeTick = 1, Payload = "before"u8.ToArray() };
         Assert.True(await released.TryCreateAsync());
         await released.AppendAsync(record);
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        plane.AddNode("released");
-        plane.ChangeNode("released", member => member with { KnowsJournal = false });
 
         await using var node = await TestNode.LeadingAsync(fixture, plane, _channel, term: 2);
         await node.AppendAsync(_channel, "after");
 
         await Assert.ThrowsAsync<WalFencedException>(() => released.AppendAsync(record));
         Assert.Equal(["before", "after"], await node.TextsAsync(_channel));
-        Assert.True(Assert.Single(plane.Joins).Body.KnowsJournal);
     }
 
     [Fact]

@@ -1,13 +1,14 @@
 using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Core.Repair;
+using Baton.Functions.Cluster;
+using Baton.Functions.Repair;
 using Baton.Functions.Runtime;
 using Baton.Node.Repair;
 using static Baton.Cluster.Tests.Cluster.NodeControls;
 
 namespace Baton.Cluster.Tests.Cluster;
 
-/// <summary><c>POST /api/nodes/{nodeId}/repair</c>.</summary>
-public sealed class NodeRepairTests
+public sealed class RepairCallsTests
 {
     [Fact]
     public Task A_waiting_repair_gets_its_terms_and_its_timeline_entry_once_however_often_it_is_polled() =>
@@ -39,7 +40,12 @@ public sealed class NodeRepairTests
             Assert.Matches(@"channel ch .*loses LSN 2\.", entry.Summary);
             Assert.Equal("first third", await a.TextsAsync("ch"));
 
-            async Task<RepairView> SendAsync(RepairRequest request) =>
-                (await a.ControlAsync<RepairView>(HttpMethod.Post, $"api/nodes/{node}/repair", request)).Value;
+            async Task<RepairView> SendAsync(RepairRequest request)
+            {
+                var plane = cluster.A.ControlPlane;
+                var stored = await plane.Service<ClusterStateStore>().ReadAsync(default);
+                var call = new RepairCall($"{node}", request, request.Scan, Author: null, OperationId: "repair");
+                return await plane.Service<RepairCalls>().SendAsync(stored.State, call, default);
+            }
         });
 }
