@@ -15,7 +15,7 @@ public sealed record RestoreRequest(IReadOnlyList<string> Topics, DateTimeOffset
     public bool Replaces { get; init; }
 
     /// <summary>False only if a release before 0.11.0 has begun the restore, and could tear transactions.</summary>
-    /// <remarks>Nodes of 0.10.0 find a restore's topics by it, so a stored value stays.</remarks>
+    /// <remarks>It is part of what a restore's topics store, so a stored value stays.</remarks>
     public bool IsWhole { get; init; } = true;
 
     /// <summary>The results get no group offsets.</summary>
