@@ -3,6 +3,7 @@ using Azure.Core.Pipeline;
 using Azure.Data.Tables;
 using Azure.Identity;
 using Azure.Storage.Blobs;
+using Baton.Core.Http;
 using Baton.Core.Runtime.Errors;
 using Baton.Storage.Retries;
 using Baton.Storage.Tables;

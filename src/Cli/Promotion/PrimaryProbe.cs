@@ -2,9 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using Baton.Cli.Monitoring.Status;
 using Baton.Cli.Runtime.Connections;
+using Baton.Core.Http;
 using Baton.Core.Pairs.Configuration;
 using Baton.Core.Runtime.Time;
-using Baton.Edge.Connections;
 
 namespace Baton.Cli.Promotion;
 

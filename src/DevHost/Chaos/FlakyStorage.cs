@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net;
+using Baton.Core.Http;
 using Baton.DevHost.FunctionsHost.Http;
-using Baton.Edge.Connections;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Baton.DevHost.Chaos;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net.Http.Headers;
 using Baton.Core.Cluster.Operations;
 using Baton.Core.Failover;
+using Baton.Core.Http;
 using Baton.Core.Http.Messages;
 using Baton.Core.Http.Routes;
 using Baton.Core.Log.Broadcasts;

@@ -4,6 +4,7 @@ using System.Numerics;
 using Baton.Core.Log.Channels;
 using Baton.Core.Log.Producers;
 using Baton.Core.Runtime.Errors;
+using Baton.Core.Runtime.Json;
 using Baton.Core.Runtime.Limits;
 using Baton.Edge.Limits;
 using Microsoft.AspNetCore.Connections;
@@ -22,10 +23,11 @@ public sealed class RequestBody : IDisposable
     /// <summary>The smallest buffer.</summary>
     public const int MinBufferBytes = 4 * 1024;
 
-    private readonly BodyBudget _budget;
+    // Null in the control plane, whose routes take small bodies.
+    private readonly BodyBudget? _budget;
     private byte[] _buffer = [];
 
-    private RequestBody(BodyBudget budget) => _budget = budget;
+    private RequestBody(BodyBudget? budget) => _budget = budget;
 
     /// <summary>
     /// Reads the whole body: unpacked, and JSON as UTF-8, whatever it came as; the request's content type then says so to whomever it is
@@ -50,15 +52,15 @@ public sealed class RequestBody : IDisposable
         var body = new RequestBody(request.HttpContext.RequestServices.GetRequiredService<BodyBudget>());
         try
         {
-            var bytes = await body.FillAsync(request, urgent, maxBytes);
+            if (await body.FillAsync(request, urgent, maxBytes, request.HttpContext.RequestAborted) is not { } bytes)
+            {
+                body.Dispose();
+                throw await TooLargeAsync(request, maxBytes);
+            }
+
             request.HttpContext.Response.RegisterForDispose(body);
             request.HttpContext.RequestServices.GetService<LimitMonitor>()?.Observe(LimitOf(maxBytes), bytes.Length);
             return JsonText.IsJson(request.ContentType) ? AsPlainJson(request, bytes) : bytes;
-        }
-        catch (InvalidDataException)
-        {
-            body.Dispose();
-            throw JsonText.NotPacked();
         }
         catch (IOException e) when (e is not BadHttpRequestException)
         {
@@ -75,24 +77,50 @@ public sealed class RequestBody : IDisposable
         }
     }
 
+    /// <summary>Parses a body for the control plane. <paramref name="maxBytes"/> applies both before and after decompression.</summary>
+    /// <exception cref="ApiException">
+    /// 413 above the limit; 400 for unexpected JSON (<see cref="RequestJson"/>) or a wrong encoding (<see cref="JsonText"/>).
+    /// </exception>
+    public static async Task<T> ReadAsync<T>(HttpRequest request, int maxBytes, CancellationToken cancellationToken = default)
+        where T : IRequestBody
+    {
+        using var body = new RequestBody(budget: null);
+        var bytes = await body.FillForControlPlaneAsync(request, maxBytes, cancellationToken);
+        return RequestJson.Parse<T>(JsonText.ToUtf8(bytes, request.ContentType).Span);
+    }
+
+    /// <summary>The same for an optional body.</summary>
+    public static async Task<T> ReadAsync<T>(HttpRequest request, T whenEmpty, int maxBytes, CancellationToken cancellationToken)
+        where T : IRequestBody
+    {
+        using var body = new RequestBody(budget: null);
+        var bytes = await body.FillForControlPlaneAsync(request, maxBytes, cancellationToken);
+        return bytes.IsEmpty ? whenEmpty : RequestJson.Parse<T>(JsonText.ToUtf8(bytes, request.ContentType).Span);
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {
-        _budget.GiveBack(_buffer.Length);
+        _budget?.GiveBack(_buffer.Length);
         UseBuffer([]);
     }
 
     /// <summary>Bytes of the buffer for a body of <paramref name="length"/> bytes; as the pool makes them.</summary>
     public static int BufferBytes(int length) => (int)BitOperations.RoundUpToPowerOf2((uint)Math.Max(length, MinBufferBytes));
 
-    private async Task<ReadOnlyMemory<byte>> FillAsync(HttpRequest request, bool urgent, int maxBytes)
+    private async Task<ReadOnlyMemory<byte>> FillForControlPlaneAsync(HttpRequest request, int maxBytes, CancellationToken ct) =>
+        await FillAsync(request, urgent: false, maxBytes, ct)
+        ?? throw (Caps.ControlBodyBytes with { Max = maxBytes })
+            .Exceeded(ApiErrorCode.PayloadTooLarge, $"The request body exceeds the limit of {maxBytes} bytes.").ToException();
+
+    /// <summary>Null if the body is longer than <paramref name="maxBytes"/>.</summary>
+    private async Task<ReadOnlyMemory<byte>?> FillAsync(HttpRequest request, bool urgent, int maxBytes, CancellationToken ct)
     {
         if (request.ContentLength > maxBytes)
         {
-            throw await TooLargeAsync(request, maxBytes);
+            return null;
         }
 
-        var ct = request.HttpContext.RequestAborted;
         var source = JsonText.Unpacked(request);
         await using var unpacking = source == request.Body ? null : source;
 
@@ -104,7 +132,7 @@ public sealed class RequestBody : IDisposable
         }
 
         var first = BufferBytes((int)Math.Min(announced ?? BodyLimits.SmallBytes, BodyLimits.SmallBytes));
-        _budget.TakeSmall(first, urgent);
+        _budget?.TakeSmall(first, urgent);
         UseBuffer(ArrayPool<byte>.Shared.Rent(first));
 
         // A gateway has all of such a batch before it sends any: it needs no room that grows, with a copy each time.
@@ -114,10 +142,9 @@ public sealed class RequestBody : IDisposable
         {
             if (length == maxBytes)
             {
-                if (await source.ReadAsync(new byte[1], ct) > 0)
+                if (await ReadChunkAsync(source, new byte[1], ct) > 0)
                 {
-                    Dispose();
-                    throw await TooLargeAsync(request, maxBytes);
+                    return null;
                 }
 
                 break;
@@ -128,7 +155,7 @@ public sealed class RequestBody : IDisposable
                 await GrowAsync(BufferBytes(Math.Max(2 * length, whole)), ct);
             }
 
-            var read = await source.ReadAsync(_buffer.AsMemory(length), ct);
+            var read = await ReadChunkAsync(source, _buffer.AsMemory(length..Math.Min(_buffer.Length, maxBytes)), ct);
             if (read == 0)
             {
                 break;
@@ -140,9 +167,25 @@ public sealed class RequestBody : IDisposable
         return _buffer.AsMemory(0, length);
     }
 
+    private static async ValueTask<int> ReadChunkAsync(Stream source, Memory<byte> chunk, CancellationToken ct)
+    {
+        try
+        {
+            return await source.ReadAsync(chunk, ct);
+        }
+        catch (InvalidDataException)
+        {
+            throw JsonText.NotPacked();
+        }
+    }
+
     private async ValueTask GrowAsync(int bytes, CancellationToken ct)
     {
-        await _budget.GrowAsync(_buffer.Length, bytes, ct);
+        if (_budget is not null)
+        {
+            await _budget.GrowAsync(_buffer.Length, bytes, ct);
+        }
+
         var larger = ArrayPool<byte>.Shared.Rent(bytes);
         _buffer.AsSpan().CopyTo(larger);
         UseBuffer(larger);

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Text;
+using Baton.Core.Http;
 using Baton.Core.Runtime.Time;
 using Baton.Edge.Tls;
 

@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using Baton.Core.Cluster;
+using Baton.Core.Http;
 using Baton.Core.Http.Messages;
 using Baton.Core.Http.Routes;
 using Baton.Core.Monitoring.Drill;

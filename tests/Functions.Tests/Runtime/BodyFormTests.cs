@@ -3,7 +3,7 @@ using System.Text;
 using Baton.Core.Http.Messages;
 using Baton.Core.Runtime.Errors;
 using Baton.Core.Runtime.Limits;
-using Baton.Functions.Runtime;
+using Baton.Edge.Bodies;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Functions.Tests.Runtime;

@@ -208,7 +208,7 @@ public sealed partial class RequestBodyTests
 
     public static TheoryData<string> Names => [.. Bodies.Select(b => b.FullName!)];
 
-    private static IEnumerable<Type> Bodies => new[] { typeof(IRequestBody).Assembly, typeof(RequestBody).Assembly }
+    private static IEnumerable<Type> Bodies => new[] { typeof(IRequestBody).Assembly, typeof(WorkerSetup).Assembly }
         .SelectMany(a => a.GetTypes())
         .Where(t => t.IsAssignableTo(typeof(IRequestBody)) && !t.IsInterface);
 

@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using Baton.Cli.Access.Login;
 using Baton.Cli.Runtime.Text;
+using Baton.Core.Http;
 using Baton.Core.Http.Messages;
 using Baton.Core.Http.Routes;
 using Baton.Core.Log.Producers;

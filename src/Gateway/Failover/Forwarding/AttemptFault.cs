@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Baton.Edge.Connections;
+using Baton.Core.Http;
 using Baton.Edge.Links;
 using Baton.Edge.Peers;
 using Baton.Gateway.Cluster;

@@ -14,7 +14,8 @@ internal static class JsonBody
     /// <param name="request">The request.</param>
     /// <param name="maxObjects">JSON objects that the body may have.</param>
     /// <exception cref="ApiException">
-    /// As of <see cref="RequestBody.ReadAsync"/> and <see cref="Parse"/>; 400 where it is not JSON by its content type.
+    /// As of <see cref="RequestBody.ReadAsync(HttpRequest, bool, int)"/> and <see cref="Parse"/>; 400 where it is not JSON by its
+    /// content type.
     /// </exception>
     public static async Task<T> ReadAsync<T>(HttpRequest request, int maxObjects = RequestLimits.Objects)
         where T : class, IRequestBody

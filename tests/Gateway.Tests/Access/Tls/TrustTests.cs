@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Baton.Edge.Connections;
+using Baton.Core.Http;
 using Baton.Edge.Settings;
 using Baton.Edge.Tls;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Baton.Edge.Connections;
+using Baton.Core.Http;
 using Baton.Gateway.Cluster;
 using Baton.Gateway.Failover.Forwarding;
 

@@ -1,11 +1,12 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
 
-namespace Baton.Edge.Connections;
+namespace Baton.Core.Http;
 
 /// <summary>
-/// Makes every failure to connect an <see cref="HttpRequestException"/>. The runtime lets a bare <see cref="SocketException"/> through where a peer dies in the moment in which the connection is made, and who handles errors of
-/// HTTP does not expect one. Nothing was sent then, so it is <see cref="HttpRequestError.ConnectionError"/>.
+/// Makes every failure to connect an <see cref="HttpRequestException"/>. The runtime lets a bare <see cref="SocketException"/> through if
+/// the peer dies while the connection is made. Callers do not expect one, and the storage clients would not retry it. Nothing was sent
+/// then, so it is <see cref="HttpRequestError.ConnectionError"/>.
 /// </summary>
 /// <param name="inner">What connects; disposed of with this.</param>
 public sealed class ConnectFaults(HttpMessageHandler inner) : DelegatingHandler(inner)
@@ -21,7 +22,7 @@ public sealed class ConnectFaults(HttpMessageHandler inner) : DelegatingHandler(
     {
         try
         {
-            return await base.SendAsync(request, cancellationToken);
+            return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
         }
         catch (SocketException e)
         {
