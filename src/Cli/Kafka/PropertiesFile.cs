@@ -134,20 +134,8 @@ internal static class PropertiesFile
         return text.ToString();
     }
 
-    private static string ReadText(string path)
-    {
-        var bytes = ReadBytes(path);
-        var encoding = EncodedText.EncodingOf(bytes, Encoding.UTF8);
-        try
-        {
-            return EncodedText.Decode(bytes, encoding);
-        }
-        catch (DecoderFallbackException)
-        {
-            // Its message would show bytes of a password.
-            throw new CannotLookException($"{Printable.Plain(path)} is not valid {encoding.WebName}.", EncodingAdvice);
-        }
-    }
+    private static string ReadText(string path) => EncodedText.Decode(ReadBytes(path), Encoding.UTF8, out var encoding)
+        ?? throw new CannotLookException($"{Printable.Plain(path)} is not valid {encoding.WebName}.", EncodingAdvice);
 
     private static string JoinContinued(string[] lines, ref int next)
     {

@@ -2,36 +2,20 @@ using System.Text;
 
 namespace Baton.Edge.Bodies;
 
-/// <summary>
-/// Decodes text by its byte order mark, and throws on invalid bytes. A <see cref="StreamReader"/> alone would not do: once it has found a
-/// mark, it replaces invalid bytes with U+FFFD, whichever encoding it was given.
-/// </summary>
+/// <summary>Decodes text with a <see cref="StreamReader"/>, which follows a byte order mark.</summary>
 public static class EncodedText
 {
-    private const int LongestMarkBytes = 4;
-
-    /// <summary>The encoding that the byte order mark names, or <paramref name="unmarked"/> if there is none.</summary>
-    public static Encoding EncodingOf(ReadOnlySpan<byte> bytes, Encoding unmarked)
+    /// <summary>The text without its byte order mark; null if the bytes are not valid in <paramref name="encoding"/>.</summary>
+    /// <param name="bytes">The encoded text.</param>
+    /// <param name="unmarked">The encoding of bytes without a mark.</param>
+    /// <param name="encoding">The encoding that was used.</param>
+    public static string? Decode(ReadOnlyMemory<byte> bytes, Encoding unmarked, out Encoding encoding)
     {
-        var start = bytes[..Math.Min(bytes.Length, LongestMarkBytes)].ToArray();
-        using var reader = new StreamReader(new MemoryStream(start), unmarked, detectEncodingFromByteOrderMarks: true, LongestMarkBytes);
-        _ = reader.Peek();
-        return reader.CurrentEncoding;
-    }
+        using var reader = new StreamReader(new ReadOnlyMemoryStream(bytes), unmarked);
+        var text = reader.ReadToEnd();
+        encoding = reader.CurrentEncoding;
 
-    /// <summary>The length of the encoding's byte order mark, or 0 if the bytes do not begin with it.</summary>
-    public static int MarkLength(ReadOnlySpan<byte> bytes, Encoding encoding)
-    {
-        ArgumentNullException.ThrowIfNull(encoding);
-        return bytes.StartsWith(encoding.Preamble) ? encoding.Preamble.Length : 0;
-    }
-
-    /// <summary>The text, without its byte order mark.</summary>
-    /// <exception cref="DecoderFallbackException">The bytes are not valid in <paramref name="encoding"/>.</exception>
-    public static string Decode(ReadOnlySpan<byte> bytes, Encoding encoding)
-    {
-        var text = bytes[MarkLength(bytes, encoding)..];
-        var strict = Encoding.GetEncoding(encoding.CodePage, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
-        return strict.GetString(text);
+        // After a mark the reader replaces invalid bytes, even if it was given an encoding that throws.
+        return bytes.Span.EndsWith(encoding.GetBytes(text)) ? text : null;
     }
 }

@@ -41,29 +41,25 @@ public static class JsonText
 
     /// <summary>
     /// A body as UTF-8 without a byte order mark. Its encoding is that of its mark, or else the charset of its content type, or else UTF-8.
-    /// UTF-8 is not copied, and the parser rejects its invalid bytes.
+    /// UTF-8 is not copied.
     /// </summary>
-    /// <exception cref="ApiException"><see cref="ApiErrorCode.InvalidArgument"/>: the body is not valid in another encoding.</exception>
+    /// <exception cref="ApiException"><see cref="ApiErrorCode.InvalidArgument"/>: the body is not valid in its encoding.</exception>
     public static ReadOnlyMemory<byte> ToUtf8(ReadOnlyMemory<byte> body, string? contentType)
     {
-        var encoding = EncodedText.EncodingOf(body.Span, CharsetOf(contentType) ?? Encoding.UTF8);
+        var charset = CharsetOf(contentType) ?? Encoding.UTF8;
 
         // Clients label UTF-8 as ISO-8859-1. Any bytes are valid in that, so their text would be stored wrongly without an error.
-        var isMislabelled = encoding.IsSingleByte && Utf8.IsValid(body.Span);
-        if (isMislabelled || encoding.CodePage == Encoding.UTF8.CodePage)
+        if (charset is UTF8Encoding or { IsSingleByte: true } && Utf8.IsValid(body.Span))
         {
-            return body[EncodedText.MarkLength(body.Span, encoding)..];
+            var mark = Encoding.UTF8.Preamble;
+            return body.Span.StartsWith(mark) ? body[mark.Length..] : body;
         }
 
-        try
-        {
-            return Encoding.UTF8.GetBytes(EncodedText.Decode(body.Span, encoding));
-        }
-        catch (DecoderFallbackException)
-        {
-            throw new ApiException(
-                ApiErrorCode.InvalidArgument, $"The body is not valid {encoding.WebName}: send it as UTF-8, with charset=utf-8.");
-        }
+        var text = EncodedText.Decode(body, charset, out var encoding) ?? throw new ApiException(
+            ApiErrorCode.InvalidArgument,
+            $"The body is not valid {encoding.WebName}: send UTF-8, or name its charset in the header Content-Type: "
+            + "utf-16, utf-16BE or iso-8859-1.");
+        return Encoding.UTF8.GetBytes(text);
     }
 
     // Null also for a name that .NET does not know: clients send UTF-8 as "utf8", and ASCII as "windows-1252".

@@ -63,11 +63,10 @@ public sealed class RequestBodyTests
     public async Task An_encoding_that_is_not_named_is_not_guessed(string type, string encoding, string key)
     {
         var request = Request(type, Encoding.GetEncoding(encoding).GetBytes(Json.Replace("é€", key, StringComparison.Ordinal)));
-        var read = await RequestBody.ReadAsync(request);
 
-        var refused = Assert.Throws<ApiException>(() => AppendBody.Parse(request, read));
+        var refused = await Assert.ThrowsAsync<ApiException>(async () => AppendBody.Parse(request, await RequestBody.ReadAsync(request)));
 
-        Assert.StartsWith("The body is not UTF-8", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("send UTF-8, or name its charset", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
