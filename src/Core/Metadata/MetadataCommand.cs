@@ -51,7 +51,7 @@ namespace Baton.Core.Metadata;
 [JsonDerivedType(typeof(DeleteTransaction), nameof(DeleteTransaction))]
 [JsonDerivedType(typeof(SetTransactionReport), nameof(SetTransactionReport))]
 [JsonDerivedType(typeof(SetKnownTransactions), nameof(SetKnownTransactions))]
-public abstract record MetadataCommand
+public closed record MetadataCommand
 {
     /// <summary>Only the cluster itself may send it: what it says follows from the cluster's state.</summary>
     [JsonIgnore]

@@ -65,7 +65,10 @@ internal static class MetadataFit
             && (c.LastLsns?.Count ?? open.Partitions.Count) == open.Partitions.Count
                 ? null
                 : ApiError.Conflict($"Transaction {c.TxnId} is not ongoing, or has other partitions."),
-        _ => null,
+        SetGroupMembership or UpdateModernGroup or UpdateGroupConfig or CreateAcls or DeleteAcls => null,
+        SetMirrorState or MirrorTopic or DropRetiredTopic or ForgetDeletedTopic or PutRestore or ForgetRestore => null,
+        PutTransactionalProducer or DeleteTransactionalProducer or PutTransaction or DeleteTransaction => null,
+        SetTransactionReport or SetKnownTransactions => null,
     };
 
     private static ApiError? Replacement(User? user, PutUser c) =>

@@ -70,8 +70,8 @@ internal static class MetadataForms
             DeleteUser c => UserForms.CheckName(c.Name) ?? (c.Mechanism is { } m && !Enum.IsDefined(m) ? "mechanism is unknown." : null),
             CreateAcls c => UserForms.Check(c.Acls),
             DeleteAcls c => UserForms.Check(c.Acls),
-            { ChangesTransactions: true } => TransactionForms.Check(command),
-            _ => $"Command '{command.GetType().Name}' is unknown.",
+            PutTransactionalProducer or DeleteTransactionalProducer or PutTransaction or DecideTransaction or DeleteTransaction
+                or SetTransactionReport or SetKnownTransactions => TransactionForms.Check(command),
         };
         return problem is null ? null : ApiError.InvalidArgument(problem) with { Limit = CommandSizes.Exceeded(command) };
     }

@@ -51,7 +51,13 @@ public sealed partial record MetadataState
         DecideTransaction c => Decided(at, c).DecidedInDeletedTopics(c),
         SetKnownTransactions c =>
             this with { Transactions = Transactions with { KnownId = c.KnownId, LastId = Math.Max(Transactions.LastId, c.KnownId) } },
-        _ => WithTransactions(Coordinated(command)),
+        PutTransactionalProducer c => WithTransactions(Transactions.With(c.Producer)),
+        DeleteTransactionalProducer c =>
+            WithTransactions(Transactions with { Producers = Transactions.Producers.Remove(c.TransactionalId) }),
+        PutTransaction { Transaction: var put } =>
+            WithTransactions(Transactions.With(Transactions.ById.GetValueOrDefault(put.TxnId, put.Header()).Merge(put))),
+        DeleteTransaction c => WithTransactions(Transactions with { ById = Transactions.ById.Remove(c.TxnId) }),
+        SetTransactionReport c => WithTransactions(Transactions with { Recovery = c.Report }),
     };
 
     private MetadataState Created(long lsn, DateTimeOffset at, CreateTopic c)

@@ -11,17 +11,6 @@ public sealed partial record MetadataState
     private MetadataState WithTransactions(CoordinatorState next) =>
         this with { Transactions = Mirror?.IsCopy != true && this.IsRecovered() ? next with { KnownId = next.LastId } : next };
 
-    private CoordinatorState Coordinated(MetadataCommand command) => command switch
-    {
-        PutTransactionalProducer c => Transactions.With(c.Producer),
-        DeleteTransactionalProducer c => Transactions with { Producers = Transactions.Producers.Remove(c.TransactionalId) },
-        PutTransaction { Transaction: var put } =>
-            Transactions.With(Transactions.ById.GetValueOrDefault(put.TxnId, put.Header()).Merge(put)),
-        DeleteTransaction c => Transactions with { ById = Transactions.ById.Remove(c.TxnId) },
-        SetTransactionReport c => Transactions with { Recovery = c.Report },
-        _ => throw new UnknownMetadataCommandException(command.GetType().Name, MetadataCodec.Version),
-    };
-
     private MetadataState Decided(DateTimeOffset at, DecideTransaction c)
     {
         var (next, open, offsets) = (this, Transactions.ById[c.TxnId], new List<TransactionOffset>());

@@ -117,7 +117,7 @@ public static partial class TopicCodec
             TopicLifecycle.Importing importing => importing.Source,
             TopicLifecycle.Restoring { Source: { } copied } => TextOf(copied),
             TopicLifecycle.Restoring => NoSource,
-            _ => null,
+            TopicLifecycle.Open or TopicLifecycle.Restored or TopicLifecycle.Deleted => null,
         };
         return lifecycle.HasBegunToEnd ? source + Ending : source;
     }

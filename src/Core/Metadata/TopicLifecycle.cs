@@ -3,12 +3,8 @@ using Baton.Core.Restore;
 namespace Baton.Core.Metadata;
 
 /// <summary>Where a topic is in its life. <see cref="TopicCodec"/> knows how that is stored.</summary>
-public abstract record TopicLifecycle
+public closed record TopicLifecycle
 {
-    private TopicLifecycle()
-    {
-    }
-
     /// <summary>Whether it is importing or restoring, so that clients cannot write.</summary>
     public bool IsFilling => this is Importing or Restoring;
 

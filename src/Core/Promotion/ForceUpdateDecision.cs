@@ -3,12 +3,8 @@ using Baton.Core.Runtime.Errors;
 namespace Baton.Core.Promotion;
 
 /// <summary>What a force update may do.</summary>
-public abstract record ForceUpdateDecision
+public closed record ForceUpdateDecision
 {
-    private ForceUpdateDecision()
-    {
-    }
-
     /// <summary>Nothing: a check failed.</summary>
     /// <param name="Error">Why.</param>
     public sealed record Refused(ApiError Error) : ForceUpdateDecision;

@@ -6,12 +6,8 @@ using Baton.Core.Runtime.Text;
 namespace Baton.Core.Restore;
 
 /// <summary>What the metadata leader does next for a restore.</summary>
-public abstract record RestoreAction
+public closed record RestoreAction
 {
-    private RestoreAction()
-    {
-    }
-
     /// <summary>Nothing: it has ended, or the control plane is working on it.</summary>
     public sealed record None : RestoreAction;
 

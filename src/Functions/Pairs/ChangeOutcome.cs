@@ -6,7 +6,7 @@ using Baton.Functions.Cluster.Operations;
 namespace Baton.Functions.Pairs;
 
 /// <summary>What has become of an accepted request to change the replicate configuration.</summary>
-internal abstract record ChangeOutcome
+internal closed record ChangeOutcome
 {
     /// <summary>The requested configuration is the stored one.</summary>
     public sealed record Unchanged(StoredConfiguration Stored) : ChangeOutcome;

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Baton.Core.Cluster.Operations;
 using Baton.Core.Http.Messages;
 using Baton.Core.Runtime.Errors;
@@ -19,7 +18,6 @@ internal sealed class ChangeResponder(
             ChangeOutcome.Started(var operation) => WaitAsync(request, update, operation.Id, ct),
             ChangeOutcome.Unchanged(var stored) => UnchangedAsync(request, update, stored, ct),
             ChangeOutcome.Validated validated => Task.FromResult(Validated(validated)),
-            _ => throw new UnreachableException(),
         };
 
     private async Task<IResult> WaitAsync(

@@ -120,17 +120,20 @@ internal sealed class LockAndDecide(
             return new LockOutcome();
         }
 
-        switch (await witness.AdmitPromotionAsync(
-            await stored, await wanted, promotion.TakeBack, promotion.IgnoreWitness, forceUpdate.Enabled, ct))
+        var decision = await witness.AdmitPromotionAsync(
+            await stored, await wanted, promotion.TakeBack, promotion.IgnoreWitness, forceUpdate.Enabled, ct);
+        return decision switch
         {
-            case ForceUpdateDecision.Refused(var error):
-                return new LockOutcome(Refused: error);
-            case ForceUpdateDecision.Unchanged:
-                await operations.KeepResultAsync(id, new UpdateResult(UpdateOutcome.Unchanged), ct);
-                return new LockOutcome();
-            default:
-                return await DecideAsync(promotion, await stored, await wanted, state, ct);
-        }
+            ForceUpdateDecision.Refused(var error) => new LockOutcome(Refused: error),
+            ForceUpdateDecision.Unchanged => await KeepUnchangedAsync(id, ct),
+            ForceUpdateDecision.Proceed => await DecideAsync(promotion, await stored, await wanted, state, ct),
+        };
+    }
+
+    private async Task<LockOutcome> KeepUnchangedAsync(string operationId, CancellationToken ct)
+    {
+        await operations.KeepResultAsync(operationId, new UpdateResult(UpdateOutcome.Unchanged), ct);
+        return new LockOutcome();
     }
 
     private async Task<LockOutcome> DecideAsync(

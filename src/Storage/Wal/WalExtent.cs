@@ -9,7 +9,7 @@ namespace Baton.Storage.Wal;
 /// <param name="LastLsn">LSN of its last record, once sealed.</param>
 /// <param name="LengthBytes">Its length, once sealed. Of a page, the sum of its segments.</param>
 [JsonConverter(typeof(WalExtentConverter<WalExtent>))]
-public abstract record WalExtent(long Term, long FirstLsn, long? LastLsn, long? LengthBytes)
+public closed record WalExtent(long Term, long FirstLsn, long? LastLsn, long? LengthBytes)
 {
     /// <summary>When its last segment was sealed; retention by age counts from here.</summary>
     public DateTimeOffset? SealedAt { get; init; }

@@ -20,7 +20,7 @@ internal sealed record DeployPlan(
 /// <summary>One change. Running it again is harmless.</summary>
 /// <param name="Id">The same in every plan that has this step.</param>
 /// <param name="Text">What it does, and why.</param>
-internal abstract record Step(string Id, string Text);
+internal closed record Step(string Id, string Text);
 
 /// <summary>Stores values in an environment, which is created or refreshed first, and runs an azd command.</summary>
 internal sealed record AzdStep(

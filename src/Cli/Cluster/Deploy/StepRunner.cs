@@ -33,7 +33,7 @@ internal sealed class StepRunner(Environments environments, FactsReader reader, 
     public Task RunAsync(Step step, PairRoles roles, PairFacts facts, CancellationToken ct) => step switch
     {
         AzdStep azd => RunAzdAsync(azd, facts, ct),
-        _ => RunOnPrimaryAsync((CommandStep)step, roles, ct),
+        CommandStep command => RunOnPrimaryAsync(command, roles, ct),
     };
 
     private async Task RunAzdAsync(AzdStep step, PairFacts facts, CancellationToken ct)

@@ -6,12 +6,8 @@ using Baton.Core.Promotion.Witness;
 namespace Baton.Core.Pairs.Roles;
 
 /// <summary>What has happened to a cluster's <see cref="PairRole"/>. Each event is one conditional write of its row.</summary>
-public abstract record PairEvent
+public closed record PairEvent
 {
-    private PairEvent()
-    {
-    }
-
     /// <summary>What a configuration that is not forced means for <paramref name="clusterId"/>.</summary>
     /// <param name="configuration">The configuration.</param>
     /// <param name="clusterId">The cluster.</param>
@@ -41,12 +37,7 @@ public abstract record PairEvent
     }
 
     /// <summary>Another configuration is in force.</summary>
-    public abstract record Configured : PairEvent
-    {
-        private protected Configured()
-        {
-        }
-    }
+    public closed record Configured : PairEvent;
 
     /// <summary>The configuration makes the cluster a secondary of <paramref name="Source"/>.</summary>
     public sealed record Attached(string Source, PairTerms Terms) : Configured;

@@ -1,7 +1,7 @@
 namespace Baton.Core.Pairs.Roles;
 
 // The choice of an epoch.
-public abstract partial record PairRole
+public closed partial record PairRole
 {
     /// <summary>The state that the metadata must have for clients to write. Equal to <paramref name="state"/> if none is due.</summary>
     /// <param name="state">The state that it has.</param>

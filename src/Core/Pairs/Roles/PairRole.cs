@@ -10,7 +10,7 @@ namespace Baton.Core.Pairs.Roles;
 /// and only by <see cref="PairTransitions.Apply"/>. Nodes read it with every heartbeat. A cluster has none until a configuration first
 /// names topics. <c>docs/design/pair.md</c> has the states and the events.
 /// </summary>
-public abstract partial record PairRole
+public closed partial record PairRole
 {
     private PairRole(RoleBasis basis) => Basis = basis;
 
@@ -30,7 +30,7 @@ public abstract partial record PairRole
         Secondary secondary => secondary.Others,
         HandingOver handingOver => handingOver.Paused.Peers,
         Replaced replaced => replaced.Was.Peers,
-        _ => [],
+        Standalone or ReadOnlyCopy or Promoted => [],
     };
 
     /// <summary>The primary whose topics it has copies of, as a secondary or a read-only copy; else null.</summary>
@@ -41,7 +41,7 @@ public abstract partial record PairRole
     {
         Promoted { FormerPrimary: { } former } => [former],
         Replaced replaced => replaced.Was.Candidates,
-        _ => Secondaries,
+        Standalone or Primary or HandingOver or Secondary or ReadOnlyCopy or Promoted => Secondaries,
     };
 
     /// <summary>The <see cref="ReplicateConfiguration.MaxLagMs"/> in effect: none while the witness lets the primary go on alone.</summary>
@@ -51,7 +51,7 @@ public abstract partial record PairRole
         Secondary secondary => secondary.LagLimitMs,
         HandingOver handingOver => handingOver.Paused.MaxLagMs,
         Replaced replaced => replaced.Was.MaxLagMs,
-        _ => null,
+        Standalone or ReadOnlyCopy or Promoted => null,
     };
 
     /// <summary>The pair's witness; null without one.</summary>
@@ -62,7 +62,7 @@ public abstract partial record PairRole
         Promoted promoted => promoted.WonWitness,
         HandingOver handingOver => handingOver.Paused.Witness,
         Replaced replaced => replaced.Was.Witness,
-        _ => null,
+        Standalone or ReadOnlyCopy => null,
     };
 
     /// <summary>The witness for which its nodes wake the control plane: the pair's, or one that an override has yet to write.</summary>

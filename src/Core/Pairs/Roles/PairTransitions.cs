@@ -112,7 +112,7 @@ public static class PairTransitions
         {
             Secondary secondary => Since(role, version, new RoleOrigin.Detach(secondary.Source.ClusterId)),
             Replaced replaced => Leave(replaced, detached.BroadcastId, version, hasSecondary: false),
-            _ => role.Basis,
+            Standalone or Primary or HandingOver or ReadOnlyCopy or Promoted => role.Basis,
         };
         basis = basis with
         {
@@ -142,7 +142,7 @@ public static class PairTransitions
         {
             Secondary secondary => secondary.Source,
             Replaced replaced => replaced.Successor,
-            _ => role.Candidates is [var other] ? other : null,
+            Standalone or Primary or HandingOver or ReadOnlyCopy or Promoted => role.Candidates is [var other] ? other : null,
         };
         var basis = former is null
             ? role.Basis
@@ -232,7 +232,7 @@ public static class PairTransitions
     {
         Replaced replaced => new Replaced(Change(replaced.Was, change), replaced.Successor, replaced.Notice),
         HandingOver paused => new HandingOver((Primary)change(paused.Paused), paused.Successor, paused.OperationId),
-        _ => change(role),
+        Standalone or Primary or Secondary or ReadOnlyCopy or Promoted => change(role),
     };
 
     private static ApiException Illegal(PairRole? role, PairEvent happened) => ApiError.Conflict(

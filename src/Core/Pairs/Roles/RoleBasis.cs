@@ -32,12 +32,8 @@ public sealed record RoleBasis(TopicFilter? Topics, RoleOrigin Origin)
 }
 
 /// <summary>How a cluster came to its role. That decides whether it begins an epoch, and whose data its logs hold.</summary>
-public abstract record RoleOrigin
+public closed record RoleOrigin
 {
-    private RoleOrigin()
-    {
-    }
-
     /// <summary>It is the first primary, or a secondary that is new or was replaced as the primary.</summary>
     public sealed record Attach : RoleOrigin;
 

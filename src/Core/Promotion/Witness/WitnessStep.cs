@@ -4,12 +4,8 @@ using Baton.Core.Runtime.Errors;
 namespace Baton.Core.Promotion.Witness;
 
 /// <summary>The next thing that a control plane does about the witness.</summary>
-public abstract record WitnessStep
+public closed record WitnessStep
 {
-    private WitnessStep()
-    {
-    }
-
     /// <summary>Reads the blob, and asks the same rule again with the <see cref="WitnessReading"/>.</summary>
     /// <param name="Witness">The witness.</param>
     /// <param name="MayBeMissing">A blob that does not exist reads as epoch 0 of this cluster.</param>

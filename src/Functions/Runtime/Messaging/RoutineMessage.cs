@@ -7,12 +7,8 @@ using Baton.Core.Runtime.Json;
 namespace Baton.Functions.Runtime.Messaging;
 
 /// <summary>A message on <c>routine-reconcile</c>. The wire has no type tag, so the fields that a body has decide its type.</summary>
-internal abstract record RoutineMessage
+internal closed record RoutineMessage
 {
-    private RoutineMessage()
-    {
-    }
-
     /// <summary>Requests a reconciliation. <paramref name="AwaitsLeaders"/> lets a failover's new leaders open their logs first.</summary>
     public sealed record Reconcile(
         string EventId,
@@ -48,7 +44,8 @@ internal abstract record RoutineMessage
             Reconcile m => new Body(m.EventId, m.Reason, m.RequestedAt, m.Scope, m.Failover, AwaitsLeaders: m.AwaitsLeaders),
             Sweep m => new Body($"look-{m.Ticket.Id}", "operation sweep", m.RequestedAt, Sweep: m.Ticket),
             Hooks m => new Body("hooks", "webhooks are due", m.RequestedAt, Hooks: true),
-            _ => throw new InvalidOperationException($"{this} cannot be sent this way: see SendProbeAsync and FailureMessages."),
+            ReplicasBehind or Witness or Probe or Invalid =>
+                throw new InvalidOperationException($"{this} cannot be sent this way: see SendProbeAsync and FailureMessages."),
         };
         return JsonSerializer.Serialize(body, BatonJson.Options);
     }

@@ -6,12 +6,8 @@ using Baton.Core.Runtime.Json;
 namespace Baton.Functions.Runtime.Messaging;
 
 /// <summary>A message on <c>urgent-failover</c>. The wire has no type tag, so the fields that a body has decide its type.</summary>
-internal abstract record UrgentMessage
+internal closed record UrgentMessage
 {
-    private UrgentMessage()
-    {
-    }
-
     /// <summary>A node is down, or cannot lead some of its channels.</summary>
     public sealed record Failure(UrgentFailoverMessage Report) : UrgentMessage;
 

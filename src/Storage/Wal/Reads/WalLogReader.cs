@@ -44,7 +44,7 @@ internal sealed partial class WalLogReader(
     public WalSegmentPlace PlaceOf(WalManifest manifest, long lsn) => manifest.Segments.Last(s => s.FirstLsn <= lsn) switch
     {
         WalSegment segment => Index.Of(manifest.Channel, segment).Before(lsn),
-        var page => new WalSegmentPlace(page.FirstLsn, 0),
+        WalPage page => new WalSegmentPlace(page.FirstLsn, 0),
     };
 
     /// <summary>A batch at or before an LSN and its offset, as far as this process knows; zeros below the segments.</summary>
