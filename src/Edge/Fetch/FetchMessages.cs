@@ -124,7 +124,7 @@ public static class FetchMessages
     {
         try
         {
-            using var from = new BinaryReader(message.AsStream());
+            using var from = new BinaryReader(new ReadOnlyMemoryStream(message));
             return read(from, new SessionPosition(new Guid(from.ReadBytes(16)), from.Number()));
         }
         catch (Exception e) when (e is IOException or FormatException or ArgumentException)

@@ -94,7 +94,7 @@ public sealed class HttpCalls(RequestDelegate routes, HttpContext connection) : 
 
     private static (List<(string Name, string Value)> Pairs, ReadOnlyMemory<byte> Body) Read(ReadOnlyMemory<byte> message)
     {
-        using var reader = new BinaryReader(message.AsStream());
+        using var reader = new BinaryReader(new ReadOnlyMemoryStream(message));
         var pairs = Enumerable.Range(0, Math.Max(1, (int)reader.ReadByte())).Select(_ => (reader.ReadString(), reader.ReadString()));
         return ([.. pairs], message[(int)reader.BaseStream.Position..]);
     }
@@ -110,7 +110,8 @@ public sealed class HttpCalls(RequestDelegate routes, HttpContext connection) : 
         (request.Method, request.Path) = (pairs[0].Name, PathString.FromUriComponent(target[0]));
         request.QueryString = target is [_, var query] ? new QueryString($"?{query}") : QueryString.Empty;
         pairs[1..].ForEach(header => request.Headers[header.Name] = header.Value);
-        (request.Body, request.ContentLength) = (body.AsStream(), body.Length);
+        request.Body = new ReadOnlyMemoryStream(body);
+        request.ContentLength = body.Length;
         return context;
     }
 

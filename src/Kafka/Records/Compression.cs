@@ -1,9 +1,8 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Compression;
-using System.Runtime.InteropServices;
 using K4os.Compression.LZ4.Streams;
 using Snappier;
-using ZstdSharp;
 
 namespace Baton.Kafka.Records;
 
@@ -34,6 +33,9 @@ internal static class Unpacking
     /// <summary>The least that snappy packs a byte into: one that claims more is not looked at.</summary>
     private const int SnappyRatio = 64;
 
+    /// <summary>128 MiB: the window of level 22, which Java's client and librdkafka declare however small the batch is.</summary>
+    private const int ZstdWindowLog2 = 27;
+
     /// <summary>What snappy-java writes in front: its name, its version, and the first version that can read it.</summary>
     private static ReadOnlySpan<byte> JavaFrame => [0x82, (byte)'S', (byte)'N', (byte)'A', (byte)'P', (byte)'P', (byte)'Y', 0];
 
@@ -56,10 +58,10 @@ internal static class Unpacking
             return compression switch
             {
                 Compression.None => packed,
-                Compression.Gzip => ReadAll(new GZipStream(AsStream(packed), CompressionMode.Decompress), maxBytes, buffer),
+                Compression.Gzip => ReadAll(new GZipStream(new ReadOnlyMemoryStream(packed), CompressionMode.Decompress), maxBytes, buffer),
                 Compression.Snappy => UnpackSnappy(packed.Span, maxBytes, buffer),
-                Compression.Lz4 => ReadAll(LZ4Stream.Decode(AsStream(packed)), maxBytes, buffer),
-                Compression.Zstd => ReadAll(new DecompressionStream(AsStream(packed)), maxBytes, buffer),
+                Compression.Lz4 => ReadAll(LZ4Stream.Decode(new ReadOnlyMemoryStream(packed)), maxBytes, buffer),
+                Compression.Zstd => UnpackZstd(packed.Span, maxBytes, buffer),
                 _ => throw new KafkaFormatException(
                     KafkaError.UnsupportedCompressionType, $"compression type {(int)compression} is not supported"),
             };
@@ -104,6 +106,29 @@ internal static class Unpacking
             : length;
     }
 
+    // ZstandardStream would ignore other bytes after the last frame, and a further frame that is cut within its first four bytes.
+    private static ReadOnlyMemory<byte> UnpackZstd(ReadOnlySpan<byte> packed, int maxBytes, UnpackBuffer buffer)
+    {
+        using var decoder = new ZstandardDecoder(ZstdWindowLog2);
+        var status = OperationStatus.Done;
+        while (!packed.IsEmpty || status != OperationStatus.Done)
+        {
+            status = decoder.Decompress(packed, buffer.Next(ReadBytes), out var consumed, out var written);
+            buffer.Advance(written <= maxBytes - buffer.Written.Length ? written : throw TooLong(maxBytes));
+            packed = packed[consumed..];
+            if (status == OperationStatus.Done)
+            {
+                decoder.Reset();
+            }
+            else if (status != OperationStatus.DestinationTooSmall)
+            {
+                throw new InvalidDataException("A frame is damaged or truncated.");
+            }
+        }
+
+        return buffer.Written;
+    }
+
     private static ReadOnlyMemory<byte> ReadAll(Stream stream, int maxBytes, UnpackBuffer buffer)
     {
         using (stream)
@@ -116,10 +141,6 @@ internal static class Unpacking
             return buffer.Written;
         }
     }
-
-    private static MemoryStream AsStream(ReadOnlyMemory<byte> bytes) => MemoryMarshal.TryGetArray(bytes, out var array)
-        ? new MemoryStream(array.Array!, array.Offset, array.Count, writable: false)
-        : new MemoryStream(bytes.ToArray(), writable: false);
 
     private static KafkaFormatException TooLong(int maxBytes) =>
         new(KafkaError.MessageTooLarge, $"the records exceed {maxBytes} bytes when decompressed");

@@ -5,7 +5,6 @@ using Baton.Core.Log.Wal;
 using Baton.Kafka.Wire;
 using K4os.Compression.LZ4.Streams;
 using Snappier;
-using ZstdSharp;
 using static Baton.Kafka.Records.RecordBatch;
 
 namespace Baton.Kafka.Records;
@@ -72,11 +71,10 @@ public static class RecordBatchFilter
             case Compression.Snappy:
                 return Snappy.CompressToArray(records);
             case Compression.Zstd:
-                using (var zstd = new Compressor())
-                {
-                    return zstd.Wrap(records);
-                }
-
+                var frame = new byte[ZstandardEncoder.GetMaxCompressedLength(records.Length)];
+                return ZstandardEncoder.TryCompress(records, frame, out var length)
+                    ? frame.AsSpan(0, length)
+                    : throw new InvalidOperationException($"Failed to compress {records.Length} bytes of records with zstd.");
             default:
                 var packed = new MemoryStream();
 

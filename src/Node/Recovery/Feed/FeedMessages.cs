@@ -111,7 +111,7 @@ internal sealed class FeedReader : BinaryReader
     private readonly ReadOnlyMemory<byte> _message;
 
     public FeedReader(ReadOnlyMemory<byte> message)
-        : base(message.AsStream()) => _message = message;
+        : base(new ReadOnlyMemoryStream(message)) => _message = message;
 
     public long Number()
     {

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Runtime.InteropServices;
 using Azure;
 using Azure.Storage.Blobs;
 using Azure.Storage.Blobs.Models;
@@ -260,9 +259,7 @@ internal sealed class AzureAppendBlobs(
 
     private async Task<BlobAppendInfo> SendBlockAsync(string blob, long position, ReadOnlyMemory<byte> block, CancellationToken ct)
     {
-        using var content = MemoryMarshal.TryGetArray(block, out var array)
-            ? new MemoryStream(array.Array!, array.Offset, array.Count, writable: false)
-            : new MemoryStream(block.ToArray());
+        using var content = new ReadOnlyMemoryStream(block);
         var options = new AppendBlobAppendBlockOptions { Conditions = new() { IfAppendPositionEqual = position } };
         return await _blobs.GetAppendBlobClient(blob).AppendBlockAsync(content, options, ct).ConfigureAwait(false);
     }

@@ -120,7 +120,7 @@ internal static class Batches
         using (Stream encoder = codec switch
         {
             Compression.Gzip => new GZipStream(packed, CompressionLevel.Fastest),
-            Compression.Zstd => new ZstdSharp.CompressionStream(packed, level: 1),
+            Compression.Zstd => new ZstandardStream(packed, CompressionLevel.Fastest),
             _ => LZ4Stream.Encode(packed, new LZ4EncoderSettings { ChainBlocks = false }),
         })
         {
