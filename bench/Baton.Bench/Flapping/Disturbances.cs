@@ -51,9 +51,9 @@ internal sealed class Disturbances(int seed, CancellationToken stop)
         var (random, pauses) = (new Random(~seed), new Samples());
         while (await WaitAsync(random.Next(100, 1_500)))
         {
-            await process.FreezeAsync(CancellationToken.None);
+            process.Freeze();
             await pauses.TimeAsync(() => WaitAsync(random.Next(200, 1_500)));
-            await process.ThawAsync(CancellationToken.None);
+            process.Thaw();
         }
 
         return pauses;

@@ -296,15 +296,15 @@ public sealed class LocalCluster : IAsyncDisposable
     public Task KillNodeAsync(int index) => _nodes[index]?.KillAloneAsync() ?? Task.CompletedTask;
 
     /// <summary>SIGSTOP to a node: it keeps its connections and answers nothing, as a host does that hangs.</summary>
-    public Task FreezeNodeAsync(int index, CancellationToken cancellationToken) => Started(index).FreezeAsync(cancellationToken);
+    public Task FreezeNodeAsync(int index, CancellationToken cancellationToken) => Task.Run(Started(index).Freeze, cancellationToken);
 
     /// <summary>SIGCONT to a node, which goes on as if nothing had been.</summary>
-    public Task ThawNodeAsync(int index, CancellationToken cancellationToken) => Started(index).ThawAsync(cancellationToken);
+    public Task ThawNodeAsync(int index, CancellationToken cancellationToken) => Task.Run(Started(index).Thaw, cancellationToken);
 
     /// <summary>SIGTERM to a node, which leaves its cluster in order. Completes with its exit code when it has ended.</summary>
     public async Task<int> StopNodeAsync(int index, CancellationToken cancellationToken)
     {
-        await Started(index).TerminateAsync(cancellationToken);
+        Started(index).Terminate();
         return await WaitForNodeExitAsync(index, cancellationToken);
     }
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Baton.Edge.Hosting;
 
@@ -30,11 +30,15 @@ public sealed record ChildProcessStart(
 /// A process that never outlives this one: its standard input is a pipe that ends when this process ends, and every program that DevHost starts
 /// exits when that happens. Dispose stops it in order, and kills it when it does not follow.
 /// </summary>
+/// <remarks><see cref="ProcessStartInfo.KillOnParentExit"/> would leave a child no time to stop gracefully, and macOS lacks it.</remarks>
 public sealed class ChildProcess : IAsyncDisposable
 {
     private const int KeptLines = 200;
     private static readonly TimeSpan StopGrace = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan OutputGrace = TimeSpan.FromSeconds(2);
+
+    // The enum has no name for it, but takes the system's own number.
+    private static readonly PosixSignal SigStop = (PosixSignal)(OperatingSystem.IsLinux() ? 19 : 17);
 
     private readonly ConcurrentQueue<string> _lastLines = new();
     private readonly Channel<string> _lines = Channel.CreateBounded<string>(new BoundedChannelOptions(1_000) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
@@ -47,8 +51,7 @@ public sealed class ChildProcess : IAsyncDisposable
         Name = name;
         _process = process;
         Id = process.Id;
-        _output = Task.WhenAll(PumpAsync(process.StandardOutput, onLine), PumpAsync(process.StandardError, onErrorLine))
-            .ContinueWith(_ => _lines.Writer.TryComplete(), TaskScheduler.Default);
+        _output = Task.Run(() => ReadOutputAsync(onLine, onErrorLine), CancellationToken.None);
     }
 
     /// <summary>For messages.</summary>
@@ -68,7 +71,7 @@ public sealed class ChildProcess : IAsyncDisposable
     public static ChildProcess Start(ChildProcessStart start)
     {
         ArgumentNullException.ThrowIfNull(start);
-        var info = new ProcessStartInfo(start.FileName)
+        var info = new ProcessStartInfo(start.FileName, start.Arguments)
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -79,11 +82,6 @@ public sealed class ChildProcess : IAsyncDisposable
             UseShellExecute = false,
             WorkingDirectory = start.WorkingDirectory ?? string.Empty,
         };
-        foreach (var argument in start.Arguments)
-        {
-            info.ArgumentList.Add(argument);
-        }
-
         if (!start.InheritsEnvironment)
         {
             info.Environment.Clear();
@@ -171,7 +169,7 @@ public sealed class ChildProcess : IAsyncDisposable
     }
 
     /// <summary>SIGTERM, as a supervisor sends it, or the end of standard input where there are no signals. Does not wait.</summary>
-    public async Task TerminateAsync(CancellationToken cancellationToken)
+    public void Terminate()
     {
         if (OperatingSystem.IsWindows())
         {
@@ -179,24 +177,33 @@ public sealed class ChildProcess : IAsyncDisposable
             return;
         }
 
-        await SignalAsync("TERM", cancellationToken);
+        Signal(PosixSignal.SIGTERM);
     }
 
-    /// <summary>SIGSTOP: the process keeps what it has, connections included, and does nothing until <see cref="ThawAsync"/>.</summary>
+    /// <summary>SIGSTOP: the process keeps what it has, connections included, and does nothing until <see cref="Thaw"/>.</summary>
     /// <exception cref="PlatformNotSupportedException">There are no signals.</exception>
-    public async Task FreezeAsync(CancellationToken cancellationToken)
+    public void Freeze()
     {
         _frozen = true;
-        await SignalAsync("STOP", cancellationToken);
+        Signal(SigStop);
     }
 
     /// <summary>SIGCONT: the process goes on where it was.</summary>
     /// <exception cref="PlatformNotSupportedException">There are no signals.</exception>
-    public async Task ThawAsync(CancellationToken cancellationToken)
+    public void Thaw()
     {
-        await SignalAsync("CONT", cancellationToken);
+        if (OperatingSystem.IsWindows())
+        {
+            throw new PlatformNotSupportedException("There is no SIGCONT on Windows.");
+        }
+
+        Signal(PosixSignal.SIGCONT);
         _frozen = false;
     }
+
+    /// <summary>Sends a signal, unless the process has exited.</summary>
+    /// <exception cref="PlatformNotSupportedException">There are no signals.</exception>
+    public void Signal(PosixSignal signal) => _process.Signal(signal);
 
     /// <summary>Asks the process to stop by ending its standard input, and kills it when it has not after ten seconds.</summary>
     public async Task StopAsync()
@@ -239,38 +246,35 @@ public sealed class ChildProcess : IAsyncDisposable
 
         // What the process left running may hold its output open for as long as it likes.
         await _output.WaitAsync(OutputGrace).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_output.IsCompleted)
+        {
+            // The process leaves pipes that were read to the finalizer.
+            _process.StandardOutput.Dispose();
+            _process.StandardError.Dispose();
+        }
+
         _process.Dispose();
     }
 
-    private async Task SignalAsync(string signal, CancellationToken cancellationToken)
+    private async Task ReadOutputAsync(Action<string>? onLine, Action<string>? onErrorLine)
     {
-        if (OperatingSystem.IsWindows())
+        try
         {
-            throw new PlatformNotSupportedException($"There is no SIG{signal} on Windows.");
-        }
-
-        // .NET can send no signal but SIGKILL by itself.
-        using var kill = Process.Start("kill", [$"-{signal}", Id.ToString(CultureInfo.InvariantCulture)]);
-        await kill.WaitForExitAsync(cancellationToken);
-    }
-
-    // On Windows these pipes have no asynchronous reads. Each would block a thread of the pool, which also runs the queues.
-    private Task PumpAsync(StreamReader reader, Action<string>? onLine) =>
-        Task.Factory.StartNew(() => Pump(reader, onLine), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-
-    private void Pump(StreamReader output, Action<string>? onLine)
-    {
-        using var reader = output;
-        while (reader.ReadLine() is { } line)
-        {
-            _lastLines.Enqueue(line);
-            while (_lastLines.Count > KeptLines)
+            await foreach (var line in _process.ReadAllLinesAsync())
             {
-                _lastLines.TryDequeue(out _);
-            }
+                _lastLines.Enqueue(line.Content);
+                if (_lastLines.Count > KeptLines)
+                {
+                    _lastLines.TryDequeue(out _);
+                }
 
-            _lines.Writer.TryWrite(line);
-            onLine?.Invoke(line);
+                _lines.Writer.TryWrite(line.Content);
+                (line.StandardError ? onErrorLine : onLine)?.Invoke(line.Content);
+            }
+        }
+        finally
+        {
+            _lines.Writer.TryComplete();
         }
     }
 }

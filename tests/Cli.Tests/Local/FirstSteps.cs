@@ -1,5 +1,6 @@
 extern alias cli;
 
+using System.Runtime.InteropServices;
 using Baton.DevHost.Commands;
 using cli::Baton.Cli;
 
@@ -30,7 +31,7 @@ internal static class FirstSteps
             Assert.True(isRight, $"{page}: `{command}` exited with {exitCode}:\n{output}");
         }
 
-        DevHostProcess.Signal(cluster, "INT");
+        cluster.Signal(PosixSignal.SIGINT);
         await cluster.WaitForExitAsync(CancellationToken.None).WaitAsync(Patience);
         Assert.Equal(0, cluster.ExitCode);
     }

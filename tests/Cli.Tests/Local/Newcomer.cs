@@ -66,7 +66,7 @@ internal sealed class Newcomer(string root, string path)
             await DoAsync("sh", "-c", command);
         }
 
-        DevHostProcess.Signal(local, "INT");
+        local.Signal(PosixSignal.SIGINT);
         await local.WaitForExitAsync(CancellationToken.None).WaitAsync(Patience);
         Assert.Equal(0, local.ExitCode);
         Assert.True(children.Count >= 5, "Azurite, the host, the function app, a node and the gateway");

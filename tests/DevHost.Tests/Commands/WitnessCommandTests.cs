@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using Azure.Storage.Blobs;
 
 namespace Baton.DevHost.Tests.Commands;
@@ -28,7 +29,7 @@ public sealed class WitnessCommandTests : IDisposable
 
         await useAsync(new BlobClient(new Uri(await File.ReadAllTextAsync(command.Split(' ')[^1]))));
 
-        DevHostProcess.Signal(witness, "INT");
+        witness.Signal(PosixSignal.SIGINT);
         await witness.WaitForExitAsync(default).WaitAsync(Timeout);
         Assert.Equal(0, witness.ExitCode);
         Assert.DoesNotContain("sig=", witness.LastLines(), StringComparison.Ordinal);

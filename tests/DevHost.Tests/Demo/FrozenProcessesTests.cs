@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
 using Baton.DevHost.Tests.EndToEnd;
@@ -7,7 +8,8 @@ namespace Baton.DevHost.Tests.Demo;
 [Needs(Tool.Unix)]
 public sealed class FrozenProcessesTests
 {
-    private static readonly string[] SignalsToTheGroup = ["INT", "HUP", "QUIT", "TERM"];
+    private static readonly PosixSignal[] SignalsToTheGroup =
+        [PosixSignal.SIGINT, PosixSignal.SIGHUP, PosixSignal.SIGQUIT, PosixSignal.SIGTERM];
 
     [Fact]
     public async Task They_continue_at_the_end_of_the_shell_s_input_also_after_signals_to_the_whole_group()
@@ -19,7 +21,7 @@ public sealed class FrozenProcessesTests
         {
             await ClusterClient.UntilAsync(
                 "both are stopped", () => Task.FromResult(IsStopped(first) && IsStopped(second)), OneCluster.Patience, default);
-            Array.ForEach(SignalsToTheGroup, signal => DevHostProcess.Signal(frozen.Shell, signal));
+            Array.ForEach(SignalsToTheGroup, frozen.Shell.Signal);
         }
 
         await AssertEchoesAsync(first);

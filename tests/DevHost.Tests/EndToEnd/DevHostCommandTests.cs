@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using System.Text;
 using Baton.Core.Http.Messages;
 using Baton.DevHost.Clusters;
@@ -216,7 +217,7 @@ public sealed class DevHostCommandTests : IDisposable
         Assert.Equal(200, (await client.AppendAsync("a-ch0", new([new MessageBody("kept"u8.ToArray())]), CancellationToken.None)).Status);
         var children = AllChildren(devHost);
 
-        DevHostProcess.Signal(devHost, "INT");
+        devHost.Signal(PosixSignal.SIGINT);
 
         await devHost.WaitForExitAsync(CancellationToken.None).WaitAsync(Patience);
         Assert.Equal(0, devHost.ExitCode);

@@ -56,7 +56,7 @@ internal sealed class ExtraGateway(ChildProcess process, IPEndPoint kafka, Uri h
     /// <summary>SIGTERM. Completes when the process has ended.</summary>
     public async Task TerminateAsync()
     {
-        await process.TerminateAsync(default);
+        process.Terminate();
         await process.WaitForExitAsync(default).WaitAsync(OneCluster.Patience);
     }
 

@@ -191,7 +191,7 @@ public sealed class ImageTests : IAsyncLifetime
     private static async Task StopsInTimeAsync(ChildProcess program, TimeSpan grace)
     {
         var began = TestMachine.Time.GetTimestamp();
-        await program.TerminateAsync(CancellationToken.None);
+        program.Terminate();
         await program.WaitForExitAsync(CancellationToken.None);
 
         Assert.Equal(0, program.ExitCode);

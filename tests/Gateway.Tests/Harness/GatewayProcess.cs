@@ -57,7 +57,7 @@ internal sealed class GatewayProcess : IAsyncDisposable
     /// <summary>Sends SIGTERM and waits until it takes no connection any more.</summary>
     public async Task TerminateAsync()
     {
-        await _process.TerminateAsync(CancellationToken.None);
+        _process.Terminate();
         await Eventually.HoldsAsync(RefusesAsync, "the gateway takes no connection");
     }
 

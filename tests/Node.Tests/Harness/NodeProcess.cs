@@ -89,7 +89,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         async () => (await TestNode.OkAsync<ChannelStatus>(SendAsync(HttpMethod.Get, $"channels/{channel}/status"))).Role == "leader",
         $"it leads {channel}");
 
-    public Task TerminateAsync() => _process.TerminateAsync(CancellationToken.None);
+    public void Terminate() => _process.Terminate();
 
     /// <summary>Its exit code, when it has ended by itself.</summary>
     public async Task<int> ExitCodeAsync()

@@ -41,11 +41,8 @@ internal sealed class SmallFileSystem : IDisposable
     {
         try
         {
-            var start = new ProcessStartInfo(program, arguments) { UseShellExecute = false, RedirectStandardError = true };
-            using var process = Process.Start(start)!;
-            var error = process.StandardError.ReadToEnd();
-            process.WaitForExit();
-            return process.ExitCode == 0 ? null : error.Trim();
+            var run = Process.RunAndCaptureText(program, arguments);
+            return run.ExitStatus.ExitCode == 0 ? null : run.StandardError.Trim();
         }
         catch (System.ComponentModel.Win32Exception missing)
         {

@@ -36,13 +36,6 @@ internal static class DevHostProcess
             : new ChildProcessStart("devhost", program, command[1..], folder, variables));
     }
 
-    /// <summary>Needs <see cref="Tool.Unix"/>.</summary>
-    public static void Signal(ChildProcess process, string signal)
-    {
-        using var kill = System.Diagnostics.Process.Start("kill", [$"-{signal}", process.Id.ToString(CultureInfo.InvariantCulture)]);
-        kill.WaitForExit();
-    }
-
     // Only GNU's env can undo it.
     private static bool IgnoresInterrupt()
     {

@@ -43,15 +43,6 @@ internal static class ProcessTree
         }
     }
 
-    private static string State(int processId)
-    {
-        using var ps = Process.Start(new ProcessStartInfo("ps", ["-o", "stat=", "-p", $"{processId}"])
-        {
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-        })!;
-        var state = ps.StandardOutput.ReadToEnd().Trim();
-        ps.WaitForExit();
-        return state;
-    }
+    private static string State(int processId) =>
+        Process.RunAndCaptureText("ps", ["-o", "stat=", "-p", $"{processId}"]).StandardOutput.Trim();
 }

@@ -91,7 +91,7 @@ public sealed class ProcessExitTests(AzureNodeFixture fixture) : IClassFixture<A
         next.Tables.IsDown = true;
         await plane.AdvertiseAsync(next, ClosedPort.Address);
 
-        await process.TerminateAsync();
+        process.Terminate();
         await Eventually.HoldsAsync(() => plane.Leaves.Requests >= 2, "it leaves");
         next.Tables.IsDown = false;
 
@@ -110,9 +110,9 @@ public sealed class ProcessExitTests(AzureNodeFixture fixture) : IClassFixture<A
         plane.Leaves.Response = null;
         plane.AddNode("node-2");
 
-        await process.TerminateAsync();
+        process.Terminate();
         await Eventually.HoldsAsync(() => plane.Leaves.Requests > 0, "it leaves");
-        await process.TerminateAsync();
+        process.Terminate();
 
         Assert.Equal(0, await process.ExitCodeAsync());
         Assert.Contains(process.Lines, l => l.Contains("told to stop at once", StringComparison.Ordinal));

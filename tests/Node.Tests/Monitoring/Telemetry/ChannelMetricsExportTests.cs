@@ -29,7 +29,7 @@ public sealed class ChannelMetricsExportTests(AzureNodeFixture fixture) : IClass
         await using var node = await NodeProcess.StartAsync(plane, "node-1", settings);
         await Task.WhenAll(channels.Select(node.LeadsAsync));
 
-        await node.TerminateAsync();
+        node.Terminate();
         await node.ExitCodeAsync();
 
         Assert.Equal(series, insights.Items.Count(item => item.Contains(Name, StringComparison.Ordinal)));

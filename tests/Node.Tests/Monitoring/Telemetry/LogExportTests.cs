@@ -30,7 +30,7 @@ public sealed class LogExportTests(AzureNodeFixture fixture) : IClassFixture<Azu
             "the topic is created");
 
         plane.Leaves.IsDown = true;
-        await node.TerminateAsync();
+        node.Terminate();
         await node.ExitCodeAsync();
 
         var entries = insights.Items.Select(item => JsonNode.Parse(item)!).Where(item => (string?)item["name"] == "Message").ToList();

@@ -52,7 +52,7 @@ public sealed class LogFormatTests(NodeFixture fixture) : IClassFixture<NodeFixt
         await Eventually.HoldsAsync(() => process.Lines.Any(l => l.Contains("joined as incarnation", StringComparison.Ordinal)), "what a node says of itself is logged");
 
         // The log is written in the background, and is complete when the process has ended.
-        await process.TerminateAsync();
+        process.Terminate();
         await process.ExitCodeAsync();
         Assert.Equal(logged, process.Lines.Any(l => l.Contains("/health", StringComparison.Ordinal)));
     }
