@@ -20,7 +20,7 @@ public sealed class PackageTests(InstalledTool tool, ITestOutputHelper output)
           <ItemGroup>
             <FrameworkReference Include="Microsoft.AspNetCore.App" />
             <PackageReference Include="xunit.v3.assert;xunit.v3.extensibility.core" Version="4.0.3" />
-            <PackageReference Include="Confluent.Kafka" Version="2.17.0" />
+            <PackageReference Include="Confluent.Kafka" Version="2.16.0" />
             <PackageReference Include="Baton.Testing" Version="*" />
             <Compile Include="../Orders/Order*.cs;../Orders.Tests/*.cs" Exclude="../Orders.Tests/UnitTest1.cs" />
             <Using Include="Microsoft.Extensions.Hosting;Microsoft.Extensions.Logging" />
