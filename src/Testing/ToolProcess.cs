@@ -27,7 +27,11 @@ internal sealed class ToolProcess : IAsyncDisposable
         _log = log;
         _stop = new Lazy<Task>(StopAsync);
         _process = Process.Start(start)!;
-        Exited = ReadUntilExitAsync();
+        _process.OutputDataReceived += (_, e) => OnOutput(e.Data);
+        _process.ErrorDataReceived += (_, e) => Keep(e.Data);
+        _process.BeginOutputReadLine();
+        _process.BeginErrorReadLine();
+        Exited = WaitForExitAsync();
     }
 
     /// <summary>Its line of JSON; null if it exits without one.</summary>
@@ -41,7 +45,19 @@ internal sealed class ToolProcess : IAsyncDisposable
 
     public ValueTask DisposeAsync() => new(_stop.Value);
 
-    private void Keep(string line)
+    private void OnOutput(string? line)
+    {
+        if (line is ['{', ..])
+        {
+            _readyLine.TrySetResult(line);
+        }
+        else
+        {
+            Keep(line);
+        }
+    }
+
+    private void Keep(string? line)
     {
         if (string.IsNullOrWhiteSpace(line))
         {
@@ -57,23 +73,8 @@ internal sealed class ToolProcess : IAsyncDisposable
         _log?.Invoke(line);
     }
 
-    private async Task<int> ReadUntilExitAsync()
+    private async Task<int> WaitForExitAsync()
     {
-        await foreach (var line in _process.ReadAllLinesAsync().ConfigureAwait(false))
-        {
-            if (line is { StandardError: false, Content: ['{', ..] })
-            {
-                _readyLine.TrySetResult(line.Content);
-            }
-            else
-            {
-                Keep(line.Content);
-            }
-        }
-
-        // The process leaves pipes that were read to the finalizer.
-        _process.StandardOutput.Dispose();
-        _process.StandardError.Dispose();
         await _process.WaitForExitAsync().ConfigureAwait(false);
         _readyLine.TrySetResult(null);
         return _process.ExitCode;

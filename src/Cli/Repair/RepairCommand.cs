@@ -6,7 +6,6 @@ using Baton.Core.Cluster;
 using Baton.Core.Http.Messages;
 using Baton.Core.Http.Routes;
 using Baton.Core.Repair;
-using Baton.Core.Runtime.Errors;
 
 namespace Baton.Cli.Repair;
 

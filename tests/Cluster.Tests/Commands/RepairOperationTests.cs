@@ -8,7 +8,6 @@ using Baton.Core.Cluster.Operations;
 using Baton.Core.Http.Messages;
 using Baton.Core.Metadata;
 using Baton.Core.Repair;
-using Baton.Core.Runtime.Errors;
 using Baton.Core.Runtime.Json;
 using Baton.Functions.Repair;
 using Baton.Functions.Runtime;

@@ -173,7 +173,7 @@ public sealed class JournalTests
         await using var second = new JournalNode(_model.Direct());
         await second.OpenAsync("ch", 2);
 
-        await Assert.ThrowsAsync<WalFencedException>(() => before.Writer.GiveUpBelowAsync(new(2, 1, 1), default));
+        await Assert.ThrowsAsync<WalFencedException>(() => before.Writer.GiveUpBelowAsync(new(2, 1), default));
     }
 
     [Fact]
