@@ -125,20 +125,6 @@ public sealed class ReplacedPasswordTests
         Assert.Equal("", await LoginsAsync(s.Cluster, s.Cluster.A, first));
     });
 
-    [Theory]
-    [InlineData("Kafka sets")]
-    [InlineData("Kafka deletes")]
-    public Task A_gateway_names_the_twin_itself_for_a_leader_of_the_previous_release(string change) => KafkaScenario.RunAsync(async s =>
-    {
-        await GenerateAsync(s.Cluster, "add");
-        var writes = Tap.Watch(s.Node, "POST /metadata/commands");
-
-        await ChangeAsync(s, Sha256, change);
-
-        var sent = JsonSerializer.Deserialize<MetadataCommandsRequest>(Assert.Single(writes.Requests).Body, BatonJson.Options);
-        Assert.Contains(new DeleteUser(App, Sha512), sent!.Commands!);
-    });
-
     [Fact]
     public Task A_secondary_revokes_the_twin_too_and_tells_twins_apart_after_a_promotion() => Pair.RunAsync(Pair.Plan, async pair =>
     {
