@@ -7,32 +7,14 @@ namespace Baton.Cluster.Tests.ReleasedScripts;
 /// <summary>A script that was written for the previous release gets the same exit codes, result lines and effects today.</summary>
 public sealed class ReleasedScriptTests
 {
-    private const string UnusedChannels = "Not compared. Channels without a topic, whose LSNs differ by design: a-ch0, b-ch0.";
-    private const string NeverCompared = "Not compared. Group members, transactional ids and producer sequences.";
-
     private static readonly string Folder = Path.Combine(DocsPage.Root, "tests/Cluster.Tests/ReleasedScripts");
     private static readonly bool IsRecording = Environment.GetEnvironmentVariable("BATON_SCRIPTS") == "record";
 
     /// <summary>Where the release was wrong: its lines, today's, and why. A new meaning is no correction: it gets a new flag.</summary>
-    private static readonly (string Script, string Recorded, string Today, string Reason)[] Corrections =
-    [
-        ("topics", "WithGroups 1 - 1 1 DURATION -", "WithGroups 1 start 1 1 DURATION TIME", "Without an offset, the group skipped."),
-        ("topics", "WithGroups 2 - 0 0 - -", "WithGroups 2 start 0 0 - TIME", "The same."),
-        ("pair", "Orders 0 3\na accepts writes.", "a accepts writes.", "The table is printed once."),
-        ("pair", $"{UnusedChannels}\n{NeverCompared}", NeverCompared, "Channels that no client has used are not mentioned."),
-        WithTopic(
-            """{"partition":0,"offset":2,"timestamp":"TIME","value":"dGhyZWU=","headers":[{"key":"source","value":"c2hvcA=="}]}""",
-            "Orders"),
-        WithTopic("""{"partition":0,"offset":0,"timestamp":"TIME","key":"/wA=","value":"YmluYXJ5","headers":[]}""", "Keys"),
-        WithTopic("""{"partition":0,"offset":1,"timestamp":"TIME","key":"MHg2MTYy","value":"dGV4dA==","headers":[]}""", "Keys"),
-    ];
+    private static readonly (string Script, string Recorded, string Today, string Reason)[] Corrections = [];
 
     /// <summary>The changelog's upgrade steps: the command before which a script needs one, and its lines.</summary>
-    private static readonly (string Script, string Before, string[] Lines)[] UpgradeSteps =
-    [
-        ("pair", "$ baton topics produce Orders five -c b",
-            ["$ baton detach --yes -c b | grep ^b is .*", "  b is standalone.", "  [exit 0]"]),
-    ];
+    private static readonly (string Script, string Before, string[] Lines)[] UpgradeSteps = [];
 
     /// <summary>The commands that no script can run here, with their subcommands.</summary>
     private static readonly (string Command, string Reason)[] Exceptions =
@@ -48,6 +30,7 @@ public sealed class ReleasedScriptTests
     [InlineData("nodes", 1, 3)]
     [InlineData("pair", 2, 1)]
     [InlineData("import", 2, 1)]
+    [InlineData("deploy", 2, 1)]
     public async Task A_script_has_its_recorded_results(string script, int regions, int nodes)
     {
         var file = Path.Combine(Folder, $"{script}.txt");
@@ -58,7 +41,8 @@ public sealed class ReleasedScriptTests
             expected = [.. expected[..index], .. step.Lines, .. expected[index..]];
         }
 
-        var actual = await ScriptRun.RunAsync(new ClusterPlan { Regions = regions, Nodes = nodes, Gateways = 1 }, expected);
+        var plan = new ClusterPlan { Regions = regions, Nodes = nodes, Gateways = 1, IsUndeployed = script == "deploy" };
+        var actual = await ScriptRun.RunAsync(plan, expected);
 
         if (IsRecording)
         {
@@ -100,9 +84,6 @@ public sealed class ReleasedScriptTests
     }
 
     private static string Indented(string lines) => $"\n  {lines.Replace("\n", "\n  ", StringComparison.Ordinal)}\n";
-
-    private static (string Script, string Recorded, string Today, string Reason) WithTopic(string json, string topic) =>
-        ("topics", json, $$"""{{json[..^1]}},"topic":"{{topic}}"}""", "A message did not say where to put it back. The other fields stay.");
 
     private static bool BeginsWith(string line, string command) => $"{line} ".StartsWith($"{command} ", StringComparison.Ordinal);
 

@@ -1,5 +1,7 @@
 using System.Globalization;
+using System.Text;
 using System.Text.RegularExpressions;
+using Baton.Cluster.Tests.Commands.Deploy;
 using Baton.Cluster.Tests.Commands.Import;
 using Baton.Cluster.Tests.Harness.Clients;
 using Baton.Cluster.Tests.Harness.Clusters;
@@ -12,40 +14,72 @@ using GroupMember = Baton.Cluster.Tests.Harness.Clients.GroupMember;
 namespace Baton.Cluster.Tests.ReleasedScripts;
 
 /// <summary>Runs the steps of a transcript in a test cluster, and writes a new one. The README has the format.</summary>
-internal sealed partial class ScriptRun(TestCluster cluster)
+internal sealed partial class ScriptRun(TestCluster cluster, string? pairFile)
 {
     public const string Prompt = "$ baton ";
 
     private const string Result = "  ";
     private const string RestoreVariable = "$RESTORE";
+    private const string LoopbackGateway = "127.0.0.2";
+
+    private string _password = "";
 
     /// <summary>The transcript's own lines, with this build's results in place of the recorded ones.</summary>
     public static async Task<List<string>> RunAsync(ClusterPlan plan, IEnumerable<string> transcript)
     {
         var lines = new List<string>();
-        await TestCluster.RunAsync(plan, async cluster =>
+        if (plan.IsUndeployed)
         {
-            var run = new ScriptRun(cluster);
-            foreach (var line in transcript.Where(line => !line.StartsWith(Result, StringComparison.Ordinal)))
-            {
-                lines.Add(line);
-                if (line.StartsWith(Prompt, StringComparison.Ordinal))
-                {
-                    lines.AddRange((await run.CallAsync(line[Prompt.Length..])).Select(result => Result + result));
-                }
-                else if (line.StartsWith('!'))
-                {
-                    await run.ActAsync(line.Split(' ')[1..]);
-                }
-            }
-        });
+            await DeployScene.RunAsync(scene => new ScriptRun(scene.Cluster, scene.CommandLine()[1]).ReplayAsync(transcript, lines));
+        }
+        else
+        {
+            await TestCluster.RunAsync(plan, cluster => new ScriptRun(cluster, pairFile: null).ReplayAsync(transcript, lines));
+        }
+
         return lines;
+    }
+
+    private async Task ReplayAsync(IEnumerable<string> transcript, List<string> lines)
+    {
+        // A password is sent only over TLS or to loopback.
+        cluster.Network.Balance(LoopbackGateway, cluster.A.Gateways.Select(gateway => gateway.Host));
+        foreach (var line in transcript.Where(line => !line.StartsWith(Result, StringComparison.Ordinal)))
+        {
+            lines.Add(line);
+            if (line.StartsWith(Prompt, StringComparison.Ordinal))
+            {
+                lines.AddRange((await CallAsync(line[Prompt.Length..])).Select(result => Result + result));
+            }
+            else if (line.StartsWith('!'))
+            {
+                await ActAsync(line.Split(' ')[1..]);
+            }
+        }
+    }
+
+    private async Task<CommandResult> PipeAsync(string[] commands)
+    {
+        var result = await cluster.Operator.RunAsync(await ExpandRestoreAsync(Expand(commands[0])));
+        if (commands.Length > 1)
+        {
+            cluster.Operator.Input = Encoding.UTF8.GetBytes($"{result.Printed}\n");
+            return await PipeAsync(commands[1..]);
+        }
+
+        if (commands[0].StartsWith("users add ", StringComparison.Ordinal))
+        {
+            _password = result.Printed.Split(' ')[^1];
+        }
+
+        cluster.Operator.Input = [];
+        return result;
     }
 
     private async Task<IEnumerable<string>> CallAsync(string line)
     {
         var parts = line.Split(" | grep ");
-        var result = await cluster.Operator.RunAsync(await ExpandRestoreAsync(Expand(parts[0])));
+        var result = await PipeAsync(parts[0].Split(" | baton "));
         var rows = result.Rows.Select(Mask).Where(row => !Progress().IsMatch(row));
         if (parts is [_, var pattern])
         {
@@ -59,6 +93,9 @@ internal sealed partial class ScriptRun(TestCluster cluster)
     {
         "$SECRETS" => cluster.Operator.SaveSecrets(cluster.A),
         "$CONTROL_PLANE" => cluster.A.ControlPlaneUrl.ToString(),
+        "$GATEWAY" => $"http://{LoopbackGateway}",
+        "$PASSWORD" => _password,
+        "$PAIR_FILE" when pairFile is not null => pairFile,
         "$SOURCE" => Move.OptionFor(cluster, cluster.B),
         "$WITNESS" => cluster.WitnessUrl,
         RestoreVariable => RestoreVariable,
@@ -82,6 +119,10 @@ internal sealed partial class ScriptRun(TestCluster cluster)
         {
             case ["wait", var seconds, "s"]:
                 await cluster.AdvanceAsync(TimeSpan.FromSeconds(int.Parse(seconds, CultureInfo.InvariantCulture)));
+                break;
+            case ["input", .. var texts]:
+                var input = Expand(string.Join('\n', texts)).Replace(@"\r", "\r", StringComparison.Ordinal);
+                cluster.Operator.Input = Encoding.UTF8.GetBytes($"{input}\n");
                 break;
             case ["kill", var region]:
                 cluster.Regions.Single(r => r.Id == region).KillForNow();
