@@ -50,6 +50,8 @@ public abstract class ReleasedPair(string release, int lockPort) : IAsyncLifetim
     public IReadOnlyList<KafkaRecord> Recorded(LocalCluster cluster, TopicPartition partition) =>
         Fact<List<KafkaRecord>>(KafkaPair.RecordsFact(cluster, partition));
 
+    public T Fact<T>(string name) => Manifest.Facts[name].Deserialize<T>(BatonJson.Options)!;
+
     public async Task InitializeAsync()
     {
         _manifest = await ReleasedArchive.UnpackAsync(release, Folder);
@@ -69,8 +71,6 @@ public abstract class ReleasedPair(string release, int lockPort) : IAsyncLifetim
         _portLock?.Dispose();
         Directory.Delete(Folder, recursive: true);
     }
-
-    protected T Fact<T>(string name) => Manifest.Facts[name].Deserialize<T>(BatonJson.Options)!;
 
     /// <summary>Starts a and b.</summary>
     protected abstract Task<LocalCluster[]> StartAsync(LocalMachine machine);

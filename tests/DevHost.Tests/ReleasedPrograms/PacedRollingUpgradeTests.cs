@@ -15,8 +15,8 @@ namespace Baton.DevHost.Tests.ReleasedPrograms;
 [Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
 public sealed class PacedRollingUpgradeTests() : OneCluster("paced-upgrade")
 {
-    private const string Release = "06424340";
-    private const string Old = "0.10.0";
+    private const string Release = "21ec0913";
+    private const string Old = "0.11.0";
 
     private static readonly string[] Channels = ["old-0", "old-1", "new-0", "new-1"];
 

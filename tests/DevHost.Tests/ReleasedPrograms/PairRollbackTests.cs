@@ -15,7 +15,7 @@ namespace Baton.DevHost.Tests.ReleasedPrograms;
 [Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
 public sealed class PairRollbackTests(ITestOutputHelper output)
 {
-    private const string Release = "06424340";
+    private const string Release = "21ec0913";
 
     private static readonly TimeSpan Timeout = TwoClusters.Patience;
 
@@ -23,7 +23,7 @@ public sealed class PairRollbackTests(ITestOutputHelper output)
 
     [Fact]
     public Task A_pair_with_pages_rolls_back_while_a_node_is_held_back_and_loses_a_region() =>
-        RunAsync(new(Release, "0.10.0", hasManyBlobs: true), async bank =>
+        RunAsync(new(Release, "0.11.0", hasManyBlobs: true), async bank =>
         {
             await UntilBlobsAsync("a page", names => names.Exists(IsPage));
             await UpgradeAsync(bank, nodes: 1);
@@ -41,7 +41,7 @@ public sealed class PairRollbackTests(ITestOutputHelper output)
 
     [Fact]
     public Task A_pair_is_upgraded_wholly_and_then_loses_a_leader_and_a_region() =>
-        RunAsync(new(Release, "0.10.0", hasManyBlobs: false), async bank =>
+        RunAsync(new(Release, "0.11.0", hasManyBlobs: false), async bank =>
         {
             await UpgradeAsync(bank, nodes: 2);
             await KillLeaderAsync(bank);

@@ -1,6 +1,7 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Reflection;
+using System.Text.Json.Nodes;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
 using Baton.DevHost.Tests.EndToEnd;
@@ -13,6 +14,9 @@ namespace Baton.DevHost.Tests.ReleasedPrograms;
 /// </summary>
 internal sealed class ReleasedProgram
 {
+    /// <summary>Releases up to 0.11.0 use this package, and today's programs do not.</summary>
+    private static readonly string Zstandard = typeof(ZstdSharp.Compressor).Assembly.Location;
+
     private ReleasedProgram(string assembly) => AssemblyPath = assembly;
 
     /// <summary>What <c>dotnet</c> starts.</summary>
@@ -32,6 +36,8 @@ internal sealed class ReleasedProgram
             File.Copy(file, Path.Combine(folder, Path.GetFileName(file)));
         }
 
+        File.Copy(Zstandard, Path.Combine(folder, Path.GetFileName(Zstandard)), overwrite: true);
+
         var attributes = typeof(ReleasedProgram).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>();
         var data = attributes.Single(a => a.Key == "ReleasedDataFolder").Value!;
         var programs = Path.Combine(data, "..", "ReleasedPrograms", $"{release}.tar.gz");
@@ -43,7 +49,8 @@ internal sealed class ReleasedProgram
         if (own.All(name => File.Exists(Path.Combine(folder, name))))
         {
             var dependencies = Path.ChangeExtension(today, ".deps.json");
-            File.Copy(dependencies, Path.Combine(folder, Path.GetFileName(dependencies)));
+            var text = WithZstandard(await File.ReadAllTextAsync(dependencies), Path.GetFileNameWithoutExtension(today));
+            await File.WriteAllTextAsync(Path.Combine(folder, Path.GetFileName(dependencies)), text);
         }
 
         return new ReleasedProgram(Path.Combine(folder, Path.GetFileName(today)));
@@ -84,6 +91,16 @@ internal sealed class ReleasedProgram
             await process.DisposeAsync();
             throw;
         }
+    }
+
+    // The runtime loads no assembly that the file lacks.
+    private static string WithZstandard(string dependencies, string program)
+    {
+        var file = JsonNode.Parse(dependencies)!;
+        var libraries = file["targets"]![(string)file["runtimeTarget"]!["name"]!]!.AsObject();
+        var own = libraries.Single(library => library.Key.StartsWith($"{program}/", StringComparison.Ordinal)).Value!;
+        own["runtime"]![Path.GetFileName(Zstandard)] = new JsonObject();
+        return file.ToJsonString();
     }
 
     private static bool IsOwn(string file) => Path.GetFileName(file).StartsWith("Baton.", StringComparison.Ordinal);

@@ -6,18 +6,19 @@ using Baton.DevHost.Tests.Mirror;
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 
 [Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
-public sealed class UpgradeWithStopTestsFrom040() : UpgradeWithStopTests("799176bb", isSecondaryFirst: true);
+public sealed class UpgradeWithStopTestsFrom040() : UpgradeWithStopTests("799176bb", "names no version", isSecondaryFirst: true);
 
 [Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
-public sealed class UpgradeWithStopTestsFrom090() : UpgradeWithStopTests("a4d97aa0", isSecondaryFirst: true);
+public sealed class UpgradeWithStopTestsFrom0100() : UpgradeWithStopTests("06424340", "runs 0.10.0", isSecondaryFirst: true);
 
 [Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
-public sealed class UpgradeWithStopTestsFrom090PrimaryFirst() : UpgradeWithStopTests("a4d97aa0", isSecondaryFirst: false);
+public sealed class UpgradeWithStopTestsFrom0100PrimaryFirst() : UpgradeWithStopTests("06424340", "runs 0.10.0", isSecondaryFirst: false);
 
 /// <summary>A running pair of an old release is upgraded with a stop, one cluster after the other. Clients write in between.</summary>
 /// <param name="release">The released commit.</param>
+/// <param name="refusal">What today's programs say about a cluster of that release.</param>
 /// <param name="isSecondaryFirst">The order of the two clusters.</param>
-public abstract class UpgradeWithStopTests(string release, bool isSecondaryFirst) : MirroredPair
+public abstract class UpgradeWithStopTests(string release, string refusal, bool isSecondaryFirst) : MirroredPair
 {
     private Dictionary<string, string> _released = [];
 
@@ -34,7 +35,7 @@ public abstract class UpgradeWithStopTests(string release, bool isSecondaryFirst
         var second = isSecondaryFirst ? Primary : Secondary;
         await UpgradeAsync(first);
         await topic.WriteAsync(Primary);
-        await UntilReportsAsync(first, $"Cluster {second.ClusterId} names no version");
+        await UntilReportsAsync(first, $"Cluster {second.ClusterId} {refusal}");
 
         await UpgradeAsync(second);
         await topic.WriteAsync(Primary);

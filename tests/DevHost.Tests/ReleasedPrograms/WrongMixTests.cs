@@ -4,7 +4,7 @@ using Baton.DevHost.Tests.EndToEnd;
 
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 
-/// <summary>An operator tries each wrong way from 0.9.0 to today's version, then the right one, and then the way back.</summary>
+/// <summary>An operator tries each wrong way from 0.10.0 to today's version, then the right one, and then the way back.</summary>
 [Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
 public sealed class WrongMixTests() : OneCluster("wrong-mix")
 {
@@ -15,13 +15,13 @@ public sealed class WrongMixTests() : OneCluster("wrong-mix")
     public async Task Each_wrong_mix_is_refused_and_clients_lose_nothing()
     {
         var topic = await NumberedTopic.CreateAsync(Cluster);
-        await AssertRefusedAsync(released: false, "The control plane has version 0.9.0, which is too old for a node of 0.11.0.");
+        await AssertRefusedAsync(released: false, "The control plane has version 0.10.0, which is too old for a node of 0.12.0.");
         await ReplaceNodeAsync(1, released: true);
 
         // The control plane goes too far.
         await ReplaceControlPlaneAsync(released: false);
-        await AssertStatusSaysAsync("has version 0.9.0, which is too old for a control plane of 0.11.0.");
-        await AssertRefusedAsync(released: false, "No node can join while node a-node1 runs 0.9.0");
+        await AssertStatusSaysAsync("has version 0.10.0, which is too old for a control plane of 0.12.0.");
+        await AssertRefusedAsync(released: false, "No node can join while node a-node1 runs 0.10.0");
         await topic.WriteAsync(Cluster);
 
         await ReplaceControlPlaneAsync(released: true);
@@ -33,7 +33,7 @@ public sealed class WrongMixTests() : OneCluster("wrong-mix")
         await DevHost.Mirror.Mirroring.RestartAsync(Cluster, default);
         await topic.WriteAsync(Cluster);
 
-        await AssertRefusedAsync(released: true, "Node a-node2 has version 0.9.0, which is too old for a control plane of 0.11.0.");
+        await AssertRefusedAsync(released: true, "Node a-node2 has version 0.10.0, which is too old for a control plane of 0.12.0.");
         await topic.WriteAsync(Cluster);
         await ReplaceNodeAsync(1, released: false);
         await FailOverAsync(topic);
@@ -42,7 +42,7 @@ public sealed class WrongMixTests() : OneCluster("wrong-mix")
 
     public override async Task InitializeAsync()
     {
-        _released = await ReleasedProgram.PutAllTogetherAsync(Folder, "a4d97aa0");
+        _released = await ReleasedProgram.PutAllTogetherAsync(Folder, "06424340");
         await base.InitializeAsync();
     }
 

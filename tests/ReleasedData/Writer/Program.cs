@@ -9,6 +9,6 @@ if (args is not [var commit, var folder])
 Directory.CreateDirectory(folder);
 var data = Path.Combine(folder, "clusters");
 var scribe = new Scribe();
-await UndoScenario.WriteAsync(scribe, data);
+await StartsScenario.WriteAsync(scribe, data);
 await scribe.WriteAsync(data + ".json", commit);
 return 0;
