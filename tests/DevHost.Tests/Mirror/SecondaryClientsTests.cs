@@ -2,7 +2,6 @@ using Baton.Core.Metadata;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Tests.Kafka;
 using Baton.Kafka.Messages;
-using Baton.ReleasedData;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.Mirror;

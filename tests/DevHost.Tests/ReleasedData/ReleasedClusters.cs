@@ -51,15 +51,12 @@ public sealed class ReleasedClusters : IAsyncLifetime
     }
 
     /// <summary>The replicas' files that are still in the format of the release.</summary>
-    public string[] ReleasedReplicaFiles() => Directory.GetFiles(Path.Combine(_folder, "replicas"), "*.seg", SearchOption.AllDirectories);
+    private string[] ReleasedReplicaFiles() => Directory.GetFiles(Path.Combine(_folder, "replicas"), "*.seg", SearchOption.AllDirectories);
 
     /// <summary>Whether any node of <see cref="A"/> has a record on its disk.</summary>
     public async Task<bool> AnyReplicaHoldsAsync(string channel, long lsn) =>
         (await Task.WhenAll(Directory.GetDirectories(Path.Combine(_folder, "replicas"))
             .Select(folder => ReplicaFiles.HoldAsync(folder, channel, lsn, lsn)))).Contains(true);
-
-    /// <summary>Asks again whatever was asked about one promise, and holds the answers against those of that time.</summary>
-    public Task AssertKeptAsync(string promise) => ReleasedArchive.AssertResponsesAsync(Manifest, promise, A, B);
 
     // The data gets older every day, and the tests read its history.
     private Task<LocalCluster> StartAsync(string clusterId, Func<LocalClusterOptions, LocalClusterOptions> configure) =>

@@ -7,24 +7,6 @@ using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.ReleasedData;
 
-/// <summary>Today's programs on the data of cdb49c6: cluster a with Kafka topics, and its secondary b.</summary>
-public sealed class ReleasedKafkaPair() : ReleasedPair("cdb49c6", KafkaPair.FirstPort + 2)
-{
-    protected override Task<LocalCluster[]> StartAsync(LocalMachine machine) => KafkaPair.StartAsync(machine);
-}
-
-/// <summary>Today's programs on the data of bea6c7c: the promoted cluster b, and its secondary a.</summary>
-public sealed class ReleasedPromotedPair() : ReleasedPair("bea6c7c", PromotedPair.FirstPort + 4)
-{
-    protected override Task<LocalCluster[]> StartAsync(LocalMachine machine) => PromotedPair.StartAsync(machine, nodesOfB: 2);
-}
-
-/// <summary>Today's programs on the data of ef99eb71: cluster a after a take-back, and its secondary b.</summary>
-public sealed class ReleasedTakenBackPair() : ReleasedPair("ef99eb71", TakenBackPair.FirstPort + 4)
-{
-    protected override Task<LocalCluster[]> StartAsync(LocalMachine machine) => TakenBackPair.StartPairAsync(machine);
-}
-
 /// <summary>Two clusters with Kafka listeners on the data of a release.</summary>
 public abstract class ReleasedPair(string release, int lockPort) : IAsyncLifetime
 {
@@ -43,9 +25,6 @@ public abstract class ReleasedPair(string release, int lockPort) : IAsyncLifetim
     /// <summary>Where the data is unpacked.</summary>
     protected string Folder { get; } = Directory.CreateTempSubdirectory("baton-released-kafka-").FullName;
 
-    /// <summary>The clusters that have a storage account in the data.</summary>
-    protected virtual IReadOnlyList<string> ClusterIds => ["a", "b"];
-
     /// <summary>What a Kafka consumer read when the data was written.</summary>
     public IReadOnlyList<KafkaRecord> Recorded(LocalCluster cluster, TopicPartition partition) =>
         Fact<List<KafkaRecord>>(KafkaPair.RecordsFact(cluster, partition));
@@ -56,11 +35,11 @@ public abstract class ReleasedPair(string release, int lockPort) : IAsyncLifetim
     {
         _manifest = await ReleasedArchive.UnpackAsync(release, Folder);
         _portLock = await ReleasedArchive.LockPortsAsync(lockPort);
-        _machine = await LocalMachine.StartAsync(Folder, ClusterIds, keepData: true, CancellationToken.None);
+        _machine = await LocalMachine.StartAsync(Folder, ["a", "b"], keepData: true, CancellationToken.None);
         _clusters = await StartAsync(_machine);
     }
 
-    public virtual async Task DisposeAsync()
+    public async Task DisposeAsync()
     {
         await Task.WhenAll(_clusters.Select(c => c.KillEverythingAsync()));
         if (_machine is not null)

@@ -113,7 +113,7 @@ public sealed class ReleasedPairWithStartsTests(ReleasedPairWithStarts pair) : I
         Assert.Equal(pair.Fact<string>(AuthorFact), (await GatewayAsync(pair.A, MetadataRoutes.ReadRole)).PromotionAuthor);
 
     private static T LogIn<T>(T config)
-        where T : ClientConfig => Clients.LogIn(config, SaslMechanism.ScramSha512, Shipping, PromotedPair.PasswordOf(Shipping));
+        where T : ClientConfig => Clients.LogIn(config, SaslMechanism.ScramSha512, Shipping, KafkaPair.PasswordOf(Shipping));
 
     private static async Task<T> GatewayAsync<T>(LocalCluster cluster, HttpRoute<T> route)
         where T : class => (await cluster.SendAsync<T>(route.RelativeTarget, null)).Value;

@@ -76,14 +76,14 @@ public static class PairWithStarts
         {
             ["Failover__HeartbeatTimeoutMs"] = "15000",
             ["History__RetentionDays"] = "0",
-            ["Wal__RetainDeletedMs"] = PromotedPair.FiftyYearsMs,
+            ["Wal__RetainDeletedMs"] = KafkaPair.FiftyYearsMs,
         },
         NodeSettings = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["Metadata__GroupDelayMs"] = "0",
             ["Metadata__OffsetsRetentionMinutes"] = int.MaxValue.ToString(CultureInfo.InvariantCulture),
-            ["Wal__RetainMs"] = PromotedPair.FiftyYearsMs,
-            ["Wal__RetainRemovedMs"] = PromotedPair.FiftyYearsMs,
+            ["Wal__RetainMs"] = KafkaPair.FiftyYearsMs,
+            ["Wal__RetainRemovedMs"] = KafkaPair.FiftyYearsMs,
         },
     };
 }

@@ -35,8 +35,8 @@ internal sealed class StartsScenario(Scribe scribe, LocalCluster a, LocalCluster
         foreach (var database in new[] { "blob", "table" })
         {
             var snapshot = Path.Combine(dataFolder, "azurite", $"__azurite_db_{database}__.json");
-            var newest = database == "blob" ? "__metadata/" : PromotedPair.ChannelOf(Invoices);
-            Require(Has($"{snapshot}.log", newest) && !Has(snapshot, PromotedPair.ChannelOf(Invoices)), $"changes only in {snapshot}.log");
+            var newest = database == "blob" ? "__metadata/" : KafkaPair.ChannelOf(Invoices);
+            Require(Has($"{snapshot}.log", newest) && !Has(snapshot, KafkaPair.ChannelOf(Invoices)), $"changes only in {snapshot}.log");
         }
 
         static bool Has(string file, string text) => File.ReadAllText(file).Contains(text, StringComparison.Ordinal);
@@ -162,7 +162,7 @@ internal sealed class StartsScenario(Scribe scribe, LocalCluster a, LocalCluster
         using var admin = KafkaPair.Admin(a);
         var configs = new Dictionary<string, string>(StringComparer.Ordinal) { ["max.message.bytes"] = "123456" };
         await admin.CreateTopicsAsync([new() { Name = Invoices.Topic, NumPartitions = 1, Configs = configs }]);
-        await admin.AlterUserScramCredentialsAsync([Clients.Credential(Shipping, PromotedPair.PasswordOf(Shipping))]);
+        await admin.AlterUserScramCredentialsAsync([Clients.Credential(Shipping, KafkaPair.PasswordOf(Shipping))]);
         await admin.CreateAclsAsync([Clients.Allow(Shipping, ResourceType.Topic, Invoices.Topic, AclOperation.Read)]);
         await admin.CreateAclsAsync([Clients.Allow(Shipping, ResourceType.Group, Shipping, AclOperation.Read)]);
         await GatewayAsync(MetadataRoutes.AlterQuotas.Sending(new([ShippingQuota])));

@@ -22,6 +22,7 @@ internal sealed class Region
     private readonly Dictionary<string, ModelReplicaDisk> _disks = new(StringComparer.Ordinal);
     private int _rotations;
     private string? _alternateReplicationSecret;
+    private string? _restoredReplicationSecret;
 
     public Region(TestCluster cluster, string id)
     {
@@ -74,7 +75,7 @@ internal sealed class Region
 
     public string NodeSecret => $"the-secret-of-the-nodes-of-test-cluster-{Id}";
 
-    public string ReplicationSecret => $"the-replication-secret-of-test-cluster-{Id}-{_rotations}";
+    public string ReplicationSecret => _restoredReplicationSecret ?? $"the-replication-secret-of-test-cluster-{Id}-{_rotations}";
 
     public async Task StartAsync()
     {
@@ -116,6 +117,7 @@ internal sealed class Region
     public void Restore(RegionImage image)
     {
         Storage.Account.CopyFrom(image.Account);
+        _restoredReplicationSecret = image.ReplicationSecret;
         foreach (var (host, disk) in image.Disks)
         {
             _disks[host] = disk.Crash(ofHost: false);
@@ -126,6 +128,7 @@ internal sealed class Region
     public void RenewReplicationSecret()
     {
         _rotations++;
+        _restoredReplicationSecret = null;
         _cluster.Operator.SaveSecrets(this);
     }
 

@@ -50,6 +50,9 @@ internal sealed class StorageService
 
     public string ConnectionString { get; }
 
+    /// <summary>A further address of its blobs, with an account's name and a slash, which released data has stored.</summary>
+    public string? FormerUrl { get; set; }
+
     /// <summary>Decides about every call.</summary>
     public Func<VirtualProcess, HttpRequestMessage, StorageFault> Faults { get; set; } = (_, _) => StorageFault.None;
 
@@ -145,7 +148,17 @@ internal sealed class StorageService
 
     private sealed class Transport(VirtualProcess caller, IReadOnlyList<StorageService> accounts, TimeSpan timeout) : HttpMessageHandler
     {
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
-            accounts.First(account => account.Host == request.RequestUri!.Host).CallAsync(caller, request, timeout, cancellationToken);
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            var url = request.RequestUri!.OriginalString;
+            if (accounts.FirstOrDefault(account => account.FormerUrl is not null) is { FormerUrl: { } former } moved
+                && url.StartsWith(former, StringComparison.Ordinal))
+            {
+                request.RequestUri = new Uri($"{moved.BlobEndpoint}{moved.Account.Name}/{url[former.Length..]}");
+            }
+
+            return accounts.First(account => account.Host == request.RequestUri.Host)
+                .CallAsync(caller, request, timeout, cancellationToken);
+        }
     }
 }

@@ -12,6 +12,7 @@ internal sealed class Network(VirtualClock clock, RandomStreams streams)
     private readonly List<Listener> _listeners = [];
     private readonly Dictionary<string, VirtualProcess> _hosts = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, string[]> _balancers = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<(string Host, int Port), DnsEndPoint> _forwards = [];
     private readonly List<Func<VirtualProcess, VirtualProcess, bool>> _cuts = [];
     private readonly HashSet<string> _oldAddresses = new(StringComparer.OrdinalIgnoreCase);
     private readonly HashSet<VirtualProcess> _vanished = [];
@@ -43,6 +44,9 @@ internal sealed class Network(VirtualClock clock, RandomStreams streams)
 
     /// <summary>Makes <paramref name="name"/> a TCP load balancer over those of the hosts that listen.</summary>
     public void Balance(string name, IEnumerable<string> hosts) => _balancers[name] = [.. hosts];
+
+    /// <summary>Connections to one host and port reach another.</summary>
+    public void Forward(DnsEndPoint from, DnsEndPoint to) => _forwards[(from.Host, from.Port)] = to;
 
     /// <summary>Gives a host another address. The old one is silent for good, but the test still reaches the host by its name.</summary>
     public void Move(string host, string from, string to)
@@ -170,6 +174,7 @@ internal sealed class Network(VirtualClock clock, RandomStreams streams)
 
     private Task<Stream> ConnectAsync(VirtualProcess from, DnsEndPoint endpoint, CancellationToken ct)
     {
+        endpoint = _forwards.GetValueOrDefault((endpoint.Host, endpoint.Port), endpoint);
         var connected = new TaskCompletionSource<Stream>();
         var random = streams.Next($"connection from {from.Host} to {endpoint.Host}:{endpoint.Port}");
         if (Resolve(endpoint, random) is not { } to)

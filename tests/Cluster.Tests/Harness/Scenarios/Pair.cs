@@ -25,6 +25,14 @@ internal sealed class Pair(TestCluster cluster)
         await test(cluster.Pair);
     });
 
+    /// <summary>Notes that the roles are the other way round, without a command.</summary>
+    public void SwapRoles()
+    {
+        var primary = Primary;
+        Primary = Secondary;
+        Secondary = primary;
+    }
+
     /// <summary>Attaches the secondary, or changes the options with which it is attached.</summary>
     public async Task AttachAsync(string options = "")
     {

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace Baton.DevHost.Tests.ReleasedData;
+namespace Baton.Cluster.Tests.ReleasedData;
 
 public sealed class ContainmentTests
 {

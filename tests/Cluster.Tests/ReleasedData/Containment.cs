@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace Baton.DevHost.Tests.ReleasedData;
+namespace Baton.Cluster.Tests.ReleasedData;
 
 /// <summary>
 /// Whether an answer says all that an earlier one said. It may say more: an object may have further members, a list further entries.
