@@ -58,9 +58,6 @@ public sealed class ReleasedClusters : IAsyncLifetime
         (await Task.WhenAll(Directory.GetDirectories(Path.Combine(_folder, "replicas"))
             .Select(folder => ReplicaFiles.HoldAsync(folder, channel, lsn, lsn)))).Contains(true);
 
-    /// <summary>Asks again whatever was asked about one promise, and holds the answers against those of that time.</summary>
-    public Task AssertKeptAsync(string promise) => ReleasedArchive.AssertResponsesAsync(Manifest, promise, A, B);
-
     // The data gets older every day, and the tests read its history.
     private Task<LocalCluster> StartAsync(string clusterId, Func<LocalClusterOptions, LocalClusterOptions> configure) =>
         _machine!.StartClusterAsync(
