@@ -1,6 +1,6 @@
 # promtool test rules: in cluster a everything is wrong, in b nothing is.
 rule_files:
-  - ../../../telemetry/alerts.yaml
+  - ../../../../telemetry/alerts.yaml
 evaluation_interval: 30s
 tests:
   - interval: 30s
