@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace Baton.DevHost.Tests;
 
 /// <summary>
-/// What these tests start lives for seconds, and a fifth of what a start costs was code compiled again after two hundred calls. The tests' own process lives for minutes and keeps what
-/// <c>tests/.runsettings</c> says: its runtime has read that already.
+/// The programs that these tests start live for seconds, so recompiling their code does not pay. The tests' own process lives for minutes,
+/// and keeps the threshold of <c>.runsettings</c>, which its runtime has read already.
 /// </summary>
 internal static class ShortLivedProcesses
 {

@@ -13,7 +13,9 @@ internal sealed class AssemblyRunner : XunitTestAssemblyRunner
     protected override async ValueTask<RunSummary> RunTestCollections(XunitTestAssemblyRunnerContext ctxt, Exception? exception)
     {
         var summary = new RunSummary();
-        var classes = ctxt.TestCases.Where(IsVirtual).GroupBy(test => test.TestClassName).OrderBy(tests => tests.Key, StringComparer.Ordinal);
+        var classes = ctxt.TestCases.Where(IsVirtual)
+            .GroupBy(test => test.TestClassName)
+            .OrderBy(tests => tests.Key, StringComparer.Ordinal);
         foreach (var tests in classes.TakeWhile(_ => !ctxt.CancellationTokenSource.IsCancellationRequested))
         {
             summary.Aggregate(await RunInVirtualTimeAsync(ctxt, [.. tests]));

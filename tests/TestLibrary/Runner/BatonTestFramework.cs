@@ -19,7 +19,8 @@ public sealed class BatonTestFramework : XunitTestFramework
     private sealed class Discoverer(IXunitTestAssembly assembly) : XunitTestFrameworkDiscoverer(assembly)
     {
         protected override async ValueTask<bool> FindTestsForMethod(
-            IXunitTestMethod testMethod, ITestFrameworkDiscoveryOptions discoveryOptions, Func<ITestCase, ValueTask<bool>> discoveryCallback)
+            IXunitTestMethod testMethod, ITestFrameworkDiscoveryOptions discoveryOptions,
+            Func<ITestCase, ValueTask<bool>> discoveryCallback)
         {
             var tier = TierAttribute.Of(testMethod.TestClass.Class, testMethod.Method);
             if (testMethod.FactAttributes.Count == 0 || tier > TierAttribute.LastToRun)

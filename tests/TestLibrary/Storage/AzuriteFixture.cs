@@ -32,7 +32,9 @@ public sealed class AzuriteFixture : IAsyncLifetime
     public static AzuriteAccount NewAzuriteAccount()
     {
         var index = Interlocked.Increment(ref _accountsTaken);
-        return index < AccountCount ? Accounts[index] : throw new InvalidOperationException($"More than {AccountCount} accounts asked for: raise AccountCount.");
+        return index < AccountCount
+            ? Accounts[index]
+            : throw new InvalidOperationException($"More than {AccountCount} accounts asked for: raise AccountCount.");
     }
 
     public async ValueTask InitializeAsync() => _server = await Shared.Value;
